@@ -1,0 +1,508 @@
+//! Head office's users, tokens, alert destinations, approval limit and audit log.
+//!
+//! A secret is shown once, in the response to the form that created it.
+
+use catalog::{MailSecurity, MailServer};
+use hq::{
+    AccessScope, AlertChannel, AlertDestination, HqTokenRequest, OperatorAccount, OperatorRole,
+};
+use maud::{Markup, html};
+use office::form::{self, field};
+use office::table::{DataCell, DataTable};
+use office::widgets::{self, Tint, card};
+use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+
+use crate::stores::read_region;
+use crate::{ChainOffice, actor, current_page, now_ms, random_bytes};
+
+const TABS: [(&str, &str); 6] = [
+    ("/admin", "admin-users"),
+    ("/admin/tokens", "admin-tokens"),
+    ("/admin/alerts", "admin-alerts"),
+    ("/admin/approvals", "admin-approvals"),
+    ("/admin/audit", "admin-audit"),
+    ("/admin/reports", "nav-reports"),
+];
+const TOKEN_SCOPES: [(AccessScope, &str); 5] = [
+    (AccessScope::Read, "admin-scope-read"),
+    (AccessScope::Journals, "admin-scope-journals"),
+    (AccessScope::Publish, "admin-scope-publish"),
+    (AccessScope::Stores, "admin-scope-stores"),
+    (AccessScope::Metrics, "admin-scope-metrics"),
+];
+/// The maximum number of users or tokens that are listed.
+const LISTED_MAX: usize = 100_000;
+const TEXT_CHARS_MAX: usize = 1000;
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    let get = |path, page: fn(&Cx) -> PageResult| PageRoute::get(path, Permit::Admin, page);
+    let post = |path, page: fn(&Cx) -> PageResult| PageRoute::post(path, Permit::Admin, page);
+    vec![
+        get("/admin", users),
+        post("/admin", add_user),
+        get("/admin/tokens", tokens),
+        post("/admin/tokens", add_token),
+        get("/admin/alerts", alerts),
+        post("/admin/alerts", add_destination),
+        get("/admin/remove", confirm_removal),
+        post("/admin/remove", remove),
+        get("/admin/approvals", approvals),
+        post("/admin/approvals", set_limit),
+        get("/admin/audit", audit_log),
+        get("/admin/reports", reports),
+        post("/admin/reports", rebuild_reports),
+    ]
+}
+
+fn page(cx: &Cx, body: Markup) -> PageResult {
+    let title = t!(cx, "nav-admin");
+    let body = html! {
+        .tabs { @for (path, label) in TABS { (widgets::tab(&cx.url(path, &[]), &t!(cx, label), None, cx.path == path)) } }
+        (body)
+    };
+    cx.page_with_header(&title, html! { h1 { (title) } }, body)
+}
+
+fn post_form(cx: &Cx, fields: Markup, button: &str) -> Markup {
+    html! { .pad { (form::post(&cx.here(&[]), html! { (fields) (form::buttons(cx, button, "")) })) } }
+}
+
+/// Renders a list beside the form that adds to it.
+fn list_page(cx: &Cx, table: &DataTable<'_>, action: &str, fields: Markup) -> PageResult {
+    page(
+        cx,
+        html! { .two { .card { (table) } (card(action, html! {}, post_form(cx, fields, action))) } },
+    )
+}
+
+pub(crate) fn secret_page(
+    cx: &Cx,
+    title: &str,
+    hint: Markup,
+    secret: &str,
+    back: &str,
+) -> PageResult {
+    let body = html! {
+        .card.pad.form {
+            (hint)
+            code.secret #secret { (secret) }
+            (widgets::notice(Tint::Warn, &t!(cx, "admin-shown-once")))
+            .row { a.btn.go href=(cx.url(back, &[])) { (t!(cx, "admin-done")) } }
+        }
+    };
+    cx.page(title, html! {}, body)
+}
+
+fn region_field(cx: &Cx) -> OfficeResult<Markup> {
+    let office = ChainOffice::of(cx);
+    let stores = office.wait(office.hq.stores_in(hq::PublishScope::Chain))?;
+    let mut regions = std::collections::BTreeMap::from_iter(
+        stores.into_iter().map(|it| (it.region.clone(), it.region)),
+    );
+    regions.insert(String::new(), t!(cx, "nav-all-stores"));
+    Ok(
+        html! { (field(cx, "region", t!(cx, "stores-region")).select(regions.into_iter().collect())) },
+    )
+}
+
+/// Starts a table whose rows come from [`row`].
+fn table<'a>(cx: &'a Cx, name: &str, caption: &str, detail: &str) -> DataTable<'a> {
+    DataTable::new(cx, name, t!(cx, caption))
+        .paged()
+        .column(t!(cx, "admin-name"))
+        .column(t!(cx, detail))
+        .column(t!(cx, "stores-region"))
+        .optional()
+        .numeric(t!(cx, "admin-action"))
+}
+
+fn row(
+    cx: &Cx,
+    (kind, id): (&str, &str),
+    name: &str,
+    detail: DataCell,
+    region: Option<String>,
+) -> Vec<DataCell> {
+    let url = cx.url("/admin/remove", &[("kind", kind), ("id", id)]);
+    let remove = html! { a.btn.s href=(url) { (t!(cx, "admin-remove")) span.sr { " " (name) } } };
+    let region = region.unwrap_or_else(|| t!(cx, "nav-all-stores"));
+    vec![
+        DataCell::text(name),
+        detail,
+        DataCell::text(region),
+        DataCell::new(remove, ""),
+    ]
+}
+
+fn read_name(cx: &Cx, punctuation: &str) -> Option<String> {
+    cx.read(
+        "name",
+        t!(cx, "admin-bad-name", characters = punctuation),
+        |text| {
+            let is_valid = text
+                .chars()
+                .all(|c| c.is_ascii_alphanumeric() || punctuation.contains(c));
+            is_valid.then(|| text.to_lowercase())
+        },
+    )
+}
+
+fn users(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    let mut table =
+        table(cx, "users", "admin-users", "admin-role").when_empty(t!(cx, "admin-no-users"));
+    for user in current_page(
+        cx,
+        office
+            .wait(office.hq.operators(String::new(), LISTED_MAX))?
+            .items,
+    ) {
+        let role = DataCell::text(t!(cx, format!("role-{}", user.role)));
+        table.row(row(cx, ("user", &user.name), &user.name, role, user.region));
+    }
+    let roles = ["viewer", "publisher", "manager", "admin"]
+        .map(|it| (it.to_owned(), t!(cx, format!("role-{it}"))));
+    let fields = html! {
+        (field(cx, "name", t!(cx, "sign-in-name")))
+        (field(cx, "password", t!(cx, "sign-in-password")).kind("password").autocomplete("new-password").hint(t!(cx, "admin-password-hint")))
+        (field(cx, "role", t!(cx, "admin-role")).select(roles.into()).hint(t!(cx, "admin-role-hint")))
+        (region_field(cx)?)
+    };
+    list_page(cx, &table, &t!(cx, "admin-add-user"), fields)
+}
+
+fn add_user(cx: &Cx) -> PageResult {
+    let (office, name, region) = (ChainOffice::of(cx), read_name(cx, "._-@"), read_region(cx));
+    let role = cx.read("role", t!(cx, "form-required"), |text| text.parse().ok());
+    let password = cx.posted("password").unwrap_or_default().to_owned();
+    if !hq::OperatorPassword::has_valid_length(&password) {
+        cx.reject("password", t!(cx, "admin-bad-password"));
+    }
+    if role == Some(OperatorRole::Admin) && region.is_some() {
+        cx.reject("region", t!(cx, "admin-regional-admin"));
+    }
+    let (Some(name), Some(role), false) = (name, role, cx.has_errors()) else {
+        return users(cx);
+    };
+    let title = t!(cx, "admin-totp-title", name = name);
+    let added = office.wait(office.services.add_user(
+        &actor(cx),
+        OperatorAccount { name, role, region },
+        password,
+    ));
+    let Some(added) = cx.attempt("name", added)? else {
+        return users(cx);
+    };
+    let hint = html! { p { (t!(cx, "admin-totp-hint")) } (qr_code(&added.totp_uri, &title)?) };
+    secret_page(cx, &title, hint, &added.totp_secret, "/admin")
+}
+
+fn qr_code(text: &str, label: &str) -> OfficeResult<Markup> {
+    let code = qrcodegen::QrCode::encode_text(text, qrcodegen::QrCodeEcc::Medium)
+        .map_err(OfficeError::unavailable)?;
+    let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));
+    let dark = modules.filter(|(x, y)| code.get_module(*x, *y));
+    let path = String::from_iter(dark.map(|(x, y)| format!("M{x} {y}h1v1h-1z")));
+    // Scanners need a margin of four modules.
+    let view = format!("-4 -4 {0} {0}", code.size() + 8);
+    Ok(html! { svg.setup-qr viewBox=(view) role="img" aria-label=(label) { path d=(path) {} } })
+}
+
+fn tokens(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    let mut tokens = office
+        .wait(office.hq.tokens(String::new(), LISTED_MAX))?
+        .items;
+    tokens.retain(|it| it.revoked_ms.is_none() && it.expires_ms > cx.site.now.unix_ms);
+    tokens.sort_by_key(|it| (it.is_session, std::cmp::Reverse(it.created_ms)));
+    let mut table = table(cx, "tokens", "admin-tokens", "admin-access");
+    for token in current_page(cx, tokens) {
+        let scopes = TOKEN_SCOPES
+            .iter()
+            .filter(|it| token.scopes.contains(&it.0));
+        let scopes = Vec::from_iter(scopes.map(|it| t!(cx, it.1))).join(", ");
+        let access = DataCell::text(if token.is_session {
+            t!(cx, "admin-session")
+        } else {
+            scopes
+        });
+        let access = access.note(&t!(cx, "admin-expires", time = cx.when(token.expires_ms)));
+        table.row(row(
+            cx,
+            ("token", &token.id),
+            &token.name,
+            access,
+            token.region,
+        ));
+    }
+    let fields = html! {
+        (field(cx, "name", t!(cx, "admin-program")))
+        fieldset {
+            legend { (t!(cx, "admin-access")) }
+            @for (scope, label) in TOKEN_SCOPES { (field(cx, &scope.to_string(), t!(cx, label)).checkbox(scope == AccessScope::Read)) }
+        }
+        (region_field(cx)?)
+        (field(cx, "days", t!(cx, "admin-days")).integer().value(90))
+    };
+    list_page(cx, &table, &t!(cx, "admin-add-token"), fields)
+}
+
+fn add_token(cx: &Cx) -> PageResult {
+    let (office, name, region) = (ChainOffice::of(cx), read_name(cx, "._-@"), read_region(cx));
+    let scopes = TOKEN_SCOPES
+        .iter()
+        .map(|it| it.0)
+        .filter(|it| cx.has(&it.to_string()));
+    let scopes = std::collections::BTreeSet::from_iter(scopes);
+    if scopes.is_empty() {
+        cx.reject("read", t!(cx, "admin-no-scope"));
+    }
+    let (Some(name), Some(days), false) = (name, cx.read_integer("days", 1, 366), cx.has_errors())
+    else {
+        return tokens(cx);
+    };
+    let request = HqTokenRequest {
+        name,
+        scopes,
+        region,
+        days: days as u32,
+    };
+    let issued = office.wait(office.hq.create_token(
+        &actor(cx),
+        request,
+        random_bytes()?,
+        now_ms(),
+    ));
+    let Some(issued) = cx.attempt("name", issued)? else {
+        return tokens(cx);
+    };
+    let hint = html! { p { (t!(cx, "admin-token-hint")) } };
+    secret_page(
+        cx,
+        &issued.token.name,
+        hint,
+        &issued.secret,
+        "/admin/tokens",
+    )
+}
+
+fn alerts(cx: &Cx) -> PageResult {
+    let (office, is_webhook) = (ChainOffice::of(cx), cx.param("kind") == "webhook");
+    let mut table = table(cx, "destinations", "admin-alerts", "admin-send-to")
+        .when_empty(t!(cx, "admin-no-alerts"));
+    for one in current_page(
+        cx,
+        office.wait(office.hq.alert_destinations(None, None))?.items,
+    ) {
+        let target = match one.destination.channel {
+            AlertChannel::Email { to, .. } => to.join(", "),
+            // The path of a webhook often is a secret.
+            AlertChannel::Webhook { url, .. } => {
+                url.split('/').nth(2).unwrap_or_default().to_owned()
+            }
+        };
+        let target = DataCell::text(target).note(&one.error.unwrap_or_default());
+        table.row(row(
+            cx,
+            ("alert", &one.name),
+            &one.name,
+            target,
+            one.destination.region,
+        ));
+    }
+    let security = [
+        ("starttls", "STARTTLS".to_owned()),
+        ("tls", "TLS".to_owned()),
+        ("none", t!(cx, "admin-unencrypted")),
+    ];
+    let fields = html! {
+        .tabs {
+            (widgets::tab(&cx.here(&[("kind", "")]), &t!(cx, "admin-email"), None, !is_webhook))
+            (widgets::tab(&cx.here(&[("kind", "webhook")]), "Webhook", None, is_webhook))
+        }
+        .cols { (field(cx, "name", t!(cx, "admin-name"))) (region_field(cx)?) }
+        @if is_webhook { (field(cx, "to", "URL".to_owned())) } @else {
+            (field(cx, "to", t!(cx, "admin-send-to")).hint(t!(cx, "admin-send-to-hint")))
+            (field(cx, "from", t!(cx, "admin-from")).kind("email"))
+            .cols { (field(cx, "server", t!(cx, "admin-server"))) (field(cx, "port", t!(cx, "admin-port")).integer().value(587)) }
+            (field(cx, "security", t!(cx, "admin-security")).select(security.map(|it| (it.0.to_owned(), it.1)).into()))
+            .cols {
+                (field(cx, "user", t!(cx, "sign-in-name")))
+                (field(cx, "password", t!(cx, "sign-in-password")).kind("password").autocomplete("new-password"))
+            }
+        }
+    };
+    list_page(cx, &table, &t!(cx, "admin-add-alert"), fields)
+}
+
+fn read_channel(cx: &Cx) -> Option<AlertChannel> {
+    if cx.param("kind") == "webhook" {
+        return Some(AlertChannel::Webhook {
+            url: cx.read_text("to", TEXT_CHARS_MAX)?,
+            feeds: Vec::new(),
+        });
+    }
+    let address = |text: &str| catalog::is_email(text.trim()).then(|| text.trim().to_owned());
+    let to = cx.read("to", t!(cx, "admin-bad-email"), |text| {
+        text.split(',').map(address).collect()
+    });
+    let from = cx.read("from", t!(cx, "admin-bad-email"), address);
+    let (server, port) = (
+        cx.read_text("server", TEXT_CHARS_MAX),
+        cx.read_integer("port", 1, u16::MAX.into()),
+    );
+    let security = match cx.param("security") {
+        "tls" => MailSecurity::Tls,
+        "none" => MailSecurity::None,
+        _ => MailSecurity::Starttls,
+    };
+    let server = MailServer {
+        server: server?,
+        port: port? as u16,
+        security,
+        from: from?,
+        user: cx.param("user").to_owned(),
+    };
+    Some(AlertChannel::Email { server, to: to? })
+}
+
+fn add_destination(cx: &Cx) -> PageResult {
+    let (office, region) = (ChainOffice::of(cx), read_region(cx));
+    let (Some(name), Some(channel), false) =
+        (read_name(cx, "-"), read_channel(cx), cx.has_errors())
+    else {
+        return alerts(cx);
+    };
+    let password = cx
+        .posted("password")
+        .filter(|it| !it.is_empty())
+        .map(str::to_owned);
+    let saved = office.wait(office.services.save_destination(
+        &actor(cx),
+        &name,
+        AlertDestination { channel, region },
+        password,
+    ));
+    match cx.attempt(if cx.has("server") { "server" } else { "to" }, saved)? {
+        None => alerts(cx),
+        Some(None) => cx.done(&cx.url("/admin/alerts", &[]), &t!(cx, "admin-alert-saved")),
+        Some(Some(secret)) => secret_page(
+            cx,
+            &name,
+            html! { p { (t!(cx, "admin-webhook-hint")) } },
+            &secret,
+            "/admin/alerts",
+        ),
+    }
+}
+
+fn list_url(cx: &Cx) -> String {
+    match cx.param("kind") {
+        "token" => cx.url("/admin/tokens", &[]),
+        "alert" => cx.url("/admin/alerts", &[]),
+        _ => cx.url("/admin", &[]),
+    }
+}
+
+fn confirm_removal(cx: &Cx) -> PageResult {
+    let (office, mut name) = (ChainOffice::of(cx), cx.param("id").to_owned());
+    if cx.param("kind") == "token" {
+        let mut tokens = office
+            .wait(office.hq.tokens(String::new(), LISTED_MAX))?
+            .items
+            .into_iter();
+        name = tokens
+            .find(|it| it.id == name)
+            .ok_or(OfficeError::NotFound)?
+            .name;
+    }
+    let fields = html! { p { (t!(cx, "admin-remove-warning")) } (form::buttons(cx, &t!(cx, "admin-remove"), &list_url(cx))) };
+    let body = html! { .card.pad { (form::post(&cx.here(&[]), fields)) } };
+    cx.page(&t!(cx, "admin-remove-title", name = name), html! {}, body)
+}
+
+fn remove(cx: &Cx) -> PageResult {
+    let (office, actor, id) = (ChainOffice::of(cx), actor(cx), cx.param("id").to_owned());
+    match cx.param("kind") {
+        "user" => office.wait(office.hq.remove_operator(&actor, id, now_ms())),
+        "token" => office.wait(office.hq.revoke_token(&actor, id, now_ms())),
+        "alert" => office.wait(office.hq.remove_alert_destination(&actor, &id, now_ms())),
+        _ => Err(OfficeError::NotFound),
+    }?;
+    cx.done(&list_url(cx), &t!(cx, "admin-removed"))
+}
+
+fn limit_text(office: &ChainOffice) -> OfficeResult<String> {
+    let limit = office.wait(office.hq.approval_limit())?;
+    Ok(limit.map(|it| it.to_string()).unwrap_or_default())
+}
+
+fn approvals(cx: &Cx) -> PageResult {
+    let limit = field(cx, "limit", t!(cx, "admin-limit"))
+        .integer()
+        .hint(t!(cx, "admin-limit-hint"));
+    let fields = html! { (limit.value(limit_text(ChainOffice::of(cx))?)) };
+    page(
+        cx,
+        html! { .card { (post_form(cx, fields, &t!(cx, "form-save"))) } },
+    )
+}
+
+fn set_limit(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    let limit = cx
+        .has("limit")
+        .then(|| cx.read_integer("limit", 1, hq::PUBLICATION_RECORDS_MAX as i64));
+    if cx.has_errors() {
+        return approvals(cx);
+    }
+    let undo = cx.url(&cx.path, &[("limit", &limit_text(office)?)]);
+    office.wait(office.hq.set_approval_limit(
+        actor(cx),
+        limit.flatten().map(i64::unsigned_abs),
+        now_ms(),
+    ))?;
+    cx.done_with_undo(&cx.url(&cx.path, &[]), &t!(cx, "admin-saved"), &undo)
+}
+
+fn audit_log(cx: &Cx) -> PageResult {
+    let (office, (offset, limit)) = (ChainOffice::of(cx), cx.paging());
+    let last = office
+        .wait(office.hq.audit_length())?
+        .saturating_sub(offset as u64);
+    let after = last.saturating_sub(limit as u64);
+    let mut table = DataTable::new(cx, "audit", t!(cx, "admin-audit"))
+        .paged()
+        .column(t!(cx, "admin-time"))
+        .column(t!(cx, "admin-user"))
+        .column(t!(cx, "admin-action"));
+    let records = office
+        .wait(office.hq.audit_log(after, (last - after) as usize))?
+        .items;
+    for record in records.into_iter().rev() {
+        let action = DataCell::new(
+            html! { (record.action) },
+            format!("{}: {}", record.action, record.detail),
+        );
+        table.row(vec![
+            DataCell::time(cx, record.at_ms),
+            DataCell::text(record.actor),
+            action.note(&record.detail),
+        ]);
+    }
+    page(cx, html! { .card.audit-log { (table) } })
+}
+
+fn reports(cx: &Cx) -> PageResult {
+    let hint = html! { p { (t!(cx, "admin-rebuild-hint", scope = cx.site_name())) } };
+    page(
+        cx,
+        html! { .card { (post_form(cx, hint, &t!(cx, "admin-rebuild"))) } },
+    )
+}
+
+fn rebuild_reports(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    office.wait(office.hq.rebuild_reports(cx.site.scope.clone()))?;
+    cx.done(&cx.here(&[]), &t!(cx, "admin-rebuilding"))
+}

@@ -1,0 +1,196 @@
+//! The chain's problems that need a person. Stores that share a cause share an entry.
+
+use std::collections::BTreeMap;
+
+use hq::{AlertCause, Completeness, ScopeStore};
+use money::Money;
+use office::pages::attention::{AttentionHost, AttentionItem};
+use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
+use reports::{ReportFilter, ReportScope, SalesGroup};
+
+use crate::standings::{NAMED_MAX, Standings, is_offline, offline_text};
+use crate::stores::{finding_text, store_url};
+use crate::{ChainOffice, publishing, today};
+
+fn item(icon: Icon, title: String, detail: String, link: String) -> AttentionItem {
+    let id = format!("{}:{link}", icon.unicode());
+    AttentionItem {
+        id,
+        icon,
+        is_urgent: false,
+        title,
+        detail,
+        at_stake: None,
+        link: Some(link),
+        decisions: Vec::new(),
+    }
+}
+
+/// Returns the name of the only store or else their number, and a link to them.
+fn subject(cx: &Cx, stores: &[&ScopeStore], tab: &str) -> (String, String) {
+    match stores {
+        [only] => (only.name.clone(), store_url(cx, only.store)),
+        _ => (
+            t!(cx, "stores-count", count = stores.len()),
+            cx.url("/stores", &[("tab", tab)]),
+        ),
+    }
+}
+
+fn names(stores: &[&ScopeStore]) -> String {
+    let named = stores.iter().take(NAMED_MAX).map(|it| it.name.as_str());
+    Vec::from_iter(named.chain((stores.len() > NAMED_MAX).then_some("…"))).join(", ")
+}
+
+/// Estimates today's sales that have not arrived, from the same hours a week ago.
+fn unreported_sales(cx: &Cx, store: &ScopeStore) -> OfficeResult<Option<Money>> {
+    let before_now = |day| {
+        let filter = ReportFilter::new(&ReportScope::Store(store.store), day, day)
+            .in_currency(cx.currency());
+        let rows = cx.report(|db| {
+            reports::sales_before_hour(db, &filter, SalesGroup::Total, today::hour(cx))
+        });
+        rows.map(|rows| rows.first().map_or(0, |row| row.net.minor()))
+    };
+    let minor = before_now(today::week_ago(cx))?.saturating_sub(before_now(cx.site.today)?);
+    Ok((minor > 0).then(|| Money::from_minor(minor, cx.currency())))
+}
+
+fn offline(
+    cx: &Cx,
+    stores: &[ScopeStore],
+    standings: &Standings,
+) -> OfficeResult<Vec<AttentionItem>> {
+    let offline = Vec::from_iter(stores.iter().filter(|it| is_offline(cx, it, standings)));
+    if offline.len() > NAMED_MAX {
+        let title = t!(cx, "chain-many-offline", count = offline.len());
+        let item = item(
+            Icon::WifiOff,
+            title,
+            names(&offline),
+            subject(cx, &offline, "offline").1,
+        );
+        return Ok(vec![AttentionItem {
+            is_urgent: true,
+            ..item
+        }]);
+    }
+    let items = offline.into_iter().map(|store| {
+        let item = item(
+            Icon::WifiOff,
+            offline_text(cx, store),
+            t!(cx, "chain-offline-note"),
+            store_url(cx, store.store),
+        );
+        Ok(AttentionItem {
+            is_urgent: true,
+            at_stake: unreported_sales(cx, store)?,
+            ..item
+        })
+    });
+    items.collect()
+}
+
+/// Returns whether head office lacks part of the store's last business day.
+pub(crate) fn is_incomplete(store: &ScopeStore, standings: &Standings) -> bool {
+    let yesterday = standings.get(&store.store).and_then(|it| it.days.last());
+    yesterday.is_some_and(|it| matches!(it.status, Completeness::Partial | Completeness::Missing))
+}
+
+pub(crate) fn exceptions(store: &ScopeStore, standings: &Standings) -> u64 {
+    standings
+        .get(&store.store)
+        .map_or(0, |it| it.health.open_exceptions)
+}
+
+fn alerts(
+    office: &ChainOffice,
+    cx: &Cx,
+    stores: &[ScopeStore],
+) -> OfficeResult<Vec<AttentionItem>> {
+    let alerts = office.wait(
+        office
+            .hq
+            .alerts(cx.viewer.region.clone(), false, None, None),
+    )?;
+    let by_id = BTreeMap::from_iter(stores.iter().map(|it| (it.store, it)));
+    let items = alerts.items.iter().filter_map(|alert| {
+        let (icon, message) = match alert.cause {
+            // These are listed as soon as they occur, before an alert is due.
+            AlertCause::Silent | AlertCause::IncompleteDay { .. } => return None,
+            AlertCause::Publication => (Icon::Send, "chain-alert-publication"),
+            AlertCause::Clock => (Icon::Clock, "chain-alert-clock"),
+            AlertCause::Disk => (Icon::HardDrive, "chain-alert-disk"),
+            AlertCause::Journal => (Icon::TriangleAlert, "chain-alert-journal"),
+        };
+        let stores = Vec::from_iter(
+            alert
+                .remaining
+                .iter()
+                .filter_map(|id| by_id.get(id).copied()),
+        );
+        let link = store_url(cx, stores.first()?.store);
+        Some(item(icon, t!(cx, message), names(&stores), link))
+    });
+    Ok(items.collect())
+}
+
+impl AttentionHost for ChainOffice {
+    fn has_one_store(&self, cx: &Cx) -> OfficeResult<bool> {
+        Ok(self.stores(cx)?.len() == 1)
+    }
+
+    fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
+        let stores = self.stores(cx)?;
+        let standings = self.standings(&stores)?;
+        let mut items = offline(cx, &stores, &standings)?;
+        let incomplete = Vec::from_iter(stores.iter().filter(|it| is_incomplete(it, &standings)));
+        if let Some(first) = incomplete.first() {
+            let (subject, link) = subject(cx, &incomplete, "incomplete");
+            let reason = standings[&first.store]
+                .days
+                .last()
+                .and_then(|it| it.reasons.first());
+            let detail = reason
+                .filter(|_| incomplete.len() == 1)
+                .map_or_else(|| names(&incomplete), |it| finding_text(cx, it));
+            items.push(item(
+                Icon::CalendarX,
+                t!(cx, "chain-incomplete", stores = subject),
+                detail,
+                link,
+            ));
+        }
+        let troubled = Vec::from_iter(stores.iter().filter(|it| exceptions(it, &standings) > 0));
+        if !troubled.is_empty() {
+            let count = troubled
+                .iter()
+                .map(|it| exceptions(it, &standings))
+                .fold(0, u64::saturating_add);
+            let (subject, link) = subject(cx, &troubled, "problems");
+            let title = t!(cx, "chain-exceptions", count = count, stores = subject);
+            items.push(item(
+                Icon::Inbox,
+                title,
+                t!(cx, "chain-exceptions-note"),
+                link,
+            ));
+        }
+        items.extend(alerts(self, cx, &stores)?);
+        for draft in publishing::waiting(cx, &stores)? {
+            let link = cx.url("/publishing/draft", &[("id", &draft.id)]);
+            items.push(item(
+                Icon::Send,
+                t!(cx, "chain-approve", author = draft.author),
+                draft.title,
+                link,
+            ));
+        }
+        Ok(items)
+    }
+
+    /// Each entry links to its own page instead of offering decisions.
+    fn decide(&self, _: &Cx, _: &str, _: &str) -> OfficeResult<SavedChange> {
+        Err(OfficeError::NotFound)
+    }
+}

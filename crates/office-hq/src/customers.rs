@@ -1,0 +1,134 @@
+//! Customers at head office. Balances are the sums over the uploaded journals of all stores.
+
+use std::collections::BTreeMap;
+
+use catalog::{CustomerField, CustomerId};
+use hq::ChainCustomer;
+use ledger::CustomerRecord;
+use model::{Account, BearerCode};
+use money::Money;
+use office::pages::customers::{CustomerFile, CustomerHost};
+use office::{Cx, OfficeError, OfficeResult, t};
+use reports::ReportScope;
+
+use crate::{ChainOffice, actor, now_ms};
+
+/// The number of viewed customers in one audit record.
+const VIEWS_PER_RECORD: usize = 500;
+
+/// The directory belongs to the whole chain, so a user who is limited to a region can only look things up.
+fn require_chain(cx: &Cx) -> OfficeResult<()> {
+    cx.viewer
+        .region
+        .is_none()
+        .then_some(())
+        .ok_or(OfficeError::Forbidden)
+}
+
+/// Returns `None` if the accounts were never used.
+fn balance(cx: &Cx, accounts: &[Account]) -> OfficeResult<Option<i64>> {
+    let all = cx.report(|db| {
+        reports::balance_movements(db, &ReportScope::Chain, accounts, cx.currency())
+    })?;
+    Ok(all.iter().map(|it| it.amount).reduce(i64::saturating_add))
+}
+
+impl ChainOffice {
+    fn audit_access(&self, cx: &Cx, action: &'static str, detail: String) -> OfficeResult<()> {
+        self.wait(
+            self.hq
+                .audit_customer_access(action, detail, actor(cx), now_ms()),
+        )
+    }
+}
+
+impl CustomerHost for ChainOffice {
+    fn customer_records(
+        &self,
+        after: Option<&CustomerId>,
+        limit: usize,
+    ) -> OfficeResult<Vec<CustomerRecord>> {
+        let after = after.map(|id| id.0.clone()).unwrap_or_default();
+        self.wait(self.hq.customer_records_after(after, limit))
+    }
+
+    fn audit_customers(&self, cx: &Cx, customers: Vec<CustomerId>) -> OfficeResult<()> {
+        let numbers = Vec::from_iter(customers.into_iter().map(|id| id.0));
+        numbers
+            .chunks(VIEWS_PER_RECORD)
+            .try_for_each(|part| self.audit_access(cx, "view-customers", part.join(" ")))
+    }
+
+    fn customer_file(&self, cx: &Cx, id: &CustomerId) -> OfficeResult<Option<CustomerFile>> {
+        let Some(ChainCustomer {
+            mut customer,
+            numbers,
+            history,
+        }) = self.wait(self.hq.chain_customer(id.clone(), cx.currency()))?
+        else {
+            return Ok(None);
+        };
+        self.audit_customers(cx, vec![customer.id.clone()])?;
+        customer.tier = customer
+            .tier
+            .max(cx.site.settings.tiers.tier_for(history.spent_minor));
+        let sum = |account: fn(CustomerId) -> Account| {
+            balance(cx, &Vec::from_iter(numbers.iter().cloned().map(account)))
+        };
+        Ok(Some(CustomerFile {
+            customer,
+            receipts: history.receipts,
+            spent: Money::from_minor(history.spent_minor, cx.currency()),
+            points: sum(Account::Points)?.unwrap_or(0),
+            owed: Money::from_minor(sum(Account::Receivable)?.unwrap_or(0), cx.currency()),
+            numbers,
+        }))
+    }
+
+    fn save_customer(
+        &self,
+        cx: &Cx,
+        id: &CustomerId,
+        is_new: bool,
+        fields: BTreeMap<CustomerField, String>,
+    ) -> OfficeResult<()> {
+        require_chain(cx)?;
+        let is_saved =
+            self.wait(
+                self.hq
+                    .save_customer(id.clone(), is_new, fields, actor(cx), now_ms()),
+            )?;
+        is_saved
+            .then_some(())
+            .ok_or_else(|| OfficeError::Invalid(t!(cx, "customers-number-taken")))
+    }
+
+    fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
+        require_chain(cx)?;
+        self.wait(
+            self.hq
+                .merge_customers(from.clone(), into.clone(), actor(cx), now_ms()),
+        )
+    }
+
+    fn erase_customer(&self, cx: &Cx, id: &CustomerId, _: String) -> OfficeResult<()> {
+        require_chain(cx)?;
+        // A merged number keeps its own copy of the details.
+        let found = self.wait(self.hq.chain_customer(id.clone(), cx.currency()))?;
+        let mut numbers = found.into_iter().flat_map(|it| it.numbers).rev();
+        numbers
+            .try_for_each(|number| self.wait(self.hq.erase_customer(number, &actor(cx), now_ms())))
+    }
+
+    fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {
+        require_chain(cx)?;
+        self.audit_access(cx, "export-customers", summary)
+    }
+
+    fn gift_card_balance(&self, cx: &Cx, number: &BearerCode) -> OfficeResult<Option<Money>> {
+        // The audit log reveals anyone who guesses numbers.
+        self.audit_access(cx, "check-gift-card", String::new())?;
+        let minor = balance(cx, &[Account::GiftCard(number.clone())])?;
+        Ok(minor.map(|minor| Money::from_minor(minor, cx.currency())))
+    }
+}

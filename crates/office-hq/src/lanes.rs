@@ -1,0 +1,33 @@
+//! The state of a store's lanes, according to its latest heartbeat.
+
+use hq::LaneContactState;
+use office::pages::lanes::{LaneAvailability, LaneOverview, LanesHost};
+use office::{Cx, OfficeResult};
+use reports::ReportScope;
+
+use crate::{ChainOffice, now_ms};
+
+impl LanesHost for ChainOffice {
+    fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
+        let ReportScope::Store(store) = cx.site.scope else {
+            return Ok(Vec::new());
+        };
+        let lanes = self.wait(self.hq.health_of_lanes(store, now_ms()))?;
+        let lanes = lanes.into_iter().map(|lane| LaneOverview {
+            lane: lane.lane,
+            number: lane.number,
+            name: lane.name,
+            state: match lane.state {
+                LaneContactState::Running => LaneAvailability::Running,
+                LaneContactState::SwitchedOff => LaneAvailability::SwitchedOff,
+                LaneContactState::Unreachable => LaneAvailability::Unreachable,
+                LaneContactState::Unknown => LaneAvailability::Unknown,
+            },
+            is_serving: false,
+            release: lane.release,
+            unreplicated_sales: lane.unreplicated_sales,
+            faults: lane.faults,
+        });
+        Ok(lanes.collect())
+    }
+}

@@ -1,0 +1,185 @@
+//! The back office at head office: the host of the shared pages, and the pages that only a chain has.
+//!
+//! Every request has a scope, which is the chain, a region or a store. It is checked against the user's region
+//! once, and pages then show only the stores in it. All state is in the database. A process keeps only caches.
+
+mod accounting;
+mod admin;
+mod attention;
+mod changes;
+mod customers;
+mod items;
+mod lanes;
+mod publishing;
+mod receipts;
+mod records;
+mod scope;
+mod sign_in;
+mod staff;
+mod standings;
+mod stock;
+mod stores;
+mod today;
+
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use axum::extract::Request;
+use hq::{HeadOffice, HqError};
+use hq_http::{HqPeer, HqServices};
+use i18n::Texts;
+use model::BusinessDay;
+use office::{
+    ClientInfo, Cx, OfficeChange, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange,
+    Site, SiteRecords, Viewer,
+};
+use reports::ReportDb;
+use tokio::runtime::Handle;
+
+use scope::publish_scope;
+
+/// The messages of the chain's pages.
+pub static TEXTS: Texts = Texts::new([
+    include_str!("../texts/en.ftl"),
+    include_str!("../texts/de.ftl"),
+    include_str!("../texts/fr.ftl"),
+    include_str!("../texts/es.ftl"),
+]);
+
+/// The host of the pages at head office.
+pub struct ChainOffice {
+    hq: HeadOffice,
+    services: HqServices,
+    runtime: Handle,
+    records: records::RecordCache,
+    stock: stock::StockCache,
+    standings: Arc<standings::StandingCache>,
+}
+
+/// Builds the pages for [`hq_http::HqConfig::pages`]. It must be called within the server's runtime.
+pub fn pages(services: HqServices) -> axum::Router {
+    let office = ChainOffice {
+        hq: services.hq().clone(),
+        runtime: Handle::current(),
+        records: Default::default(),
+        stock: Default::default(),
+        standings: standings::StandingCache::start(services.clone()),
+        services,
+    };
+    office::router(Arc::new(office)).layer(axum::middleware::map_request(add_client_info))
+}
+
+async fn add_client_info(mut request: Request) -> Request {
+    if let Some(&HqPeer { address, is_tls }) = request.extensions().get() {
+        let address = address.ip().to_canonical();
+        request
+            .extensions_mut()
+            .insert(ClientInfo { address, is_tls });
+    }
+    request
+}
+
+impl ChainOffice {
+    fn of(cx: &Cx) -> &ChainOffice {
+        cx.host_as()
+    }
+
+    /// Blocks until head office has answered.
+    fn wait<T>(&self, call: impl Future<Output = Result<T, HqError>>) -> OfficeResult<T> {
+        self.runtime.block_on(call).map_err(office_error)
+    }
+}
+
+fn office_error(error: HqError) -> OfficeError {
+    match error {
+        HqError::NotFound(_) | HqError::UnknownStore(_) | HqError::UnknownLane { .. } => {
+            OfficeError::NotFound
+        }
+        HqError::Forbidden(_) | HqError::Unauthenticated(_) => OfficeError::Forbidden,
+        HqError::Invalid(_) | HqError::Conflict(_) | HqError::BadPublication(_) => {
+            OfficeError::invalid(error)
+        }
+        _ => OfficeError::unavailable(error),
+    }
+}
+
+/// Returns the user's name in the audit log.
+fn actor(cx: &Cx) -> String {
+    format!("user:{}", cx.viewer.id)
+}
+
+fn now_ms() -> u64 {
+    u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0)
+}
+
+fn random_bytes<const N: usize>() -> OfficeResult<[u8; N]> {
+    let mut bytes = [0; N];
+    getrandom::fill(&mut bytes).map_err(OfficeError::unavailable)?;
+    Ok(bytes)
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Returns the rows that belong on the current page of a table.
+fn current_page<T>(cx: &Cx, rows: impl IntoIterator<Item = T>) -> Vec<T> {
+    let (offset, limit) = cx.paging();
+    rows.into_iter().skip(offset).take(limit).collect()
+}
+
+impl OfficeHost for ChainOffice {
+    fn routes(&self) -> Vec<PageRoute> {
+        let areas = [
+            admin::routes(),
+            publishing::routes(),
+            scope::routes(),
+            sign_in::routes(),
+            stores::routes(),
+            today::routes(),
+        ];
+        areas.concat()
+    }
+
+    fn has_name(&self, name: &str) -> bool {
+        let url = self.services.address().url().parse::<axum::http::Uri>();
+        url.is_ok_and(|url| url.host() == Some(name))
+    }
+
+    fn cookie_name(&self) -> String {
+        // The processes of one head office share their public URL.
+        let hash = blake3::hash(self.services.address().url().as_bytes());
+        format!("lanemesh-hq-{:.8}", hash.to_hex())
+    }
+
+    fn authenticate(&self, token: &str) -> OfficeResult<Option<Viewer>> {
+        sign_in::authenticate(self, token)
+    }
+
+    fn site(&self, viewer: Option<&Viewer>, scope: Option<&str>) -> OfficeResult<Site> {
+        scope::site(self, viewer, scope)
+    }
+
+    fn report(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()> {
+        self.hq.report_blocking(query).map_err(office_error)
+    }
+
+    fn missing(&self, cx: &Cx, _: BusinessDay, last: BusinessDay) -> OfficeResult<Vec<String>> {
+        standings::missing(self, cx, last)
+    }
+
+    fn records(&self, cx: &Cx) -> OfficeResult<Arc<SiteRecords>> {
+        Ok(self.current_records(cx)?.site)
+    }
+
+    fn submit(&self, cx: &Cx, change: OfficeChange) -> OfficeResult<SavedChange> {
+        changes::submit(self, cx, change)
+    }
+
+    fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
+        match change.split_once(':') {
+            Some(("draft", id)) => changes::undo_draft(self, cx, id),
+            Some(("publication", number)) => changes::withdraw(self, cx, number),
+            _ => Err(OfficeError::NotFound),
+        }
+    }
+}

@@ -1,0 +1,25 @@
+//! Reads receipts from head office's copies of the journals.
+
+use ledger::{Entry, Seq};
+use model::{LaneId, StoreId};
+use office::pages::receipts::ReceiptHost;
+use office::{Cx, OfficeError, OfficeResult, t};
+
+use crate::ChainOffice;
+
+impl ReceiptHost for ChainOffice {
+    fn journal_page(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+        limit: usize,
+    ) -> OfficeResult<Vec<Entry>> {
+        let page = self.wait(self.hq.lane_entries(store, lane, from, limit))?;
+        Ok(page.entries.iter().map(|it| it.to_entry(lane)).collect())
+    }
+
+    fn send_receipt(&self, cx: &Cx, _: &str, _: Option<&str>) -> OfficeResult<String> {
+        Err(OfficeError::Invalid(t!(cx, "receipts-store-only")))
+    }
+}

@@ -1,0 +1,223 @@
+//! Decides which stores a request may see, and lets the user choose among them.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use catalog::{Settings, fold_text};
+use hq::{PublishScope, ScopeStore, StoreCondition};
+use jiff::Timestamp;
+use jiff::tz::TimeZone;
+use ledger::StoreId;
+use maud::html;
+use model::LocalTime;
+use office::widgets::{Tint, list_row, mark};
+use office::{
+    Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, Site, Viewer, form, t,
+};
+use reports::ReportScope;
+
+use crate::{ChainOffice, current_page, now_ms};
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![PageRoute::get("/scope", Permit::View, picker)]
+}
+
+pub(crate) fn publish_scope(cx: &Cx) -> PublishScope {
+    match &cx.site.scope {
+        ReportScope::Chain => PublishScope::Chain,
+        ReportScope::Region(region) => PublishScope::Region(region.clone()),
+        ReportScope::Store(store) => PublishScope::Store(*store),
+    }
+}
+
+/// Returns the largest scope that a user may see.
+pub(crate) fn widest(viewer: &Viewer) -> PublishScope {
+    viewer
+        .region
+        .clone()
+        .map_or(PublishScope::Chain, PublishScope::Region)
+}
+
+/// Returns the scopes that contain a store.
+pub(crate) fn scopes_of(store: &ScopeStore) -> [PublishScope; 3] {
+    let region = PublishScope::Region(store.region.clone());
+    [
+        PublishScope::Chain,
+        region,
+        PublishScope::Store(store.store),
+    ]
+}
+
+/// Returns the current scope, and every scope that contains one of `stores`.
+pub(crate) fn overlapping(cx: &Cx, stores: &[ScopeStore]) -> BTreeSet<PublishScope> {
+    stores
+        .iter()
+        .flat_map(scopes_of)
+        .chain([publish_scope(cx)])
+        .collect()
+}
+
+pub(crate) fn scope_name(cx: &Cx, scope: &PublishScope, stores: &[ScopeStore]) -> String {
+    match scope {
+        PublishScope::Chain => t!(cx, "nav-all-stores"),
+        PublishScope::Region(region) => region.clone(),
+        PublishScope::Store(id) => {
+            let store = stores.iter().find(|store| store.store == *id);
+            store.map_or_else(|| id.to_string(), |store| store.name.clone())
+        }
+    }
+}
+
+impl ChainOffice {
+    /// Returns the stores in the request's scope, ordered by name.
+    pub(crate) fn stores(&self, cx: &Cx) -> OfficeResult<Vec<ScopeStore>> {
+        cx.once(|| self.wait(self.hq.stores_in(publish_scope(cx))))
+    }
+
+    /// Returns a store that a parameter names. A store outside the request's scope is not found.
+    pub(crate) fn store(&self, cx: &Cx, store: StoreId) -> OfficeResult<ScopeStore> {
+        let found = self
+            .wait(self.hq.stores_in(PublishScope::Store(store)))?
+            .pop();
+        let found = found.filter(|store| scopes_of(store).contains(&publish_scope(cx)));
+        found.ok_or(OfficeError::NotFound)
+    }
+
+    /// Returns whether a scope lies entirely within the user's part of the chain.
+    pub(crate) fn covers(&self, viewer: &Viewer, scope: &PublishScope) -> OfficeResult<bool> {
+        Ok(match (&viewer.region, scope) {
+            (None, _) => true,
+            (Some(_), PublishScope::Chain) => false,
+            (Some(own), PublishScope::Region(region)) => own == region,
+            (Some(_), PublishScope::Store(store)) => {
+                self.wait(self.hq.region_of_store(*store))? == viewer.region
+            }
+        })
+    }
+
+    /// Returns the settings that determine how amounts and times are shown. They are those of the first store
+    /// with the most common currency.
+    fn display_settings(&self, stores: &[ScopeStore]) -> OfficeResult<Settings> {
+        let mut counts = BTreeMap::<_, usize>::new();
+        for store in stores {
+            *counts.entry(&store.currency).or_default() += usize::from(!store.currency.is_empty());
+        }
+        let Some(store) = stores.iter().rev().max_by_key(|it| counts[&it.currency]) else {
+            return Ok(Settings::default());
+        };
+        let mut own = self
+            .wait(self.hq.store_settings(store.store))?
+            .unwrap_or_default();
+        own.currency = store.currency.parse().unwrap_or(own.currency);
+        own.day_starts_at_hour = own.day_starts_at_hour.min(23);
+        if !store.time_zone.is_empty() {
+            own.time_zone.clone_from(&store.time_zone);
+        }
+        if stores.len() == 1 {
+            return Ok(own);
+        }
+        Ok(Settings {
+            currency: own.currency,
+            time_zone: own.time_zone,
+            language: own.language,
+            country: own.country,
+            day_starts_at_hour: own.day_starts_at_hour,
+            ..Settings::default()
+        })
+    }
+}
+
+pub(crate) fn site(
+    office: &ChainOffice,
+    viewer: Option<&Viewer>,
+    requested: Option<&str>,
+) -> OfficeResult<Site> {
+    let (mut scope, mut stores) = (PublishScope::Chain, Vec::new());
+    if let Some(viewer) = viewer {
+        let requested = requested.map_or(Ok(widest(viewer)), str::parse);
+        scope = requested.map_err(|_| OfficeError::NotFound)?;
+        if !office.covers(viewer, &scope)? {
+            return Err(OfficeError::Forbidden);
+        }
+        stores = office.wait(office.hq.stores_in(scope.clone()))?;
+    }
+    let (scope, name) = match scope {
+        PublishScope::Chain => (ReportScope::Chain, String::new()),
+        PublishScope::Region(region) => (ReportScope::Region(region.clone()), region),
+        PublishScope::Store(id) => {
+            let store = stores.first().ok_or(OfficeError::NotFound)?;
+            (ReportScope::Store(id), store.name.clone())
+        }
+    };
+    let settings = office.display_settings(&stores)?;
+    let zone = TimeZone::get(&settings.time_zone).unwrap_or(TimeZone::UTC);
+    let now = LocalTime {
+        unix_ms: now_ms(),
+        offset_minutes: zone.to_offset(Timestamp::now()).seconds() / 60,
+    };
+    let total = stores.len();
+    stores.retain(|store| !store.is_in_contact(now.unix_ms));
+    let away = office.standings(&stores)?;
+    let closed = away
+        .values()
+        .filter(|it| it.health.activity == StoreCondition::Closed);
+    Ok(Site {
+        scope,
+        name,
+        is_head_office: true,
+        now,
+        today: now.business_day_starting_at(settings.day_starts_at_hour),
+        settings: Arc::new(settings),
+        connected: total - stores.len(),
+        expected: total - closed.count(),
+    })
+}
+
+fn picker(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    let stores = office.wait(office.hq.stores_in(widest(&cx.viewer)))?;
+    let mut groups = BTreeMap::from([(widest(&cx.viewer), 0)]);
+    for store in &stores {
+        let [chain, region, _] = scopes_of(store);
+        groups.entry(chain).and_modify(|count| *count += 1);
+        if !store.region.is_empty() {
+            *groups.entry(region).or_default() += 1;
+        }
+    }
+    let groups = groups.into_iter().map(|(scope, count)| {
+        let note = t!(cx, "stores-count", count = count);
+        (scope_name(cx, &scope, &[]), note, Icon::Map, scope)
+    });
+    let stores = stores.into_iter().map(|it| {
+        (
+            it.name,
+            it.region,
+            Icon::Store,
+            PublishScope::Store(it.store),
+        )
+    });
+    let wanted = fold_text(cx.param("q"));
+    let choices = groups
+        .chain(stores)
+        .filter(|(name, note, ..)| fold_text(&format!("{name} {note}")).contains(&wanted));
+    let mut choices = current_page(cx, choices);
+    let has_more = choices.len() == cx.paging().1 && choices.pop().is_some();
+    let back = cx.back("/");
+    let path = back.split('?').next().unwrap_or("/");
+    let body = html! {
+        .card {
+            .toolbar { (form::search(cx, &t!(cx, "stores-search"), &["back"])) }
+            #results {
+                .list {
+                    @for (name, note, symbol, scope) in &choices {
+                        @let tint = if *scope == publish_scope(cx) { Tint::Info } else { Tint::Plain };
+                        (list_row(&cx.url(path, &[("scope", &scope.to_string())]), mark(tint, *symbol), name, note, html! {}))
+                    }
+                }
+                @if choices.is_empty() { p.empty { (t!(cx, "table-empty")) } }
+                @if has_more || cx.has("page") { .table-foot { (office::table::pager(cx, has_more)) } }
+            }
+        }
+    };
+    cx.page(&t!(cx, "stores-choose"), html! {}, body)
+}

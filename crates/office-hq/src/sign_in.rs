@@ -1,0 +1,108 @@
+//! Signs operators in and out. A browser's session is the same kind of token that `lanemesh hq login` gets.
+
+use hq::{ADMIN_SESSION_NAME, AccessScope, HqToken};
+use maud::html;
+use office::form::{self, field};
+use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, Viewer, t};
+
+use crate::{ChainOffice, actor, now_ms};
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/sign-in", Permit::Public, page),
+        PageRoute::post("/sign-in", Permit::Public, sign_in),
+        PageRoute::get("/sign-in/link", Permit::Public, follow_link),
+        PageRoute::post("/sign-out", Permit::View, sign_out),
+    ]
+}
+
+fn session(office: &ChainOffice, secret: &str) -> OfficeResult<Option<HqToken>> {
+    let token = office.wait(office.hq.find_token(secret, now_ms()))?;
+    Ok(token.filter(|token| token.is_session))
+}
+
+fn permits(scope: &AccessScope) -> &'static [Permit] {
+    match scope {
+        AccessScope::Read => &[Permit::View, Permit::Reports],
+        AccessScope::Journals => &[Permit::Customers],
+        AccessScope::Publish => &[Permit::Edit, Permit::Costs],
+        AccessScope::Stores => &[Permit::Manage, Permit::Stock],
+        AccessScope::Metrics => &[],
+        AccessScope::Admin => &[Permit::Admin],
+    }
+}
+
+pub(crate) fn authenticate(office: &ChainOffice, secret: &str) -> OfficeResult<Option<Viewer>> {
+    Ok(session(office, secret)?.map(|token| Viewer {
+        id: token.name.clone(),
+        name: token.name,
+        role: match token.scopes.last() {
+            Some(AccessScope::Admin) => "role-admin",
+            Some(AccessScope::Stores) => "role-manager",
+            Some(AccessScope::Publish) => "role-publisher",
+            _ => "role-viewer",
+        },
+        permits: token.scopes.iter().flat_map(permits).copied().collect(),
+        region: token.region,
+        token: secret.to_owned(),
+    }))
+}
+
+fn page(cx: &Cx) -> PageResult {
+    let fields = html! {
+        (field(cx, "name", t!(cx, "sign-in-name")).autocomplete("username").autofocus())
+        (field(cx, "password", t!(cx, "sign-in-password")).kind("password").autocomplete("current-password"))
+        (field(cx, "code", t!(cx, "sign-in-code")).integer().autocomplete("one-time-code").hint(t!(cx, "sign-in-code-hint")))
+        (form::buttons(cx, &t!(cx, "sign-in-button"), ""))
+    };
+    let body = html! {
+        (form::post(&cx.url("/sign-in", &[("back", cx.param("back"))]), fields))
+        small { (t!(cx, "sign-in-first")) " " code { "lanemesh hq link" } }
+    };
+    cx.plain_page(&t!(cx, "sign-in-title"), body)
+}
+
+fn enter(cx: &Cx, secret: &str, token: &HqToken) -> PageResult {
+    let seconds = token.expires_ms.saturating_sub(now_ms()) / 1000;
+    Ok(cx.set_cookie(
+        cx.redirect(&cx.back("/"))?,
+        &cx.host.cookie_name(),
+        secret,
+        seconds,
+    ))
+}
+
+fn sign_in(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    let (name, code) = (cx.param("name").to_lowercase(), cx.param("code").to_owned());
+    let password = cx.posted("password").unwrap_or_default().to_owned();
+    match office.wait(office.services.sign_in(name, password, code)) {
+        Ok(issued) => enter(cx, &issued.secret, &issued.token),
+        Err(OfficeError::Forbidden) => {
+            cx.reject("", t!(cx, "sign-in-refused"));
+            page(cx)
+        }
+        Err(error) => Err(error),
+    }
+}
+
+/// Accepts a link from `lanemesh hq link`, but only on head office's own machine.
+fn follow_link(cx: &Cx) -> PageResult {
+    match session(ChainOffice::of(cx), cx.param("token"))? {
+        Some(token) if token.name == ADMIN_SESSION_NAME && cx.client.address.is_loopback() => {
+            enter(cx, cx.param("token"), &token)
+        }
+        _ => {
+            cx.reject("", t!(cx, "sign-in-bad-link"));
+            page(cx)
+        }
+    }
+}
+
+fn sign_out(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    if let Some(token) = session(office, &cx.viewer.token)? {
+        office.wait(office.hq.revoke_token(&actor(cx), token.id, now_ms()))?;
+    }
+    Ok(cx.set_cookie(cx.redirect("/sign-in")?, &cx.host.cookie_name(), "", 0))
+}

@@ -1,0 +1,88 @@
+//! The stock that the scope's stores have reported.
+
+use std::sync::{Arc, Mutex};
+use std::time::{Duration, Instant};
+
+use api::StockList;
+use model::{BusinessDay, StockDayTotals};
+use office::pages::stock::{ItemStock, SiteStock, StockHost};
+use office::{Cx, OfficeResult};
+use reports::ReportScope;
+
+use crate::{ChainOffice, lock};
+
+const SCOPES_KEPT: usize = 16;
+/// A sum is kept this many times as long as it took, which limits the load that a large chain causes.
+const LIFETIME_FACTOR: u32 = 30;
+const LIFETIME_MIN: Duration = Duration::from_secs(2);
+
+/// The latest sums and the times at which they expire, oldest first.
+#[derive(Default)]
+pub(crate) struct StockCache(Mutex<Vec<(ReportScope, Instant, Arc<SiteStock>)>>);
+
+impl ChainOffice {
+    fn load_stock(&self, cx: &Cx) -> OfficeResult<SiteStock> {
+        let (scope, mut stock) = (&cx.site.scope, SiteStock::default());
+        for sum in self.wait(self.hq.summed_stock(scope.clone(), cx.currency()))? {
+            let level = ItemStock {
+                milli: Some(sum.milli),
+                daily_milli: sum.daily_milli,
+                cost: sum.cost,
+                ..ItemStock::default()
+            };
+            stock.items.insert(sum.item, level);
+        }
+        stock.add_incoming(&self.wait(self.hq.open_stock_transfers(scope.clone(), false))?);
+        if let ReportScope::Store(_) = scope {
+            cx.report(|db| stock.find_increases(db, scope, cx.site.today))?;
+        }
+        Ok(stock)
+    }
+}
+
+impl StockHost for ChainOffice {
+    fn stock(&self, cx: &Cx) -> OfficeResult<Arc<SiteStock>> {
+        let (scope, started) = (&cx.site.scope, Instant::now());
+        if let Some((.., stock)) = lock(&self.stock.0)
+            .iter()
+            .find(|it| it.0 == *scope && it.1 > started)
+        {
+            return Ok(stock.clone());
+        }
+        let stock = Arc::new(self.load_stock(cx)?);
+        let expires = started + (started.elapsed() * LIFETIME_FACTOR).max(LIFETIME_MIN);
+        let mut cache = lock(&self.stock.0);
+        cache.retain(|it| it.0 != *scope && it.1 > started);
+        if cache.len() == SCOPES_KEPT {
+            cache.remove(0);
+        }
+        cache.push((scope.clone(), expires, stock.clone()));
+        Ok(stock)
+    }
+
+    fn stock_days(
+        &self,
+        cx: &Cx,
+        first: BusinessDay,
+        last: BusinessDay,
+    ) -> OfficeResult<Vec<(BusinessDay, StockDayTotals)>> {
+        self.wait(
+            self.hq
+                .summed_stock_days(cx.site.scope.clone(), cx.currency(), first, last),
+        )
+    }
+
+    fn stock_transfers(&self, cx: &Cx) -> OfficeResult<StockList> {
+        let open = |is_sender| {
+            self.wait(
+                self.hq
+                    .open_stock_transfers(cx.site.scope.clone(), is_sender),
+            )
+        };
+        Ok(StockList {
+            outgoing: open(true)?,
+            incoming: open(false)?,
+            ..StockList::default()
+        })
+    }
+}

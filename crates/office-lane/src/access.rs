@@ -1,0 +1,73 @@
+//! Access to a store's back office: listeners, certificates, pairing and sessions.
+//!
+//! The lane decides who is signed in. Beyond loopback, a session is accepted only over TLS.
+
+mod certificates;
+mod connections;
+mod listeners;
+mod pages;
+
+use catalog::Role;
+use lane::office::OfficeRequest;
+use lane::office::access::{AccessCall, AccessReply, ApprovalStop};
+use office::{Cx, OfficeError, OfficeResult, Permit, Viewer, t};
+
+pub(crate) use certificates::StoreCertificates;
+pub(crate) use listeners::serve;
+pub(crate) use pages::routes;
+
+use crate::{LaneOffice, lock};
+
+fn ask(office: &LaneOffice, call: AccessCall) -> OfficeResult<AccessReply> {
+    office.call_as("", "", OfficeRequest::Access(call))
+}
+
+pub(crate) fn has_name(office: &LaneOffice, name: &str) -> bool {
+    lock(&office.certificates)
+        .as_ref()
+        .is_some_and(|all| all.name == name)
+}
+
+pub(crate) fn cookie_name(office: &LaneOffice) -> String {
+    format!("lanemesh-{}", office.store)
+}
+
+pub(crate) fn authenticate(office: &LaneOffice, token: &str) -> OfficeResult<Option<Viewer>> {
+    use Permit::{Costs, Customers, Edit, Manage, Reports, Stock, View};
+    let call = AccessCall::Authenticate {
+        token: token.to_owned(),
+    };
+    let AccessReply::User(user) = ask(office, call)? else {
+        return Ok(None);
+    };
+    let (role, permits): (_, &[Permit]) = match user.role {
+        Role::Cashier => ("role-cashier", &[View, Stock]),
+        Role::Supervisor => ("role-supervisor", &[View, Stock, Reports, Customers]),
+        Role::Manager => (
+            "role-manager",
+            &[View, Stock, Reports, Customers, Costs, Edit, Manage],
+        ),
+    };
+    Ok(Some(Viewer {
+        id: user.id.0,
+        name: user.name,
+        role,
+        permits: permits.iter().copied().collect(),
+        region: None,
+        token: token.to_owned(),
+    }))
+}
+
+/// Explains why a request that needs someone at a register did not proceed.
+pub(crate) fn explain(cx: &Cx, stop: ApprovalStop) -> OfficeError {
+    OfficeError::Invalid(match stop {
+        ApprovalStop::Waiting { code, summary } => {
+            return OfficeError::NeedsApproval { code, summary };
+        }
+        ApprovalStop::Problem(problem) => return crate::from_fault(problem.into()),
+        ApprovalStop::Declined => t!(cx, "access-declined"),
+        ApprovalStop::Expired => t!(cx, "access-expired"),
+        ApprovalStop::TooMany => t!(cx, "access-too-many"),
+        ApprovalStop::NeedsWindow => t!(cx, "access-needs-window"),
+    })
+}

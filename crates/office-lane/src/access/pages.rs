@@ -1,0 +1,272 @@
+//! The landing page, pairing, the list of paired devices, and "Trust this store".
+
+use lane::office::access::{AccessCall, AccessReply, ApprovalStop, OFFICE_SESSION_MS};
+use maud::{Markup, html};
+use office::table::{DataCell, DataTable};
+use office::widgets::{self, Tint};
+use office::{
+    Cx, Icon, KIOSK_COOKIE, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit,
+    form, t,
+};
+
+use super::listeners::STORE_PORT;
+use super::{StoreCertificates, explain};
+use crate::{LaneOffice, lock};
+
+const SESSION_SECONDS: u64 = OFFICE_SESSION_MS / 1000;
+const PAIRING_COOKIE_SECONDS: u64 = 300;
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/connect", Permit::Public, landing),
+        PageRoute::get("/connect/test", Permit::Public, test_name),
+        PageRoute::get("/sign-in", Permit::Public, sign_in),
+        PageRoute::post("/sign-out", Permit::View, sign_out),
+        PageRoute::post("/kiosk/activity", Permit::View, kiosk_activity),
+        PageRoute::get("/devices", Permit::View, devices),
+        PageRoute::post("/devices/revoke", Permit::View, revoke),
+        PageRoute::get("/devices/authority.crt", Permit::View, authority),
+    ]
+}
+
+fn ask(cx: &Cx, call: AccessCall) -> OfficeResult<AccessReply> {
+    super::ask(cx.host_as(), call)
+}
+
+fn certificates(cx: &Cx) -> OfficeResult<StoreCertificates> {
+    let held = lock(&cx.host_as::<LaneOffice>().certificates).clone();
+    held.ok_or(OfficeError::NotFound)
+}
+
+/// Explains the certificate warning. A script changes the link to the store's name if that name resolves.
+fn landing(cx: &Cx) -> PageResult {
+    let name = format!("{}:{STORE_PORT}", certificates(cx)?.name);
+    let address = cx.header("host").unwrap_or_default();
+    let body = html! {
+        p { (t!(cx, "access-landing")) }
+        (widgets::notice(Tint::Warn, &t!(cx, "access-warning")))
+        ul.steps { li { (t!(cx, "access-warning-safari")) } li { (t!(cx, "access-warning-chrome")) } }
+        a.btn.go href={ "https://" (address) "/" } data-store-name=(name) { (t!(cx, "form-continue")) }
+    };
+    let policy = format!(
+        "default-src 'self'; connect-src http://{name}; base-uri 'none'; frame-ancestors 'none'"
+    );
+    let page = cx.plain_page(&cx.site.name, body)?;
+    Ok(page.with_header("content-security-policy", policy))
+}
+
+fn test_name(_: &Cx) -> PageResult {
+    Ok(PageReply::bytes("text/plain", "").with_header("access-control-allow-origin", "*"))
+}
+
+/// Names a device with fixed words, because the register shows them and the browser is a stranger.
+fn device_name(user_agent: &str) -> String {
+    let systems = [
+        ("iPhone", "iPhone"),
+        ("iPad", "iPad"),
+        ("Android", "Android"),
+        ("CrOS", "Chromebook"),
+        ("Windows", "Windows"),
+        ("Mac", "Mac"),
+        ("Linux", "Linux"),
+    ];
+    let browsers = [
+        ("Edg", "Edge"),
+        ("Firefox", "Firefox"),
+        ("FxiOS", "Firefox"),
+        ("CriOS", "Chrome"),
+        ("Chrome", "Chrome"),
+        ("Safari", "Safari"),
+    ];
+    let find = |all: &[(&str, &'static str)]| {
+        let found = all.iter().find(|(mark, _)| user_agent.contains(mark));
+        found.map_or("?", |(_, name)| *name)
+    };
+    format!("{}, {}", find(&systems), find(&browsers))
+}
+
+/// Returns the name of the cookie that identifies a pairing. With the prefix, plain HTTP cannot plant it.
+fn pairing_cookie(cx: &Cx) -> String {
+    let prefix = if cx.client.is_tls { "__Host-" } else { "" };
+    format!("{prefix}{}-pairing", cx.host.cookie_name())
+}
+
+fn enter(cx: &Cx, token: &str, is_kiosk: bool) -> PageResult {
+    let mut reply = cx.redirect(&cx.back("/"))?;
+    if is_kiosk {
+        reply = cx.set_cookie(reply, KIOSK_COOKIE, "1", SESSION_SECONDS);
+    }
+    Ok(cx.set_cookie(reply, &cx.host.cookie_name(), token, SESSION_SECONDS))
+}
+
+fn sign_in(cx: &Cx) -> PageResult {
+    if cx.has("link")
+        && cx.client.address.is_loopback()
+        && let AccessReply::SignedIn { token, is_kiosk } =
+            ask(cx, AccessCall::RedeemLink(cx.param("link").to_owned()))?
+    {
+        return enter(cx, &token, is_kiosk);
+    }
+    if cx.may(Permit::View) {
+        return cx.redirect(&cx.back("/"));
+    }
+    let cookie = pairing_cookie(cx);
+    let mut random = [0; 16];
+    getrandom::fill(&mut random).map_err(OfficeError::unavailable)?;
+    let random = format!("{:032x}", u128::from_be_bytes(random));
+    let secret = cx
+        .cookie(&cookie)
+        .filter(|it| it.len() == random.len())
+        .unwrap_or(&random);
+    let call = AccessCall::Pair {
+        secret: secret.to_owned(),
+        device: device_name(cx.header("user-agent").unwrap_or_default()),
+        address: cx.client.address.to_string(),
+    };
+    let reply = match ask(cx, call)? {
+        AccessReply::Stopped(ApprovalStop::Waiting { code, .. }) => {
+            return Ok(cx.set_cookie(
+                show_code(cx, &code)?,
+                &cookie,
+                secret,
+                PAIRING_COOKIE_SECONDS,
+            ));
+        }
+        AccessReply::Stopped(stop) => show_failure(cx, stop)?,
+        AccessReply::SignedIn { token, .. } => enter(cx, &token, false)?,
+        _ => return Err(OfficeError::Forbidden),
+    };
+    Ok(cx.set_cookie(reply, &cookie, "", 0))
+}
+
+fn show_code(cx: &Cx, code: &str) -> PageResult {
+    if cx.is_htmx() && cx.param("shown") == code {
+        return Ok(PageReply::bytes("text/plain", "").with_status(204));
+    }
+    let poll = cx.url("/sign-in", &[("back", cx.param("back")), ("shown", code)]);
+    let body = html! {
+        p.code #pairing-code hx-get=(poll) hx-trigger="every 1s" hx-sync="this:drop" hx-target="#pairing" { (code) }
+        ol.steps {
+            li { (t!(cx, "access-step-register")) }
+            li { (t!(cx, "access-step-open")) }
+            li { (t!(cx, "access-step-code")) }
+        }
+        small { (t!(cx, "access-no-pin")) }
+        noscript { a.btn href=(poll) { (t!(cx, "form-continue")) } }
+    };
+    pairing_page(cx, body)
+}
+
+fn show_failure(cx: &Cx, stop: ApprovalStop) -> PageResult {
+    let status = if matches!(stop, ApprovalStop::TooMany) {
+        429
+    } else {
+        200
+    };
+    let reason = match explain(cx, stop) {
+        OfficeError::Invalid(reason) => reason,
+        other => return Err(other),
+    };
+    let body = html! {
+        (widgets::notice(Tint::Warn, &reason))
+        a.btn.go href=(cx.url("/sign-in", &[("back", cx.param("back"))])) { (t!(cx, "access-new-code")) }
+    };
+    Ok(pairing_page(cx, body)?.with_status(status))
+}
+
+fn pairing_page(cx: &Cx, body: Markup) -> PageResult {
+    if cx.is_htmx() {
+        return Ok(PageReply::html(body));
+    }
+    let title = t!(cx, "access-sign-in", store = cx.site_name());
+    cx.plain_page(
+        &title,
+        html! { #pairing .stack aria-live="polite" { (body) } },
+    )
+}
+
+fn sign_out(cx: &Cx) -> PageResult {
+    let token = cx.viewer.token.clone();
+    ask(cx, AccessCall::SignOut { token })?;
+    Ok(cx.set_cookie(cx.redirect("/sign-in")?, &cx.host.cookie_name(), "", 0))
+}
+
+fn kiosk_activity(cx: &Cx) -> PageResult {
+    let token = cx.viewer.token.clone();
+    ask(cx, AccessCall::KioskActivity { token })?;
+    Ok(PageReply::bytes("text/plain", "").with_status(204))
+}
+
+fn devices(cx: &Cx) -> PageResult {
+    let token = cx.viewer.token.clone();
+    let AccessReply::Devices(devices, status) = ask(cx, AccessCall::Devices { token })? else {
+        return Err(OfficeError::Forbidden);
+    };
+    let mut table = DataTable::new(cx, "devices", t!(cx, "nav-devices"))
+        .column(t!(cx, "access-device"))
+        .column(t!(cx, "access-employee"))
+        .column(t!(cx, "access-paired"))
+        .optional()
+        .column(t!(cx, "access-expires"))
+        .optional()
+        .numeric(t!(cx, "access-action"))
+        .when_empty(t!(cx, "access-no-devices"))
+        .paged();
+    let (offset, limit) = cx.paging();
+    for device in devices.iter().skip(offset).take(limit) {
+        let session = &device.session;
+        let note = device.is_current.then(|| t!(cx, "access-this-device"));
+        let revoke = cx.url("/devices/revoke", &[("id", &session.id.to_string())]);
+        table.row(vec![
+            DataCell::text(&session.device).note(&note.unwrap_or_default()),
+            DataCell::text(&device.employee_name),
+            DataCell::time(cx, session.expires_ms.saturating_sub(OFFICE_SESSION_MS)),
+            DataCell::time(cx, session.expires_ms),
+            DataCell::new(form::action(cx, &revoke, &t!(cx, "nav-sign-out")), ""),
+        ]);
+    }
+    let (tint, state) = if status.has_phone_access {
+        (Tint::Good, t!(cx, "access-on"))
+    } else {
+        (Tint::Plain, t!(cx, "access-off"))
+    };
+    let name = certificates(cx).ok().filter(|_| status.has_phone_access);
+    let name = name.map(|all| format!("https://{}:{STORE_PORT}", all.name));
+    let access = html! { .pad.stack {
+        p { (t!(cx, "access-how")) }
+        @if let Some(name) = &name { p { (t!(cx, "access-bookmark")) " " b { (name) } } }
+    } };
+    let body = html! {
+        .card { (table) }
+        (widgets::card(&t!(cx, "access-phones"), widgets::tag(tint, &state), access))
+        @if name.is_some() { (trust_card(cx)) }
+    };
+    cx.page(&t!(cx, "nav-devices"), html! {}, body)
+}
+
+fn trust_card(cx: &Cx) -> Markup {
+    let body = html! { .pad.stack {
+        p { (t!(cx, "access-trust-text")) }
+        .row { (widgets::button("/devices/authority.crt", Icon::ShieldCheck, &t!(cx, "access-trust-download"))) }
+        ul.steps {
+            li { (t!(cx, "access-trust-ios")) }
+            li { (t!(cx, "access-trust-android")) }
+            li { (t!(cx, "access-trust-laptop")) }
+        }
+    } };
+    widgets::card(&t!(cx, "access-trust"), html! {}, body)
+}
+
+fn revoke(cx: &Cx) -> PageResult {
+    let session = cx.param("id").parse().or(Err(OfficeError::NotFound))?;
+    let token = cx.viewer.token.clone();
+    ask(cx, AccessCall::Revoke { token, session })?;
+    cx.done("/devices", &t!(cx, "access-revoked"))
+}
+
+fn authority(cx: &Cx) -> PageResult {
+    Ok(PageReply::bytes(
+        "application/x-x509-ca-cert",
+        certificates(cx)?.authority,
+    ))
+}

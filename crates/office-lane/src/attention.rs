@@ -1,0 +1,101 @@
+//! The store's open exceptions, and a manager's decisions.
+
+use lane::office::OfficeRequest;
+use lane::office::attention::AttentionCall;
+use ledger::{ExceptionKind, ExceptionRecord};
+use money::Money;
+use office::pages::attention::{AttentionHost, AttentionItem, resolutions};
+use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
+
+use crate::LaneOffice;
+
+fn describe(cx: &Cx, record: &ExceptionRecord, blocks_publication: bool) -> AttentionItem {
+    let at_stake = record
+        .message
+        .argument("amount")
+        .and_then(|text| text.split(' ').next());
+    let (icon, link) = match record.kind {
+        ExceptionKind::StockRecount => (Icon::ClipboardList, Some("/stock?show=recount")),
+        ExceptionKind::StockBelowZero => (Icon::Package, Some("/stock?show=negative")),
+        ExceptionKind::TransferWaiting => (Icon::Truck, Some("/stock/transfers")),
+        _ => (Icon::TriangleAlert, None),
+    };
+    let decisions = if blocks_publication {
+        vec![
+            ("ours".to_owned(), t!(cx, "attention-keep-ours")),
+            ("theirs".to_owned(), t!(cx, "attention-use-theirs")),
+        ]
+    } else if link.is_some() {
+        vec![("dismissed".to_owned(), t!(cx, "attention-dismiss"))]
+    } else {
+        resolutions(cx)
+    };
+    AttentionItem {
+        id: record.number.to_string(),
+        icon,
+        is_urgent: link.is_none(),
+        title: record.kind.headline().localize(cx.locale).to_owned(),
+        detail: record.message.localize(cx.locale),
+        at_stake: at_stake.and_then(|text| Money::parse(text, cx.currency()).ok()),
+        link: link.map(str::to_owned),
+        decisions,
+    }
+}
+
+impl LaneOffice {
+    /// Records the review of a cash difference or a cost increase. Without a decision, it is reopened.
+    pub(crate) fn review(
+        &self,
+        cx: &Cx,
+        id: &str,
+        decision: Option<&str>,
+    ) -> OfficeResult<SavedChange> {
+        let call = AttentionCall::Review {
+            id: id.to_owned(),
+            decision: decision.map(str::to_owned),
+        };
+        self.call::<()>(cx, OfficeRequest::Attention(call))?;
+        Ok(SavedChange {
+            id: Some(format!("review:{id}")),
+            status: String::new(),
+        })
+    }
+}
+
+impl AttentionHost for LaneOffice {
+    fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
+        self.read(|store| {
+            let mut items = Vec::new();
+            if store.open_exception_count()? > 0 {
+                for record in store
+                    .exception_list()?
+                    .iter()
+                    .filter(|it| it.settled.is_none())
+                {
+                    let held_back = store.held_back_records(record.number)?;
+                    items.push(describe(cx, record, !held_back.is_empty()));
+                }
+            }
+            Ok(items)
+        })
+    }
+
+    fn decide(&self, cx: &Cx, id: &str, decision: &str) -> OfficeResult<SavedChange> {
+        let Ok(number) = id.parse() else {
+            return self.review(cx, id, Some(decision));
+        };
+        let open = self.attention(cx)?.into_iter().find(|it| it.id == id);
+        let open = open.ok_or_else(|| OfficeError::Invalid(t!(cx, "attention-settled")))?;
+        let chosen = open.decisions.into_iter().find(|it| it.0 == decision);
+        let call = AttentionCall::Settle {
+            number,
+            decision: chosen.ok_or(OfficeError::NotFound)?.1,
+            accept_published: decision == "theirs",
+        };
+        self.call::<()>(cx, OfficeRequest::Attention(call))?;
+        Ok(SavedChange {
+            id: None,
+            status: String::new(),
+        })
+    }
+}

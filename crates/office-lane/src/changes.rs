@@ -1,0 +1,241 @@
+//! Saves and undoes changes to reference data, and lists the recent ones.
+
+use catalog::Record;
+use lane::office::OfficeRequest;
+use lane::office::changes::{ChangeProgress, ChangesCall};
+use ledger::{ReplacedRecord, Revision};
+use maud::{Markup, Render, html};
+use office::table::{DataCell, DataTable};
+use office::widgets::{Tint, card, list_row, mark, tag};
+use office::{
+    Cx, Icon, OfficeChange, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange,
+    SiteRecords, form, t,
+};
+
+use crate::LaneOffice;
+
+/// The number of records that the description of a change names.
+const NAMED_MAX: usize = 2;
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![PageRoute::get("/changes", Permit::Edit, page)]
+}
+
+pub(crate) fn format_id(id: Revision) -> String {
+    format!("{}-{}-{}", id.ms, id.step, id.lane)
+}
+
+fn parse_id(text: &str) -> Option<Revision> {
+    let mut parts = text.splitn(3, '-');
+    Some(Revision {
+        ms: parts.next()?.parse().ok()?,
+        step: parts.next()?.parse().ok()?,
+        lane: parts.next()?.parse().ok()?,
+        ..Revision::default()
+    })
+}
+
+pub(crate) fn author_name(records: &SiteRecords, author: &str) -> String {
+    let employee = records.employees.get(&author.into());
+    employee
+        .map_or(author, |employee| &employee.name)
+        .to_owned()
+}
+
+impl LaneOffice {
+    pub(crate) fn submit_change(&self, cx: &Cx, change: OfficeChange) -> OfficeResult<SavedChange> {
+        let settings = &cx.site.settings;
+        let starts_ms = change.starts.map(|day| {
+            let local = format!("{day}T{:02}:00", settings.day_starts_at_hour);
+            lane::validation::valid_from_ms(&local, &settings.time_zone)
+        });
+        let starts_ms = starts_ms.transpose().map_err(OfficeError::Invalid)?;
+        let (mut records, mut promotions) = (change.records, None);
+        if let [new @ catalog::Record::Promotions(_)] = &records[..] {
+            let old = promotions.insert(cx.once(|| cx.records())?.promotions.clone());
+            // An unchanged file must not replace the edits of a disconnected lane.
+            if catalog::Record::Promotions(old.clone())
+                .edited_fields(new)
+                .is_empty()
+            {
+                records.clear();
+            }
+        }
+        let call = ChangesCall::Submit {
+            records,
+            promotions,
+            starts_ms: starts_ms.filter(|ms| *ms > cx.site.now.unix_ms),
+        };
+        Ok(self.saved(cx, self.call(cx, OfficeRequest::Changes(call))?))
+    }
+
+    pub(crate) fn undo_change(&self, cx: &Cx, id: &str) -> OfficeResult<SavedChange> {
+        let call = ChangesCall::Undo(parse_id(id).ok_or(OfficeError::NotFound)?);
+        match self.call(cx, OfficeRequest::Changes(call))? {
+            Some(progress) => Ok(self.saved(cx, progress)),
+            None => Err(OfficeError::Invalid(t!(cx, "changes-nothing-left"))),
+        }
+    }
+
+    /// Says how far a change has spread.
+    pub(crate) fn saved(&self, cx: &Cx, progress: ChangeProgress) -> SavedChange {
+        let lanes = self.view().map(|view| {
+            (
+                crate::lanes::count_connected(&view).0,
+                view.status.lanes.len(),
+            )
+        });
+        let status = match lanes {
+            Ok((connected, all)) if connected == all && (progress.is_committed || all == 1) => {
+                t!(cx, "changes-everywhere", count = all)
+            }
+            Ok((connected, all)) if progress.is_committed && connected > 1 => {
+                t!(cx, "changes-partly", connected = connected, all = all)
+            }
+            Ok((connected, all)) if connected == all => t!(cx, "changes-sending"),
+            _ => t!(cx, "changes-only-here"),
+        };
+        SavedChange {
+            id: progress.id.map(format_id),
+            status,
+        }
+    }
+}
+
+fn describe_record(cx: &Cx, records: &SiteRecords, change: &ReplacedRecord) -> String {
+    let name = match (&change.before, &change.after) {
+        (Some(Record::Item(old)), Record::Item(new)) if old.price != new.price => {
+            let (old, price) = (cx.money(old.price), cx.money(new.price));
+            return t!(
+                cx,
+                "changes-price",
+                name = new.description,
+                old = old,
+                new = price
+            );
+        }
+        (Some(Record::Item(old)), Record::Item(new)) if new.archived && !old.archived => {
+            return t!(cx, "changes-archived", name = new.description);
+        }
+        (_, Record::Item(item)) => item.description.clone(),
+        (_, Record::Employee(employee)) => employee.name.clone(),
+        (_, Record::Department(one)) | (Some(Record::Department(one)), _) if !one.is_removed() => {
+            one.name.clone()
+        }
+        (_, Record::Tax(tax)) => tax.name.clone(),
+        (_, Record::Promotions(_)) => return t!(cx, "changes-promotions"),
+        (_, Record::Settings(_)) => return t!(cx, "changes-settings"),
+        (
+            _,
+            Record::Stock { item, .. }
+            | Record::Photo(catalog::ItemPhoto { item, .. })
+            | Record::Recall(catalog::Recall { item, .. }),
+        ) => {
+            let name = records
+                .items
+                .get(item)
+                .map_or(&item.0, |item| &item.description);
+            return t!(cx, "changes-edited", name = name);
+        }
+        (_, other) => other.label(),
+    };
+    match change.before {
+        Some(_) => t!(cx, "changes-edited", name = name),
+        None => t!(cx, "changes-added", name = name),
+    }
+}
+
+/// Describes a change of `total` records by the first few.
+fn describe(cx: &Cx, records: &SiteRecords, first: &[ReplacedRecord], total: usize) -> String {
+    let mut named = Vec::from_iter(
+        first
+            .iter()
+            .map(|change| describe_record(cx, records, change)),
+    );
+    named.dedup();
+    let more = total.saturating_sub(first.len());
+    named.extend((more > 0).then(|| t!(cx, "changes-more", count = more)));
+    named.join(" · ")
+}
+
+fn undo_button(cx: &Cx, id: &str, label: &str) -> Markup {
+    form::action(cx, &cx.url("/undo", &[("change", id)]), label)
+}
+
+fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange) -> Markup {
+    let first = change
+        .records
+        .iter()
+        .take(NAMED_MAX)
+        .map(|after| ReplacedRecord {
+            before: match after {
+                Record::Item(new) => records
+                    .items
+                    .get(&new.id)
+                    .map(|old| Record::Item((**old).clone())),
+                other => Some(other.clone()),
+            },
+            after: after.clone(),
+        });
+    let title = describe(cx, records, &Vec::from_iter(first), change.records.len());
+    let note = t!(
+        cx,
+        "changes-starts",
+        when = cx.when(change.starts_ms),
+        author = change.author
+    );
+    let cancel = undo_button(cx, &change.id, &t!(cx, "changes-cancel"));
+    list_row(
+        "",
+        mark(Tint::Info, Icon::CalendarClock),
+        &title,
+        &note,
+        cancel,
+    )
+}
+
+fn page(cx: &Cx) -> PageResult {
+    let ((offset, limit), records) = (cx.paging(), cx.records()?);
+    let changes: Vec<_> = cx.host_as::<LaneOffice>().read(|store| {
+        let shown = store
+            .undoable_changes()?
+            .into_iter()
+            .rev()
+            .skip(offset)
+            .take(limit);
+        shown
+            .map(|change| Ok((store.replaced_records(change.id, NAMED_MAX)?, change)))
+            .collect()
+    })?;
+    let mut table = DataTable::new(cx, "changes", t!(cx, "nav-changes"))
+        .column(t!(cx, "changes-what"))
+        .column(t!(cx, "changes-who"))
+        .optional()
+        .column(t!(cx, "changes-when"))
+        .numeric(t!(cx, "undo-button"))
+        .when_empty(t!(cx, "changes-none"))
+        .paged();
+    let undone = t!(cx, "changes-undone");
+    for (first, change) in changes {
+        table.row(vec![
+            DataCell::text(describe(cx, &records, &first, change.records)),
+            DataCell::text(author_name(&records, &change.author)),
+            DataCell::time(cx, change.id.ms),
+            if change.is_undone {
+                DataCell::new(tag(Tint::Plain, &undone), &undone)
+            } else {
+                DataCell::new(
+                    undo_button(cx, &format_id(change.id), &t!(cx, "undo-button")),
+                    "",
+                )
+            },
+        ]);
+    }
+    let scheduled = html! { .list { @for change in &records.scheduled { (scheduled_row(cx, &records, change)) } } };
+    let body = html! {
+        @if !records.scheduled.is_empty() { (card(&t!(cx, "changes-scheduled"), html! {}, scheduled)) }
+        section.card { (table.render()) }
+        p.soft { (t!(cx, "changes-help")) }
+    };
+    cx.page(&t!(cx, "nav-changes"), html! {}, body)
+}

@@ -1,0 +1,13 @@
+//! The store's item photos.
+
+use catalog::ItemId;
+use office::pages::items::ItemHost;
+use office::{Cx, OfficeResult};
+
+use crate::LaneOffice;
+
+impl ItemHost for LaneOffice {
+    fn photo(&self, _: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
+        Ok(self.read(|store| store.photo(item))?.jpeg)
+    }
+}

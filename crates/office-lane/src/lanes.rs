@@ -1,0 +1,276 @@
+//! The store's lanes as this lane sees them, and the pages that add and retire one.
+
+use std::collections::BTreeMap;
+
+use api::LaneView;
+use lane::office::OfficeRequest;
+use lane::office::lanes::LanesCall;
+use maud::{Markup, Render, html};
+use model::BusinessDay;
+use office::pages::lanes::{LaneAvailability, LaneOverview, LanesHost};
+use office::table::{DataCell, DataTable};
+use office::widgets::{Tint, card, facts, notice};
+use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
+use wire::{LaneFault, LaneVitals};
+
+use crate::changes::author_name;
+use crate::{LaneOffice, lock};
+
+/// The latest join code. Only the session that asked for it sees it.
+pub(crate) struct IssuedCode {
+    token: String,
+    code: String,
+    expires_ms: u64,
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/lanes/view", Permit::Reports, details),
+        PageRoute::post("/lanes/view", Permit::Manage, retire),
+        PageRoute::get("/lanes/add", Permit::Manage, add_page),
+        PageRoute::post("/lanes/add", Permit::Manage, add),
+    ]
+}
+
+/// Counts the lanes that are connected, and those that should be.
+pub(crate) fn count_connected(view: &LaneView) -> (usize, usize) {
+    let lanes = || view.status.lanes.iter();
+    let connected = lanes().filter(|lane| availability(lane) == LaneAvailability::Running);
+    let expected = lanes().filter(|lane| availability(lane) != LaneAvailability::SwitchedOff);
+    (connected.count(), expected.count())
+}
+
+fn availability(lane: &api::PeerStatus) -> LaneAvailability {
+    if lane.this_lane || lane.reachable {
+        LaneAvailability::Running
+    } else if lane.switched_off {
+        LaneAvailability::SwitchedOff
+    } else {
+        LaneAvailability::Unreachable
+    }
+}
+
+impl LanesHost for LaneOffice {
+    fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
+        let vitals: Vec<(u32, LaneVitals)> = self.call(cx, OfficeRequest::Vitals)?;
+        let (mut vitals, view) = (BTreeMap::from_iter(vitals), self.view()?);
+        let lanes = view.status.lanes.iter().map(|lane| {
+            let vitals = vitals.remove(&lane.number).unwrap_or_default();
+            LaneOverview {
+                lane: lane.lane,
+                number: lane.number,
+                name: lane.name.clone(),
+                state: availability(lane),
+                is_serving: lane.lane == self.lane,
+                release: vitals.release,
+                unreplicated_sales: vitals.unreplicated_sales,
+                faults: vitals.faults.into_iter().collect(),
+            }
+        });
+        Ok(lanes.collect())
+    }
+}
+
+impl LaneOffice {
+    /// Returns a sentence for each lane that may have sales from these days that this lane does not hold.
+    pub(crate) fn silent_lanes(
+        &self,
+        cx: &Cx,
+        first: BusinessDay,
+        last: BusinessDay,
+    ) -> OfficeResult<Vec<String>> {
+        let (view, cursors) = (self.view()?, self.follower.cursors()?);
+        let day = |ms| {
+            cx.local(ms)
+                .business_day_starting_at(cx.site.settings.day_starts_at_hour)
+        };
+        let lanes = self.read(|store| store.lanes())?;
+        let sentences = lanes.iter().filter_map(|lane| {
+            let since_ms = cursors
+                .get(&lane.lane)
+                .map_or(lane.admitted_ms, |cursor| cursor.at_ms);
+            if since_ms == 0 || day(since_ms) > last {
+                return None;
+            }
+            let (number, since) = (lane.number, cx.when(since_ms));
+            if let Some(departure) = &lane.departure {
+                let was_open = !lane.closed && lane.head.next_seq > 1;
+                return (was_open && day(departure.at_ms) >= first)
+                    .then(|| t!(cx, "lanes-left-open", number = number, since = since));
+            }
+            let peer = view
+                .status
+                .lanes
+                .iter()
+                .find(|peer| peer.lane == lane.lane)?;
+            (availability(peer) == LaneAvailability::Unreachable)
+                .then(|| t!(cx, "lanes-silent", number = number, since = since))
+        });
+        Ok(sentences.collect())
+    }
+}
+
+fn chosen_lane(cx: &Cx) -> OfficeResult<ledger::LaneRecord> {
+    let lanes = cx.host_as::<LaneOffice>().read(|store| store.lanes())?;
+    let found = lanes
+        .into_iter()
+        .find(|lane| lane.number.to_string() == cx.param("number"));
+    found.ok_or(OfficeError::NotFound)
+}
+
+fn details(cx: &Cx) -> PageResult {
+    let record = chosen_lane(cx)?;
+    let lane = cx
+        .host
+        .lanes(cx)?
+        .into_iter()
+        .find(|lane| lane.lane == record.lane);
+    let lane = lane.filter(|_| record.is_member());
+    let retire = html! {
+        p { (t!(cx, "lanes-retire-help")) }
+        @if lane.as_ref().is_some_and(|lane| lane.is_serving) {
+            p.soft { (t!(cx, "lanes-retire-self")) }
+        } @else {
+            div { button.btn.danger { (t!(cx, "lanes-retire", number = record.number)) } }
+        }
+    };
+    let body = html! {
+        @if let Some(lane) = &lane { (health(cx, lane)?) } @else { (notice(Tint::Info, &t!(cx, "lanes-retired-help"))) }
+        @if cx.may(Permit::Manage) {
+            @if lane.is_some() {
+                (card(&t!(cx, "lanes-retire-title"), html! {}, html! { .pad { (form::post(&cx.here(&[]), retire)) } }))
+            }
+            (card(&t!(cx, "lanes-changes"), html! {}, changes_table(cx, record.lane)?))
+        }
+    };
+    cx.page(
+        &record.name,
+        lane.map(|lane| lane.status_tag(cx)).unwrap_or_default(),
+        body,
+    )
+}
+
+fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
+    let office = cx.host_as::<LaneOffice>();
+    let (view, cursors) = (office.view()?, office.follower.cursors()?);
+    let state = |fault| match (lane.release.is_empty(), lane.faults.contains(&fault)) {
+        (true, _) => String::new(),
+        (false, true) => t!(cx, "nav-attention"),
+        (false, false) => t!(cx, "lanes-no-problem"),
+    };
+    let printer = match &view.status.printer {
+        _ if !lane.is_serving => state(LaneFault::Printer),
+        Some(api::PrinterStatus {
+            error: Some(error), ..
+        }) => i18n::without_details(error),
+        Some(api::PrinterStatus {
+            name: Some(name), ..
+        }) => name.clone(),
+        _ => t!(cx, "lanes-no-printer"),
+    };
+    let last = cursors.get(&lane.lane).map(|cursor| cx.when(cursor.at_ms));
+    let rows = [
+        (t!(cx, "lanes-number"), lane.number.to_string()),
+        (t!(cx, "lanes-last-activity"), last.unwrap_or_default()),
+        (t!(cx, "lanes-version"), lane.release.clone()),
+        (t!(cx, "lanes-printer"), printer),
+        (t!(cx, "lanes-disk"), state(LaneFault::Disk)),
+        (t!(cx, "lanes-clock"), state(LaneFault::Clock)),
+    ];
+    Ok(html! {
+        @for warning in view.status.warnings.iter().filter(|_| lane.is_serving) {
+            (notice(Tint::Warn, &i18n::without_details(warning)))
+        }
+        section.card.pad { (facts(&rows)) }
+    })
+}
+
+fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
+    let sets = cx
+        .host_as::<LaneOffice>()
+        .read(|store| store.change_sets_of(lane))?;
+    let ((offset, limit), records) = (cx.paging(), cx.records()?);
+    let mut table = DataTable::new(cx, "changes", t!(cx, "lanes-changes"))
+        .column(t!(cx, "changes-what"))
+        .column(t!(cx, "changes-who"))
+        .column(t!(cx, "changes-when"))
+        .paged();
+    let sets = sets.into_iter().filter(|set| !set.changed.is_empty());
+    for mut set in sets.skip(offset).take(limit) {
+        set.changed
+            .extend((set.more > 0).then(|| t!(cx, "changes-more", count = set.more)));
+        table.row(vec![
+            DataCell::text(set.changed.join(", ")),
+            DataCell::text(author_name(&records, &set.author)),
+            DataCell::time(cx, set.at_ms),
+        ]);
+    }
+    Ok(table.render())
+}
+
+/// Makes a change to the store's membership, which needs a quorum.
+fn change_members(cx: &Cx, call: LanesCall) -> OfficeResult<Option<String>> {
+    let office = cx.host_as::<LaneOffice>();
+    if office.view()?.status.mode != api::Mode::Connected {
+        return Err(OfficeError::Invalid(t!(cx, "lanes-needs-quorum")));
+    }
+    office.call(cx, OfficeRequest::Lanes(call))
+}
+
+fn retire(cx: &Cx) -> PageResult {
+    let record = chosen_lane(cx)?;
+    if record.lane == cx.host_as::<LaneOffice>().lane {
+        return Err(OfficeError::Invalid(t!(cx, "lanes-retire-self")));
+    }
+    let summary = t!(cx, "lanes-retire", number = record.number);
+    let call = LanesCall::Retire {
+        lane: record.lane,
+        summary,
+    };
+    if record.is_member() && cx.attempt("", change_members(cx, call))?.is_none() {
+        return details(cx);
+    }
+    cx.done(
+        &cx.here(&[]),
+        &t!(cx, "lanes-retired", number = record.number),
+    )
+}
+
+fn add_page(cx: &Cx) -> PageResult {
+    let issued = lock(&cx.host_as::<LaneOffice>().join_code)
+        .as_ref()
+        .and_then(|issued| {
+            let is_shown =
+                issued.token == cx.viewer.token && issued.expires_ms > cx.site.now.unix_ms;
+            (is_shown && cx.has("issued")).then(|| (issued.code.clone(), issued.expires_ms))
+        });
+    let body = html! {
+        section.card.pad.stack {
+            p { (t!(cx, "lanes-add-help")) }
+            @if let Some((code, expires_ms)) = issued {
+                p.big { (code) }
+                p.soft { (t!(cx, "lanes-code-valid", until = cx.when(expires_ms))) }
+            } @else {
+                (form::post("/lanes/add", form::buttons(cx, &t!(cx, "lanes-get-code"), "/lanes")))
+            }
+        }
+    };
+    cx.page(&t!(cx, "lanes-add"), html! {}, body)
+}
+
+fn add(cx: &Cx) -> PageResult {
+    let call = LanesCall::Invite {
+        summary: t!(cx, "lanes-add"),
+    };
+    let Some(code) = cx.attempt("", change_members(cx, call))? else {
+        return add_page(cx);
+    };
+    if let Some(code) = code {
+        *lock(&cx.host_as::<LaneOffice>().join_code) = Some(IssuedCode {
+            token: cx.viewer.token.clone(),
+            code,
+            expires_ms: cx.site.now.unix_ms + u64::from(lane::INVITATION_MINUTES) * 60_000,
+        });
+    }
+    cx.redirect("/lanes/add?issued=1")
+}

@@ -1,0 +1,250 @@
+//! The back office of one store, served by a low-priority process next to each lane.
+//!
+//! The process owns nothing but `reports.db`, which it can rebuild. It reads the lane's state and asks the
+//! lane for every change, so any other lane can take over a browser's session at any moment.
+
+mod access;
+mod accounting;
+mod attention;
+mod changes;
+mod customers;
+mod follower;
+mod items;
+mod lanes;
+mod link;
+mod receipts;
+mod records;
+mod staff;
+mod stock;
+
+use std::io;
+use std::path::Path;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use api::LaneView;
+use catalog::Reference;
+use lane::office::{OfficeFault, OfficeRequest};
+use ledger::{Entry, LaneId, Seq, StoreId, StoreView, TableError, Tables};
+use model::BusinessDay;
+use office::{
+    Cx, OfficeChange, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange, Site,
+    SiteRecords, Viewer,
+};
+use reports::{ReportDb, ReportScope};
+use serde::de::DeserializeOwned;
+
+use link::{Link, Message, StateKind};
+pub use link::{OfficeLinkKey, serve_link};
+
+/// The messages of the pages that only a lane has.
+pub static TEXTS: i18n::Texts = i18n::Texts::new([
+    include_str!("../texts/en.ftl"),
+    include_str!("../texts/de.ftl"),
+    include_str!("../texts/fr.ftl"),
+    include_str!("../texts/es.ftl"),
+]);
+
+/// The host of the pages at a lane.
+pub struct LaneOffice {
+    store: StoreId,
+    lane: LaneId,
+    link: Link,
+    follower: follower::Follower,
+    records: records::RecordCache,
+    stock: stock::StockCache,
+    /// Set once phone access has been on.
+    certificates: Mutex<Option<access::StoreCertificates>>,
+    join_code: Mutex<Option<lanes::IssuedCode>>,
+}
+
+/// Serves the back office of the lane in `dir`. Returns only if that fails.
+pub async fn run(dir: &Path, key: OfficeLinkKey) -> io::Result<()> {
+    let office = LaneOffice::open(dir, key).map_err(io::Error::other)?;
+    let office = Arc::new(office);
+    let following = office.clone();
+    tokio::select! {
+        served = access::serve(office, dir) => served,
+        followed = tokio::task::spawn_blocking(move || following.follow()) => Ok(followed?),
+    }
+}
+
+/// Locks a mutex, ignoring poisoning, so that one failed page does not break the others.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn internal(error: impl ToString) -> OfficeError {
+    OfficeError::Unavailable(error.to_string())
+}
+
+fn from_fault(fault: OfficeFault) -> OfficeError {
+    match fault {
+        OfficeFault::SignedOut | OfficeFault::Forbidden | OfficeFault::Unapproved(_) => {
+            OfficeError::Forbidden
+        }
+        OfficeFault::Refused(reason) => OfficeError::Invalid(reason),
+        OfficeFault::Failed(reason) => internal(reason),
+    }
+}
+
+fn call_message(token: &str, form: &str, request: &OfficeRequest) -> OfficeResult<Message> {
+    Ok(Message::Call {
+        token: token.to_owned(),
+        form: form.to_owned(),
+        request: serde_json::to_string(request).map_err(internal)?,
+    })
+}
+
+fn ask_json<T: DeserializeOwned>(link: &Link, message: &Message) -> OfficeResult<T> {
+    serde_json::from_str(&link.ask::<String>(message).map_err(from_fault)?).map_err(internal)
+}
+
+impl LaneOffice {
+    fn open(dir: &Path, key: OfficeLinkKey) -> OfficeResult<LaneOffice> {
+        let link = Link::new(key);
+        let view: LaneView = ask_json(&link, &Message::View)?;
+        Ok(LaneOffice {
+            store: view.store,
+            lane: view.lane,
+            link,
+            follower: follower::Follower::open(dir, &view)?,
+            records: records::RecordCache::default(),
+            stock: stock::StockCache::default(),
+            certificates: Mutex::default(),
+            join_code: Mutex::default(),
+        })
+    }
+
+    /// Reads a snapshot of the lane's tentative state. Every lookup is a round trip to the lane.
+    fn read<T>(
+        &self,
+        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> OfficeResult<T> {
+        self.read_tables(|tables| {
+            let store = StoreView::new(tables);
+            let result = read(&store)?;
+            store.check_read_errors().map(|()| result)
+        })
+    }
+
+    fn read_tables<T>(
+        &self,
+        read: impl FnOnce(&dyn Tables) -> Result<T, TableError>,
+    ) -> OfficeResult<T> {
+        let tables = self
+            .link
+            .snapshot(StateKind::Tentative)
+            .map_err(from_fault)?;
+        read(&tables).map_err(internal)
+    }
+
+    /// Reads up to `limit` entries from the lane's copy of a journal.
+    fn entries(&self, lane: LaneId, mut from: Seq, limit: usize) -> OfficeResult<Vec<Entry>> {
+        let mut all = Vec::new();
+        while all.len() < limit {
+            let limit = limit - all.len();
+            let page = self.link.ask(&Message::Entries { lane, from, limit });
+            let page: Vec<Entry> = page.map_err(from_fault)?;
+            let Some(last) = page.last() else { break };
+            from = last.seq + 1;
+            all.extend(page);
+        }
+        Ok(all)
+    }
+
+    fn view(&self) -> OfficeResult<Arc<LaneView>> {
+        ask_json(&self.link, &Message::View).map(Arc::new)
+    }
+
+    /// Sends a request to the lane in the viewer's name.
+    fn call<T: DeserializeOwned>(&self, cx: &Cx, request: OfficeRequest) -> OfficeResult<T> {
+        let call = call_message(&cx.viewer.token, &cx.form_id(), &request)?;
+        match self.link.ask::<String>(&call) {
+            Err(OfficeFault::Unapproved(stop)) => Err(access::explain(cx, stop)),
+            reply => serde_json::from_str(&reply.map_err(from_fault)?).map_err(internal),
+        }
+    }
+
+    fn call_as<T: DeserializeOwned>(
+        &self,
+        token: &str,
+        form: &str,
+        request: OfficeRequest,
+    ) -> OfficeResult<T> {
+        ask_json(&self.link, &call_message(token, form, &request)?)
+    }
+}
+
+impl OfficeHost for LaneOffice {
+    fn routes(&self) -> Vec<PageRoute> {
+        let areas = [
+            access::routes(),
+            changes::routes(),
+            lanes::routes(),
+            staff::routes(),
+        ];
+        areas.into_iter().flatten().collect()
+    }
+
+    fn has_name(&self, name: &str) -> bool {
+        access::has_name(self, name)
+    }
+
+    fn cookie_name(&self) -> String {
+        access::cookie_name(self)
+    }
+
+    fn authenticate(&self, token: &str) -> OfficeResult<Option<Viewer>> {
+        access::authenticate(self, token)
+    }
+
+    fn site(&self, _: Option<&Viewer>, _: Option<&str>) -> OfficeResult<Site> {
+        let (view, settings) = (self.view()?, self.read(|store| Ok(store.settings()))?);
+        let by_clock = view
+            .now
+            .business_day_starting_at(settings.day_starts_at_hour);
+        let last_sale = view
+            .register
+            .last_receipt
+            .as_ref()
+            .map(|receipt| receipt.day);
+        let (connected, expected) = lanes::count_connected(&view);
+        Ok(Site {
+            scope: ReportScope::Store(self.store),
+            name: settings.store_name.clone(),
+            is_head_office: false,
+            settings,
+            now: view.now,
+            today: by_clock.or_started_early(view.register.day.max(last_sale)),
+            connected,
+            expected,
+        })
+    }
+
+    fn report(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> OfficeResult<()> {
+        self.refresh_reports();
+        self.follower.file.read(query).map_err(internal)
+    }
+
+    fn missing(&self, cx: &Cx, first: BusinessDay, last: BusinessDay) -> OfficeResult<Vec<String>> {
+        let mut missing = Vec::from_iter(self.report_backlog(cx));
+        missing.extend(self.silent_lanes(cx, first, last)?);
+        Ok(missing)
+    }
+
+    fn records(&self, _: &Cx) -> OfficeResult<Arc<SiteRecords>> {
+        self.current_records()
+    }
+
+    fn submit(&self, cx: &Cx, change: OfficeChange) -> OfficeResult<SavedChange> {
+        self.submit_change(cx, change)
+    }
+
+    fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange> {
+        match change.split_once(':') {
+            None => self.undo_change(cx, change),
+            Some(("review", id)) => self.review(cx, id, None),
+            Some(_) => Err(OfficeError::NotFound),
+        }
+    }
+}

@@ -1,0 +1,34 @@
+//! Reads receipts from the lane's journals, and has the lane print or email them.
+
+use lane::office::OfficeRequest;
+use lane::office::receipts::ReceiptCall;
+use ledger::{Entry, Seq};
+use model::{LaneId, StoreId};
+use office::pages::receipts::ReceiptHost;
+use office::{Cx, OfficeResult, t};
+
+use crate::LaneOffice;
+
+impl ReceiptHost for LaneOffice {
+    fn journal_page(
+        &self,
+        _store: StoreId,
+        lane: LaneId,
+        from: Seq,
+        limit: usize,
+    ) -> OfficeResult<Vec<Entry>> {
+        self.entries(lane, from, limit)
+    }
+
+    fn send_receipt(&self, cx: &Cx, receipt: &str, email: Option<&str>) -> OfficeResult<String> {
+        let call = ReceiptCall {
+            receipt: receipt.to_owned(),
+            email: email.map(str::to_owned),
+        };
+        self.call::<()>(cx, OfficeRequest::Receipts(call))?;
+        Ok(match email {
+            Some(_) => t!(cx, "receipts-emailing"),
+            None => t!(cx, "receipts-printing", number = self.view()?.lane_number),
+        })
+    }
+}

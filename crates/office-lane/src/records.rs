@@ -1,0 +1,191 @@
+//! Keeps a copy of the store's reference data. After a small change, only the changed items are read again.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+use catalog::{BookVersion, Item, ItemId, Record, Reference};
+use ledger::{Entry, Fact, Revision, StoreView, TableError};
+use office::{OfficeResult, SiteRecords, UpcomingChange};
+
+use crate::changes::{author_name, format_id};
+use crate::{LaneOffice, lock};
+
+const PAGE_ITEMS: usize = 1024;
+const CHANGE_SETS_KEPT: usize = 1000;
+
+struct Cached {
+    version: BookVersion,
+    scheduled: BTreeSet<Revision>,
+    records: Arc<SiteRecords>,
+}
+
+#[derive(Default)]
+pub(crate) struct RecordCache {
+    cached: Mutex<Option<Cached>>,
+    /// The items of the latest small change sets.
+    changed: Mutex<BTreeMap<Revision, Vec<ItemId>>>,
+}
+
+impl RecordCache {
+    /// Remembers which items these entries change.
+    pub fn observe(&self, entries: &[Entry]) {
+        for body in entries.iter().filter_map(|entry| entry.body().ok()) {
+            if let Fact::ChangeSet(set) = body.fact
+                && set.parts.is_empty()
+            {
+                let items = set
+                    .changes
+                    .into_iter()
+                    .filter_map(|change| match change.record {
+                        Record::Item(item) => Some(item.id),
+                        _ => None,
+                    });
+                let mut changed = lock(&self.changed);
+                changed.insert(set.id, items.collect());
+                if changed.len() > CHANGE_SETS_KEPT {
+                    changed.pop_first();
+                }
+            }
+        }
+    }
+
+    /// Returns the items that have changed since `version`, or `None` if they are not all known.
+    fn changed_since(&self, store: &StoreView<'_>, version: BookVersion) -> Option<Vec<ItemId>> {
+        let sets = store.change_sets_since(version).ok()?;
+        // The versions differ in other ways if a change set was withdrawn, as in a new epoch.
+        if sets.iter().fold(version, ledger::with_change_set) != store.version() {
+            return None;
+        }
+        let changed = lock(&self.changed);
+        let items: Option<Vec<_>> = sets.iter().map(|id| changed.get(id).cloned()).collect();
+        Some(items?.concat())
+    }
+
+    fn load(&self, store: &StoreView<'_>, old: Option<Cached>) -> Result<Cached, TableError> {
+        let known =
+            old.and_then(|old| Some((self.changed_since(store, old.version)?, old.records)));
+        let mut records = match known {
+            Some((changed, old)) => update_items(store, Arc::unwrap_or_clone(old), &changed),
+            None => load_items(store)?,
+        };
+        let (version, scheduled) = (store.version(), store.scheduled_change_sets()?);
+        let (departments, taxes, employees) =
+            (store.departments()?, store.taxes()?, store.employees()?);
+        records.departments = departments
+            .into_iter()
+            .map(|it| (it.id.clone(), it))
+            .collect();
+        records.taxes = taxes.into_iter().map(|it| (it.id.clone(), it)).collect();
+        records.employees = employees
+            .into_iter()
+            .map(|it| (it.id.clone(), it))
+            .collect();
+        records.promotions = store.promotions_at(version)?.unwrap_or_default();
+        records.settings = store.settings();
+        records.scheduled.clear();
+        for id in &scheduled {
+            let Some(set) = store.scheduled_change_set(id)? else {
+                continue;
+            };
+            let mut upcoming = Vec::new();
+            for change in set.changes {
+                upcoming.extend(preview(store, &records, change)?);
+            }
+            records.scheduled.push(UpcomingChange {
+                id: format_id(*id),
+                author: author_name(&records, &set.author),
+                starts_ms: id.ms,
+                records: upcoming,
+            });
+        }
+        Ok(Cached {
+            version,
+            scheduled,
+            records: Arc::new(records),
+        })
+    }
+}
+
+/// Returns a record as it will be after a scheduled change. Items are many, so they come from the copy.
+fn preview(
+    store: &StoreView<'_>,
+    records: &SiteRecords,
+    change: ledger::RecordChange,
+) -> Result<Option<Record>, TableError> {
+    let Record::Item(new) = &change.record else {
+        return Ok(store.preview_changes(&[change])?.pop());
+    };
+    let mut item = Record::Item(records.items.get(&new.id).map_or(new, Arc::as_ref).clone());
+    for (field, differs) in item.compare_fields(&change.record) {
+        if differs && change.revisions.of(&field) != Revision::default() {
+            item.copy_field(&change.record, &field);
+        }
+    }
+    Ok(Some(item))
+}
+
+fn load_items(store: &StoreView<'_>) -> Result<SiteRecords, TableError> {
+    let (mut records, mut after) = (SiteRecords::default(), None);
+    loop {
+        let page = store.items_after(after.as_ref(), PAGE_ITEMS)?;
+        let Some(last) = page.last() else {
+            return Ok(records);
+        };
+        after = Some(last.id.clone());
+        for item in page {
+            insert_item(store, &mut records, item);
+        }
+    }
+}
+
+fn update_items(
+    store: &StoreView<'_>,
+    mut records: SiteRecords,
+    changed: &[ItemId],
+) -> SiteRecords {
+    for id in changed {
+        for code in records.items.remove(id).iter().flat_map(|old| &old.codes) {
+            match store.item_by_code(code) {
+                Some(holder) => records.codes.insert(code.clone(), holder.id),
+                None => records.codes.remove(code),
+            };
+        }
+        if let Some(item) = store.item(id) {
+            insert_item(store, &mut records, item);
+        }
+    }
+    records
+}
+
+fn insert_item(store: &StoreView<'_>, records: &mut SiteRecords, item: Item) {
+    for code in &item.codes {
+        // If two items claim a code, the store decides which one scans.
+        if records
+            .codes
+            .insert(code.clone(), item.id.clone())
+            .is_some()
+            && let Some(holder) = store.item_by_code(code)
+        {
+            records.codes.insert(code.clone(), holder.id);
+        }
+    }
+    records.items.insert(item.id.clone(), Arc::new(item));
+}
+
+impl LaneOffice {
+    pub(crate) fn current_records(&self) -> OfficeResult<Arc<SiteRecords>> {
+        let mut cached = lock(&self.records.cached);
+        let (version, scheduled) =
+            self.read(|store| Ok((store.version(), store.scheduled_change_sets()?)))?;
+        match &*cached {
+            Some(known) if known.version == version && known.scheduled == scheduled => {
+                return Ok(known.records.clone());
+            }
+            // This passes the new change sets to `observe`.
+            Some(_) => self.refresh_reports(),
+            None => {}
+        }
+        let loaded = self.read(|store| self.records.load(store, cached.take()))?;
+        Ok(cached.insert(loaded).records.clone())
+    }
+}

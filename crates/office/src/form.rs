@@ -1,0 +1,356 @@
+//! Forms that keep what was typed and show each error next to its field.
+//!
+//! A handler reads its fields with the `read_*` methods of [`Cx`], which record any error. If one returns
+//! `None`, the handler renders the form's page again, and each [`FormField`] finds its own input and error.
+
+use std::fmt::Display;
+
+use maud::{Markup, Render, html};
+use model::BusinessDay;
+use money::{Money, Quantity, Unit};
+
+use crate::widgets::icon;
+use crate::{Cx, Icon, OfficeError, OfficeResult, t};
+
+/// The largest amount that a form accepts, in minor units. It leaves room for sums and products.
+const AMOUNT_MINOR_MAX: i64 = 99_999_999_999;
+
+impl Cx {
+    /// Records an error in a field. With an empty name, the error is shown at the top of the page.
+    pub fn reject(&self, field: &str, message: impl Into<String>) {
+        let error = (field.to_owned(), message.into());
+        self.errors.borrow_mut().push(error);
+    }
+
+    pub fn has_errors(&self) -> bool {
+        !self.errors.borrow().is_empty()
+    }
+
+    pub fn error(&self, field: &str) -> Option<String> {
+        crate::cx::find(&self.errors.borrow(), field).map(str::to_owned)
+    }
+
+    /// Turns a host's refusal into an error in `field` and returns `None`, so that the form can be shown again.
+    pub fn attempt<T>(&self, field: &str, result: OfficeResult<T>) -> OfficeResult<Option<T>> {
+        if let Err(OfficeError::Invalid(reason)) = result {
+            self.reject(field, i18n::without_details(&reason));
+            return Ok(None);
+        }
+        result.map(Some)
+    }
+
+    /// Reads a required field, and records `error` if `parse` rejects it.
+    pub fn read<T>(
+        &self,
+        name: &str,
+        error: String,
+        parse: impl FnOnce(&str) -> Option<T>,
+    ) -> Option<T> {
+        let text = self.param(name);
+        if text.is_empty() {
+            self.reject(name, t!(self, "form-required"));
+            return None;
+        }
+        let value = parse(text);
+        if value.is_none() {
+            self.reject(name, error);
+        }
+        value
+    }
+
+    /// Returns whether a field is filled in, or a checkbox is checked.
+    pub fn has(&self, name: &str) -> bool {
+        !self.param(name).is_empty()
+    }
+
+    /// Reads one line of text.
+    pub fn read_text(&self, name: &str, chars_max: usize) -> Option<String> {
+        self.read(name, t!(self, "form-bad-text", max = chars_max), |text| {
+            let is_valid = text.chars().count() <= chars_max && !text.contains(char::is_control);
+            is_valid.then(|| text.to_owned())
+        })
+    }
+
+    /// Reads an amount of at least zero in the site's currency. The currency symbol may be typed too.
+    pub fn read_money(&self, name: &str) -> Option<Money> {
+        let example = self.number(Money::from_minor(349, self.currency()));
+        self.read(
+            name,
+            t!(self, "form-bad-amount", example = example),
+            |text| {
+                let text = text.replace(&i18n::currency_symbol(self.currency()), "");
+                let money = Money::parse(&self.locale.parse_amount(text.trim())?, self.currency());
+                money
+                    .ok()
+                    .filter(|it| (0..=AMOUNT_MINOR_MAX).contains(&it.minor()))
+            },
+        )
+    }
+
+    pub fn read_integer(&self, name: &str, min: i64, max: i64) -> Option<i64> {
+        let error = t!(self, "form-bad-integer", min = min, max = max);
+        self.read(name, error, |text| {
+            text.parse().ok().filter(|it| (min..=max).contains(it))
+        })
+    }
+
+    /// Reads a quantity of at least zero.
+    pub fn read_quantity(&self, name: &str, unit: Unit) -> Option<Quantity> {
+        let example = self.number(if unit.is_measured() { "2.5" } else { "12" });
+        self.read(
+            name,
+            t!(self, "form-bad-quantity", example = example),
+            |text| {
+                let number = i18n::parse_decimal(text)?;
+                if number.trim_matches(['0', '.']).is_empty() {
+                    return Some(Quantity::from_milli(0, unit));
+                }
+                Quantity::parse(&number, unit).ok()
+            },
+        )
+    }
+
+    pub fn read_day(&self, name: &str) -> Option<BusinessDay> {
+        let error = t!(self, "form-bad-date", example = self.date(self.site.today));
+        self.read(name, error, |text| {
+            self.locale.parse_date(text)?.parse().ok()
+        })
+    }
+}
+
+/// Renders the hidden field that makes each copy of a form unique. Every form that posts must contain it.
+pub fn nonce() -> Markup {
+    let mut bytes = [0; 16];
+    getrandom::fill(&mut bytes).expect("the operating system provides randomness");
+    hidden("_form", &hex::encode(bytes))
+}
+
+pub fn hidden(name: &str, value: &str) -> Markup {
+    html! { input type="hidden" name=(name) value=(value); }
+}
+
+/// Renders a form whose fields are stacked vertically. `url` comes from [`Cx::url`].
+pub fn post(url: &str, body: Markup) -> Markup {
+    html! { form.form method="post" action=(url) novalidate { (nonce()) (body) } }
+}
+
+/// Like [`post`], for a form that contains a file.
+pub fn upload(url: &str, body: Markup) -> Markup {
+    html! {
+        form.form method="post" action=(url) enctype="multipart/form-data" novalidate { (nonce()) (body) }
+    }
+}
+
+/// Renders a small button that posts to `url`, with the current page as `back`.
+pub fn action(cx: &Cx, url: &str, label: &str) -> Markup {
+    html! {
+        form.inline method="post" action=(url) {
+            (nonce())
+            @if !cx.is_post { (hidden("back", &cx.here(&[]))) }
+            button.btn.s { (label) }
+        }
+    }
+}
+
+/// Renders a form's main button, and a Cancel link unless `cancel_url` is empty.
+pub fn buttons(cx: &Cx, label: &str, cancel_url: &str) -> Markup {
+    html! {
+        .row.wrap {
+            button.btn.go { (label) }
+            @if !cancel_url.is_empty() { a.btn href=(cancel_url) { (t!(cx, "form-cancel")) } }
+        }
+    }
+}
+
+/// Renders a row of filters that reloads the page. It keeps the scope and the parameters named in `keep`.
+pub fn filters(cx: &Cx, keep: &[&str], body: Markup) -> Markup {
+    html! {
+        form.filters action=(cx.path) {
+            (kept(cx, keep)) (body) button.btn { (t!(cx, "form-apply")) }
+        }
+    }
+}
+
+/// Renders a search box for the parameter `q`. Typing replaces the page's `#results` element.
+pub fn search(cx: &Cx, placeholder: &str, keep: &[&str]) -> Markup {
+    html! {
+        form.search role="search" action=(cx.path) hx-get=(cx.path) hx-trigger="input delay:150ms"
+            hx-target="#results" hx-select="#results" hx-swap="outerHTML" hx-replace-url="true"
+            hx-sync="this:replace" {
+            (kept(cx, keep)) (icon(Icon::Search))
+            input type="search" name="q" value=(cx.param("q")) placeholder=(placeholder)
+                aria-label=(placeholder) autocomplete="off";
+        }
+    }
+}
+
+fn kept(cx: &Cx, names: &[&str]) -> Markup {
+    let names = names.iter().chain(&["scope"]).filter(|name| cx.has(name));
+    html! { @for name in names { (hidden(name, cx.param(name))) } }
+}
+
+enum Control {
+    Input(&'static str),
+    Number(&'static str),
+    Lines(u8),
+    Checkbox,
+    Select(Vec<(String, String)>),
+    Choice(Vec<(String, String)>),
+}
+
+/// A labeled control with its hint and error.
+pub struct FormField<'a> {
+    cx: &'a Cx,
+    id: String,
+    name: String,
+    label: String,
+    value: String,
+    hint: String,
+    control: Control,
+    autocomplete: &'static str,
+    autofocus: bool,
+}
+
+/// Starts a text field: `(field(cx, "price", label).decimal().value(price))`.
+pub fn field<'a>(cx: &'a Cx, name: &str, label: String) -> FormField<'a> {
+    FormField {
+        cx,
+        id: format!("field-{}", name.replace(' ', "-")),
+        name: name.to_owned(),
+        label,
+        value: String::new(),
+        hint: String::new(),
+        control: Control::Input("text"),
+        autocomplete: "off",
+        autofocus: false,
+    }
+}
+
+impl FormField<'_> {
+    /// Sets the initial value. A posted value takes precedence.
+    pub fn value(self, value: impl Display) -> Self {
+        let value = value.to_string();
+        Self { value, ..self }
+    }
+
+    /// Sets the element's id, which is needed if several fields on a page have the same name.
+    pub fn id(self, id: String) -> Self {
+        Self { id, ..self }
+    }
+
+    pub fn hint(self, hint: String) -> Self {
+        Self { hint, ..self }
+    }
+
+    pub fn autocomplete(mut self, purpose: &'static str) -> Self {
+        self.autocomplete = purpose;
+        self
+    }
+
+    pub fn autofocus(mut self) -> Self {
+        self.autofocus = true;
+        self
+    }
+
+    /// Sets the input's type, such as `date`, `email`, `password` or `file`.
+    pub fn kind(self, kind: &'static str) -> Self {
+        self.with(Control::Input(kind))
+    }
+
+    pub fn decimal(self) -> Self {
+        self.with(Control::Number("decimal"))
+    }
+
+    pub fn integer(self) -> Self {
+        self.with(Control::Number("numeric"))
+    }
+
+    pub fn lines(self, rows: u8) -> Self {
+        self.with(Control::Lines(rows))
+    }
+
+    /// Makes this a checkbox, which [`Cx::has`] reads.
+    pub fn checkbox(self, is_checked: bool) -> Self {
+        self.with(Control::Checkbox)
+            .value(if is_checked { "on" } else { "" })
+    }
+
+    /// Makes this a drop-down list of values with their labels.
+    pub fn select(self, options: Vec<(String, String)>) -> Self {
+        self.with(Control::Select(options))
+    }
+
+    /// Makes this a row of radio buttons.
+    pub fn choice(self, options: Vec<(String, String)>) -> Self {
+        self.with(Control::Choice(options))
+    }
+
+    fn with(self, control: Control) -> Self {
+        Self { control, ..self }
+    }
+
+    fn current(&self) -> &str {
+        match (&self.control, self.cx.posted(&self.name)) {
+            (Control::Input("password" | "file"), _) => "",
+            (_, Some(posted)) => posted,
+            // Browsers do not post a checkbox that is not checked.
+            (Control::Checkbox, None) if self.cx.is_post => "",
+            (_, None) => &self.value,
+        }
+    }
+}
+
+impl Render for FormField<'_> {
+    fn render(&self) -> Markup {
+        let (id, name, value) = (&self.id, &self.name, self.current());
+        let error = self.cx.error(name);
+        let invalid = error.as_ref().map(|_| "true");
+        let note = (error.is_some() || !self.hint.is_empty()).then(|| format!("{id}-note"));
+        let focus = error.is_some() || (self.autofocus && !self.cx.has_errors());
+        let label = html! { label for=(id) { (self.label) } };
+        let input = |kind: &str, mode: Option<&str>| {
+            html! {
+                input id=(id) name=(name) type=(kind) inputmode=[mode] value=(value) autofocus[focus]
+                    autocomplete=(self.autocomplete) aria-invalid=[invalid] aria-describedby=[&note];
+            }
+        };
+        html! {
+            .field {
+                @match &self.control {
+                    Control::Input(kind) => { (label) (input(kind, None)) }
+                    Control::Number(mode) => { (label) (input("text", Some(mode))) }
+                    Control::Lines(rows) => {
+                        (label)
+                        textarea id=(id) name=(name) rows=(rows) spellcheck="false" autofocus[focus]
+                            aria-invalid=[invalid] aria-describedby=[&note] { "\n" (value) }
+                    }
+                    Control::Checkbox => label.check {
+                        input id=(id) name=(name) type="checkbox" checked[!value.is_empty()]
+                            aria-invalid=[invalid] aria-describedby=[&note];
+                        (self.label)
+                    },
+                    Control::Select(options) => {
+                        (label)
+                        select id=(id) name=(name) autofocus[focus] aria-invalid=[invalid] aria-describedby=[&note] {
+                            @for (key, text) in options { option value=(key) selected[key == value] { (text) } }
+                        }
+                    }
+                    Control::Choice(options) => fieldset id=(id) aria-describedby=[&note] {
+                        legend { (self.label) }
+                        .choose {
+                            @for (key, text) in options {
+                                label { input type="radio" name=(name) value=(key) checked[key == value]; (text) }
+                            }
+                        }
+                    },
+                }
+                @if let Some(note) = &note {
+                    div id=(note) {
+                        @if let Some(error) = &error { p.error role="alert" { (icon(Icon::CircleAlert)) (error) } }
+                        @if !self.hint.is_empty() { small { (self.hint) } }
+                    }
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,109 @@
+//! Amounts, quantities and times in the user's locale.
+
+use std::fmt::Display;
+
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
+use model::{BusinessDay, LocalTime};
+use money::{Currency, Money, Quantity};
+
+use crate::{Cx, t};
+
+impl Cx {
+    pub fn currency(&self) -> Currency {
+        self.site.settings.currency
+    }
+
+    /// Formats an amount with its currency symbol: `$1,850.88`.
+    pub fn money(&self, money: Money) -> String {
+        self.locale.format_money(money)
+    }
+
+    /// Formats a count, or an amount without its currency symbol: `1,850.88`.
+    pub fn number(&self, number: impl Display) -> String {
+        self.locale.format_amount(number)
+    }
+
+    /// Formats a quantity without trailing zeros: `1,540` or `1.25 lb`.
+    pub fn quantity(&self, quantity: Quantity) -> String {
+        let text = quantity.to_string();
+        let Some((number, unit)) = text.split_once(' ') else {
+            return self.number(text);
+        };
+        let number = number.trim_end_matches('0').trim_end_matches('.');
+        format!("{}\u{a0}{unit}", self.number(number))
+    }
+
+    /// Formats `part / whole` as `31.4%`, or as a dash if `whole` is zero.
+    pub fn percent(&self, part: i64, whole: i64) -> String {
+        match percentage(part, whole) {
+            Some(number) => self.locale.format_percent(format!("{number}%")),
+            None => "–".to_owned(),
+        }
+    }
+
+    /// Formats a day as `12/26/2026`.
+    pub fn date(&self, day: BusinessDay) -> String {
+        self.locale.format_date(day)
+    }
+
+    /// Formats a day as `Friday`.
+    pub fn weekday(&self, day: BusinessDay) -> String {
+        let index = civil(day).weekday().to_monday_zero_offset();
+        nth_word(&t!(self, "calendar-weekdays"), index)
+    }
+
+    /// Formats a day's month as `October 2026`.
+    pub fn month(&self, day: BusinessDay) -> String {
+        let name = nth_word(&t!(self, "calendar-months"), civil(day).month() - 1);
+        format!("{name} {}", civil(day).year())
+    }
+
+    /// Formats a day as `Oct 16`.
+    pub fn short_date(&self, day: BusinessDay) -> String {
+        let month = nth_word(&t!(self, "calendar-short-months"), civil(day).month() - 1);
+        t!(self, "calendar-day", day = civil(day).day(), month = month)
+    }
+
+    /// Converts a Unix time to the site's time zone.
+    pub fn local(&self, unix_ms: u64) -> LocalTime {
+        let zone = TimeZone::get(&self.site.settings.time_zone).unwrap_or(TimeZone::UTC);
+        let at = Timestamp::from_millisecond(unix_ms.cast_signed()).unwrap_or(Timestamp::MAX);
+        LocalTime {
+            unix_ms,
+            offset_minutes: zone.to_offset(at).seconds() / 60,
+        }
+    }
+
+    /// Formats the time of day: `2:05 PM`.
+    pub fn time(&self, at: LocalTime) -> String {
+        self.locale.format_time(at)
+    }
+
+    /// Formats a Unix time, with its date unless that is today.
+    pub fn when(&self, unix_ms: u64) -> String {
+        let at = self.local(unix_ms);
+        if at.to_civil().date() == self.site.now.to_civil().date() {
+            self.time(at)
+        } else {
+            self.locale.format_date_time(at)
+        }
+    }
+}
+
+/// Returns `part / whole` in percent, with one decimal place.
+pub(crate) fn percentage(part: i64, whole: i64) -> Option<String> {
+    // Adding zero turns a negative zero into a positive one.
+    let tenths = (part as f64 * 1000.0 / whole as f64).round() + 0.0;
+    (whole != 0).then(|| format!("{:.1}", tenths / 10.0))
+}
+
+fn civil(day: BusinessDay) -> Date {
+    day.to_string().parse().unwrap_or_default()
+}
+
+fn nth_word(list: &str, index: i8) -> String {
+    let word = list.split(' ').nth(index as usize);
+    word.unwrap_or_default().to_owned()
+}

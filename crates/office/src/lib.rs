@@ -1,0 +1,29 @@
+//! The back office: server-rendered pages that every lane and head office serve.
+//!
+//! A page is a blocking function from a request ([`Cx`]) to a [`PageReply`]. It reaches data only through
+//! [`OfficeHost`]. [`router`] checks the host name, the origin, the session and the route's [`Permit`] before
+//! it calls a page, and `maud` escapes everything that a page writes.
+
+mod assets;
+pub mod charts;
+mod cx;
+pub mod form;
+mod format;
+mod host;
+mod layout;
+pub mod pages;
+mod reply;
+mod server;
+pub mod table;
+mod texts;
+pub mod widgets;
+
+pub use cx::{ClientInfo, Cx, UploadedFile};
+pub use host::{
+    OfficeChange, OfficeHost, Permit, SavedChange, Site, SiteRecords, UpcomingChange, Viewer,
+};
+pub use layout::KIOSK_COOKIE;
+pub use lucide_icons::Icon;
+pub use reply::{OfficeError, OfficeResult, PageReply, PageResult};
+pub use server::{PageRoute, router};
+pub use texts::TEXTS;

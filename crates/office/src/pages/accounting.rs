@@ -1,0 +1,299 @@
+//! A month's accounting entries, and their export. The files are written by the same code as those of
+//! `lanemesh export`.
+
+mod accounts;
+mod liabilities;
+
+use jiff::civil::Date;
+use ledger::{StoreBooks, StoreLiabilities};
+use maud::{Markup, html};
+use model::BusinessDay;
+use money::Money;
+use reports::accounting::{
+    AccountingFormat, GeneralLedgerEntry, GeneralLedgerKind, entries, write_entries,
+};
+use reports::{ReportScope, RowRange};
+
+use super::stock::sum;
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint, icon};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t};
+
+const CSV_TYPE: &str = "text/csv; charset=utf-8";
+/// Each format, its value in a URL, and its name.
+const FORMATS: [(AccountingFormat, &str, &str); 3] = [
+    (AccountingFormat::Journal, "journal", "CSV"),
+    (
+        AccountingFormat::Quickbooks,
+        "quickbooks",
+        "QuickBooks Online",
+    ),
+    (AccountingFormat::Xero, "xero", "Xero"),
+];
+
+/// The part of a host that has the books. `stores` selects from the scope's stores, in order of name.
+pub trait AccountingHost {
+    /// Returns the books of at most one month.
+    fn books(
+        &self,
+        cx: &Cx,
+        first: BusinessDay,
+        last: BusinessDay,
+        stores: RowRange,
+    ) -> OfficeResult<Vec<StoreBooks>>;
+
+    /// Returns the liabilities at the end of a day, or now.
+    fn liabilities(
+        &self,
+        cx: &Cx,
+        day: Option<BusinessDay>,
+        stores: RowRange,
+    ) -> OfficeResult<Vec<StoreLiabilities>>;
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/accounting", Permit::Costs, page),
+        PageRoute::get("/accounting/day", Permit::Costs, day_page),
+        PageRoute::get("/accounting/export", Permit::Costs, export),
+        PageRoute::get("/accounting/liabilities", Permit::Costs, liabilities::page),
+        PageRoute::get("/accounting/accounts", Permit::Costs, accounts::list),
+        PageRoute::get("/accounting/account", Permit::Edit, accounts::edit),
+        PageRoute::post("/accounting/account", Permit::Edit, accounts::save),
+        PageRoute::post("/accounting/accounts", Permit::Edit, accounts::save_options),
+    ]
+}
+
+/// Renders one of the section's main pages, with its tabs.
+fn section(cx: &Cx, actions: Markup, body: Markup) -> PageResult {
+    let tabs = [
+        ("/accounting", "accounting-entries"),
+        ("/accounting/liabilities", "accounting-liabilities"),
+        ("/accounting/accounts", "accounting-accounts"),
+    ];
+    let title = t!(cx, "nav-accounting");
+    let body = html! {
+        .tabs { @for (path, label) in tabs { (widgets::tab(&cx.url(path, &[]), &t!(cx, label), None, cx.path == path)) } }
+        (body)
+    };
+    cx.page_with_header(&title, html! { h1 { (title) } (actions) }, body)
+}
+
+/// Formats a day's month as `2026-11`.
+fn month_of(day: BusinessDay) -> String {
+    day.to_string().chars().take("2026-11".len()).collect()
+}
+
+/// Returns the first and the last day of the selected month, or of this one.
+fn month(cx: &Cx) -> OfficeResult<(BusinessDay, BusinessDay)> {
+    let month = if cx.has("month") {
+        cx.param("month").to_owned()
+    } else {
+        month_of(cx.site.today)
+    };
+    let first: Date = format!("{month}-01")
+        .parse()
+        .map_err(|_| OfficeError::NotFound)?;
+    let day = |date: Date| date.to_string().parse().map_err(|_| OfficeError::NotFound);
+    Ok((day(first)?, day(first.last_of_month())?))
+}
+
+fn all_entries(stores: &[StoreBooks], include_open: bool) -> Vec<GeneralLedgerEntry<'_>> {
+    stores
+        .iter()
+        .flat_map(|books| entries(books, include_open, &mut Vec::new()))
+        .collect()
+}
+
+fn open_count(entries: &[GeneralLedgerEntry<'_>]) -> usize {
+    entries
+        .iter()
+        .filter(|it| it.kind == GeneralLedgerKind::Open)
+        .count()
+}
+
+/// Returns the sum of an entry's debits in minor units. Fails unless it equals that of the credits.
+fn total_minor(entry: &GeneralLedgerEntry<'_>) -> OfficeResult<i64> {
+    let lines = entry.lines().map_err(OfficeError::invalid)?;
+    Ok(sum(lines.iter().map(|line| line.amount.minor().max(0))))
+}
+
+fn status(cx: &Cx, entry: &GeneralLedgerEntry<'_>) -> (Tint, String) {
+    match entry.kind {
+        GeneralLedgerKind::Closed => (Tint::Good, t!(cx, "accounting-closed")),
+        GeneralLedgerKind::Open => (Tint::Warn, t!(cx, "accounting-open")),
+        GeneralLedgerKind::Supplement => (Tint::Info, t!(cx, "accounting-supplement")),
+    }
+}
+
+fn page(cx: &Cx) -> PageResult {
+    let ((first, last), (offset, limit)) = (month(cx)?, cx.paging());
+    let stores = cx.host.books(cx, first, last, RowRange { offset, limit })?;
+    let entries = all_entries(&stores, true);
+    let is_store = matches!(cx.site.scope, ReportScope::Store(_));
+    let table = if is_store {
+        entry_table(cx, &entries)?
+    } else {
+        store_table(cx, &stores)?
+    };
+    let step = |day, symbol| {
+        html! { a.btn href=(cx.url("/accounting", &[("month", &month_of(day))])) aria-label=(cx.month(day)) { (icon(symbol)) } }
+    };
+    let months = html! {
+        .row { (step(first.previous(), Icon::ChevronLeft)) b { (cx.month(first)) } @if last < cx.site.today { (step(last.next(), Icon::ChevronRight)) } }
+    };
+    let open = open_count(&entries);
+    let download = html! {
+        form.pad.stack action="/accounting/export" {
+            (form::hidden("month", &month_of(first)))
+            @if cx.has("scope") { (form::hidden("scope", cx.param("scope"))) }
+            p.soft { (t!(cx, "accounting-hint")) }
+            @if open > 0 || !is_store {
+                (field(cx, "open", t!(cx, "accounting-include-open")).checkbox(open == entries.len()).hint(t!(cx, "accounting-open-hint")))
+            }
+            .row.wrap.button-bar { @for (_, value, name) in FORMATS { button.btn name="format" value=(value) { (icon(Icon::Download)) (name) } } }
+        }
+    };
+    let body = html! {
+        (widgets::missing(cx, first, last.min(cx.site.today))?)
+        @if !entries.is_empty() || !is_store { (widgets::card(&t!(cx, "accounting-export", month = cx.month(first)), html! {}, download)) }
+        section.card { (table) }
+    };
+    section(cx, months, body)
+}
+
+fn entry_table<'a>(cx: &'a Cx, entries: &[GeneralLedgerEntry<'_>]) -> OfficeResult<DataTable<'a>> {
+    let mut table = DataTable::new(cx, "entries", t!(cx, "accounting-entries"))
+        .when_empty(t!(cx, "accounting-empty"))
+        .column(t!(cx, "stock-day"))
+        .column(t!(cx, "accounting-number"))
+        .optional()
+        .column(t!(cx, "stock-status"))
+        .numeric(t!(cx, "accounting-balanced"));
+    for entry in entries.iter().rev() {
+        let (tint, status) = status(cx, entry);
+        table.row(vec![
+            DataCell::day(cx, entry.day)
+                .link(&cx.url("/accounting/day", &[("day", &entry.day.to_string())])),
+            DataCell::text(entry.id()),
+            DataCell::new(widgets::tag(tint, &status), &status),
+            DataCell::money(
+                cx,
+                Money::from_minor(total_minor(entry)?, entry.books.currency),
+            ),
+        ]);
+    }
+    Ok(table)
+}
+
+fn store_table<'a>(cx: &'a Cx, stores: &[StoreBooks]) -> OfficeResult<DataTable<'a>> {
+    let mut table = DataTable::new(cx, "stores", t!(cx, "accounting-entries"))
+        .paged()
+        .column(t!(cx, "stock-store"))
+        .numeric(t!(cx, "accounting-entries"))
+        .optional()
+        .numeric(t!(cx, "accounting-open"))
+        .numeric(t!(cx, "accounting-balanced"));
+    for books in stores {
+        let entries = entries(books, true, &mut Vec::new());
+        let totals: OfficeResult<Vec<i64>> = entries.iter().map(total_minor).collect();
+        table.row(vec![
+            DataCell::text(&books.name)
+                .link(&cx.here(&[("scope", &format!("store:{}", books.store))])),
+            DataCell::number(cx, entries.len()),
+            DataCell::number(cx, open_count(&entries)),
+            DataCell::money(
+                cx,
+                Money::from_minor(sum(totals?.into_iter()), books.currency),
+            ),
+        ]);
+    }
+    Ok(table)
+}
+
+fn day_page(cx: &Cx) -> PageResult {
+    let (Ok(day), ReportScope::Store(_)) = (cx.param("day").parse(), &cx.site.scope) else {
+        return Err(OfficeError::NotFound);
+    };
+    let (stores, mut cards) = (cx.host.books(cx, day, day, RowRange::ALL)?, Vec::new());
+    for entry in all_entries(&stores, true) {
+        let mut table = DataTable::new(cx, &entry.id(), entry.id())
+            .column(t!(cx, "accounting-account"))
+            .numeric(t!(cx, "accounting-debit"))
+            .numeric(t!(cx, "accounting-credit"));
+        for line in entry.lines().map_err(OfficeError::invalid)? {
+            let detail = line
+                .description
+                .split_once(':')
+                .map(|(_, it)| format!(" · {it}"));
+            let mut account = DataCell::text(format!(
+                "{} {}{}",
+                line.number,
+                line.name,
+                detail.unwrap_or_default()
+            ));
+            if cx.may(Permit::Edit) {
+                account =
+                    account.link(&cx.url("/accounting/account", &[("key", &line.description)]));
+            }
+            table.row(if line.amount.is_negative() {
+                vec![
+                    account,
+                    DataCell::default(),
+                    DataCell::money(cx, -line.amount),
+                ]
+            } else {
+                vec![
+                    account,
+                    DataCell::money(cx, line.amount),
+                    DataCell::default(),
+                ]
+            });
+        }
+        let total = DataCell::money(
+            cx,
+            Money::from_minor(total_minor(&entry)?, entry.books.currency),
+        );
+        table.total(vec![
+            DataCell::text(t!(cx, "accounting-total")),
+            total.clone(),
+            total,
+        ]);
+        let (tint, status) = status(cx, &entry);
+        cards.push(widgets::card(
+            &entry.id(),
+            widgets::tag(tint, &status),
+            html! { (table) },
+        ));
+    }
+    let body = html! {
+        (widgets::missing(cx, day, day)?)
+        @if cards.is_empty() { p.card.empty { (t!(cx, "table-empty")) } }
+        @for card in cards { (card) }
+    };
+    cx.page(
+        &format!("{}, {}", cx.weekday(day), cx.date(day)),
+        html! {},
+        body,
+    )
+}
+
+fn export(cx: &Cx) -> PageResult {
+    let format = FORMATS.into_iter().find(|it| it.1 == cx.param("format"));
+    let ((format, name, _), (first, last)) = (format.ok_or(OfficeError::NotFound)?, month(cx)?);
+    let stores = cx.host.books(cx, first, last, RowRange::ALL)?;
+    let (entries, mut file) = (all_entries(&stores, cx.has("open")), Vec::new());
+    let is_mixed = entries
+        .iter()
+        .any(|it| it.books.currency != entries[0].books.currency);
+    if is_mixed && format != AccountingFormat::Journal {
+        return Err(OfficeError::Invalid(t!(cx, "accounting-currencies")));
+    }
+    write_entries(&mut file, &entries, format).map_err(OfficeError::invalid)?;
+    Ok(PageReply::download(
+        &format!("{name}-{}.csv", month_of(first)),
+        CSV_TYPE,
+        file,
+    ))
+}

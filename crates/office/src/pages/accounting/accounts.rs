@@ -1,0 +1,129 @@
+//! Maps the store's accounts to the bookkeeper's chart of accounts.
+
+use catalog::{AccountKey, AccountMapping, Accounting, DEFAULT_ACCOUNTS, Record};
+use maud::html;
+
+use super::section;
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint};
+use crate::{Cx, OfficeChange, OfficeError, OfficeResult, PageResult, Permit, t};
+
+const TEXT_CHARS_MAX: usize = 100;
+
+/// Returns the number and the name for a key such as `sales` or `sales:Dairy`.
+fn resolve<'a>(accounting: &'a Accounting, key: &str) -> OfficeResult<(&'a str, &'a str)> {
+    let (account, detail) = key.split_once(':').unwrap_or((key, ""));
+    accounting
+        .resolve(account, detail)
+        .ok_or(OfficeError::NotFound)
+}
+
+pub(super) fn list(cx: &Cx) -> PageResult {
+    let accounting = &cx.records()?.settings.accounting;
+    let mut table = DataTable::new(cx, "accounts", t!(cx, "accounting-accounts"))
+        .column(t!(cx, "accounting-number"))
+        .column(t!(cx, "accounting-account"))
+        .column(t!(cx, "accounting-key"));
+    let parts = accounting
+        .accounts
+        .keys()
+        .map(AccountKey::as_str)
+        .filter(|key| key.contains(':'));
+    for key in parts.chain(DEFAULT_ACCOUNTS.map(|(key, ..)| key)) {
+        let (number, name) = resolve(accounting, key)?;
+        let mut name = DataCell::text(name);
+        if cx.may(Permit::Edit) {
+            name = name.link(&cx.url("/accounting/account", &[("key", key)]));
+        }
+        table.row(vec![DataCell::text(number), name, DataCell::text(key)]);
+    }
+    let orders = [
+        ("", t!(cx, "theme-auto")),
+        ("false", "12/31".to_owned()),
+        ("true", "31/12".to_owned()),
+    ];
+    let orders = orders.map(|(value, label)| (value.to_owned(), label));
+    let options = html! {
+        (field(cx, "day-first", t!(cx, "accounting-dates")).choice(orders.into()).value(accounting.day_first.map(|it| it.to_string()).unwrap_or_default()))
+        (field(cx, "rate", t!(cx, "accounting-xero-rate")).value(accounting.xero_tax_rate.as_deref().unwrap_or_default()).hint(t!(cx, "accounting-xero-hint")))
+        (form::buttons(cx, &t!(cx, "form-save"), ""))
+    };
+    let body = html! {
+        @if cx.site.is_head_office { (widgets::notice(Tint::Info, &t!(cx, "accounting-next-close"))) }
+        .two {
+            section.card { p.pad.soft { (t!(cx, "accounting-accounts-hint")) } (table) }
+            @if cx.may(Permit::Edit) { .card.pad { (form::post(&cx.url("/accounting/accounts", &[]), options)) } }
+        }
+    };
+    section(cx, html! {}, body)
+}
+
+pub(super) fn edit(cx: &Cx) -> PageResult {
+    let (records, key) = (cx.records()?, cx.param("key"));
+    let (number, name) = resolve(&records.settings.accounting, key)?;
+    let fields = html! {
+        p.soft { (t!(cx, "accounting-account-hint", key = key)) }
+        (field(cx, "number", t!(cx, "accounting-number")).value(number).hint(t!(cx, "accounting-number-hint")).autofocus())
+        (field(cx, "name", t!(cx, "stock-count-name")).value(name).hint(t!(cx, "accounting-name-hint")))
+        (form::buttons(cx, &t!(cx, "form-save"), &cx.url("/accounting/accounts", &[])))
+    };
+    cx.page(
+        name,
+        html! {},
+        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
+    )
+}
+
+fn read_optional(cx: &Cx, name: &str) -> Option<String> {
+    cx.has(name).then(|| cx.read_text(name, TEXT_CHARS_MAX))?
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    let key = read_optional(cx, "key").and_then(|key| AccountKey::try_from(key).ok());
+    let key = key.ok_or(OfficeError::NotFound)?;
+    let mapping = AccountMapping {
+        number: read_optional(cx, "number"),
+        name: read_optional(cx, "name"),
+    };
+    submit(cx, edit, |accounting| {
+        accounting
+            .accounts
+            .retain(|own, _| own.as_str().to_lowercase() != key.as_str().to_lowercase());
+        if mapping != AccountMapping::default() {
+            accounting.accounts.insert(key, mapping);
+        }
+    })
+}
+
+pub(super) fn save_options(cx: &Cx) -> PageResult {
+    let rate = read_optional(cx, "rate");
+    submit(cx, list, |accounting| {
+        accounting.xero_tax_rate = rate;
+        accounting.day_first = cx.param("day-first").parse().ok();
+    })
+}
+
+fn submit(
+    cx: &Cx,
+    page: fn(&Cx) -> PageResult,
+    change: impl FnOnce(&mut Accounting),
+) -> PageResult {
+    if cx.has_errors() {
+        return page(cx);
+    }
+    let mut settings = (*cx.records()?.settings).clone();
+    change(&mut settings.accounting);
+    let change = OfficeChange {
+        records: vec![Record::Settings(settings)],
+        ..OfficeChange::default()
+    };
+    match cx.attempt("", cx.host.submit(cx, change))? {
+        Some(saved) => cx.saved(
+            &cx.url("/accounting/accounts", &[]),
+            &t!(cx, "accounting-saved"),
+            &saved,
+        ),
+        None => page(cx),
+    }
+}

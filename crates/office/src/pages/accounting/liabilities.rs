@@ -1,0 +1,79 @@
+//! The amounts that stores owe their customers.
+
+use ledger::StoreLiabilities;
+use maud::html;
+use money::Money;
+use reports::accounting::{points_value_minor, write_liabilities};
+use reports::{ReportScope, RowRange};
+
+use super::{CSV_TYPE, section};
+use crate::form::{self, field};
+use crate::pages::stock::sum;
+use crate::table::{DataCell, DataTable};
+use crate::{Cx, OfficeError, PageReply, PageResult, t, widgets};
+
+const KINDS: [&str; 5] = [
+    "accounting-gift-cards",
+    "accounting-store-credit",
+    "accounting-deposits",
+    "accounting-bottle-deposits",
+    "accounting-points",
+];
+
+/// Returns the amount of each of the [`KINDS`], and their total.
+fn cells(cx: &Cx, store: &StoreLiabilities) -> ([DataCell; 5], DataCell) {
+    let owed = &store.owed;
+    let minors = [
+        owed.gift_cards,
+        owed.store_credit,
+        owed.deposits,
+        owed.bottle_deposits,
+        points_value_minor(owed.points, store),
+    ];
+    let cell = |minor| DataCell::money(cx, Money::from_minor(minor, store.currency));
+    (minors.map(cell), cell(sum(minors.into_iter())))
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let day = cx.has("day").then(|| cx.read_day("day")).flatten();
+    let (shown, (offset, limit)) = (day.unwrap_or(cx.site.today), cx.paging());
+    let stores = cx.host.liabilities(cx, day, RowRange { offset, limit })?;
+    if cx.has("csv") {
+        let (mut file, is_chain) = (Vec::new(), cx.site.scope == ReportScope::Chain);
+        write_liabilities(&mut file, &stores, is_chain).map_err(OfficeError::unavailable)?;
+        return Ok(PageReply::download(
+            &format!("liabilities-{shown}.csv"),
+            CSV_TYPE,
+            file,
+        ));
+    }
+    let mut table = DataTable::new(cx, "liabilities", t!(cx, "accounting-liabilities"));
+    if let (ReportScope::Store(_), [store]) = (&cx.site.scope, stores.as_slice()) {
+        table = table
+            .column(t!(cx, "accounting-owed"))
+            .numeric(t!(cx, "stock-value"));
+        let (amounts, total) = cells(cx, store);
+        for (kind, amount) in KINDS.into_iter().zip(amounts) {
+            table.row(vec![DataCell::text(t!(cx, kind)), amount]);
+        }
+        table.total(vec![DataCell::text(t!(cx, "accounting-total")), total]);
+    } else {
+        table = table.paged().column(t!(cx, "stock-store"));
+        for kind in KINDS {
+            table = table.numeric(t!(cx, kind)).optional();
+        }
+        table = table.numeric(t!(cx, "accounting-total"));
+        for store in &stores {
+            let name = DataCell::text(&store.name)
+                .link(&cx.here(&[("scope", &format!("store:{}", store.store))]));
+            let (amounts, total) = cells(cx, store);
+            table.row([name].into_iter().chain(amounts).chain([total]).collect());
+        }
+    }
+    let filter = html! { (field(cx, "day", t!(cx, "accounting-as-of")).kind("date").value(shown)) };
+    let body = html! {
+        (widgets::missing(cx, shown, shown)?)
+        section.card { .toolbar { (form::filters(cx, &[], filter)) } (table) }
+    };
+    section(cx, html! {}, body)
+}

@@ -1,0 +1,309 @@
+//! Needs attention: exceptions, cash differences, low stock and cost increases, by the amount at stake.
+//!
+//! The review of a cash difference or a cost increase is an entry in the store's audit trail, so every lane and
+//! head office agree on what is still open.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use maud::{Markup, html};
+use money::Money;
+use reports::{CashCountRow, ReportFilter, RowRange, TrailCriteria};
+
+use super::stock::{RECENT_DAYS, SiteStock, amount, days_before, sum};
+use crate::widgets::{self, Tint};
+use crate::{
+    Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SavedChange, SiteRecords, form, t, table,
+};
+
+/// The number of rows on the Today page.
+const TOP_ROWS: usize = 3;
+/// The number of drawer counts and of reviews that are read.
+const HISTORY: RowRange = RowRange::first(2000);
+/// A smaller cash difference appears only in the cash report.
+const CASH_TOLERANCE_MINOR: u64 = 100;
+
+/// The part of a host that knows about open problems.
+pub trait AttentionHost {
+    /// Returns whether the scope has exactly one store, whose cash and stock are then checked as well.
+    fn has_one_store(&self, _: &Cx) -> OfficeResult<bool> {
+        Ok(true)
+    }
+
+    /// Returns the scope's exceptions and alerts. Every page calls this for its badge.
+    fn attention(&self, cx: &Cx) -> OfficeResult<Vec<AttentionItem>>;
+
+    /// Records one of an item's [`AttentionItem::decisions`].
+    fn decide(&self, cx: &Cx, id: &str, decision: &str) -> OfficeResult<SavedChange>;
+}
+
+/// Something that a person should look at.
+#[derive(Clone)]
+pub struct AttentionItem {
+    pub id: String,
+    pub icon: Icon,
+    pub is_urgent: bool,
+    pub title: String,
+    pub detail: String,
+    pub at_stake: Option<Money>,
+    /// The page with the details.
+    pub link: Option<String>,
+    /// The value and the label of each button.
+    pub decisions: Vec<(String, String)>,
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/attention", Permit::Reports, page),
+        PageRoute::post("/attention", Permit::Edit, decide),
+    ]
+}
+
+/// Returns the usual decisions on a discrepancy.
+pub fn resolutions(cx: &Cx) -> Vec<(String, String)> {
+    let all = [
+        ("no-issue", "attention-no-issue"),
+        ("corrected", "attention-corrected"),
+        ("written-off", "attention-written-off"),
+    ];
+    all.map(|(value, label)| (value.to_owned(), t!(cx, label)))
+        .into()
+}
+
+/// Returns everything that needs attention. Urgent problems without an amount come first, because nothing
+/// limits what they may cost.
+fn all(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
+    let mut items = cx.host.attention(cx)?;
+    if cx.host.has_one_store(cx)? {
+        items.extend(findings(cx)?);
+    }
+    items.sort_by_key(|item| {
+        let unknown = if item.is_urgent { u64::MAX } else { 0 };
+        Reverse(
+            item.at_stake
+                .map_or(unknown, |it| it.minor().unsigned_abs()),
+        )
+    });
+    Ok(items)
+}
+
+/// Returns the number for the navigation's badge. A failure here must not break the page.
+pub(crate) fn count(cx: &Cx) -> usize {
+    if cx.is_htmx() {
+        return 0;
+    }
+    all(cx).map_or(0, |items| items.len())
+}
+
+/// Derives a store's cash differences, low stock and cost increases.
+fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
+    let today = cx.site.today;
+    let filter = ReportFilter::new(
+        &cx.site.scope,
+        days_before(today, RECENT_DAYS),
+        today.next(),
+    );
+    let criteria = TrailCriteria {
+        subject: Some("review".to_owned()),
+        ..TrailCriteria::default()
+    };
+    let (counts, reviews) = cx.report(|db| {
+        Ok((
+            reports::cash_counts(db, &filter, HISTORY)?,
+            reports::audit_trail(db, &filter, &criteria, HISTORY)?,
+        ))
+    })?;
+    let mut reviewed = BTreeSet::new();
+    for row in reviews.iter().rev() {
+        let id = row.what.trim_start_matches("review ");
+        match row.after {
+            Some(_) => reviewed.insert(id),
+            None => reviewed.remove(id),
+        };
+    }
+    let mut items = Vec::from_iter(counts.iter().filter_map(|row| cash_difference(cx, row)));
+    items.retain(|item| !reviewed.contains(item.id.as_str()));
+    let stock = cx.host.stock(cx)?;
+    items.extend(low_stock(cx, &*cx.records()?, &stock));
+    let times = reviewed
+        .iter()
+        .filter_map(|id| u64::from_str_radix(id.strip_prefix("costs-")?, 16).ok());
+    items.extend(cost_increases(cx, &stock, times.max().unwrap_or(0)));
+    if cx.site.is_head_office {
+        items.iter_mut().for_each(|item| item.decisions.clear());
+    }
+    Ok(items)
+}
+
+fn cash_difference(cx: &Cx, row: &CashCountRow) -> Option<AttentionItem> {
+    let (source, minor) = (&row.source, row.over_short.minor());
+    if minor.unsigned_abs() < CASH_TOLERANCE_MINOR {
+        return None;
+    }
+    let difference = Money::from_minor(minor.saturating_abs(), row.over_short.currency());
+    let (title, day) = (
+        if minor < 0 {
+            "attention-short"
+        } else {
+            "attention-over"
+        },
+        source.day.to_string(),
+    );
+    Some(AttentionItem {
+        id: format!("cash-{}-{}", source.lane.short(), source.seq),
+        icon: Icon::Banknote,
+        is_urgent: true,
+        title: t!(
+            cx,
+            title,
+            lane = source.lane_number,
+            difference = cx.money(difference)
+        ),
+        detail: format!("{} · {}", source.by_name, cx.when(source.at.unix_ms)),
+        at_stake: Some(difference),
+        link: Some(cx.url("/reports", &[("by", "cash"), ("from", &day), ("to", &day)])),
+        decisions: resolutions(cx),
+    })
+}
+
+/// The amount at stake is a week of the items' sales.
+fn low_stock(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Option<AttentionItem> {
+    let watched = records
+        .items
+        .values()
+        .filter(|item| item.selling.min_stock_milli.is_some());
+    let low = Vec::from_iter(watched.filter(|item| stock.of(&item.id).is_low(item)));
+    let weekly = low.iter().map(|item| {
+        stock
+            .of(&item.id)
+            .daily_milli
+            .saturating_mul(7)
+            .saturating_mul(item.price.minor())
+            / 1000
+    });
+    let at_stake = Some(amount(cx, sum(weekly))).filter(|it| !it.is_zero());
+    (!low.is_empty()).then(|| AttentionItem {
+        id: "low".to_owned(),
+        icon: Icon::Truck,
+        is_urgent: false,
+        title: t!(cx, "attention-low", count = low.len()),
+        detail: at_stake
+            .map(|it| t!(cx, "attention-low-detail", sales = cx.money(it)))
+            .unwrap_or_default(),
+        at_stake,
+        link: Some(cx.url("/stock", &[("show", "low")])),
+        decisions: Vec::new(),
+    })
+}
+
+/// The amount at stake is the profit lost in a month. A review covers the deliveries up to `reviewed_ms`.
+fn cost_increases(cx: &Cx, stock: &SiteStock, reviewed_ms: u64) -> Option<AttentionItem> {
+    let new = || {
+        stock
+            .increases
+            .iter()
+            .filter(|(_, it)| it.at_ms > reviewed_ms)
+    };
+    let latest_ms = new()
+        .map(|(_, it)| it.at_ms)
+        .max()
+        .filter(|_| cx.may(Permit::Costs))?;
+    let losses = new().map(|(item, increase)| {
+        let milli = stock.of(item).daily_milli.saturating_mul(30);
+        increase
+            .to
+            .value_minor(milli)
+            .saturating_sub(increase.from.value_minor(milli))
+    });
+    let at_stake = Some(amount(cx, sum(losses))).filter(|it| !it.is_zero());
+    Some(AttentionItem {
+        id: format!("costs-{latest_ms:x}"),
+        icon: Icon::TrendingDown,
+        is_urgent: false,
+        title: t!(cx, "attention-costs", count = new().count()),
+        detail: at_stake
+            .map(|it| t!(cx, "attention-costs-detail", loss = cx.money(it)))
+            .unwrap_or_default(),
+        at_stake,
+        link: Some(cx.url("/items", &[("tab", "cost-up")])),
+        decisions: vec![("reviewed".to_owned(), t!(cx, "attention-reviewed"))],
+    })
+}
+
+fn mark(item: &AttentionItem) -> Markup {
+    widgets::mark(
+        if item.is_urgent {
+            Tint::Warn
+        } else {
+            Tint::Plain
+        },
+        item.icon,
+    )
+}
+
+/// Renders items as a short list of links, for use inside a card.
+pub fn list(cx: &Cx, items: &[AttentionItem]) -> Markup {
+    let inbox = cx.url("/attention", &[]);
+    html! {
+        .list.brief {
+            @for item in items {
+                @let link = item.link.as_ref().filter(|_| item.decisions.is_empty());
+                (widgets::list_row(link.unwrap_or(&inbox), mark(item), &item.title, &item.detail, html! {}))
+            }
+            @if items.is_empty() {
+                (widgets::list_row("", widgets::mark(Tint::Good, Icon::Check), &t!(cx, "attention-none"), "", html! {}))
+            }
+        }
+    }
+}
+
+/// Renders the most important items under a heading, for the Today page.
+pub fn today_section(cx: &Cx) -> OfficeResult<Markup> {
+    let items = all(cx)?;
+    Ok(html! {
+        section.card {
+            .head {
+                h2.row { (t!(cx, "nav-attention")) @if !items.is_empty() { " " (widgets::tag(Tint::Warn, &cx.number(items.len()))) } }
+                @if items.len() > TOP_ROWS { a href=(cx.url("/attention", &[])) { (t!(cx, "attention-all")) } }
+            }
+            (list(cx, &items[..items.len().min(TOP_ROWS)]))
+        }
+    })
+}
+
+fn page(cx: &Cx) -> PageResult {
+    let (items, (offset, limit)) = (all(cx)?, cx.paging());
+    let body = html! {
+        (widgets::missing(cx, cx.site.today, cx.site.today)?)
+        @if items.is_empty() { .card { (list(cx, &[])) } }
+        @else { .card.list.inbox { @for item in items.iter().skip(offset).take(limit - 1) { (row(cx, item)) } } }
+        (table::pager(cx, items.len() >= offset + limit))
+    };
+    cx.page(&t!(cx, "nav-attention"), html! {}, body)
+}
+
+fn row(cx: &Cx, item: &AttentionItem) -> Markup {
+    html! {
+        div {
+            (mark(item))
+            .grow {
+                .row.between {
+                    h2 { (item.title) }
+                    @if let Some(at_stake) = item.at_stake { b { span.sr { (t!(cx, "attention-at-stake")) " " } (cx.money(at_stake)) } }
+                }
+                p.soft { (item.detail) }
+                .row.wrap {
+                    @for (value, label) in item.decisions.iter().filter(|_| cx.may(Permit::Edit)) {
+                        (form::action(cx, &cx.url("/attention", &[("id", &item.id), ("decision", value)]), label))
+                    }
+                    @if let Some(link) = &item.link { a href=(link) { (t!(cx, "attention-details")) } }
+                }
+            }
+        }
+    }
+}
+
+fn decide(cx: &Cx) -> PageResult {
+    let saved = cx.host.decide(cx, cx.param("id"), cx.param("decision"))?;
+    cx.saved(&cx.back("/attention"), &t!(cx, "attention-decided"), &saved)
+}

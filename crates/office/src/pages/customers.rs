@@ -1,0 +1,328 @@
+//! Customers, with their purchases and balances. Every view of a customer's details is audited.
+//!
+//! All stores of a chain share one directory, so the scope limits only receipts and statements.
+
+mod documents;
+mod edit;
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+
+use catalog::{Customer, CustomerField, CustomerId, Tier};
+use ledger::CustomerRecord;
+use maud::{Markup, html};
+use model::{BearerCode, StoreId};
+use money::Money;
+use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
+
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint, button, card, figure, icon};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+
+const RECORDS_PER_READ: usize = 1000;
+const FIELDS: [(CustomerField, &str); CustomerField::ALL.len()] = [
+    (CustomerField::Name, "customers-name"),
+    (CustomerField::Phone, "customers-phone"),
+    (CustomerField::Email, "customers-email"),
+    (CustomerField::Birthday, "customers-birthday"),
+    (CustomerField::Consent, "customers-consent"),
+    (CustomerField::Note, "customers-note"),
+    (CustomerField::Tier, "customers-tier"),
+    (CustomerField::OnAccount, "customers-on-account"),
+    (CustomerField::Employee, "customers-employee"),
+    (CustomerField::Groups, "customers-groups"),
+    (CustomerField::Contracts, "customers-contracts"),
+    (CustomerField::Exemption, "customers-exemption"),
+    (CustomerField::ExemptUntil, "customers-exempt-until"),
+];
+
+/// A customer with their totals and balances. The tier includes upgrades by spend.
+pub struct CustomerFile {
+    pub customer: Customer,
+    /// The customer's number, followed by the numbers that were merged into it.
+    pub numbers: Vec<CustomerId>,
+    pub receipts: u64,
+    pub spent: Money,
+    pub points: i64,
+    pub owed: Money,
+}
+
+/// The host's customer directory. A `summary` is shown to the manager who approves the request at a register.
+pub trait CustomerHost {
+    /// Returns up to `limit` records whose numbers follow `after`, in order.
+    fn customer_records(
+        &self,
+        after: Option<&CustomerId>,
+        limit: usize,
+    ) -> OfficeResult<Vec<CustomerRecord>>;
+
+    /// Records that the viewer is about to see these customers.
+    fn audit_customers(&self, cx: &Cx, customers: Vec<CustomerId>) -> OfficeResult<()>;
+
+    /// Looks up a customer, following merges, and audits the view.
+    fn customer_file(&self, cx: &Cx, id: &CustomerId) -> OfficeResult<Option<CustomerFile>>;
+
+    fn save_customer(
+        &self,
+        cx: &Cx,
+        id: &CustomerId,
+        is_new: bool,
+        fields: BTreeMap<CustomerField, String>,
+    ) -> OfficeResult<()>;
+
+    fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()>;
+
+    fn erase_customer(&self, cx: &Cx, id: &CustomerId, summary: String) -> OfficeResult<()>;
+
+    fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()>;
+
+    /// Returns `None` if the card is unknown.
+    fn gift_card_balance(&self, cx: &Cx, number: &BearerCode) -> OfficeResult<Option<Money>>;
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/customers", Permit::Customers, list),
+        PageRoute::get("/customers/view", Permit::Customers, view),
+        PageRoute::get(
+            "/customers/statement",
+            Permit::Customers,
+            documents::statement,
+        ),
+        PageRoute::get("/customers/gift-card", Permit::Customers, gift_card),
+        PageRoute::post("/customers/gift-card", Permit::Customers, gift_card),
+        PageRoute::get("/customers/edit", Permit::Edit, edit::page),
+        PageRoute::post("/customers/edit", Permit::Edit, edit::save),
+        PageRoute::post("/customers/undo", Permit::Edit, edit::undo),
+        PageRoute::get("/customers/merge", Permit::Edit, edit::merge),
+        PageRoute::post("/customers/merge", Permit::Edit, edit::merge),
+        PageRoute::get("/customers/erase", Permit::Edit, edit::erase),
+        PageRoute::post("/customers/erase", Permit::Edit, edit::erase),
+        PageRoute::get("/customers/export", Permit::Edit, documents::export),
+        PageRoute::post("/customers/export", Permit::Edit, documents::export),
+    ]
+}
+
+fn requested(cx: &Cx, parameter: &str) -> OfficeResult<CustomerFile> {
+    cx.require(Permit::Customers)?;
+    cx.host
+        .customer_file(cx, &cx.param(parameter).into())?
+        .ok_or(OfficeError::NotFound)
+}
+
+fn view_url(cx: &Cx, id: &CustomerId) -> String {
+    cx.url("/customers/view", &[("id", &id.0)])
+}
+
+fn receipt_url(cx: &Cx, number: &str, store: StoreId) -> String {
+    cx.url(
+        "/receipts/view",
+        &[("id", number), ("store", &store.to_string())],
+    )
+}
+
+fn tier_name(cx: &Cx, tier: Tier) -> String {
+    match tier {
+        Tier::Basic => t!(cx, "customers-basic"),
+        Tier::Silver => t!(cx, "customers-silver"),
+        Tier::Gold => t!(cx, "customers-gold"),
+    }
+}
+
+fn contact(customer: &Customer) -> &str {
+    customer
+        .phone
+        .as_ref()
+        .or(customer.detail.email.as_ref())
+        .map_or("", String::as_str)
+}
+
+/// Returns a range of the matching customers by number, and audits the view.
+pub(super) fn search(
+    cx: &Cx,
+    words: &str,
+    (offset, limit): (usize, usize),
+) -> OfficeResult<Vec<Customer>> {
+    // The directory belongs to the whole chain, so a regional user may search it but not page through it.
+    if cx.viewer.region.is_some() && (words.chars().count() < 3 || offset > 0) {
+        return Ok(Vec::new());
+    }
+    let (mut found, mut after) = (Vec::new(), None);
+    while found.len() < offset.saturating_add(limit) {
+        let records = cx.host.customer_records(after.as_ref(), RECORDS_PER_READ)?;
+        let Some(last) = records.last() else { break };
+        after = Some(last.id.clone());
+        let current = records
+            .iter()
+            .filter(|it| it.merged_into().is_empty())
+            .filter_map(CustomerRecord::customer);
+        found.extend(current.filter(|it| words.is_empty() || it.matches_search(words)));
+    }
+    if found.is_empty() && CustomerId::from(words).is_valid() {
+        // The number of a merged customer leads to the one that was kept.
+        return Ok(Vec::from_iter(
+            cx.host
+                .customer_file(cx, &words.into())?
+                .map(|it| it.customer),
+        ));
+    }
+    let found = Vec::from_iter(found.into_iter().skip(offset).take(limit));
+    cx.host
+        .audit_customers(cx, found.iter().map(|it| it.id.clone()).collect())?;
+    Ok(found)
+}
+
+fn list(cx: &Cx) -> PageResult {
+    if cx.has("csv") {
+        // Unlike other tables, this one needs approval.
+        return cx.redirect(&cx.url("/customers/export", &[("q", cx.param("q"))]));
+    }
+    let title = t!(cx, "nav-customers");
+    let mut table = DataTable::new(cx, "customers", title.clone())
+        .column(t!(cx, "customers-name"))
+        .column(t!(cx, "customers-phone"))
+        .column(t!(cx, "customers-email"))
+        .optional()
+        .column(t!(cx, "customers-groups"))
+        .optional()
+        .when_empty(t!(cx, "customers-none"))
+        .paged();
+    for one in search(cx, cx.param("q"), cx.paging())? {
+        let name = DataCell::text(&one.name)
+            .link(&view_url(cx, &one.id))
+            .note(&one.id.0);
+        let rest = [
+            CustomerField::Phone,
+            CustomerField::Email,
+            CustomerField::Groups,
+        ];
+        table.row(
+            [name]
+                .into_iter()
+                .chain(rest.map(|it| DataCell::text(one.field_text(it))))
+                .collect(),
+        );
+    }
+    let actions = html! {
+        (button(&cx.url("/customers/gift-card", &[]), Icon::Gift, &t!(cx, "customers-gift-card")))
+        @if cx.may(Permit::Edit) { a.btn.go href=(cx.url("/customers/edit", &[])) { (icon(Icon::Plus)) (t!(cx, "customers-new")) } }
+    };
+    cx.page(&title, actions, html! { .card { .toolbar { (form::search(cx, &t!(cx, "customers-search"), &[])) } #results { (table) } } })
+}
+
+/// Returns the latest receipts under any of the customer's numbers.
+fn purchases(cx: &Cx, file: &CustomerFile, limit: usize) -> OfficeResult<Vec<ReceiptHit>> {
+    let (mut all, filter) = (Vec::new(), ReportFilter::all_time(&cx.site.scope));
+    for number in &file.numbers {
+        let criteria = ReceiptCriteria {
+            customer: Some(number.clone()),
+            ..ReceiptCriteria::default()
+        };
+        all.extend(
+            cx.report(|db| reports::receipts(db, &filter, &criteria, RowRange::first(limit)))?,
+        );
+    }
+    all.sort_by_key(|it| Reverse(it.source.at.unix_ms));
+    all.truncate(limit);
+    Ok(all)
+}
+
+fn details(cx: &Cx, file: &CustomerFile) -> Markup {
+    let customer = &file.customer;
+    let numbers = Vec::from_iter(file.numbers.iter().map(|it| it.0.as_str()));
+    let mut facts = vec![(t!(cx, "customers-number"), numbers.join(", "))];
+    for (field, label) in &FIELDS[1..] {
+        let text = match (field, customer.field_text(*field)) {
+            (CustomerField::Tier, _) => tier_name(cx, customer.tier),
+            (CustomerField::OnAccount | CustomerField::Employee, text) if text == "yes" => {
+                t!(cx, "customers-yes")
+            }
+            (_, text) => cx.locale.format_date(text),
+        };
+        facts.push((t!(cx, label), text));
+    }
+    let link = |path| cx.url(path, &[("id", &customer.id.0)]);
+    html! {
+        .pad.stack {
+            (widgets::facts(&facts))
+            @if cx.may(Permit::Edit) {
+                .row.wrap {
+                    a.btn.s href=(link("/customers/merge")) { (t!(cx, "customers-merge")) }
+                    a.btn.s href=(link("/customers/export")) { (t!(cx, "customers-export")) }
+                    a.btn.s.danger href=(link("/customers/erase")) { (t!(cx, "customers-erase")) }
+                }
+            }
+        }
+    }
+}
+
+fn view(cx: &Cx) -> PageResult {
+    let (file, (offset, limit)) = (requested(cx, "id")?, cx.paging());
+    let heading = t!(cx, "customers-purchases");
+    let mut table = DataTable::new(cx, "purchases", heading.clone())
+        .column(t!(cx, "customers-receipt"))
+        .column(t!(cx, "customers-date"))
+        .numeric(t!(cx, "customers-amount"))
+        .paged();
+    for hit in purchases(cx, &file, offset + limit)?
+        .into_iter()
+        .skip(offset)
+    {
+        let url = receipt_url(cx, &hit.number.to_string(), hit.source.store);
+        table.row(vec![
+            DataCell::text(&hit.number).link(&url),
+            DataCell::time(cx, hit.source.at.unix_ms),
+            DataCell::money(cx, hit.total),
+        ]);
+    }
+    let link = |path| cx.url(path, &[("id", &file.customer.id.0)]);
+    let actions = html! {
+        (button(&link("/customers/statement"), Icon::FileText, &t!(cx, "customers-statement")))
+        @if cx.may(Permit::Edit) { (button(&link("/customers/edit"), Icon::Pencil, &t!(cx, "customers-edit"))) }
+    };
+    let body = html! {
+        (widgets::missing(cx, cx.site.today, cx.site.today)?)
+        .card.figures {
+            (figure(&t!(cx, "customers-spent"), &cx.money(file.spent), ""))
+            (figure(&heading, &cx.number(file.receipts), ""))
+            (figure(&t!(cx, "setting-points"), &cx.number(file.points), ""))
+            (figure(&t!(cx, "customers-owed"), &cx.money(file.owed), &link("/customers/statement")))
+        }
+        .cols { (card(&t!(cx, "customers-details"), html! {}, details(cx, &file))) (card(&heading, html! {}, html! { (table) })) }
+    };
+    cx.page(&file.customer.name, actions, body)
+}
+
+/// Gift cards belong to their bearer, not to a customer. The number is posted, and treated like a password so
+/// that no page repeats it.
+fn gift_card(cx: &Cx) -> PageResult {
+    const FIELD: &str = "card-password";
+    let mut answer = None;
+    if cx.is_post
+        && let Some(number) = cx.read_text(FIELD, 64).map(BearerCode::from)
+    {
+        match cx.attempt(FIELD, cx.host.gift_card_balance(cx, &number))? {
+            Some(Some(balance)) => {
+                answer = Some(t!(
+                    cx,
+                    "customers-gift-balance",
+                    digits = number.last_four(),
+                    amount = cx.money(balance)
+                ))
+            }
+            _ if cx.has_errors() => {}
+            _ => cx.reject(FIELD, t!(cx, "customers-gift-unknown")),
+        }
+    }
+    let fields = html! {
+        @if let Some(answer) = answer { (widgets::notice(Tint::Good, &answer)) }
+        (field(cx, FIELD, t!(cx, "customers-gift-number")).kind("password").autocomplete("one-time-code").autofocus())
+        (form::buttons(cx, &t!(cx, "customers-gift-check"), ""))
+    };
+    cx.page(
+        &t!(cx, "customers-gift-card"),
+        html! {},
+        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
+    )
+}

@@ -1,0 +1,144 @@
+//! Account statements, and exports of customers' data.
+
+use catalog::CustomerField;
+use maud::html;
+use model::{Account, BusinessDay};
+use money::Money;
+use reports::BalanceMovement;
+use reports::accounting::escape_formula;
+use serde_json::json;
+
+use super::{CustomerFile, edit, purchases, receipt_url, requested, search};
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, figure, icon};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, Permit, t};
+
+fn movements(cx: &Cx, file: &CustomerFile) -> OfficeResult<Vec<BalanceMovement>> {
+    let accounts = Vec::from_iter(file.numbers.iter().cloned().map(Account::Receivable));
+    cx.report(|db| reports::balance_movements(db, &cx.site.scope, &accounts, cx.currency()))
+}
+
+/// Lists a period's charges and payments in full, because it is meant to be printed.
+pub(super) fn statement(cx: &Cx) -> PageResult {
+    let (file, today) = (requested(cx, "id")?, cx.site.today);
+    let day = |name: &str, default: BusinessDay| {
+        cx.has(name)
+            .then(|| cx.read_day(name))
+            .flatten()
+            .unwrap_or(default)
+    };
+    let first = day(
+        "from",
+        format!("{:.8}01", today.to_string())
+            .parse()
+            .unwrap_or(today),
+    );
+    let last = day("to", today).max(first);
+    let (all, title) = (movements(cx, &file)?, t!(cx, "customers-statement"));
+    let money = |minor| Money::from_minor(minor, cx.currency());
+    let opening = all
+        .iter()
+        .filter(|it| it.day < first)
+        .map(|it| it.amount)
+        .fold(0, i64::saturating_add);
+    let mut table = DataTable::new(cx, "statement", title.clone())
+        .column(t!(cx, "customers-date"))
+        .column(t!(cx, "customers-receipt"))
+        .numeric(t!(cx, "customers-amount"))
+        .numeric(t!(cx, "customers-balance"))
+        .when_empty(t!(cx, "customers-no-charges"));
+    let mut balance = opening;
+    for one in all.iter().filter(|it| (first..=last).contains(&it.day)) {
+        balance = balance.saturating_add(one.amount);
+        let source = match one.receipt.as_str() {
+            "" => DataCell::text(t!(cx, "customers-opening")),
+            number => DataCell::text(number).link(&receipt_url(cx, number, one.store)),
+        };
+        table.row(vec![
+            DataCell::day(cx, one.day),
+            source,
+            DataCell::money(cx, money(one.amount)),
+            DataCell::money(cx, money(balance)),
+        ]);
+    }
+    let period = html! {
+        (field(cx, "from", t!(cx, "promotions-from")).kind("date").value(first))
+        (field(cx, "to", t!(cx, "promotions-until")).kind("date").value(last))
+    };
+    let body = html! {
+        (form::filters(cx, &["id"], period))
+        (widgets::missing(cx, first, last)?)
+        .card {
+            .pad.cols {
+                div { h2 { (file.customer.name) } small { (file.customer.id) } }
+                div { b { (cx.site_name()) } @for line in cx.site.settings.receipt_header() { small { (line) } } }
+            }
+            .figures {
+                (figure(&t!(cx, "customers-opening"), &cx.money(money(opening)), ""))
+                (figure(&t!(cx, "customers-closing"), &cx.money(money(balance)), ""))
+            }
+            (table)
+        }
+    };
+    cx.page(&title, html! { button.btn type="button" data-print { (icon(Icon::Printer)) (t!(cx, "customers-print")) } }, body)
+}
+
+/// Exports the data about one customer as JSON, as for a data access request.
+fn export_one(cx: &Cx) -> PageResult {
+    let file = requested(cx, "id")?;
+    let id = file.customer.id.clone();
+    cx.host
+        .authorize_customer_export(cx, t!(cx, "customers-export-one", number = id))?;
+    let receipts = purchases(cx, &file, reports::RowRange::ALL.limit)?.into_iter().map(|it| {
+        json!({ "receipt": it.number, "time": it.source.at.to_iso_string(), "total": it.total.to_string(), "currency": it.total.currency() })
+    });
+    let account = movements(cx, &file)?.into_iter().map(|it| {
+        json!({ "day": it.day, "receipt": it.receipt, "amount": Money::from_minor(it.amount, cx.currency()).to_string() })
+    });
+    let data = json!({
+        "numbers": file.numbers, "details": api::CustomerMatch::from(file.customer).fields, "points": file.points,
+        "currency": cx.currency(), "spent": file.spent.to_string(), "owed": file.owed.to_string(),
+        "receipts": Vec::from_iter(receipts), "account": Vec::from_iter(account),
+    });
+    Ok(PageReply::download(
+        &format!("customer-{id}.json"),
+        "application/json",
+        format!("{data:#}\n"),
+    ))
+}
+
+pub(super) fn export(cx: &Cx) -> PageResult {
+    cx.require(Permit::Customers)?;
+    let title = t!(cx, "customers-export");
+    if !cx.is_post {
+        return edit::confirm(
+            cx,
+            &title,
+            &t!(cx, "customers-export-warning"),
+            &cx.url("/customers", &[]),
+        );
+    } else if cx.has("id") {
+        return export_one(cx);
+    }
+    cx.host
+        .authorize_customer_export(cx, t!(cx, "customers-export-list"))?;
+    let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
+    let header = ["customer_id"]
+        .into_iter()
+        .chain(CustomerField::ALL.map(CustomerField::name));
+    out.write_record(header).map_err(OfficeError::unavailable)?;
+    for one in search(cx, cx.param("q"), (0, usize::MAX))? {
+        let cells = [one.id.0.clone()]
+            .into_iter()
+            .chain(CustomerField::ALL.map(|it| one.field_text(it)));
+        out.write_record(cells.map(|it| escape_formula(&it)))
+            .map_err(OfficeError::unavailable)?;
+    }
+    let body = out.into_inner().map_err(OfficeError::unavailable)?;
+    Ok(PageReply::download(
+        "customers.csv",
+        "text/csv; charset=utf-8",
+        body,
+    ))
+}

@@ -1,0 +1,268 @@
+//! Creates, edits, merges and erases customers.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use catalog::{Customer, CustomerField, CustomerId, Tier};
+use maud::{Markup, Render, html};
+use model::Reason;
+
+use super::{FIELDS, contact, requested, search, tier_name, view_url};
+use crate::form::{self, field, hidden};
+use crate::widgets::{Tint, list_row, notice};
+use crate::{Cx, OfficeError, PageResult, Permit, t};
+
+const UNDO_EDITS_MAX: usize = 100;
+const CANDIDATES_MAX: usize = 10;
+
+/// An edit that can be undone. Old values are personal details, so they are only ever kept in memory.
+#[derive(Clone)]
+struct PastEdit {
+    form: String,
+    before: Customer,
+    written: BTreeMap<CustomerField, String>,
+}
+
+fn past_edits() -> MutexGuard<'static, VecDeque<PastEdit>> {
+    static EDITS: Mutex<VecDeque<PastEdit>> = Mutex::new(VecDeque::new());
+    EDITS.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+fn is_flag(field: CustomerField) -> bool {
+    matches!(field, CustomerField::Employee | CustomerField::OnAccount)
+}
+
+fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &str)) -> Markup {
+    let (text, seen) = (customer.field_text(which), format!("seen-{}", which.name()));
+    let input = field(cx, which.name(), t!(cx, label)).value(&text);
+    let input = match which {
+        _ if is_flag(which) => input.checkbox(text == "yes"),
+        CustomerField::Tier => {
+            let tiers = [
+                ("", Tier::Basic),
+                ("silver", Tier::Silver),
+                ("gold", Tier::Gold),
+            ];
+            input.choice(
+                tiers
+                    .map(|(key, tier)| (key.to_owned(), tier_name(cx, tier)))
+                    .into(),
+            )
+        }
+        CustomerField::Phone => input.kind("tel"),
+        CustomerField::Email => input.kind("email"),
+        CustomerField::ExemptUntil => input.kind("date"),
+        CustomerField::Birthday => input.hint(t!(cx, "customers-birthday-hint")),
+        CustomerField::Consent => input.hint(t!(cx, "customers-consent-hint")),
+        CustomerField::Groups | CustomerField::Contracts => {
+            input.hint(t!(cx, "customers-words-hint"))
+        }
+        _ => input,
+    };
+    html! { (hidden(&seen, cx.posted(&seen).unwrap_or(&text))) (input.render()) }
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    cx.require(Permit::Customers)?;
+    let (customer, title, back) = if cx.has("id") {
+        let customer = requested(cx, "id")?.customer;
+        (customer.clone(), customer.name, view_url(cx, &customer.id))
+    } else {
+        (
+            Customer::new("".into()),
+            t!(cx, "customers-new"),
+            cx.url("/customers", &[]),
+        )
+    };
+    let part = |is_terms| html! { @for one in FIELDS.into_iter().filter(|it| it.0.affects_payment() == is_terms) { (input(cx, &customer, one)) } };
+    let fields = html! {
+        (part(false))
+        @if !cx.has("id") { (field(cx, "number", t!(cx, "customers-number")).hint(t!(cx, "customers-number-hint"))) }
+        fieldset.setting-group { legend { (t!(cx, "customers-terms")) } .stack { (part(true)) } }
+        (form::buttons(cx, &t!(cx, "form-save"), &back))
+    };
+    cx.page(
+        &title,
+        html! {},
+        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
+    )
+}
+
+/// Reads the fields that the user changed, so that concurrent changes to the others are kept.
+fn changed_fields(cx: &Cx) -> BTreeMap<CustomerField, String> {
+    let (mut scratch, mut changed) = (Customer::new("".into()), BTreeMap::new());
+    for field in CustomerField::ALL {
+        let name = field.name();
+        let text = if is_flag(field) && cx.has(name) {
+            "yes"
+        } else {
+            cx.param(name)
+        };
+        if catalog::code_contains_card_data(text) {
+            cx.reject(name, t!(cx, "customers-card-data"));
+        } else if scratch.set_field(field, text).is_err() {
+            cx.reject(
+                name,
+                t!(
+                    cx,
+                    "customers-invalid",
+                    reason = Reason::Field(field).words(cx.locale)
+                ),
+            );
+        } else if scratch.field_text(field) != cx.param(&format!("seen-{name}")) {
+            changed.insert(field, scratch.field_text(field));
+        }
+    }
+    changed
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    cx.require(Permit::Customers)?;
+    let before = cx
+        .has("id")
+        .then(|| requested(cx, "id"))
+        .transpose()?
+        .map(|it| it.customer);
+    let (written, form) = (changed_fields(cx), cx.form_id());
+    let id = match (&before, cx.param("number")) {
+        (Some(before), _) => before.id.clone(),
+        (None, "") => CustomerId(format!("K-{form:.10}").to_uppercase()),
+        (None, number) => number.into(),
+    };
+    if before.is_none() && !id.is_valid() {
+        cx.reject("number", t!(cx, "customers-bad-number"));
+    }
+    if cx.has_errors() {
+        return page(cx);
+    } else if written.is_empty() {
+        return cx.redirect(&view_url(cx, &id));
+    } else if cx
+        .attempt(
+            "number",
+            cx.host
+                .save_customer(cx, &id, before.is_none(), written.clone()),
+        )?
+        .is_none()
+    {
+        return page(cx);
+    }
+    let undo_url = before.map(|before| {
+        let (mut edits, url) = (
+            past_edits(),
+            cx.url("/customers/undo", &[("id", &id.0), ("edit", &form)]),
+        );
+        if edits.len() == UNDO_EDITS_MAX {
+            edits.pop_front();
+        }
+        edits.push_back(PastEdit {
+            form,
+            before,
+            written,
+        });
+        url
+    });
+    cx.done_with_undo(
+        &view_url(cx, &id),
+        &t!(cx, "customers-saved"),
+        &undo_url.unwrap_or_default(),
+    )
+}
+
+pub(super) fn undo(cx: &Cx) -> PageResult {
+    let now = requested(cx, "id")?.customer;
+    let edit = past_edits()
+        .iter()
+        .find(|it| it.form == cx.param("edit") && it.before.id == now.id)
+        .cloned();
+    let edit = edit.ok_or_else(|| OfficeError::Invalid(t!(cx, "customers-undo-expired")))?;
+    let untouched = edit
+        .written
+        .iter()
+        .filter(|(field, text)| now.field_text(**field) == **text);
+    let fields = untouched.map(|(field, _)| (*field, edit.before.field_text(*field)));
+    cx.host
+        .save_customer(cx, &now.id, false, fields.collect())?;
+    cx.done(&view_url(cx, &now.id), &t!(cx, "undo-done"))
+}
+
+pub(super) fn confirm(cx: &Cx, title: &str, warning: &str, back: &str) -> PageResult {
+    let fields = html! { (notice(Tint::Warn, warning)) (form::buttons(cx, title, back)) };
+    cx.page(
+        title,
+        html! {},
+        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
+    )
+}
+
+pub(super) fn merge(cx: &Cx) -> PageResult {
+    let (kept, title) = (requested(cx, "id")?.customer, t!(cx, "customers-merge"));
+    let back = view_url(cx, &kept.id);
+    if cx.has("from") {
+        let from = requested(cx, "from")?.customer;
+        if cx.is_post
+            && (from.id == kept.id
+                || cx
+                    .attempt("", cx.host.merge_customers(cx, &from.id, &kept.id))?
+                    .is_some())
+        {
+            return cx.done(&back, &t!(cx, "customers-merged"));
+        }
+        let [from, into] = [from, kept].map(|it| format!("{} ({})", it.name, it.id));
+        return confirm(
+            cx,
+            &title,
+            &t!(cx, "customers-merge-warning", from = from, into = into),
+            &back,
+        );
+    }
+    let mut found = search(
+        cx,
+        if cx.has("q") {
+            cx.param("q")
+        } else {
+            &kept.name
+        },
+        (0, CANDIDATES_MAX),
+    )?;
+    found.retain(|it| it.id != kept.id);
+    let body = html! {
+        .card {
+            .toolbar { (form::search(cx, &t!(cx, "customers-search"), &["id"])) }
+            #results.list {
+                p.soft { (t!(cx, "customers-merge-hint", name = kept.name)) }
+                @for one in found { (list_row(&cx.here(&[("from", &one.id.0), ("q", "")]), html! {}, &one.name, &format!("{} {}", one.id, contact(&one)), html! {})) }
+            }
+        }
+    };
+    cx.page(&title, html! {}, body)
+}
+
+pub(super) fn erase(cx: &Cx) -> PageResult {
+    let done = || cx.done(&cx.url("/customers", &[]), &t!(cx, "customers-erased"));
+    let file = match requested(cx, "id") {
+        // The form was sent again.
+        Err(OfficeError::NotFound) if cx.is_post => return done(),
+        other => other?,
+    };
+    let (id, name) = (&file.customer.id, &file.customer.name);
+    if cx.is_post && file.owed.minor() > 0 {
+        cx.reject("", t!(cx, "customers-owes", amount = cx.money(file.owed)));
+    } else if cx.is_post
+        && cx
+            .attempt(
+                "",
+                cx.host
+                    .erase_customer(cx, id, t!(cx, "customers-erase-one", number = id)),
+            )?
+            .is_some()
+    {
+        past_edits().retain(|it| !file.numbers.contains(&it.before.id));
+        return done();
+    }
+    confirm(
+        cx,
+        &t!(cx, "customers-erase"),
+        &t!(cx, "customers-erase-warning", name = name),
+        &view_url(cx, id),
+    )
+}

@@ -1,0 +1,108 @@
+//! Adds, renames and removes departments.
+
+use std::collections::BTreeMap;
+
+use catalog::{Department, DepartmentId, Record, Reference, fold_text};
+use maud::html;
+
+use super::{department_options, submit};
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::{Cx, PageResult, t, widgets};
+
+const PATH: &str = "/items/departments";
+const NAME_CHARS_MAX: usize = 60;
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let (records, title) = (cx.records()?, t!(cx, "items-departments"));
+    let mut counts = BTreeMap::<&str, usize>::new();
+    for item in records.items.values().filter(|item| !item.archived) {
+        *counts.entry(&item.department.0).or_default() += 1;
+    }
+    let mut table = DataTable::new(cx, "departments", title.clone())
+        .column(t!(cx, "items-department"))
+        .numeric(t!(cx, "nav-items"))
+        .paged();
+    let (offset, limit) = cx.paging();
+    for (id, name) in department_options(&records).iter().skip(offset).take(limit) {
+        table.row(vec![
+            DataCell::text(name).link(&cx.url(PATH, &[("id", id)])),
+            DataCell::number(cx, counts.get(&**id).unwrap_or(&0))
+                .link(&cx.url("/items", &[("department", id)])),
+        ]);
+    }
+    let id = [("id", cx.param("id"))];
+    let name = field(cx, "name", t!(cx, "items-name"));
+    let (heading, name, cancel, remove) = match records.department(&cx.param("id").into()) {
+        None => ("items-department-new", name, String::new(), html! {}),
+        Some(it) => {
+            let remove = form::action(
+                cx,
+                &cx.url("/items/departments/remove", &id),
+                &t!(cx, "items-remove"),
+            );
+            (
+                "items-department-rename",
+                name.value(it.name).autofocus(),
+                cx.url(PATH, &[]),
+                remove,
+            )
+        }
+    };
+    let form = form::post(
+        &cx.url(PATH, &id),
+        html! { (name) (form::buttons(cx, &t!(cx, "form-save"), &cancel)) },
+    );
+    let editor = widgets::card(&t!(cx, heading), remove, html! { .pad { (form) } });
+    cx.page(
+        &title,
+        html! {},
+        html! { .two { .card { (table) } (editor) } },
+    )
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let Some(name) = cx.read_text("name", NAME_CHARS_MAX) else {
+        return page(cx);
+    };
+    let old = records.department(&cx.param("id").into());
+    let id = old
+        .as_ref()
+        .map_or_else(|| DepartmentId::from_name(&name), |old| old.id.clone());
+    let conflicts = |(other, its_name): &(String, String)| {
+        if *other == id.0 {
+            old.is_none() && *its_name != name
+        } else {
+            fold_text(its_name) == fold_text(&name)
+        }
+    };
+    let message = t!(cx, "items-saved", name = name);
+    if ["", api::TileCatalog::FAVORITES].contains(&&*id.0)
+        || department_options(&records).iter().any(conflicts)
+    {
+        cx.reject("name", t!(cx, "items-department-taken"));
+    } else if let Some(saved) = submit(cx, vec![Record::Department(Department { id, name })], None)?
+    {
+        return cx.saved(&cx.url(PATH, &[]), &message, &saved);
+    }
+    page(cx)
+}
+
+pub(super) fn remove(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let Some(Department { id, name }) = records.department(&cx.param("id").into()) else {
+        return cx.redirect(&cx.url(PATH, &[]));
+    };
+    if records.items.values().any(|item| item.department == id) {
+        cx.reject("name", t!(cx, "items-department-used"));
+    } else if let Some(saved) = submit(cx, vec![Record::Department(Department::removed(id))], None)?
+    {
+        return cx.saved(
+            &cx.url(PATH, &[]),
+            &t!(cx, "items-removed", name = name),
+            &saved,
+        );
+    }
+    page(cx)
+}

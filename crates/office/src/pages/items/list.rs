@@ -1,0 +1,499 @@
+//! The list of items, with its filters and the row in which a price is edited.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Arc;
+
+use catalog::{Item, ItemId};
+use maud::{Markup, html};
+use money::Money;
+use reports::ReportFilter;
+
+use super::find::{SearchTerms, index, keep_first};
+use super::price::{self, FutureItem, UnitMargin, cost_text, quantity_text};
+use crate::pages::promotions::RunningOffers;
+use crate::pages::stock::ItemStock;
+use crate::widgets::{self, Tint, button, icon, tag};
+use crate::{
+    Cx, Icon, OfficeResult, PageReply, PageResult, Permit, SiteRecords, charts, form, t, table,
+};
+
+/// The parameters that select items.
+pub(super) const FILTERS: [&str; 3] = ["q", "tab", "department"];
+const SALES_DAYS: usize = 28;
+/// Adding up the daily sales of more stores would slow down the search.
+const SALES_STORES_MAX: usize = 25;
+/// A margin below this percentage is highlighted.
+const THIN_MARGIN_PERCENT: i64 = 20;
+
+/// A tab's key, label, permit and condition.
+struct ItemTab(
+    &'static str,
+    &'static str,
+    Permit,
+    fn(&Item, &ItemStock) -> bool,
+);
+
+const ARCHIVED: &str = "archived";
+const TABS: [ItemTab; 6] = [
+    ItemTab("", "items-tab-all", Permit::View, |_, _| true),
+    ItemTab("low", "items-tab-low", Permit::View, |item, stock| {
+        stock.is_low(item)
+    }),
+    ItemTab("cost-up", "items-tab-cost-up", Permit::Costs, |_, stock| {
+        stock.previous_cost.is_some()
+    }),
+    ItemTab(
+        "no-cost",
+        "items-tab-no-cost",
+        Permit::Costs,
+        |item, stock| {
+            let how = &item.selling;
+            stock.cost.is_none() && !(how.fee || how.gift_card || how.is_kit())
+        },
+    ),
+    ItemTab(
+        "not-selling",
+        "items-tab-not-selling",
+        Permit::Reports,
+        |_, stock| stock.milli > Some(0) && stock.daily_milli <= 0,
+    ),
+    ItemTab(ARCHIVED, "items-archived", Permit::View, |_, _| true),
+];
+
+impl ItemTab {
+    fn holds(&self, item: &Item, stock: &ItemStock) -> bool {
+        item.archived == (self.0 == ARCHIVED) && self.3(item, stock)
+    }
+}
+
+pub(super) struct ListedItem {
+    pub item: Arc<Item>,
+    pub stock: ItemStock,
+    family: u64,
+}
+
+/// The items that the filters select.
+pub(super) struct Selection {
+    pub items: Vec<ListedItem>,
+    total: usize,
+    tab_counts: [usize; TABS.len()],
+}
+
+/// Returns the first `limit` items: best matches first, then best sellers, with variants kept together.
+pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> OfficeResult<Selection> {
+    let (index, levels) = (index(records), cx.host.stock(cx)?);
+    let (terms, department) = (
+        SearchTerms::new(cx, records, cx.param("q")),
+        cx.param("department"),
+    );
+    let tab = TABS
+        .iter()
+        .find(|tab| tab.0 == cx.param("tab"))
+        .unwrap_or(&TABS[0]);
+    cx.require(tab.2)?;
+    let (mut found, mut tab_counts) = (Vec::new(), [0; TABS.len()]);
+    let mut sales = HashMap::<u64, i64>::new();
+    // Both lists are in order of id, and walking them together is much faster than a lookup for each item.
+    let (mut rest, untracked) = (levels.items.iter().peekable(), ItemStock::default());
+    for entry in index.iter() {
+        let item = &*entry.item;
+        while rest.next_if(|(id, _)| **id < item.id).is_some() {}
+        let stock = rest
+            .next_if(|(id, _)| **id == item.id)
+            .map_or(&untracked, |(_, stock)| stock);
+        for (count, tab) in tab_counts.iter_mut().zip(&TABS) {
+            *count += usize::from(tab.holds(item, stock));
+        }
+        let is_listed =
+            tab.holds(item, stock) && (department.is_empty() || item.department.0 == department);
+        if let Some(rank) = terms.rank(entry).filter(|rank| is_listed || *rank == 0) {
+            found.push((rank, 0, entry, stock));
+            if stock.daily_milli > 0 {
+                let best = sales.entry(entry.family).or_default();
+                *best = stock.daily_milli.max(*best);
+            }
+        }
+    }
+    for (_, sold, entry, _) in &mut found {
+        *sold = sales.get(&entry.family).copied().unwrap_or(0);
+    }
+    let total = found.len();
+    keep_first(&mut found, limit, |&(rank, sold, entry, stock)| {
+        let family = (Reverse(sold), entry.stem(), entry.family);
+        (rank, family, Reverse(stock.daily_milli), &entry.text)
+    });
+    let items = found.into_iter().map(|(_, _, entry, stock)| ListedItem {
+        item: entry.item.clone(),
+        stock: *stock,
+        family: entry.family,
+    });
+    Ok(Selection {
+        items: items.collect(),
+        total,
+        tab_counts,
+    })
+}
+
+/// Returns the quantities sold on each day of the last four weeks, if they can be shown.
+pub(super) fn recent_sales(
+    cx: &Cx,
+    ids: &[ItemId],
+) -> OfficeResult<Option<BTreeMap<ItemId, Vec<i64>>>> {
+    if !cx.may(Permit::Reports) || (cx.site.is_head_office && cx.site.expected > SALES_STORES_MAX) {
+        return Ok(None);
+    }
+    let first = (1..SALES_DAYS).fold(cx.site.today, |day, _| day.previous());
+    let filter = ReportFilter::new(&cx.site.scope, first, cx.site.today);
+    cx.report(|db| reports::daily_quantities(db, &filter, ids))
+        .map(Some)
+}
+
+pub(super) fn sum(quantities: &[i64]) -> i64 {
+    quantities.iter().copied().fold(0, i64::saturating_add)
+}
+
+/// Links to this page of the list, with the price of the item `edit` open.
+fn list_url(cx: &Cx, edit: &str) -> String {
+    cx.here(&[("page", cx.param("page")), ("edit", edit)])
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    show(cx, cx.param("edit"), html! {})
+}
+
+pub(super) fn save_price(cx: &Cx) -> PageResult {
+    let item = super::requested(cx, "edit")?;
+    match price::submit(cx, &item)? {
+        None => page(cx),
+        Some((message, saved)) if cx.is_htmx() => show(
+            cx,
+            "",
+            widgets::toast(
+                cx,
+                &format!("{message} {}", saved.status),
+                &cx.undo_url(&saved),
+            ),
+        ),
+        Some((message, saved)) => cx.saved(&list_url(cx, ""), &message, &saved),
+    }
+}
+
+fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
+    if cx.has("csv") {
+        return super::files::export(cx);
+    }
+    let (records, (offset, limit)) = (cx.records()?, cx.paging());
+    let selection = select(cx, &records, offset + limit - 1)?;
+    let shown = selection.items.get(offset..).unwrap_or_default();
+    let ids = Vec::from_iter(shown.iter().map(|row| row.item.id.clone()));
+    let rows = ItemRows {
+        cx,
+        records: &records,
+        sales: recent_sales(cx, &ids)?,
+        upcoming: price::upcoming(&records, &ids),
+        editing: if cx.may(Permit::Edit) { editing } else { "" },
+    };
+    let results = html! {
+        #results {
+            @if shown.is_empty() { (nothing_found(cx, &records)) }
+            @else { (rows.table(shown)) (footer(cx, offset, &selection)) }
+            form #bulk action="/items/bulk" {
+                @for name in FILTERS.iter().chain(&["scope"]).filter(|name| cx.has(name)) {
+                    (form::hidden(name, cx.param(name)))
+                }
+            }
+        }
+    };
+    if cx.is_htmx() {
+        return Ok(PageReply::html(html! { (results) (toast) }));
+    }
+    let body = html! { .card { (toolbar(cx, &records, &selection)) (results) } };
+    cx.page_with_header(
+        &t!(cx, "nav-items"),
+        header(cx, selection.tab_counts[0]),
+        body,
+    )
+}
+
+fn header(cx: &Cx, count: usize) -> Markup {
+    let link = |path, symbol, label: &str| button(&cx.url(path, &[]), symbol, &t!(cx, label));
+    let common = html! {
+        button.btn form="bulk" { (icon(Icon::ListChecks)) (t!(cx, "items-bulk")) }
+        (link("/items/import", Icon::Upload, "items-import"))
+        (link("/items/export", Icon::Download, "items-export"))
+    };
+    html! {
+        .counted { h1 { (t!(cx, "nav-items")) } span.soft { (cx.number(count)) } }
+        @if cx.may(Permit::Edit) {
+            .row.wrap {
+                .row.wrap.wide-only { (common) }
+                (link("/items/new", Icon::Plus, "items-new"))
+                details.more-menu {
+                    summary.btn aria-label=(t!(cx, "nav-more")) { (icon(Icon::Ellipsis)) }
+                    .card {
+                        .narrow-only { (common) }
+                        (link("/items/departments", Icon::Folder, "items-departments"))
+                        (link("/items/tiles", Icon::LayoutGrid, "items-tiles"))
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
+    let (current, hint) = (cx.param("tab"), t!(cx, "items-search"));
+    html! {
+        form.toolbar.item-filters role="search" action="/items" hx-get="/items" hx-target="#results"
+            hx-trigger="input delay:120ms, submit" hx-swap="outerHTML" hx-replace-url="true" hx-sync="this:replace" {
+            @for name in ["tab", "scope"] { @if cx.has(name) { (form::hidden(name, cx.param(name))) } }
+            .search {
+                (icon(Icon::ScanBarcode))
+                input type="search" name="q" value=(cx.param("q")) placeholder=(hint) aria-label=(hint) autocomplete="off";
+            }
+            .tabs {
+                @for (ItemTab(key, label, permit, _), count) in TABS.into_iter().zip(selection.tab_counts) {
+                    @if cx.may(permit) && (count > 0 || key == current || key.is_empty()) {
+                        @let count = (!key.is_empty()).then_some(count);
+                        (widgets::tab(&cx.url("/items", &[("tab", key)]), &t!(cx, label), count, key == current))
+                    }
+                }
+            }
+            select name="department" aria-label=(t!(cx, "items-department")) {
+                option value="" { (t!(cx, "items-all-departments")) }
+                @for (id, name) in super::department_options(records) {
+                    option value=(id) selected[id == cx.param("department")] { (name) }
+                }
+            }
+        }
+    }
+}
+
+fn nothing_found(cx: &Cx, records: &SiteRecords) -> Markup {
+    let text = cx.param("q");
+    let field = if text.contains(char::is_alphabetic) {
+        "description"
+    } else {
+        "code"
+    };
+    html! {
+        .empty.stack {
+            p role="status" { (t!(cx, if records.items.is_empty() { "items-none" } else { "items-no-match" })) }
+            @if cx.may(Permit::Edit) && !text.is_empty() {
+                p { (button(&cx.url("/items/new", &[(field, text)]), Icon::Plus, &t!(cx, "items-new"))) }
+            }
+        }
+    }
+}
+
+fn footer(cx: &Cx, offset: usize, selection: &Selection) -> Markup {
+    let [first, last, total] =
+        [offset + 1, selection.items.len(), selection.total].map(|it| cx.number(it));
+    html! {
+        .table-foot {
+            span.soft role="status" { (t!(cx, "items-range", first = first, last = last, total = total)) }
+            a.row href=(cx.here(&[("csv", "items")])) { (icon(Icon::Download)) (t!(cx, "table-export")) }
+            (table::pager(cx, selection.items.len() < selection.total))
+        }
+        @if cx.may(Permit::Edit) { .selection-bar { button.btn.go form="bulk" { (t!(cx, "items-change-selected")) } } }
+    }
+}
+
+struct ItemRows<'a> {
+    cx: &'a Cx,
+    records: &'a Arc<SiteRecords>,
+    sales: Option<BTreeMap<ItemId, Vec<i64>>>,
+    upcoming: BTreeMap<ItemId, Vec<FutureItem<'a>>>,
+    /// The id of the item whose price is being edited.
+    editing: &'a str,
+}
+
+impl ItemRows<'_> {
+    fn table(&self, rows: &[ListedItem]) -> Markup {
+        let cx = self.cx;
+        let offers = RunningOffers::new(cx, self.records);
+        html! {
+            table.items {
+                caption.sr { (t!(cx, "nav-items")) }
+                thead { tr {
+                    th scope="col" { .row {
+                        @if cx.may(Permit::Edit) {
+                            input.wide-only type="checkbox" data-select-all aria-label=(t!(cx, "items-select-all"));
+                        }
+                        (t!(cx, "items-item"))
+                    } }
+                    th.n scope="col" { (t!(cx, "items-on-hand")) }
+                    th.roomy.lasts scope="col" { (t!(cx, "items-lasts")) }
+                    @if self.sales.is_some() { th.n.roomy scope="col" { (t!(cx, "items-sold")) } }
+                    @if cx.may(Permit::Costs) { th.n.wide-only scope="col" { (t!(cx, "items-cost")) } }
+                    th.n.price-column scope="col" { (t!(cx, "items-price")) }
+                    @if cx.may(Permit::Costs) { th.n.wide-only scope="col" { (t!(cx, "items-margin")) } }
+                } }
+                @for variants in rows.chunk_by(|one, other| one.family == other.family) {
+                    tbody { @for row in variants { (self.row(row, offers.label(cx, &row.item))) } }
+                }
+            }
+        }
+    }
+
+    fn row(&self, row: &ListedItem, offer: Option<String>) -> Markup {
+        let (cx, item, stock) = (self.cx, &*row.item, row.stock);
+        let is_editing = item.id.0 == self.editing;
+        let days = self
+            .sales
+            .as_ref()
+            .map(|all| all.get(&item.id).map_or(&[][..], Vec::as_slice));
+        html! {
+            tr.editing[is_editing] {
+                td { .row {
+                    @if cx.may(Permit::Edit) {
+                        input.wide-only type="checkbox" form="bulk" name="id" value=(item.id) aria-label=(item.description);
+                    }
+                    (super::item_cell(cx, self.records, item))
+                    @if item.archived { (tag(Tint::Plain, &t!(cx, "items-archived"))) }
+                } }
+                td.n { (stock.milli.map_or("–".to_owned(), |milli| quantity_text(cx, item, milli))) }
+                td.roomy.lasts.soft { (supply(cx, item, stock)) }
+                @if let Some(days) = days {
+                    td.n.roomy {
+                        @if sum(days) > 0 { (charts::sparkline(&Vec::from_iter(days.chunks(2).map(sum)))) }
+                        span.sold { (quantity_text(cx, item, sum(days).saturating_add(500).div_euclid(1000) * 1000)) }
+                    }
+                }
+                @if cx.may(Permit::Costs) {
+                    td.n.wide-only.soft { (stock.cost.map_or("–".to_owned(), |cost| cost_text(cx, cost))) }
+                }
+                td.n.price-column { @if is_editing { (price_input(cx, item)) } @else { (self.price(item, offer)) } }
+                @if cx.may(Permit::Costs) {
+                    td.n.wide-only id=[is_editing.then_some("new-margin")] {
+                        (margin(cx, UnitMargin::of(self.records, item, stock.cost)))
+                    }
+                }
+            }
+            @if is_editing {
+                @let columns = 4 + u8::from(days.is_some()) + 2 * u8::from(cx.may(Permit::Costs));
+                tr.editing.editor { td colspan=(columns) { (editor(cx, row)) } }
+            }
+        }
+    }
+
+    fn price(&self, item: &Item, offer: Option<String>) -> Markup {
+        let (cx, amount) = (self.cx, self.cx.number(item.exact_price()));
+        let url = list_url(cx, &item.id.0);
+        html! {
+            @if cx.may(Permit::Edit) {
+                a.price-link href=(url) rel="nofollow" hx-get=(url) hx-target="#results" hx-swap="outerHTML"
+                    autofocus[[cx.param("edit"), cx.header("x-focus").unwrap_or("")].contains(&&*item.id.0)]
+                    aria-label=(t!(cx, "items-price-link", price = amount, name = item.description)) { (amount) }
+            } @else { b { (amount) } }
+            span.per-unit { (price::per_unit(item)) }
+            @if let Some(next) = self.upcoming[&item.id].first() { small.scheduled { (next.describe(cx, item)) } }
+            @else if let Some(offer) = offer { small.money title=(offer) { (offer) } }
+        }
+    }
+}
+
+/// Renders how long the stock will last.
+pub(super) fn supply(cx: &Cx, item: &Item, stock: ItemStock) -> Markup {
+    let text = match stock.days_of_supply() {
+        _ if stock.milli.is_some_and(|milli| milli <= 0) => t!(cx, "items-sold-out"),
+        Some(..=0) => t!(cx, "items-under-a-day"),
+        Some(366..) => t!(cx, "items-over-a-year"),
+        Some(days) => t!(cx, "items-days", count = days),
+        None if stock.is_low(item) => t!(cx, "items-tab-low"),
+        None => "–".to_owned(),
+    };
+    let is_short = stock.is_low(item) || matches!(stock.days_of_supply(), Some(..=2));
+    html! { @if is_short { (tag(Tint::Warn, &text)) } @else { (text) } }
+}
+
+pub(super) fn margin(cx: &Cx, margin: Option<UnitMargin>) -> Markup {
+    match margin {
+        None => html! { "–" },
+        Some(it) if it.profit < 0 => tag(Tint::Stop, &it.text(cx)),
+        Some(it) if it.profit < it.net / 100 * THIN_MARGIN_PERCENT => tag(Tint::Warn, &it.text(cx)),
+        Some(it) => html! { (it.text(cx)) },
+    }
+}
+
+fn price_input(cx: &Cx, item: &Item) -> Markup {
+    let old = cx.locale.format_decimal(item.exact_price());
+    html! {
+        s.soft.wide-only { (old) }
+        input name="price" form="price-editor" inputmode="decimal" autocomplete="off" autofocus
+            value=(cx.posted("price").unwrap_or(&old)) aria-label=(t!(cx, "items-new-price"))
+            aria-invalid=[cx.error("price").map(|_| "true")] aria-describedby="price-effect"
+            hx-get=(cx.url("/items/price/effect", &[("id", &item.id.0)])) hx-trigger="input delay:120ms"
+            hx-target="#price-effect" hx-sync="#price-editor:abort";
+    }
+}
+
+/// Describes a recent increase in an item's cost.
+pub(super) fn cost_increase(cx: &Cx, stock: ItemStock) -> Option<String> {
+    let (old, new) = stock
+        .previous_cost
+        .zip(stock.cost)
+        .filter(|_| cx.may(Permit::Costs))?;
+    Some(t!(
+        cx,
+        "items-cost-rose",
+        old = cost_text(cx, old),
+        new = cost_text(cx, new)
+    ))
+}
+
+fn editor(cx: &Cx, row: &ListedItem) -> Markup {
+    let url = list_url(cx, "");
+    html! {
+        form #price-editor method="post" action=(url) novalidate hx-post=(url) hx-target="#results" hx-swap="outerHTML" {
+            (form::nonce()) (form::hidden("edit", &row.item.id.0))
+            .advice {
+                @if let Some(text) = cost_increase(cx, row.stock) { p { (text) } }
+                #price-effect aria-live="polite" {
+                    @if let Some(error) = cx.error("price") { p.error role="alert" { (error) } }
+                }
+            }
+            (price::start_fields(cx))
+            .row {
+                a.btn href=(url) data-escape hx-get=(url) hx-target="#results" hx-swap="outerHTML"
+                    hx-headers=(serde_json::json!({ "x-focus": row.item.id })) {
+                    (t!(cx, "form-cancel")) kbd aria-hidden="true" { "Esc" }
+                }
+                button.btn.go { (t!(cx, "form-save")) kbd aria-hidden="true" { "Enter" } }
+            }
+        }
+    }
+}
+
+/// Shows what the price that is being typed would earn.
+pub(super) fn typed_price_effect(cx: &Cx) -> PageResult {
+    let (records, old) = (cx.records()?, super::requested(cx, "id")?);
+    let new = price::read_price(cx, &old).unwrap_or_else(|| Item::clone(&old));
+    // A price that is only half typed is not an error yet.
+    cx.errors.take();
+    let sales = recent_sales(cx, std::slice::from_ref(&old.id))?.unwrap_or_default();
+    let step = price::net_of_hundred(&records, &new) - price::net_of_hundred(&records, &old);
+    let gain = step.saturating_mul(sales.get(&old.id).map_or(0, |days| sum(days))) / 100_000;
+    let amount = cx.money(Money::from_minor(gain.abs(), old.price.currency()));
+    let cost = cx
+        .host
+        .stock(cx)?
+        .of(&old.id)
+        .cost
+        .filter(|_| cx.may(Permit::Costs));
+    let margins = UnitMargin::of(&records, &old, cost).zip(UnitMargin::of(&records, &new, cost));
+    Ok(PageReply::html(html! {
+        @if gain != 0 {
+            p.money[gain > 0] { (t!(cx, if gain > 0 { "items-earns-more" } else { "items-earns-less" }, amount = amount)) }
+        }
+        @if let Some((was, now)) = margins {
+            @let before = t!(cx, "items-was", value = was.text(cx));
+            p.narrow-only { (t!(cx, "items-margin")) " " b { (margin(cx, Some(now))) } " (" (before) ")" }
+            div hx-swap-oob="innerHTML:#new-margin" {
+                b.money[step > 0] { (margin(cx, Some(now))) }
+                @if step != 0 { small { (before) } }
+            }
+        }
+    }))
+}

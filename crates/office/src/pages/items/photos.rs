@@ -1,0 +1,80 @@
+//! An item's picture: its photo, or else the image or initials that the checkout window shows.
+
+use api::images::{image_for_item, image_named, initials};
+use catalog::{Item, ItemPhoto, Record};
+use maud::{Markup, html};
+
+use super::{requested, submit, view_url};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, form, t, widgets};
+
+/// Renders an item's picture, which screen readers skip.
+pub fn picture(cx: &Cx, item: &Item) -> Markup {
+    // A photo that cannot be read is no reason to fail a page.
+    let jpeg = cx.host.photo(cx, &item.id).unwrap_or_default();
+    html! {
+        @if !jpeg.is_empty() {
+            img.picture.photo alt="" src=(cx.url("/items/photo", &[("id", &item.id.0), ("v", &version(&jpeg))]));
+        } @else if let Some(image) = image_for_item(&item.description, cx.site.settings.language) {
+            img.picture alt="" src=(cx.url("/items/image", &[("name", image.name), ("scope", "")]));
+        } @else {
+            span.picture aria-hidden="true" data-initials=(initials(&item.description)) {}
+        }
+    }
+}
+
+fn version(jpeg: &[u8]) -> String {
+    hex::encode(&blake3::hash(jpeg).as_bytes()[..6])
+}
+
+pub(super) fn image(cx: &Cx) -> PageResult {
+    let image = image_named(cx.param("name")).ok_or(OfficeError::NotFound)?;
+    Ok(PageReply::bytes("image/png", image.png).cached())
+}
+
+pub(super) fn photo(cx: &Cx) -> PageResult {
+    let jpeg = cx.host.photo(cx, &cx.param("id").into())?;
+    if version(&jpeg) != cx.param("v") {
+        return Err(OfficeError::NotFound);
+    }
+    Ok(PageReply::bytes("image/jpeg", jpeg).cached())
+}
+
+/// Renders the buttons that change a photo. The script scales the chosen file down and submits it.
+pub(super) fn buttons(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
+    let url = |remove| cx.url("/items/photo", &[("id", &item.id.0), ("remove", remove)]);
+    let has_photo = !cx.host.photo(cx, &item.id)?.is_empty();
+    Ok(html! {
+        (form::upload(&url(""), html! {
+            label.btn.s.file-button {
+                (widgets::icon(Icon::Camera))
+                (t!(cx, if has_photo { "items-photo-change" } else { "items-photo-add" }))
+                input type="file" name="photo" accept="image/*"
+                    data-photo-side=(ItemPhoto::SIDE_MAX) data-photo-bytes=(ItemPhoto::BYTES_MAX);
+            }
+        }))
+        @if has_photo { (form::action(cx, &url("yes"), &t!(cx, "items-photo-remove"))) }
+        @if let Some(error) = cx.error("photo") { p.error role="alert" { (error) } }
+    })
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    let item = requested(cx, "id")?;
+    let jpeg = cx
+        .file("photo")
+        .map(|file| file.bytes.clone())
+        .unwrap_or_default();
+    let photo = ItemPhoto {
+        item: item.id.clone(),
+        jpeg,
+    };
+    if !photo.is_valid() || photo.jpeg.is_empty() != cx.has("remove") {
+        cx.reject("photo", t!(cx, "items-photo-bad"));
+    } else if let Some(saved) = submit(cx, vec![Record::Photo(photo)], None)? {
+        return cx.saved(
+            &view_url(cx, &item),
+            &t!(cx, "items-saved", name = item.description),
+            &saved,
+        );
+    }
+    super::view::page(cx)
+}

@@ -1,0 +1,136 @@
+//! Arranges the tiles that sell an item with one touch at checkout.
+
+use api::TileCatalog;
+use catalog::{DepartmentId, Item, ItemId, Record, Reference, Settings};
+use maud::{Markup, html};
+
+use crate::widgets::{icon, tab};
+use crate::{Cx, Icon, PageResult, SiteRecords, form, t};
+
+/// Returns the chosen department, or the favorites, and the tiles that a register shows for it.
+fn current(cx: &Cx, records: &SiteRecords) -> (DepartmentId, Vec<ItemId>) {
+    let department = records.department(&cx.param("department").into());
+    let key = department.map_or(TileCatalog::FAVORITES.into(), |it| it.id);
+    let mut tiles = records
+        .settings
+        .tiles
+        .get(&key)
+        .cloned()
+        .unwrap_or_else(|| {
+            TileCatalog::default_tiles(
+                records
+                    .items
+                    .values()
+                    .map(|it| &**it)
+                    .filter(|it| it.department == key),
+            )
+        });
+    tiles.retain(|id| records.items.get(id).is_some_and(|item| !item.archived));
+    (key, tiles)
+}
+
+/// Gives a new item without a barcode a tile, if its department was arranged by hand.
+pub(super) fn with_new_item(records: &SiteRecords, item: &Item) -> Option<Record> {
+    let mut settings = Settings::clone(&records.settings);
+    let tiles = settings.tiles.get_mut(&item.department)?;
+    tiles.push(item.id.clone());
+    (!item.has_barcode() && tiles.len() <= TileCatalog::TILES_MAX)
+        .then_some(Record::Settings(settings))
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let (records, url) = (cx.records()?, cx.here(&[]));
+    let (key, tiles) = current(cx, &records);
+    let favorites = (TileCatalog::FAVORITES.to_owned(), t!(cx, "items-favorites"));
+    let body = html! {
+        .tabs {
+            @for (id, name) in [favorites].into_iter().chain(super::department_options(&records)) {
+                (tab(&cx.here(&[("department", &id)]), &name, None, id == key.0))
+            }
+        }
+        .card.pad {
+            (form::post(&url, html! {
+                p.soft { (t!(cx, "items-tiles-hint")) }
+                (super::picker(cx, "item", t!(cx, "items-search")))
+                .row.wrap {
+                    button.btn.go { (t!(cx, "items-tile-add")) }
+                    @if records.settings.tiles.contains_key(&key) {
+                        button.btn name="reset" value="yes" { (t!(cx, "items-tiles-reset")) }
+                    }
+                }
+            }))
+        }
+        form.item-tiles method="post" action=(url) {
+            (form::nonce())
+            @for id in &tiles { (tile(cx, &records.items[id], &tiles)) }
+        }
+    };
+    cx.page(&t!(cx, "items-tiles"), html! {}, body)
+}
+
+fn tile(cx: &Cx, item: &Item, all: &[ItemId]) -> Markup {
+    let buttons = [
+        ("first", Icon::ChevronsLeft, "items-tile-first", all.first()),
+        (
+            "earlier",
+            Icon::ChevronLeft,
+            "items-tile-earlier",
+            all.first(),
+        ),
+        ("later", Icon::ChevronRight, "items-tile-later", all.last()),
+        ("remove", Icon::X, "items-remove", None),
+    ];
+    html! {
+        .card role="group" aria-label=(item.description) {
+            .row.between { (super::picture(cx, item)) span.soft { (cx.number(item.exact_price())) } }
+            b.grow { (item.description) }
+            .row {
+                @for (name, symbol, label, end) in buttons {
+                    button.btn.s name=(name) value=(item.id) title=(t!(cx, label)) aria-label=(t!(cx, label))
+                        disabled[end == Some(&item.id)] { (icon(symbol)) }
+                }
+            }
+        }
+    }
+}
+
+pub(super) fn save(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let (key, mut tiles) = current(cx, &records);
+    let position = |name| Some((name, tiles.iter().position(|id| id.0 == cx.param(name))?));
+    match ["first", "earlier", "later", "remove"]
+        .into_iter()
+        .find_map(position)
+    {
+        Some(("first", at)) => tiles[..=at].rotate_right(1),
+        Some(("earlier", at @ 1..)) => tiles.swap(at, at - 1),
+        Some(("later", at)) if at + 1 < tiles.len() => tiles.swap(at, at + 1),
+        Some(("remove", at)) => drop(tiles.remove(at)),
+        None if cx.posted("item").is_some() && !cx.has("reset") => {
+            let find = |text: &str| super::picked(cx, &records, text).filter(|item| !item.archived);
+            let item = cx.read("item", t!(cx, "items-bad-pick"), find);
+            tiles.extend(
+                item.map(|item| item.id.clone())
+                    .filter(|id| !tiles.contains(id)),
+            );
+            if tiles.len() > TileCatalog::TILES_MAX {
+                cx.reject(
+                    "item",
+                    t!(cx, "items-tiles-full", max = TileCatalog::TILES_MAX),
+                );
+            }
+        }
+        _ => {}
+    }
+    let mut settings = Settings::clone(&records.settings);
+    settings.tiles.remove(&key);
+    settings
+        .tiles
+        .extend((!cx.has("reset")).then_some((key, tiles)));
+    if !cx.has_errors()
+        && let Some(saved) = super::submit(cx, vec![Record::Settings(settings)], None)?
+    {
+        return cx.saved(&cx.here(&[]), &t!(cx, "items-tiles-saved"), &saved);
+    }
+    page(cx)
+}

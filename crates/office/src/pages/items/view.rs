@@ -1,0 +1,181 @@
+//! One item: its figures, scheduled changes, variants and history.
+
+use std::sync::Arc;
+
+use catalog::{Item, ItemCode, Record};
+use maud::{Markup, html};
+use reports::{ReportFilter, TrailCriteria};
+
+use super::price::{self, UnitMargin, quantity_text};
+use super::{find, list, photos, picture, requested, view_url};
+use crate::pages::promotions::RunningOffers;
+use crate::pages::staff::trail_table;
+use crate::widgets::{self, Tint, button, card, figure, list_row, mark, notice};
+use crate::{Cx, Icon, OfficeResult, PageResult, Permit, SiteRecords, form, t};
+
+const VARIANTS_MAX: usize = 50;
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let (records, item) = (cx.records()?, requested(cx, "id")?);
+    let (id, may_edit) = (("id", &*item.id.0), cx.may(Permit::Edit));
+    let actions = html! {
+        @if may_edit {
+            @let (restore, label) = if item.archived { ("yes", "items-restore") } else { ("", "items-archive") };
+            (form::post(&cx.url("/items/archive", &[id, ("restore", restore)]), html! {
+                button.btn { (widgets::icon(Icon::Archive)) (t!(cx, label)) }
+            }))
+            (button(&cx.url("/items/edit", &[id]), Icon::Pencil, &t!(cx, "items-edit")))
+        }
+    };
+    let body = html! {
+        @if item.archived { (notice(Tint::Warn, &t!(cx, "items-archived-note", name = item.description))) }
+        .two {
+            .stack {
+                (overview(cx, &records, &item)?)
+                @if may_edit {
+                    @let form = price::price_form(cx, &item, &view_url(cx, &item));
+                    (card(&t!(cx, "items-change-price"), html! {}, html! { .pad { (form) } }))
+                }
+            }
+            .stack { (details(cx, &records, &item)) (variants(cx, &records, &item)) }
+        }
+        @if cx.may(Permit::Costs) {
+            @let criteria = TrailCriteria { subject: Some(format!("item {}", item.id)), ..TrailCriteria::default() };
+            (card(&t!(cx, "items-history"), html! {}, trail_table(cx, &ReportFilter::all_time(&cx.site.scope), &criteria)?))
+        }
+    };
+    cx.page(&item.description, actions, body)
+}
+
+fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Markup> {
+    let stock = cx.host.stock(cx)?.of(&item.id);
+    let sales = list::recent_sales(cx, std::slice::from_ref(&item.id))?;
+    let link = |path, permit| {
+        if cx.may(permit) {
+            cx.url(path, &[("item", &item.id.0)])
+        } else {
+            String::new()
+        }
+    };
+    let on_hand = stock
+        .milli
+        .map_or("–".to_owned(), |milli| quantity_text(cx, item, milli));
+    Ok(html! {
+        .card {
+            .pad.item-hero {
+                (picture(cx, item))
+                div {
+                    span.big { (cx.locale.format_price(item.exact_price())) } " " span.soft { (price::per_unit(item)) }
+                @if let Some(offer) = RunningOffers::new(cx, records).label(cx, item) { p.money { (offer) } }
+                    @if let Some(text) = list::cost_increase(cx, stock) { p.soft { (text) } }
+                    @if cx.may(Permit::Edit) { .row.wrap { (photos::buttons(cx, item)?) } }
+                }
+            }
+            (scheduled(cx, records, item))
+            .figures {
+                (figure(&t!(cx, "items-on-hand"), &on_hand, &link("/stock/movements", Permit::Stock)))
+                div { small { (t!(cx, "items-lasts")) } b { (list::supply(cx, item, stock)) } }
+                @if let Some(sales) = sales {
+                    @let sold = quantity_text(cx, item, sales.get(&item.id).map_or(0, |days| list::sum(days)));
+                    (figure(&t!(cx, "items-sold"), &sold, &link("/receipts", Permit::Customers)))
+                }
+                @if cx.may(Permit::Costs) {
+                    @let margin = UnitMargin::of(records, item, stock.cost);
+                    (figure(&t!(cx, "items-cost"), &stock.cost.map_or("–".to_owned(), |cost| price::cost_text(cx, cost)), ""))
+                    (figure(&t!(cx, "items-margin"), &margin.map_or("–".to_owned(), |it| it.text(cx)), ""))
+                }
+            }
+        }
+    })
+}
+
+fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
+    let upcoming = price::upcoming(records, std::slice::from_ref(&item.id));
+    html! {
+        .list {
+            @for future in &upcoming[&item.id] {
+                @let cancel = html! {
+                    @if cx.may(Permit::Edit) {
+                        @let label = t!(cx, "items-cancel-change", count = future.change.records.len());
+                        (form::action(cx, &cx.url("/undo", &[("change", &future.change.id)]), &label))
+                    }
+                };
+                (list_row("", mark(Tint::Info, Icon::CalendarClock), &future.describe(cx, item), &future.change.author, cancel))
+            }
+        }
+    }
+}
+
+fn details(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
+    let codes = Vec::from_iter(item.codes.iter().map(ItemCode::to_printed));
+    let facts = [
+        ("items-number", Some(item.id.0.clone())),
+        ("items-codes", Some(codes.join(", "))),
+        (
+            "items-department",
+            Some(super::department_name(records, item).to_owned()),
+        ),
+        ("items-brand", item.brand.clone()),
+        ("items-tax", Some(super::tax_name(records, item).to_owned())),
+        (
+            "items-min-stock",
+            item.selling
+                .min_stock_milli
+                .map(|milli| quantity_text(cx, item, milli)),
+        ),
+        ("items-age", item.age_min.map(|age| age.to_string())),
+        ("items-deposit", item.deposit.map(|it| cx.money(it))),
+        ("items-floor", item.selling.floor.map(|it| cx.money(it))),
+    ];
+    let facts = facts.map(|(label, value)| (t!(cx, label), value.unwrap_or_default()));
+    card(
+        &t!(cx, "items-details"),
+        html! {},
+        html! { .pad { (widgets::facts(&facts)) } },
+    )
+}
+
+fn variants(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> Markup {
+    let index = find::index(records);
+    let own = index.binary_search_by_key(&&item.id, |entry| &entry.item.id);
+    let family = index
+        .iter()
+        .filter(|entry| own.is_ok_and(|own| index[own].family == entry.family));
+    let others = family
+        .map(|entry| &entry.item)
+        .filter(|it| it.id != item.id && !it.archived);
+    let others = Vec::from_iter(others.take(VARIANTS_MAX));
+    let add = html! {
+        @if cx.may(Permit::Edit) {
+            a.btn.s href=(cx.url("/items/new", &[("id", &item.id.0)])) { (t!(cx, "items-add-variant")) }
+        }
+    };
+    let rows = html! {
+        @if others.is_empty() { p.pad.soft { (t!(cx, "items-name-hint")) } }
+        .list { @for it in others {
+            (list_row(&view_url(cx, it), picture(cx, it), &it.description, "", html! { (cx.number(it.exact_price())) }))
+        } }
+    };
+    card(&t!(cx, "items-variants"), add, rows)
+}
+
+pub(super) fn archive(cx: &Cx) -> PageResult {
+    let (item, archived) = (requested(cx, "id")?, !cx.has("restore"));
+    let changed = Record::Item(Item {
+        archived,
+        ..Item::clone(&item)
+    });
+    let message = if archived {
+        "items-archived-note"
+    } else {
+        "items-restored"
+    };
+    match super::submit(cx, vec![changed], None)? {
+        Some(saved) => cx.saved(
+            &view_url(cx, &item),
+            &t!(cx, message, name = item.description),
+            &saved,
+        ),
+        None => page(cx),
+    }
+}

@@ -1,0 +1,296 @@
+//! Promotions: the running, scheduled and ended ones, with their cost and uptake.
+
+mod draft;
+mod editor;
+mod estimate;
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+
+use catalog::{Item, fold_text};
+use maud::html;
+use money::{Currency, Money};
+use promotions::{
+    BenefitKind, CompiledBook, Day, Instant, Promotion, PromotionFile, PromotionFileProblem,
+};
+use reports::ReportFilter;
+
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, button, icon, tab};
+use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, form, t};
+use draft::Draft;
+pub(crate) use draft::read_percent;
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/promotions", Permit::Reports, list),
+        PageRoute::get("/promotions/new", Permit::Edit, editor::choose),
+        PageRoute::get("/promotions/edit", Permit::Edit, editor::edit),
+        PageRoute::post("/promotions/edit", Permit::Edit, editor::save),
+        PageRoute::post("/promotions/items", Permit::Edit, editor::find_items),
+        PageRoute::post("/promotions/end", Permit::Edit, editor::end),
+        PageRoute::post("/promotions/delete", Permit::Edit, editor::delete),
+        PageRoute::get("/promotions/file", Permit::Edit, editor::whole_file),
+        PageRoute::post("/promotions/file", Permit::Edit, editor::whole_file),
+    ]
+}
+
+fn compile(
+    text: &str,
+    currency: Currency,
+) -> Result<(PromotionFile, CompiledBook), Vec<PromotionFileProblem>> {
+    let file = PromotionFile::parse(text)?;
+    CompiledBook::compile(&file, currency).map(|book| (file, book))
+}
+
+/// A parsed promotion file.
+struct Offers {
+    text: String,
+    file: PromotionFile,
+    /// The positions of the offers that every customer gets, by the kind and name of what they select.
+    shelf: BTreeMap<(&'static str, String), Vec<usize>>,
+}
+
+/// Returns the items that a promotion selects, if it is open to everyone and simply lists them.
+fn shelf_selector(promotion: &Promotion) -> Option<&promotions::Selector> {
+    let (BenefitKind::Unit { selector, .. }
+    | BenefitKind::NFor { selector, .. }
+    | BenefitKind::OfEvery { selector, .. }
+    | BenefitKind::Different { selector, .. }) = &promotion.benefits.first()?.kind
+    else {
+        return None;
+    };
+    let is_open = promotion.audience == promotions::Audience::default()
+        && promotion.place == promotions::LocationFilter::default()
+        && promotion.needs.is_empty()
+        && promotion.limits.stamp_card.is_none()
+        && promotion
+            .coupon
+            .as_ref()
+            .or(promotion.tender.as_ref())
+            .is_none();
+    let is_plain = !selector.all
+        && selector.except.is_none()
+        && selector.attributes.is_empty()
+        && selector
+            .price_from
+            .as_ref()
+            .or(selector.price_to.as_ref())
+            .is_none();
+    (is_open && is_plain).then_some(selector)
+}
+
+fn parsed(records: &SiteRecords) -> Arc<Offers> {
+    static LAST: Mutex<Option<Arc<Offers>>> = Mutex::new(None);
+    let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);
+    if let Some(offers) = last.as_ref().filter(|it| it.text == records.promotions) {
+        return offers.clone();
+    }
+    // Like a register, treat an unreadable file as having no promotions.
+    let file = PromotionFile::parse(&records.promotions).unwrap_or_default();
+    let mut shelf: BTreeMap<_, Vec<_>> = BTreeMap::new();
+    for (position, promotion) in file.promotions.iter().enumerate() {
+        let Some(selector) = shelf_selector(promotion) else {
+            continue;
+        };
+        let items = selector.items.iter().map(|it| ("item", it.0.clone()));
+        let departments = selector
+            .departments
+            .iter()
+            .map(|it| ("department", it.0.clone()));
+        let brands = selector
+            .brands
+            .iter()
+            .map(|it| ("brand", it.to_lowercase()));
+        for key in items.chain(departments).chain(brands) {
+            shelf.entry(key).or_default().push(position);
+        }
+    }
+    last.insert(Arc::new(Offers {
+        text: records.promotions.clone(),
+        file,
+        shelf,
+    }))
+    .clone()
+}
+
+/// Finds the offer that belongs on an item's shelf label right now.
+pub(crate) struct RunningOffers {
+    offers: Arc<Offers>,
+    now: Instant,
+}
+
+impl RunningOffers {
+    pub fn new(cx: &Cx, records: &SiteRecords) -> RunningOffers {
+        RunningOffers {
+            offers: parsed(records),
+            now: cx.site.now.into(),
+        }
+    }
+
+    /// Describes the item's most specific offer, such as "3 for $6.00".
+    pub fn label(&self, cx: &Cx, item: &Item) -> Option<String> {
+        let brand = item.brand.as_deref().unwrap_or_default().to_lowercase();
+        let keys = [
+            ("item", item.id.0.clone()),
+            ("brand", brand),
+            ("department", item.department.0.clone()),
+        ];
+        let positions = keys
+            .iter()
+            .filter_map(|key| self.offers.shelf.get(key))
+            .flatten();
+        let offer = positions
+            .map(|at| &self.offers.file.promotions[*at])
+            .find(|it| it.when.includes(self.now))?;
+        Some(Draft::approximate(offer).map_or_else(|| offer.name.clone(), |it| it.summary(cx)))
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Phase {
+    Running,
+    Scheduled,
+    Ended,
+}
+
+const PHASES: [(Phase, &str); 3] = [
+    (Phase::Running, "promotions-running"),
+    (Phase::Scheduled, "promotions-scheduled"),
+    (Phase::Ended, "promotions-ended"),
+];
+
+impl Phase {
+    fn of(cx: &Cx, promotion: &Promotion) -> Phase {
+        let today = Instant::from(cx.site.now).local_day();
+        match promotion.when.days() {
+            (_, Some(last)) if last < today => Phase::Ended,
+            (Some(first), _) if first > today => Phase::Scheduled,
+            _ => Phase::Running,
+        }
+    }
+
+    fn key(self) -> &'static str {
+        match self {
+            Phase::Running => "",
+            Phase::Scheduled => "scheduled",
+            Phase::Ended => "ended",
+        }
+    }
+}
+
+/// Selects the last 30 days, including today.
+fn last_month(cx: &Cx) -> ReportFilter {
+    let first = (1..30).fold(cx.site.today, |day, _| day.previous());
+    ReportFilter::new(&cx.site.scope, first, cx.site.today).in_currency(cx.currency())
+}
+
+fn dates(cx: &Cx, promotion: &Promotion) -> String {
+    let date = |day: Day| cx.locale.format_date(day.to_date());
+    match promotion.when.days() {
+        (Some(first), Some(last)) => format!("{} – {}", date(first), date(last)),
+        (Some(first), None) => t!(cx, "promotions-since", date = date(first)),
+        (None, Some(last)) => t!(cx, "promotions-through", date = date(last)),
+        (None, None) => t!(cx, "promotions-ongoing"),
+    }
+}
+
+fn table<'a>(
+    cx: &'a Cx,
+    mut shown: Vec<&Promotion>,
+    period: &ReportFilter,
+) -> OfficeResult<DataTable<'a>> {
+    let (used, total) = cx.report(|db| {
+        Ok((
+            reports::promotions(db, period)?,
+            reports::sales_total(db, period, cx.currency())?,
+        ))
+    })?;
+    let used = BTreeMap::from_iter(used.iter().map(|it| (&it.id, it)));
+    shown.sort_by_cached_key(|it| it.name.to_lowercase());
+    let mut table = DataTable::new(cx, "promotions", t!(cx, "nav-promotions"))
+        .column(t!(cx, "promotions-promotion"))
+        .column(t!(cx, "promotions-dates"))
+        .optional()
+        .numeric(t!(cx, "promotions-receipts"))
+        .numeric(t!(cx, "promotions-uptake"))
+        .optional()
+        .numeric(t!(cx, "promotions-sales"))
+        .optional()
+        .numeric(t!(cx, "promotions-cost"))
+        .when_empty(t!(cx, "promotions-none"))
+        .paged();
+    let ((offset, limit), zero) = (cx.paging(), Money::zero(cx.currency()));
+    let (from, to) = (period.first.to_string(), period.last.to_string());
+    for promotion in shown.into_iter().skip(offset).take(limit) {
+        let id = &promotion.id.0;
+        let (receipts, sales, cost) = used
+            .get(id)
+            .map_or((0, zero, zero), |it| (it.receipts, it.net, it.discount));
+        let (mut name, mut count) = (
+            DataCell::text(&promotion.name),
+            DataCell::number(cx, receipts),
+        );
+        if cx.may(Permit::Edit) {
+            name = name.link(&cx.url("/promotions/edit", &[("id", id)]));
+        }
+        if cx.may(Permit::Customers) && receipts > 0 {
+            count = count.link(&cx.url(
+                "/receipts",
+                &[("promotion", id), ("from", &from), ("to", &to)],
+            ));
+        }
+        table.row(vec![
+            name,
+            DataCell::text(dates(cx, promotion)),
+            count,
+            DataCell::percent(cx, receipts.cast_signed(), total.receipts.cast_signed()),
+            DataCell::money(cx, sales),
+            DataCell::money(cx, cost),
+        ]);
+    }
+    Ok(table)
+}
+
+fn list(cx: &Cx) -> PageResult {
+    let (offers, words) = (parsed(&*cx.records()?), fold_text(cx.param("q")));
+    let in_phase = |phase| {
+        offers
+            .file
+            .promotions
+            .iter()
+            .filter(move |it| Phase::of(cx, it) == phase)
+    };
+    let current = PHASES
+        .iter()
+        .find(|it| it.0.key() == cx.param("tab"))
+        .map_or(Phase::Running, |it| it.0);
+    let shown = in_phase(current).filter(|it| fold_text(&it.name).contains(&words));
+    let (mut period, days) = (
+        last_month(cx),
+        if current == Phase::Ended { 365 } else { 30 },
+    );
+    period.first = (1..days).fold(period.last, |day, _| day.previous());
+    let actions = html! {
+        @if cx.may(Permit::Edit) {
+            (button(&cx.url("/promotions/file", &[]), Icon::Code, &t!(cx, "promotions-file")))
+            a.btn.go href=(cx.url("/promotions/new", &[])) { (icon(Icon::Plus)) (t!(cx, "promotions-new")) }
+        }
+    };
+    let body = html! {
+        (widgets::missing(cx, period.first, period.last)?)
+        .card {
+            .toolbar {
+                (form::search(cx, &t!(cx, "promotions-search"), &["tab"]))
+                .tabs {
+                    @for (phase, label) in PHASES {
+                        (tab(&cx.here(&[("tab", phase.key())]), &t!(cx, label), Some(in_phase(phase).count()), phase == current))
+                    }
+                }
+                small { (t!(cx, "promotions-period", days = days)) }
+            }
+            #results { (table(cx, shown.collect(), &period)?) }
+        }
+    };
+    cx.page(&t!(cx, "nav-promotions"), actions, body)
+}

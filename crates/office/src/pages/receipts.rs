@@ -1,0 +1,127 @@
+//! Finds receipts in the report tables, and reads each one in full from its journal.
+//!
+//! A receipt is masked before it is shown, so no page or copy has a code that is worth money.
+
+mod search;
+pub(super) mod view;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use ledger::{Entry, Seq};
+use maud::html;
+use model::{BusinessDay, Event, LaneId, LocalTime, Receipt, SaleEvent, StoreId};
+use reports::{ReceiptCriteria, ReportFilter, RowRange};
+
+use crate::table::DataCell;
+use crate::{Cx, OfficeResult, PageRoute, Permit};
+
+/// The number of journal entries that are read at once.
+const PAGE_ENTRIES: u64 = 500;
+
+/// Gives access to whole receipts.
+pub trait ReceiptHost {
+    /// Returns up to `limit` consecutive entries of a journal. The store must come from a report on the
+    /// request's scope.
+    fn journal_page(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        from: Seq,
+        limit: usize,
+    ) -> OfficeResult<Vec<Entry>>;
+
+    /// Emails a copy of a receipt, or prints it at a register if `email` is `None`. An empty address means the
+    /// receipt's customer. Returns a localized confirmation. Only a lane can do this.
+    fn send_receipt(&self, cx: &Cx, receipt: &str, email: Option<&str>) -> OfficeResult<String>;
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/receipts", Permit::Customers, search::page),
+        PageRoute::get("/receipts/view", Permit::Customers, view::page),
+        PageRoute::post("/receipts/view", Permit::Customers, view::send),
+    ]
+}
+
+fn receipt_in(entry: &Entry) -> Option<Receipt> {
+    match entry.event()? {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
+        _ => None,
+    }
+}
+
+/// Returns up to `limit` of the scope's receipts on these days, newest first, and whether there are more.
+/// They are not masked.
+pub(crate) fn load_receipts(
+    cx: &Cx,
+    first: BusinessDay,
+    last: BusinessDay,
+    limit: usize,
+) -> OfficeResult<(Vec<Receipt>, bool)> {
+    let (filter, range) = (
+        ReportFilter::new(&cx.site.scope, first, last),
+        RowRange::first(limit + 1),
+    );
+    let hits =
+        cx.report(|db| reports::receipts(db, &filter, &ReceiptCriteria::default(), range))?;
+    let mut wanted: BTreeMap<_, BTreeSet<Seq>> = BTreeMap::new();
+    for source in hits.iter().take(limit).map(|hit| &hit.source) {
+        wanted
+            .entry((source.store, source.lane))
+            .or_default()
+            .insert(source.seq);
+    }
+    let mut found = BTreeMap::new();
+    for ((store, lane), mut seqs) in wanted {
+        while let Some(from) = seqs.pop_first() {
+            let until = seqs
+                .range(..from + PAGE_ENTRIES)
+                .next_back()
+                .unwrap_or(&from);
+            for entry in cx
+                .host
+                .journal_page(store, lane, from, (until - from + 1) as usize)?
+            {
+                if entry.seq == from || seqs.remove(&entry.seq) {
+                    found.extend(
+                        receipt_in(&entry).map(|receipt| ((store, lane, entry.seq), receipt)),
+                    );
+                }
+            }
+        }
+    }
+    let receipts = hits.iter().filter_map(|hit| {
+        let mut receipt = found.remove(&(hit.source.store, hit.source.lane, hit.source.seq))?;
+        receipt.detail.voided_by.clone_from(&hit.voided_by);
+        Some(receipt)
+    });
+    Ok((receipts.collect(), hits.len() > limit))
+}
+
+/// Returns the names that tell the scope's stores apart. A single store needs none.
+pub(crate) fn store_names(cx: &Cx) -> OfficeResult<BTreeMap<StoreId, String>> {
+    if super::reports::is_one_store(cx) {
+        return Ok(BTreeMap::new());
+    }
+    cx.report(|db| reports::store_names(db, &cx.site.scope))
+}
+
+pub(crate) fn tender_name<'a>(cx: &Cx, kind: &'a str) -> &'a str {
+    model::localize_tender_kind(kind, cx.locale).unwrap_or(kind)
+}
+
+/// Shows a time as the store's own clock showed it.
+pub(crate) fn time_cell(cx: &Cx, at: LocalTime) -> DataCell {
+    DataCell::new(
+        html! { (cx.date(at.business_day())) " " span.clock.soft { (cx.time(at)) } },
+        at,
+    )
+}
+
+fn view_url(cx: &Cx, store: StoreId, number: &str) -> String {
+    let store = cx.site.is_head_office.then(|| store.to_string());
+    cx.url(
+        "/receipts/view",
+        &[("id", number), ("store", &store.unwrap_or_default())],
+    )
+}

@@ -1,0 +1,304 @@
+//! The list of receipts. The search text may be a number, an amount, an item, a cashier, a customer or a card's
+//! last four digits, so the list shows the matches for each possible meaning.
+
+use std::cmp::Reverse;
+use std::sync::Arc;
+
+use catalog::fold_text;
+use maud::{Markup, html};
+use model::ReceiptCode;
+use money::Money;
+use reports::{ReceiptClass, ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
+
+use super::{store_names, tender_name, time_cell, view_url};
+use crate::form::{self, field};
+use crate::pages::items;
+use crate::pages::reports::is_one_store;
+use crate::pages::reports::period::{DaySpan, date_field};
+use crate::pages::reports::sales::hour_label;
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint, icon, tag};
+use crate::{Cx, Icon, OfficeResult, PageResult, SiteRecords, t};
+
+/// The maximum number of items, cashiers or customers that one text can stand for.
+const MEANINGS_MAX: usize = 40;
+/// The maximum number of matches that are merged in memory. It exceeds the size of an export.
+const MERGED_MAX: usize = 300_000;
+/// The filters that other pages link to, with their messages.
+const FILTERS: [(&str, &str); 8] = [
+    ("item", "reports-item"),
+    ("cashier", "reports-cashier"),
+    ("customer", "receipts-customer"),
+    ("lane", "reports-lane"),
+    ("hour", "reports-hour"),
+    ("department", "reports-department"),
+    ("tender", "reports-tender"),
+    ("promotion", "reports-promotion"),
+];
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    // A chain has too many receipts to search all of them by default.
+    let recent =
+        (!is_one_store(cx) && !cx.has("customer")).then(|| DaySpan::ending(cx.site.today, 30));
+    let ReportFilter { first, last, .. } = ReportFilter::all_time(&cx.site.scope);
+    let span = recent.unwrap_or(DaySpan { first, last }).or_entered(cx);
+    let (meanings, is_vague) = meanings(cx, &records)?;
+    let hits = find(cx, &span.filter(cx), meanings)?;
+    let kinds = [
+        ("", "receipts-all"),
+        ("sale", "receipts-sales"),
+        ("money-back", "receipts-money-back"),
+    ];
+    let kinds = kinds.map(|(value, label)| (value.to_owned(), t!(cx, label)));
+    let fields = html! {
+        (date_field(cx, "from", t!(cx, "reports-from"), recent.map(|_| span.first)))
+        (date_field(cx, "to", t!(cx, "reports-to"), recent.map(|_| span.last)))
+        (field(cx, "kind", t!(cx, "receipts-kind")).select(kinds.into()).value(cx.param("kind")))
+    };
+    let keep = |more: &[&'static str]| [&FILTERS.map(|it| it.0)[..], more].concat();
+    let last = span.last.min(cx.site.today);
+    let first = if cx.has("from") {
+        span.first.min(last)
+    } else {
+        last
+    };
+    let body = html! {
+        (widgets::missing(cx, first, last)?)
+        .card.receipts {
+            .toolbar { (form::search(cx, &t!(cx, "receipts-search"), &keep(&["from", "to", "kind"]))) }
+            #results {
+                .toolbar { (form::filters(cx, &keep(&["q"]), fields)) (active_filters(cx, &records)) }
+                @if is_vague { .pad { (widgets::notice(Tint::Info, &t!(cx, "receipts-vague"))) } }
+                (table(cx, &hits)?)
+            }
+        }
+    };
+    cx.page(&t!(cx, "nav-receipts"), html! {}, body)
+}
+
+fn filters_in_url(cx: &Cx) -> ReceiptCriteria {
+    let text = |name| Some(cx.param(name)).filter(|text| !text.is_empty());
+    // An invalid number matches nothing.
+    ReceiptCriteria {
+        item: text("item").map(Into::into),
+        cashier: text("cashier").map(Into::into),
+        customer: text("customer").map(Into::into),
+        lane: text("lane").map(|it| it.parse().unwrap_or(0)),
+        hour: text("hour").map(|it| it.parse().unwrap_or(u8::MAX)),
+        department: text("department").map(Into::into),
+        tender: text("tender").map(Into::into),
+        promotion: text("promotion").map(Into::into),
+        ..ReceiptCriteria::default()
+    }
+}
+
+/// Parses a receipt's barcode or number, whose leading zeros may be left out.
+fn receipt_number(text: &str) -> Option<String> {
+    ReceiptCode::parse(text).map(|code| code.id).or_else(|| {
+        let (lane, number) = text.split_once('-')?;
+        Some(format!(
+            "{}-{:06}",
+            lane.parse::<u32>().ok()?,
+            number.parse::<u64>().ok()?
+        ))
+    })
+}
+
+/// Returns the criteria for each meaning of the search text, and whether some had to be left out.
+fn meanings(cx: &Cx, records: &Arc<SiteRecords>) -> OfficeResult<(Vec<ReceiptCriteria>, bool)> {
+    let (text, base) = (cx.param("q"), || filters_in_url(cx));
+    let number = receipt_number(text);
+    if text.is_empty() {
+        return Ok((vec![base()], false));
+    }
+    let mut all = Vec::from_iter(
+        number
+            .is_some()
+            .then(|| ReceiptCriteria { number, ..base() }),
+    );
+    let bare = text.trim_matches(|c: char| !c.is_alphanumeric() && !".,".contains(c));
+    let amount = cx
+        .locale
+        .parse_amount(bare)
+        .and_then(|it| Money::parse(&it, cx.currency()).ok());
+    all.extend(amount.map(|it| ReceiptCriteria {
+        total_minor: Some(it.minor()),
+        ..base()
+    }));
+    if bare.len() == 4 && bare.bytes().all(|it| it.is_ascii_digit()) {
+        all.push(ReceiptCriteria {
+            last_four: Some(bare.to_owned()),
+            ..base()
+        });
+    }
+    let mut items =
+        Vec::from_iter(items::look_up(cx, records, text).map(|found| found.0.id.0.clone()));
+    let (mut cashiers, mut customers) = (vec![text.to_owned()], vec![text.to_owned()]);
+    if text.contains(char::is_alphabetic) {
+        items.extend(
+            items::search(cx, records, text, MEANINGS_MAX + 1)
+                .iter()
+                .map(|it| it.id.0.clone()),
+        );
+        let folded = fold_text(text);
+        let named = records
+            .employees
+            .values()
+            .filter(|it| fold_text(&it.name).contains(&folded));
+        cashiers.extend(named.map(|it| it.id.0.clone()));
+        // Each search for customers is audited, so the first keystrokes do not start one.
+        if text.chars().count() > 2 {
+            let named = crate::pages::customers::search(cx, text, (0, MEANINGS_MAX + 1))?;
+            customers.extend(named.into_iter().map(|it| it.id.0));
+        }
+    }
+    let mut is_vague = false;
+    let mut narrow = |name: &str, mut ids: Vec<String>| {
+        ids.retain(|id| !cx.has(name) || id == cx.param(name));
+        is_vague |= ids.len() > MEANINGS_MAX;
+        ids.into_iter().take(MEANINGS_MAX)
+    };
+    all.extend(narrow("item", items).map(|id| ReceiptCriteria {
+        item: Some(id.as_str().into()),
+        ..base()
+    }));
+    all.extend(narrow("cashier", cashiers).map(|id| ReceiptCriteria {
+        cashier: Some(id.as_str().into()),
+        ..base()
+    }));
+    all.extend(narrow("customer", customers).map(|id| ReceiptCriteria {
+        customer: Some(id.as_str().into()),
+        ..base()
+    }));
+    Ok((all, is_vague))
+}
+
+/// Returns the current page of the receipts that meet any of the criteria.
+fn find(
+    cx: &Cx,
+    filter: &ReportFilter,
+    meanings: Vec<ReceiptCriteria>,
+) -> OfficeResult<Vec<ReceiptHit>> {
+    let classes: &[_] = match cx.param("kind") {
+        "sale" => &[Some(ReceiptClass::Sale)],
+        "money-back" => &[Some(ReceiptClass::Refund), Some(ReceiptClass::Void)],
+        _ => &[None],
+    };
+    let all = meanings.iter().flat_map(|it| {
+        classes.iter().map(move |&class| ReceiptCriteria {
+            class,
+            ..it.clone()
+        })
+    });
+    let (all, (offset, limit)) = (Vec::from_iter(all), cx.paging());
+    cx.report(|db| {
+        if let [only] = &all[..] {
+            return reports::receipts(db, filter, only, RowRange { offset, limit });
+        }
+        let (mut hits, end) = (Vec::new(), MERGED_MAX.min(offset + limit));
+        let order = |hit: &ReceiptHit| {
+            Reverse((
+                hit.source.day,
+                hit.source.at.unix_ms,
+                hit.source.lane,
+                hit.source.seq,
+            ))
+        };
+        for criteria in &all {
+            hits.extend(reports::receipts(
+                db,
+                filter,
+                criteria,
+                RowRange::first(end),
+            )?);
+            hits.sort_by_key(order);
+            hits.dedup_by_key(|hit| order(hit));
+            hits.truncate(end);
+        }
+        Ok(hits.into_iter().skip(offset).collect())
+    })
+}
+
+/// Renders a button that removes each filter.
+fn active_filters(cx: &Cx, records: &SiteRecords) -> Markup {
+    let describe = |name: &str, value: &str| match name {
+        "item" => records
+            .items
+            .get(&value.into())
+            .map(|it| it.description.clone()),
+        "cashier" => records
+            .employees
+            .get(&value.into())
+            .map(|it| it.name.clone()),
+        "department" => records
+            .departments
+            .get(&value.into())
+            .map(|it| it.name.clone()),
+        "hour" => value.parse().ok().map(|hour| hour_label(cx, hour)),
+        "tender" => Some(tender_name(cx, value).to_owned()),
+        _ => None,
+    };
+    html! {
+        @for (name, label) in FILTERS.into_iter().filter(|it| cx.has(it.0)) {
+            a.btn href=(cx.here(&[(name, "")])) {
+                span.soft { (t!(cx, label)) }
+                (describe(name, cx.param(name)).as_deref().unwrap_or(cx.param(name)))
+                (icon(Icon::X)) span.sr { (t!(cx, "receipts-remove-filter")) }
+            }
+        }
+    }
+}
+
+fn table(cx: &Cx, hits: &[ReceiptHit]) -> OfficeResult<Markup> {
+    let stores = store_names(cx)?;
+    let mut table = DataTable::new(cx, "receipts", t!(cx, "nav-receipts"))
+        .paged()
+        .when_empty(t!(cx, "receipts-none"))
+        .column(t!(cx, "receipts-receipt"))
+        .column(t!(cx, "reports-time"));
+    if !is_one_store(cx) {
+        table = table.column(t!(cx, "reports-store"));
+    }
+    let mut table = table
+        .column(t!(cx, "reports-cashier"))
+        .optional()
+        .column(t!(cx, "reports-tender"))
+        .optional()
+        .numeric(t!(cx, "nav-items"))
+        .optional()
+        .numeric(t!(cx, "reports-total"));
+    for hit in hits {
+        let status = match hit.class {
+            _ if hit.voided_by.is_some() => Some("receipts-voided"),
+            ReceiptClass::Sale => None,
+            ReceiptClass::Refund => Some("receipts-refund"),
+            ReceiptClass::Void => Some("receipts-void"),
+        };
+        let number = html! {
+            a.clock href=(view_url(cx, hit.source.store, &hit.number)) { (hit.number.to_string()) }
+            @if let Some(status) = status { " " (tag(Tint::Warn, &t!(cx, status))) }
+        };
+        let mut cells = vec![
+            DataCell::new(number, &hit.number),
+            time_cell(cx, hit.source.at),
+        ];
+        if !is_one_store(cx) {
+            cells.push(
+                stores
+                    .get(&hit.source.store)
+                    .map(DataCell::text)
+                    .unwrap_or_default(),
+            );
+        }
+        let tenders = Vec::from_iter(hit.tenders.iter().map(|kind| tender_name(cx, kind)));
+        cells.extend([
+            DataCell::text(&hit.source.by_name),
+            DataCell::text(tenders.join(", ")),
+            DataCell::number(cx, hit.lines),
+            DataCell::money(cx, hit.total),
+        ]);
+        table.row(cells);
+    }
+    Ok(html! { (table) })
+}

@@ -1,0 +1,193 @@
+//! One receipt, as it was printed, and the ways to give the customer a copy.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use devices::{Align, Block, Document, DocumentFormat, DocumentTitle, Emphasis, PrintKind};
+use maud::{Markup, html};
+use model::{
+    Event, FiscalEvent, Line, MaskCodes, Receipt, ReceiptCode, Signature, SigningEvent, StoreId,
+};
+use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
+
+use super::{PAGE_ENTRIES, receipt_in, view_url};
+use crate::form::{self, field};
+use crate::pages::reports::period::DaySpan;
+use crate::widgets::{self, Tint, button, card, list_row, mark};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageReply, PageResult, Site, t};
+
+pub(super) fn send(cx: &Cx) -> PageResult {
+    let email = cx.posted("email").map(str::trim);
+    let sent = cx.host.send_receipt(cx, cx.param("id"), email);
+    match cx.attempt(email.map_or("", |_| "email"), sent)? {
+        Some(message) => cx.done(&cx.here(&[]), &message),
+        None => page(cx),
+    }
+}
+
+/// Describes one store. At head office, this fails if the user may not see it.
+fn store_site(cx: &Cx, store: &str) -> OfficeResult<Site> {
+    if store.is_empty() || !cx.site.is_head_office {
+        return Ok(cx.site.clone());
+    }
+    cx.host
+        .site(Some(&cx.viewer), Some(&format!("store:{store}")))
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let filter = ReportFilter::all_time(&store_site(cx, cx.param("store"))?.scope);
+    let code = ReceiptCode::parse(cx.param("id")).ok_or(OfficeError::NotFound)?;
+    let criteria = ReceiptCriteria {
+        number: Some(code.id.clone()),
+        ..ReceiptCriteria::default()
+    };
+    let mut hits = cx.report(|db| reports::receipts(db, &filter, &criteria, RowRange::ALL))?;
+    hits.retain(|hit| code.other_store_code(hit.source.store).is_none());
+    let hit = hits.first().ok_or(OfficeError::NotFound)?;
+    let store = hit.source.store;
+    if hits.iter().any(|other| other.source.store != store) {
+        return cx.redirect(&cx.url("/receipts", &[("q", &code.id)]));
+    }
+    let receipt = load(cx, hit)?.masked();
+    let settings = Arc::unwrap_or_clone(store_site(cx, &store.to_string())?.settings);
+    let document = devices::receipt_document(
+        &receipt,
+        &devices::receipt_style(settings, PrintKind::Reprint),
+    );
+    let title = DocumentTitle::Receipt(&receipt.id).localize(cx.locale);
+    if cx.has("pdf") {
+        let (name, format) = (format!("receipt-{}.pdf", code.id), DocumentFormat::Pdf);
+        return Ok(PageReply::download(
+            &name,
+            format.media_type(),
+            format.render(&document, &title),
+        ));
+    }
+    let body = html! {
+        @if let Some(void) = &hit.voided_by { (widgets::notice(Tint::Warn, &t!(cx, "receipts-voided-by", number = void))) }
+        .receipt-view {
+            (paper(&document))
+            .stack {
+                (card(&t!(cx, "receipts-copy"), html! {}, copy_actions(cx, &receipt, &title, &document)))
+                (related(cx, store, &receipt))
+            }
+        }
+    };
+    cx.page(&title, html! {}, body)
+}
+
+/// Reads a receipt, and adds what was journaled about it later.
+fn load(cx: &Cx, hit: &ReceiptHit) -> OfficeResult<Receipt> {
+    let source = &hit.source;
+    let read = |limit| {
+        cx.host
+            .journal_page(source.store, source.lane, source.seq, limit)
+    };
+    let mut receipt = read(1)?
+        .first()
+        .and_then(receipt_in)
+        .ok_or(OfficeError::NotFound)?;
+    receipt.detail.voided_by.clone_from(&hit.voided_by);
+    if receipt.detail.signature == Some(Signature::Pending) {
+        let signed = read(PAGE_ENTRIES as usize)?
+            .iter()
+            .find_map(|entry| match entry.event()? {
+                Event::Fiscal(FiscalEvent::Signing {
+                    event: SigningEvent::Signed { link },
+                    ..
+                }) if link.entry == source.seq => Some(link),
+                _ => None,
+            });
+        receipt.detail.signature = Some(signed.map_or(Signature::Pending, Signature::Signed));
+    }
+    Ok(receipt)
+}
+
+pub(crate) fn paper(document: &Document) -> Markup {
+    html! {
+        .card.receipt-paper lang=(document.language().code()) {
+            @for block in document.blocks() {
+                @match block {
+                    Block::Row { align, emphasis, text } => {
+                        p.centered[*align == Align::Center].heavy[*emphasis != Emphasis::Plain] { (text) }
+                    }
+                    Block::Columns { emphasis, left, right } => {
+                        p.row.between.heavy[*emphasis != Emphasis::Plain] { bdi { (left) } bdi { (right) } }
+                    }
+                    Block::Rule | Block::SignHere => { hr; }
+                    Block::Blank => { br; }
+                    Block::Barcode(text) => { p.centered { (text) } }
+                    Block::Qr(_) | Block::Image(_) => {}
+                }
+            }
+        }
+    }
+}
+
+fn copy_actions(cx: &Cx, receipt: &Receipt, title: &str, document: &Document) -> Markup {
+    let pdf = button(
+        &cx.here(&[("pdf", "1")]),
+        Icon::Download,
+        &t!(cx, "receipts-pdf"),
+    );
+    if cx.site.is_head_office {
+        // Mail programs do not read a plus sign as a space.
+        let encode = |text: &str| {
+            String::from_iter(form_urlencoded::byte_serialize(text.as_bytes())).replace('+', "%20")
+        };
+        let text = devices::render_text(document).replace('\n', "\r\n");
+        let draft = format!("mailto:?subject={}&body={}", encode(title), encode(&text));
+        return html! {
+            .pad.stack {
+                .row.wrap { (pdf) (button(&draft, Icon::Mail, &t!(cx, "receipts-draft"))) }
+                small { (t!(cx, "receipts-store-only")) }
+            }
+        };
+    }
+    let hint = receipt
+        .customer
+        .as_ref()
+        .map(|_| t!(cx, "receipts-email-hint"));
+    let email = html! {
+        (field(cx, "email", t!(cx, "receipts-email")).kind("email").hint(hint.unwrap_or_default()))
+        (form::buttons(cx, &t!(cx, "receipts-send"), ""))
+    };
+    let print = html! { button.btn { (widgets::icon(Icon::Printer)) (t!(cx, "receipts-print")) } };
+    html! {
+        .pad.stack {
+            .row.wrap { (form::post(&cx.here(&[]), print)) (pdf) }
+            (form::post(&cx.here(&[]), email))
+        }
+    }
+}
+
+/// Links to the cashier's day, the customer, and the receipts that this one refunds or was voided by.
+fn related(cx: &Cx, store: StoreId, receipt: &Receipt) -> Markup {
+    let row = |url: String, symbol, title: &str, note: &str| {
+        list_row(
+            &url,
+            mark(Tint::Plain, symbol),
+            title,
+            &t!(cx, note),
+            html! {},
+        )
+    };
+    let originals = receipt
+        .lines
+        .iter()
+        .filter_map(Line::receipted_return)
+        .map(|it| it.0.to_string());
+    let originals =
+        BTreeSet::from_iter(originals.filter(|id| !ReceiptCode::is_from_other_store(id)));
+    let shift = DaySpan::day(receipt.day).url(cx, "/receipts", &[("cashier", &receipt.cashier.0)]);
+    html! {
+        .card.list {
+            (row(shift, Icon::IdCard, &receipt.cashier_name, "receipts-same-day"))
+            @if let Some(customer) = &receipt.customer {
+                (row(cx.url("/customers/view", &[("id", &customer.0)]), Icon::User, &customer.0, "receipts-customer"))
+            }
+            @for id in originals { (row(view_url(cx, store, &id), Icon::ReceiptText, &id, "receipts-original")) }
+            @if let Some(id) = &receipt.detail.voided_by { (row(view_url(cx, store, id), Icon::Ban, id, "receipts-void")) }
+        }
+    }
+}

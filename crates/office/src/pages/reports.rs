@@ -1,0 +1,154 @@
+//! Reports on sales, taxes and cash for any period. Each states which data is missing, and its rows link to
+//! their receipts.
+
+mod controls;
+pub(crate) mod period;
+pub(crate) mod sales;
+
+use maud::{Markup, html};
+use money::{Currency, Money};
+use reports::{ReportFilter, ReportScope};
+
+use crate::table::DataCell;
+use crate::widgets::{self, tab};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+use period::DaySpan;
+
+type Renderer = fn(&Selection<'_>) -> OfficeResult<Markup>;
+
+/// The values of the parameter `by`, with their messages.
+const REPORTS: [(&str, &str, Renderer); 12] = [
+    ("day", "reports-sales", sales::by_period),
+    ("hour", "reports-hours", sales::by_hour),
+    ("store", "nav-stores", sales::by_store),
+    ("item", "today-best-sellers", sales::by_item),
+    ("department", "reports-departments", sales::by_department),
+    ("cashier", "reports-cashiers", sales::by_cashier),
+    ("lane", "nav-lanes", sales::by_lane),
+    ("tender", "reports-payments", controls::tenders),
+    ("promotion", "nav-promotions", controls::promotions),
+    ("tax", "reports-tax", controls::taxes),
+    ("cash", "reports-drawers", controls::cash),
+    ("loss", "reports-loss", controls::loss_prevention),
+];
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![PageRoute::get("/reports", Permit::Reports, page)]
+}
+
+/// The days and the currency that a report shows. Amounts in different currencies are never added.
+#[derive(Clone, Copy)]
+pub(crate) struct Selection<'a> {
+    pub cx: &'a Cx,
+    pub span: DaySpan,
+    pub currency: Currency,
+}
+
+impl Selection<'_> {
+    pub fn filter(&self) -> ReportFilter {
+        self.span.filter(self.cx).in_currency(self.currency)
+    }
+
+    /// Returns the same selection for other days.
+    pub fn during(&self, span: DaySpan) -> Self {
+        Selection { span, ..*self }
+    }
+
+    pub fn amount(&self, minor: i64) -> Money {
+        Money::from_minor(minor, self.currency)
+    }
+
+    pub fn sum(&self, amounts: impl Iterator<Item = Money>) -> Money {
+        self.amount(amounts.map(Money::minor).fold(0, i64::saturating_add))
+    }
+
+    /// Links to the matching receipts. The link is empty if the user may not see receipts.
+    pub fn receipts_url(&self, params: &[(&str, &str)]) -> String {
+        if !self.cx.may(Permit::Customers) {
+            return String::new();
+        }
+        self.span.url(self.cx, "/receipts", params)
+    }
+
+    /// Links a cell to the matching receipts, if the user may see them.
+    fn linked(&self, cell: DataCell, params: &[(&str, &str)]) -> DataCell {
+        match self.receipts_url(params).as_str() {
+            "" => cell,
+            url => cell.link(url),
+        }
+    }
+
+    /// Returns the name of a table's CSV file.
+    fn file_name(&self, name: &str) -> String {
+        format!("{name}-{}-{}", self.span.first, self.span.last)
+    }
+}
+
+pub(crate) fn is_one_store(cx: &Cx) -> bool {
+    matches!(cx.site.scope, ReportScope::Store(_))
+}
+
+/// Returns the rows that belong on the current page.
+fn page_of<'a, T>(cx: &Cx, rows: &'a [T]) -> impl Iterator<Item = &'a T> + use<'a, T> {
+    let (offset, limit) = cx.paging();
+    rows.iter().skip(offset).take(limit)
+}
+
+/// Renders a percentage, with a bar whose full length stands for `largest`.
+fn share_cell(cx: &Cx, part: Money, whole: Money, largest: i64) -> DataCell {
+    let (part, whole) = (part.minor(), whole.minor());
+    let shown = html! {
+        span.share { progress aria-hidden="true" value=(part.max(0)) max=(largest.max(1)) {} (cx.percent(part, whole)) }
+    };
+    DataCell::new(
+        shown,
+        crate::format::percentage(part, whole).unwrap_or_default(),
+    )
+}
+
+fn page(cx: &Cx) -> PageResult {
+    let hidden = if is_one_store(cx) { "store" } else { "lane" };
+    let found = REPORTS
+        .iter()
+        .find(|it| it.0 == cx.param("by") || !cx.has("by"));
+    let &(by, _, render) = found.ok_or(OfficeError::NotFound)?;
+    let span = DaySpan::selected(cx);
+    let totals =
+        cx.report(|db| reports::sales(db, &span.filter(cx), reports::SalesGroup::Total))?;
+    let currencies = Vec::from_iter(totals.iter().map(reports::SalesRow::currency));
+    let preference = |it: &Currency| (it.to_string() == cx.param("currency"), *it == cx.currency());
+    let currency = currencies
+        .iter()
+        .copied()
+        .max_by_key(preference)
+        .unwrap_or(cx.currency());
+    let body = html! {
+        nav.tabs.report-tabs aria-label=(t!(cx, "nav-reports")) {
+            @for (name, label, _) in REPORTS.into_iter().filter(|it| it.0 != hidden) {
+                (tab(&cx.here(&[("by", name)]), &t!(cx, label), None, name == by))
+            }
+        }
+        @if currencies.len() > 1 {
+            .tabs {
+                @for other in currencies {
+                    @let code = other.to_string();
+                    (tab(&cx.here(&[("currency", &code)]), &code, None, other == currency))
+                }
+            }
+        }
+        (widgets::missing(cx, span.first, span.last)?)
+        (render(&Selection { cx, span, currency })?)
+        @if cx.may(Permit::Costs) { (other_reports(cx)) }
+    };
+    cx.page(&t!(cx, "nav-reports"), span.menu(cx), body)
+}
+
+fn other_reports(cx: &Cx) -> Markup {
+    html! {
+        .row.wrap {
+            (widgets::button(&cx.url("/stock/value", &[]), Icon::Package, &t!(cx, "reports-stock")))
+            (widgets::button(&cx.url("/accounting/liabilities", &[]), Icon::Gift, &t!(cx, "reports-liabilities")))
+            (widgets::button(&cx.url("/accounting", &[]), Icon::BookOpen, &t!(cx, "reports-accounting")))
+        }
+    }
+}

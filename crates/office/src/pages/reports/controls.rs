@@ -1,0 +1,293 @@
+//! The reports that account for money: tenders, promotions, taxes, drawer counts and loss prevention.
+
+use maud::{Markup, html};
+use reports::{CashierLossRow, LossCounts, RowRange, TaxReportRow};
+
+use super::{Selection, is_one_store, page_of, share_cell};
+use crate::pages::receipts::{store_names, tender_name, time_cell};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{Tint, card, tag};
+use crate::{OfficeResult, t};
+
+/// A cashier with fewer actions of one kind is never highlighted, because they could be chance.
+const UNUSUAL_COUNT_MIN: u64 = 3;
+
+/// A kind of action in the loss prevention report, with its message.
+type LossMeasure = (&'static str, fn(&LossCounts) -> u64);
+
+const LOSS_MEASURES: [LossMeasure; 4] = [
+    ("reports-voids", LossCounts::voids),
+    ("reports-refunds", |it| it.refunds),
+    ("reports-overrides", |it| it.overrides),
+    ("reports-no-sale", |it| it.no_sales),
+];
+
+pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let cx = selection.cx;
+    let rows = cx.report(|db| reports::tenders(db, &selection.filter()))?;
+    let (title, total) = (
+        t!(cx, "reports-payments"),
+        selection.sum(rows.iter().map(|row| row.amount)),
+    );
+    let mut table = DataTable::new(cx, &selection.file_name("payments"), title.clone())
+        .when_empty(t!(cx, "reports-no-sales"))
+        .column(t!(cx, "reports-tender"))
+        .numeric(title.clone())
+        .numeric(t!(cx, "reports-amount"))
+        .numeric(t!(cx, "reports-share"))
+        .optional();
+    for row in &rows {
+        table.row(vec![
+            selection.linked(
+                DataCell::text(tender_name(cx, &row.kind)),
+                &[("tender", &row.kind)],
+            ),
+            DataCell::number(cx, row.count),
+            DataCell::money(cx, row.amount),
+            share_cell(cx, row.amount, total, total.minor()),
+        ]);
+    }
+    table.total(vec![
+        DataCell::text(t!(cx, "reports-total")),
+        DataCell::number(cx, rows.iter().map(|row| row.count).sum::<u64>()),
+        DataCell::money(cx, total),
+        DataCell::default(),
+    ]);
+    Ok(card(
+        &title,
+        html! {},
+        html! { (table) small.report-note { (t!(cx, "reports-payments-note")) } },
+    ))
+}
+
+pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let cx = selection.cx;
+    let rows = cx.report(|db| reports::promotions(db, &selection.filter()))?;
+    let (title, total) = (
+        t!(cx, "nav-promotions"),
+        selection.sum(rows.iter().map(|row| row.discount)),
+    );
+    let largest = rows
+        .iter()
+        .map(|row| row.discount.minor())
+        .max()
+        .unwrap_or(0);
+    let mut table = DataTable::new(cx, &selection.file_name("promotions"), title.clone())
+        .paged()
+        .column(t!(cx, "reports-promotion"))
+        .numeric(t!(cx, "reports-transactions"))
+        .numeric(t!(cx, "reports-net"))
+        .optional()
+        .numeric(t!(cx, "reports-discounts"))
+        .numeric(t!(cx, "reports-share"))
+        .optional();
+    for row in page_of(cx, &rows) {
+        table.row(vec![
+            selection.linked(DataCell::text(&row.name), &[("promotion", &row.id)]),
+            DataCell::number(cx, row.receipts),
+            DataCell::money(cx, row.net),
+            DataCell::money(cx, row.discount),
+            share_cell(cx, row.discount, total, largest),
+        ]);
+    }
+    let (label, blank) = (DataCell::text(t!(cx, "reports-total")), DataCell::default);
+    table.total(vec![
+        label,
+        blank(),
+        blank(),
+        DataCell::money(cx, total),
+        blank(),
+    ]);
+    Ok(card(&title, html! {}, html! { (table) }))
+}
+
+pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let (cx, filter) = (selection.cx, selection.filter());
+    let (rates, authorities) = cx.report(|db| {
+        Ok((
+            reports::taxes_by_rate(db, &filter)?,
+            reports::taxes_by_authority(db, &filter)?,
+        ))
+    })?;
+    Ok(html! {
+        (tax_card(selection, "tax-rates", t!(cx, "reports-tax-by-rate"), &rates))
+        @if !authorities.is_empty() {
+            (tax_card(selection, "tax-authorities", t!(cx, "reports-tax-by-authority"), &authorities))
+        }
+    })
+}
+
+fn tax_card(selection: &Selection<'_>, file: &str, title: String, rows: &[TaxReportRow]) -> Markup {
+    let cx = selection.cx;
+    let mut table = DataTable::new(cx, &selection.file_name(file), title.clone())
+        .paged()
+        .column(t!(cx, "reports-name"))
+        .numeric(t!(cx, "reports-rate"))
+        .numeric(t!(cx, "reports-taxable"))
+        .numeric(t!(cx, "reports-tax"));
+    for row in page_of(cx, rows) {
+        let rate = if row.exempt {
+            DataCell::text(t!(cx, "reports-exempt"))
+        } else {
+            DataCell::new(
+                html! { (cx.locale.format_percent(row.rate.to_string())) },
+                row.rate,
+            )
+        };
+        table.row(vec![
+            DataCell::text(&row.name),
+            rate,
+            DataCell::money(cx, row.taxable),
+            DataCell::money(cx, row.tax),
+        ]);
+    }
+    let total = DataCell::money(cx, selection.sum(rows.iter().map(|row| row.tax)));
+    let (label, blank) = (DataCell::text(t!(cx, "reports-total")), DataCell::default);
+    table.total(vec![label, blank(), blank(), total]);
+    card(&title, html! {}, html! { (table) })
+}
+
+pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let cx = selection.cx;
+    let (stores, (offset, limit)) = (store_names(cx)?, cx.paging());
+    // A drawer may also hold foreign cash, so every currency is listed.
+    let filter = selection.span.filter(cx);
+    let rows = cx.report(|db| reports::cash_counts(db, &filter, RowRange { offset, limit }))?;
+    let title = t!(cx, "reports-cash");
+    let mut table = DataTable::new(cx, &selection.file_name("drawers"), title.clone())
+        .paged()
+        .when_empty(t!(cx, "reports-no-counts"))
+        .column(t!(cx, "reports-time"))
+        .column(t!(cx, "reports-lane"))
+        .optional()
+        .column(t!(cx, "reports-cashier"))
+        .numeric(t!(cx, "reports-expected"))
+        .optional()
+        .numeric(t!(cx, "reports-counted"))
+        .optional()
+        .numeric(t!(cx, "reports-difference"));
+    for row in &rows {
+        let lane = t!(cx, "reports-lane-number", number = row.source.lane_number);
+        let place = stores
+            .get(&row.source.store)
+            .map(|store| format!("{store} · {lane}"));
+        let marked = |tint| DataCell::new(tag(tint, &cx.money(row.over_short)), row.over_short);
+        table.row(vec![
+            time_cell(cx, row.source.at),
+            DataCell::text(place.unwrap_or(lane)),
+            DataCell::text(&row.source.by_name),
+            DataCell::money(cx, row.expected),
+            DataCell::money(cx, row.counted),
+            match row.over_short.minor() {
+                ..0 => marked(Tint::Stop),
+                0 => DataCell::money(cx, row.over_short),
+                1.. => marked(Tint::Warn),
+            },
+        ]);
+    }
+    if is_one_store(cx) {
+        let all = cx.report(|db| reports::cash_counts(db, &filter, RowRange::ALL))?;
+        let own = all
+            .iter()
+            .map(|row| row.over_short)
+            .filter(|it| it.currency() == selection.currency);
+        let mut cells = vec![DataCell::text(t!(cx, "reports-total"))];
+        cells.resize(5, DataCell::default());
+        cells.push(DataCell::money(cx, selection.sum(own)));
+        table.total(cells);
+    }
+    Ok(card(&title, html! {}, html! { (table) }))
+}
+
+/// Returns whether a cashier does something at least twice as often per receipt as the store's other cashiers.
+fn is_unusual(own: &LossCounts, store: &LossCounts, measure: fn(&LossCounts) -> u64) -> bool {
+    let others = u128::from(measure(store).saturating_sub(measure(own)));
+    let other_receipts = u128::from(store.receipts.saturating_sub(own.receipts));
+    measure(own) >= UNUSUAL_COUNT_MIN
+        && other_receipts > 0
+        && u128::from(measure(own)) * other_receipts >= 2 * others * u128::from(own.receipts)
+}
+
+pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let cx = selection.cx;
+    let (title, stores) = (t!(cx, "reports-loss"), store_names(cx)?);
+    let mut rows = cx.report(|db| reports::loss_prevention(db, &selection.filter()))?;
+    rows.sort_by_cached_key(|row| {
+        let is_usual = |it: &&LossMeasure| !is_unusual(&row.counts, &row.store_counts, it.1);
+        LOSS_MEASURES.iter().filter(is_usual).count()
+    });
+    let mut table = DataTable::new(cx, &selection.file_name("loss-prevention"), title.clone())
+        .paged()
+        .when_empty(t!(cx, "reports-no-sales"))
+        .column(t!(cx, "reports-cashier"))
+        .numeric(t!(cx, "reports-transactions"))
+        .optional();
+    for (label, _) in LOSS_MEASURES {
+        table = table.numeric(t!(cx, label));
+    }
+    table = table.numeric(t!(cx, "reports-refunded"));
+    for row in page_of(cx, &rows) {
+        table.row(loss_cells(selection, row, stores.get(&row.store)));
+    }
+    Ok(card(
+        &title,
+        html! {},
+        html! { .loss { (table) } small.report-note { (t!(cx, "reports-loss-note")) } },
+    ))
+}
+
+fn loss_cells(
+    selection: &Selection<'_>,
+    row: &CashierLossRow,
+    store: Option<&String>,
+) -> Vec<DataCell> {
+    let (cx, scope) = (selection.cx, format!("store:{}", row.store));
+    let mut params = vec![("cashier", row.cashier.0.as_str())];
+    params.extend(store.map(|_| ("scope", scope.as_str())));
+    let name = store.map_or(row.name.clone(), |store| format!("{} · {store}", row.name));
+    let mut cells = vec![
+        selection.linked(DataCell::text(name), &params),
+        DataCell::number(cx, row.counts.receipts),
+    ];
+    for (_, measure) in LOSS_MEASURES {
+        let rate =
+            |it: &LossCounts| cx.percent(measure(it).cast_signed(), it.receipts.cast_signed());
+        let count = measure(&row.counts);
+        let shown = html! {
+            @if is_unusual(&row.counts, &row.store_counts, measure) { (tag(Tint::Warn, &t!(cx, "reports-high"))) " " }
+            (cx.number(count))
+        };
+        let note = t!(
+            cx,
+            "reports-rates",
+            own = rate(&row.counts),
+            store = rate(&row.store_counts)
+        );
+        cells.push(DataCell::new(shown, count).note(&note));
+    }
+    params.push(("kind", "money-back"));
+    let refunded = row
+        .refunded
+        .map(|it| selection.linked(DataCell::money(cx, it), &params));
+    cells.push(refunded.unwrap_or_default());
+    cells
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_cashier_is_compared_with_the_others() {
+        let counts = |(refunds, receipts)| LossCounts {
+            receipts,
+            refunds,
+            ..LossCounts::default()
+        };
+        let check = |own, store| is_unusual(&counts(own), &counts(store), |it| it.refunds);
+        assert!(check((6, 100), (9, 200)));
+        assert!(!check((6, 100), (10, 200)));
+        assert!(!check((2, 10), (2, 200)), "too few to judge");
+        assert!(!check((6, 100), (6, 100)), "the only cashier");
+    }
+}

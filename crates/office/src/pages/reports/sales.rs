@@ -1,0 +1,544 @@
+//! Net sales over time, and by item, department, cashier, lane and store.
+
+use maud::{Markup, html};
+use model::{BusinessDay, LocalTime};
+use money::{Money, Quantity, Unit};
+use reports::{RowRange, SalesGroup, SalesRanking, SalesRow};
+
+use super::period::DaySpan;
+use super::{Selection, page_of, share_cell};
+use crate::charts::{self, ChartBar};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{Tint, card, figure, icon, tab};
+use crate::{Cx, Icon, OfficeResult, Permit, SiteRecords, t};
+
+/// The maximum number of days or weeks in a chart.
+const BARS_MAX: i32 = 400;
+
+impl Selection<'_> {
+    /// Returns the rows and their total, from one snapshot.
+    pub fn sales(&self, group: SalesGroup) -> OfficeResult<(Vec<SalesRow>, SalesRow)> {
+        let filter = self.filter();
+        self.cx.report(|db| {
+            Ok((
+                reports::sales(db, &filter, group)?,
+                reports::sales_total(db, &filter, self.currency)?,
+            ))
+        })
+    }
+
+    /// Returns the rows of the period that this one is compared with.
+    pub fn past_sales(&self, group: SalesGroup) -> OfficeResult<Vec<SalesRow>> {
+        let filter = self.during(self.span.comparable()).filter();
+        self.cx.report(|db| reports::sales(db, &filter, group))
+    }
+
+    fn bar(&self, label: String, value: i64, past: i64) -> ChartBar {
+        let money = |minor| self.cx.money(self.amount(minor));
+        let title = match past {
+            0 => format!("{label}: {}", money(value)),
+            _ => t!(
+                self.cx,
+                "reports-bar",
+                label = label,
+                amount = money(value),
+                past = money(past)
+            ),
+        };
+        ChartBar {
+            label,
+            value,
+            past,
+            is_partial: false,
+            title,
+        }
+    }
+
+    /// Returns a bar for each hour from the first sale to the last.
+    pub fn hour_bars(&self, rows: &[SalesRow], past: &[SalesRow]) -> Vec<ChartBar> {
+        let cx = self.cx;
+        let is_today = self.span == DaySpan::day(cx.site.today);
+        let mut bars = Vec::from_iter(business_hours(cx).map(|hour| {
+            let key = format!("{hour:02}");
+            ChartBar {
+                is_partial: is_today && hour == current_hour(cx),
+                ..self.bar(hour_label(cx, hour), net_of(rows, &key), net_of(past, &key))
+            }
+        }));
+        let is_used = |bar: &ChartBar| bar.value != 0 || bar.past != 0;
+        bars.truncate(bars.iter().rposition(is_used).map_or(0, |last| last + 1));
+        bars.split_off(bars.iter().position(is_used).unwrap_or(0))
+    }
+}
+
+/// Returns the hours of a business day in order.
+pub(crate) fn business_hours(cx: &Cx) -> impl Iterator<Item = u8> {
+    (0..24)
+        .cycle()
+        .skip(cx.site.settings.day_starts_at_hour.into())
+        .take(24)
+}
+
+pub(crate) fn current_hour(cx: &Cx) -> u8 {
+    cx.site.now.to_civil().hour().unsigned_abs()
+}
+
+/// Formats an hour as `14:00` or `2 PM`.
+pub(crate) fn hour_label(cx: &Cx, hour: u8) -> String {
+    let unix_ms = LocalTime::EARLIEST_MS + u64::from(hour) * 3_600_000;
+    let time = cx.time(LocalTime {
+        unix_ms,
+        offset_minutes: 0,
+    });
+    if time.ends_with(":00") {
+        time
+    } else {
+        time.replace(":00", "")
+    }
+}
+
+pub(crate) fn net_of(rows: &[SalesRow], key: &str) -> i64 {
+    let row = rows.iter().find(|row| row.key == key);
+    row.map_or(0, |row| row.net.minor())
+}
+
+/// Returns the net sales per receipt, rounded half up.
+fn average(row: &SalesRow) -> Money {
+    let count = i128::from(row.receipts.max(1));
+    let minor = (2 * i128::from(row.net.minor()) + count).div_euclid(2 * count);
+    Money::from_minor(minor.try_into().unwrap_or(0), row.currency())
+}
+
+/// Returns the quantity in an item's row.
+pub(crate) fn quantity_sold(records: &SiteRecords, row: &SalesRow) -> Quantity {
+    let item = records.items.get(&row.key.as_str().into());
+    Quantity::from_milli(row.milli, item.map_or(Unit::Each, |item| item.sold_by))
+}
+
+/// Renders the change from `past` to `now` and a sentence, unless there is nothing to compare with.
+pub(crate) fn trend(cx: &Cx, now: i64, past: i64, sentence: &str) -> Markup {
+    let (tint, symbol, sign) = if now < past {
+        (Tint::Warn, Icon::ArrowDown, "−")
+    } else {
+        (Tint::Good, Icon::ArrowUp, "+")
+    };
+    let percent = cx.percent(now.saturating_sub(past).saturating_abs(), past);
+    html! {
+        @if past > 0 {
+            p.row.soft { span.tag.(tint.class()) { (icon(symbol)) span.sr { (sign) } (percent) } (sentence) }
+        }
+    }
+}
+
+/// The card with a period's net sales, its chart and its key figures.
+pub(crate) struct SalesSummary<'a> {
+    pub heading: String,
+    pub total: &'a SalesRow,
+    pub trend: Markup,
+    pub bars: Vec<ChartBar>,
+    /// The names of the period and of the one that it is compared with.
+    pub legend: [String; 2],
+}
+
+impl SalesSummary<'_> {
+    pub fn render(&self, selection: &Selection<'_>) -> Markup {
+        let (cx, total, url) = (selection.cx, self.total, selection.receipts_url(&[]));
+        let scale = Money::parse("1", selection.currency).map_or(1, Money::minor);
+        let margin = cx.percent(
+            total.profit().map_or(0, Money::minor),
+            total.costed_net.minor().max(0),
+        );
+        let margin_url = selection
+            .span
+            .url(cx, "/reports", &[("by", "item"), ("sort", "profit")]);
+        html! {
+            section.card.sales-card { div {
+                .sales-total {
+                    h2 { small { (self.heading) } }
+                    @if url.is_empty() { span.big #net-sales { (cx.money(total.net)) } }
+                    @else { a.big #net-sales href=(url) { (cx.money(total.net)) } }
+                    (self.trend)
+                }
+                .sales-chart.pad {
+                    @if self.bars.iter().all(|bar| bar.value == 0 && bar.past == 0) {
+                        p.empty { (t!(cx, "reports-no-sales")) }
+                    } @else {
+                        (charts::bars(cx, &t!(cx, "reports-net"), &self.bars, scale))
+                    }
+                    @if self.bars.iter().any(|bar| bar.past != 0) { (charts::legend(&self.legend[0], &self.legend[1])) }
+                    (cost_note(cx, total))
+                }
+                .figures {
+                    (figure(&t!(cx, "reports-transactions"), &cx.number(total.receipts), &url))
+                    (figure(&t!(cx, "reports-average"), &cx.money(average(total)), &url))
+                    @if cx.may(Permit::Costs) { (figure(&t!(cx, "reports-margin"), &margin, &margin_url)) }
+                }
+            } }
+        }
+    }
+}
+
+fn cost_note(cx: &Cx, total: &SalesRow) -> Markup {
+    html! {
+        @if cx.may(Permit::Costs) && !total.uncosted_net().is_zero() {
+            small {
+                (t!(cx, "reports-uncosted", amount = cx.money(total.uncosted_net()))) " "
+                a href=(cx.url("/items", &[("tab", "no-cost")])) { (t!(cx, "reports-add-costs")) }
+            }
+        }
+    }
+}
+
+fn summary(
+    selection: &Selection<'_>,
+    total: &SalesRow,
+    past: &[SalesRow],
+    bars: Vec<ChartBar>,
+) -> Markup {
+    let Selection { cx, span, .. } = *selection;
+    let legend = [span.describe(cx), span.comparable().describe(cx)];
+    // A period that is not over would always seem to be behind.
+    let past = past.iter().filter(|_| span.last < cx.site.today);
+    let past = selection.sum(past.map(|row| row.net)).minor();
+    let trend = trend(
+        cx,
+        total.net.minor(),
+        past,
+        &t!(cx, "reports-against", period = legend[1]),
+    );
+    let heading = t!(cx, "reports-net");
+    SalesSummary {
+        heading,
+        total,
+        trend,
+        bars,
+        legend,
+    }
+    .render(selection)
+}
+
+/// A table of sales. Its first two columns identify and count what each row stands for.
+struct SalesTable<'a> {
+    table: DataTable<'a>,
+    cx: &'a Cx,
+    total: &'a SalesRow,
+    /// The largest net sales in a row. A table without it shows the way from gross to net instead of shares.
+    largest: Option<i64>,
+}
+
+impl<'a> SalesTable<'a> {
+    fn new(
+        selection: &Selection<'a>,
+        name: &str,
+        titles: [&str; 2],
+        total: &'a SalesRow,
+        ranked: &[SalesRow],
+    ) -> Self {
+        let cx = selection.cx;
+        let largest = ranked
+            .iter()
+            .map(|row| row.net.minor())
+            .max()
+            .filter(|_| !cx.has("csv"));
+        let mut table = DataTable::new(cx, &selection.file_name(name), t!(cx, "reports-sales"))
+            .paged()
+            .when_empty(t!(cx, "reports-no-sales"))
+            .column(t!(cx, titles[0]))
+            .numeric(t!(cx, titles[1]));
+        let mut before = vec!["reports-gross", "reports-discounts", "reports-returns"];
+        before.extend((!total.tax_included.is_zero()).then_some("reports-tax-included"));
+        for id in before.into_iter().filter(|_| largest.is_none()) {
+            table = table.numeric(t!(cx, id)).optional();
+        }
+        table = table.numeric(t!(cx, "reports-net"));
+        table = table
+            .numeric(t!(cx, largest.map_or("reports-tax", |_| "reports-share")))
+            .optional();
+        if cx.may(Permit::Costs) {
+            table = table.numeric(t!(cx, "reports-profit")).optional();
+            table = table.numeric(t!(cx, "reports-margin")).optional();
+        }
+        SalesTable {
+            table,
+            cx,
+            total,
+            largest,
+        }
+    }
+
+    fn cells(&self, first: [DataCell; 2], row: &SalesRow) -> Vec<DataCell> {
+        let (cx, mut cells) = (self.cx, Vec::from(first));
+        let money = |amount| DataCell::money(cx, amount);
+        if self.largest.is_none() {
+            cells.extend([row.gross, row.discounts, row.returns].map(money));
+            cells.extend((!self.total.tax_included.is_zero()).then(|| money(row.tax_included)));
+        }
+        cells.push(money(row.net));
+        cells.push(match self.largest {
+            Some(_) if row == self.total => DataCell::default(),
+            Some(largest) => share_cell(cx, row.net, self.total.net, largest),
+            None => money(row.tax),
+        });
+        if cx.may(Permit::Costs) {
+            let profit = row.profit();
+            cells.push(profit.map_or_else(|| DataCell::new(html! { "–" }, ""), money));
+            cells.push(DataCell::percent(
+                cx,
+                profit.map_or(0, Money::minor),
+                row.costed_net.minor().max(0),
+            ));
+        }
+        cells
+    }
+
+    fn add(&mut self, name: DataCell, row: &SalesRow) {
+        self.table
+            .row(self.cells([name, DataCell::number(self.cx, row.receipts)], row));
+    }
+
+    fn finish(mut self, count: Option<u64>) -> Markup {
+        let cx = self.cx;
+        let count = count.map(|count| DataCell::number(cx, count));
+        let first = [
+            DataCell::text(t!(cx, "reports-total")),
+            count.unwrap_or_default(),
+        ];
+        self.table.total(self.cells(first, self.total));
+        html! {
+            (self.table)
+            .report-note {
+                small { (t!(cx, "reports-net-definition")) }
+                @if self.largest.is_some() { (cost_note(cx, self.total)) }
+            }
+        }
+    }
+}
+
+/// A unit of time: its parameter, message, length in days, grouping and calendar.
+type Step = (
+    &'static str,
+    &'static str,
+    i32,
+    SalesGroup,
+    fn(BusinessDay) -> DaySpan,
+);
+
+const STEPS: [Step; 3] = [
+    ("day", "reports-day", 1, SalesGroup::Day, DaySpan::day),
+    ("week", "reports-week", 7, SalesGroup::Week, DaySpan::week),
+    (
+        "month",
+        "reports-month",
+        31,
+        SalesGroup::Month,
+        DaySpan::month,
+    ),
+];
+
+pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let Selection { cx, span, .. } = *selection;
+    if span.days() == 1 {
+        return by_hour(selection);
+    }
+    let offered = || {
+        STEPS
+            .into_iter()
+            .filter(|it| span.days() <= it.2 * BARS_MAX)
+    };
+    let chosen = offered().find(|it| it.0 == cx.param("step"));
+    let step = chosen.or_else(|| offered().find(|it| span.days() <= it.2 * 35));
+    let (step, title, _, group, unit) = step.unwrap_or(STEPS[2]);
+    let ((rows, total), past) = (selection.sales(group)?, selection.past_sales(group)?);
+    let key = |part: &DaySpan| unit(part.first).first.to_string();
+    let (parts, past_parts) = (span.split(unit), span.comparable().split(unit));
+    let bars = parts.iter().enumerate().map(|(index, part)| {
+        // The months of the earlier period do not line up with these.
+        let earlier = past_parts.get(index).filter(|_| group != SalesGroup::Month);
+        let past = earlier.map_or(0, |part| net_of(&past, &key(part)));
+        ChartBar {
+            is_partial: part.last >= cx.site.today,
+            ..selection.bar(cx.short_date(part.first), net_of(&rows, &key(part)), past)
+        }
+    });
+    let sold = parts.iter().rev().filter_map(|part| {
+        let key = key(part);
+        Some((*part, rows.iter().find(|row| row.key == key)?))
+    });
+    let mut table = SalesTable::new(
+        selection,
+        "sales",
+        [title, "reports-transactions"],
+        &total,
+        &[],
+    );
+    for (part, row) in page_of(cx, &Vec::from_iter(sold)) {
+        let name = DataCell::new(html! { (part.describe(cx)) }, part.first);
+        table.add(selection.during(*part).linked(name, &[]), row);
+    }
+    let steps = html! {
+        .tabs { @for (name, label, ..) in offered() { (tab(&cx.here(&[("step", name)]), &t!(cx, label), None, name == step)) } }
+    };
+    Ok(html! {
+        (summary(selection, &total, &past, bars.collect()))
+        (card(&t!(cx, "reports-sales"), steps, table.finish(Some(total.receipts))))
+    })
+}
+
+pub(super) fn by_hour(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let cx = selection.cx;
+    let (rows, total) = selection.sales(SalesGroup::Hour)?;
+    let past = selection.past_sales(SalesGroup::Hour)?;
+    let mut table = SalesTable::new(
+        selection,
+        "hours",
+        ["reports-hour", "reports-transactions"],
+        &total,
+        &[],
+    );
+    for hour in business_hours(cx) {
+        if let Some(row) = rows.iter().find(|row| row.key.parse() == Ok(hour)) {
+            let name = DataCell::new(html! { (hour_label(cx, hour)) }, format!("{hour:02}:00"));
+            table.add(selection.linked(name, &[("hour", &row.key)]), row);
+        }
+    }
+    Ok(html! {
+        (summary(selection, &total, &past, selection.hour_bars(&rows, &past)))
+        (card(&t!(cx, "reports-hours"), html! {}, table.finish(Some(total.receipts))))
+    })
+}
+
+pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let (cx, filter) = (selection.cx, selection.filter());
+    let mut orders = vec![
+        ("net", "reports-net", SalesRanking::Net),
+        ("quantity", "reports-quantity", SalesRanking::Quantity),
+    ];
+    orders.extend(cx.may(Permit::Costs).then_some((
+        "profit",
+        "reports-profit",
+        SalesRanking::Profit,
+    )));
+    let order = orders
+        .iter()
+        .find(|it| it.0 == cx.param("sort"))
+        .map_or(SalesRanking::Net, |it| it.2);
+    let (records, (offset, limit)) = (cx.records()?, cx.paging());
+    let (rows, total) = cx.report(|db| {
+        let rows = reports::item_sales(db, &filter, order, RowRange { offset, limit })?;
+        Ok((rows, reports::sales_total(db, &filter, selection.currency)?))
+    })?;
+    let mut sales = SalesTable::new(
+        selection,
+        "items",
+        ["reports-item", "reports-quantity"],
+        &total,
+        &rows,
+    );
+    sales.table = sales
+        .table
+        .numeric(t!(cx, "reports-item-number"))
+        .optional();
+    for row in &rows {
+        let name = selection.linked(DataCell::text(&row.name), &[("item", &row.key)]);
+        let mut cells = sales.cells(
+            [name, DataCell::quantity(cx, quantity_sold(&records, row))],
+            row,
+        );
+        let number = DataCell::text(&row.key);
+        cells.push(if records.items.contains_key(&row.key.as_str().into()) {
+            number.link(&cx.url("/items/view", &[("id", &row.key)]))
+        } else {
+            number
+        });
+        sales.table.row(cells);
+    }
+    let tabs = html! {
+        .tabs { @for (name, label, it) in orders { (tab(&cx.here(&[("sort", name)]), &t!(cx, label), None, it == order)) } }
+    };
+    Ok(card(
+        &t!(cx, "today-best-sellers"),
+        tabs,
+        sales.finish(None),
+    ))
+}
+
+/// Renders a group's rows, largest first. `titles` are the messages for the card and for the first column.
+fn ranking(
+    selection: &Selection<'_>,
+    group: SalesGroup,
+    titles: [&str; 2],
+    name: &dyn Fn(&SalesRow) -> DataCell,
+) -> OfficeResult<Markup> {
+    let (cx, (rows, total)) = (selection.cx, selection.sales(group)?);
+    let file = format!("sales-by-{}", cx.param("by"));
+    let mut table = SalesTable::new(
+        selection,
+        &file,
+        [titles[1], "reports-transactions"],
+        &total,
+        &rows,
+    );
+    page_of(cx, &rows).for_each(|row| table.add(name(row), row));
+    Ok(card(
+        &t!(cx, titles[0]),
+        html! {},
+        table.finish(Some(total.receipts)),
+    ))
+}
+
+pub(super) fn by_department(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    let records = selection.cx.records()?;
+    ranking(
+        selection,
+        SalesGroup::Department,
+        ["reports-departments", "reports-department"],
+        &|row| {
+            if row.key.is_empty() {
+                return DataCell::text("–");
+            }
+            let known = records.departments.get(&row.key.as_str().into());
+            let name = known.map(|it| &it.name).filter(|name| !name.is_empty());
+            selection.linked(
+                DataCell::text(name.unwrap_or(&row.name)),
+                &[("department", &row.key)],
+            )
+        },
+    )
+}
+
+pub(super) fn by_cashier(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    ranking(
+        selection,
+        SalesGroup::Cashier,
+        ["reports-cashiers", "reports-cashier"],
+        &|row| selection.linked(DataCell::text(&row.name), &[("cashier", &row.key)]),
+    )
+}
+
+pub(super) fn by_lane(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    ranking(
+        selection,
+        SalesGroup::Lane,
+        ["nav-lanes", "reports-lane"],
+        &|row| {
+            let name = t!(selection.cx, "reports-lane-number", number = row.key);
+            selection.linked(DataCell::text(name), &[("lane", &row.key)])
+        },
+    )
+}
+
+pub(super) fn by_store(selection: &Selection<'_>) -> OfficeResult<Markup> {
+    ranking(
+        selection,
+        SalesGroup::Store,
+        ["nav-stores", "reports-store"],
+        &|row| {
+            let scope = format!("store:{}", row.key);
+            DataCell::text(&row.name).link(&selection.span.url(
+                selection.cx,
+                "/reports",
+                &[("scope", &scope)],
+            ))
+        },
+    )
+}

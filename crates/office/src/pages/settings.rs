@@ -1,0 +1,444 @@
+//! The store's settings, in groups. The forms are generated from the JSON Schema (see `schema`).
+//!
+//! The settings hold no secrets. The mail password stays on each lane, and no page can read it.
+
+mod labels;
+mod schema;
+mod taxes;
+
+use catalog::{Record, Settings};
+use devices::{Bitmap, PrintKind, QR_BYTES_MAX};
+use maud::{Markup, html};
+use reports::{ReportFilter, ReportScope};
+use serde_json::{Value, json};
+
+use crate::form::{self, field, hidden};
+use crate::pages::receipts;
+use crate::widgets::{Tint, list_row, mark, notice};
+use crate::{
+    Cx, Icon, OfficeChange, OfficeError, OfficeResult, PageReply, PageResult, PageRoute, Permit, t,
+};
+use schema::{Node, SETTINGS};
+
+struct Group {
+    key: &'static str,
+    icon: Icon,
+    /// The ids of the title and the description.
+    texts: [&'static str; 2],
+    /// The names of the settings, separated by spaces.
+    names: &'static str,
+}
+
+const GROUPS: [Group; 11] = [
+    Group {
+        key: "store",
+        icon: Icon::Store,
+        texts: ["settings-store", "settings-store-about"],
+        names: "store_name address tax_number country language time_zone day_starts_at_hour",
+    },
+    Group {
+        key: "receipts",
+        icon: Icon::ReceiptText,
+        texts: ["nav-receipts", "settings-receipts-about"],
+        names: "receipt_footer receipt_qr receipts_on_request print_redirect_after_s",
+    },
+    Group {
+        key: "taxes",
+        icon: Icon::Landmark,
+        texts: ["setting-taxes", "settings-taxes-about"],
+        names: "tax_rounding tax_rounding_mode deposits_taxed manufacturer_coupons_reduce_tax \
+                exempt_from_included",
+    },
+    Group {
+        key: "payments",
+        icon: Icon::CreditCard,
+        texts: ["settings-payments", "settings-payments-about"],
+        names: "tips standalone_terminal cash_rounding_minor disabled_tenders custom_tenders \
+                foreign_cash tenders",
+    },
+    Group {
+        key: "loyalty",
+        icon: Icon::Award,
+        texts: ["settings-loyalty", "settings-loyalty-about"],
+        names: "account_limit_minor points tiers",
+    },
+    Group {
+        key: "returns",
+        icon: Icon::Undo2,
+        texts: ["settings-returns", "settings-returns-about"],
+        names: "partial_returns return_periods unreceipted_returns",
+    },
+    Group {
+        key: "selling",
+        icon: Icon::ScanBarcode,
+        texts: ["settings-selling", "settings-selling-about"],
+        names: "past_best_before quantity_reasons not_sold embedded_codes",
+    },
+    Group {
+        key: "security",
+        icon: Icon::Lock,
+        texts: ["settings-security", "settings-security-about"],
+        names: "lock_after_minutes drawer_per_cashier custom_amount_max_minor voucher_limit_minor \
+                bottle_return_limit_minor self_checkout_lanes",
+    },
+    Group {
+        key: "offline",
+        icon: Icon::WifiOff,
+        texts: ["settings-offline", "settings-offline-about"],
+        names: "offline_cards offline",
+    },
+    Group {
+        key: "mail",
+        icon: Icon::Mail,
+        texts: ["settings-mail", "settings-mail-about"],
+        names: "mail",
+    },
+    Group {
+        key: "chain",
+        icon: Icon::Network,
+        texts: ["settings-chain", "settings-chain-about"],
+        names: "store_number store_groups opening_balances_store conflicts",
+    },
+];
+
+/// The settings that identify one store, and so are not offered for a region or the chain.
+const PER_STORE: [&str; 3] = ["store_name", "address", "store_number"];
+
+impl Group {
+    fn requested(cx: &Cx) -> OfficeResult<&'static Group> {
+        GROUPS
+            .iter()
+            .find(|it| it.key == cx.param("group"))
+            .ok_or(OfficeError::NotFound)
+    }
+
+    fn nodes(&self, cx: &Cx) -> impl Iterator<Item = &'static Node> {
+        let is_store = matches!(cx.site.scope, ReportScope::Store(_));
+        let names = self
+            .names
+            .split(' ')
+            .filter(move |name| is_store || !PER_STORE.contains(name));
+        names.filter_map(|name| SETTINGS.child(name))
+    }
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/settings", Permit::Edit, index),
+        PageRoute::get("/settings/edit", Permit::Edit, edit),
+        PageRoute::post("/settings/edit", Permit::Edit, save),
+        PageRoute::post("/settings/preview", Permit::Edit, |cx| {
+            Ok(PageReply::html(preview(cx, read(cx)?)?))
+        }),
+        PageRoute::get("/settings/tax", Permit::Edit, taxes::edit),
+        PageRoute::post("/settings/tax", Permit::Edit, taxes::edit),
+    ]
+}
+
+fn index(cx: &Cx) -> PageResult {
+    let row = |url: String, icon, [title, about]: [&str; 2]| {
+        list_row(
+            &url,
+            mark(Tint::Plain, icon),
+            &t!(cx, title),
+            &t!(cx, about),
+            html! {},
+        )
+    };
+    let mut rows = Vec::from_iter(GROUPS.iter().map(|it| {
+        row(
+            cx.url("/settings/edit", &[("group", it.key)]),
+            it.icon,
+            it.texts,
+        )
+    }));
+    if cx.may(Permit::Manage) {
+        rows.push(row(
+            cx.url("/staff/permissions", &[]),
+            Icon::IdCard,
+            ["settings-permissions", "settings-permissions-about"],
+        ));
+    }
+    let body = html! { .cols { @for half in rows.chunks(rows.len().div_ceil(2)) { .card.list { @for row in half { (row) } } } } };
+    cx.page(&t!(cx, "nav-settings"), html! {}, body)
+}
+
+/// Returns the values that omitted settings have. The schema lacks those that depend on the currency.
+fn defaults(currency: money::Currency) -> Value {
+    let base = Settings {
+        currency,
+        ..Settings::default()
+    };
+    let returns = &base.unreceipted_returns;
+    let mut all = json!({
+        "time_zone": base.time_zone, "receipt_footer": base.receipt_footer, "language": base.language,
+        "embedded_codes": base.embedded_codes, "day_starts_at_hour": 0, "print_redirect_after_s": 0,
+        "lock_after_minutes": base.lock_after_minutes, "points": base.points,
+        "mail": { "port": 0, "security": base.mail.security },
+        "tax_rounding": base.tax_rounding, "tax_rounding_mode": base.tax_rounding_mode,
+        "past_best_before": base.past_best_before, "partial_returns": base.partial_returns,
+        "custom_amount_max_minor": base.custom_amount_limit().minor(),
+        "voucher_limit_minor": base.voucher_limit().minor(),
+        "bottle_return_limit_minor": base.bottle_return_limit().minor(),
+    });
+    all["unreceipted_returns"] = json!({
+        "tenders": returns.tenders, "return_max_minor": returns.return_limit_minor(currency),
+        "day_max_minor": returns.daily_limit_minor(currency), "cash_max_minor": returns.cash_limit_minor(currency),
+    });
+    all["offline_cards"]["payments_max"] = json!(base.offline_cards.payments_max);
+    all["offline_cards"]["sum_max_minor"] = json!(base.offline_cards.total_limit_minor(currency));
+    all["offline"]["risk_max_minor"] = json!(base.offline.risk_limit_minor(currency));
+    all["offline"]["other_store_returns"] = json!(catalog::OfflineRule::Manager);
+    let names = |node: Option<&'static Node>| {
+        node.into_iter()
+            .flat_map(|it| &it.children)
+            .map(|it| &it.name)
+    };
+    for name in names(SETTINGS.child("offline").and_then(|it| it.child("rules"))) {
+        all["offline"]["rules"][name] = json!(
+            serde_json::from_value(json!(name))
+                .ok()
+                .map(|kind| base.offline.rule_for(kind))
+        );
+    }
+    for name in names(SETTINGS.child("conflicts")) {
+        all["conflicts"][name] = json!(
+            serde_json::from_value(json!(name))
+                .ok()
+                .map(|kind| base.conflict_rule(kind))
+        );
+    }
+    all
+}
+
+/// Returns the settings as JSON, with their defaults filled in. Settings that mean the same are then equal.
+pub fn effective_settings(settings: &Settings) -> Value {
+    fn overlay(base: &mut Value, top: Value) {
+        match top {
+            Value::Object(fields) if base.is_object() => {
+                for (name, value) in fields {
+                    overlay(&mut base[name], value);
+                }
+            }
+            value => *base = value,
+        }
+    }
+    let mut all = defaults(settings.currency);
+    overlay(&mut all, json!(settings));
+    all
+}
+
+fn digest(value: &Value) -> String {
+    format!(
+        "{:.16}",
+        blake3::hash(value.to_string().as_bytes()).to_hex().as_str()
+    )
+}
+
+fn edit(cx: &Cx) -> PageResult {
+    let (group, records) = (Group::requested(cx)?, cx.records()?);
+    let (stored, defaults) = (json!(*records.settings), defaults(cx.currency()));
+    let effective = effective_settings(&records.settings);
+    let has_preview = matches!(group.key, "store" | "receipts") && cx.may(Permit::Customers);
+    let fields = html! {
+        .stack hx-post=[has_preview.then(|| cx.url("/settings/preview", &[("group", group.key)]))]
+            hx-trigger=[has_preview.then_some("input delay:300ms")] hx-target="#preview" hx-params="not logo" {
+            @for node in group.nodes(cx) {
+                @let (name, seen) = (&node.name, format!("seen-{}", node.name));
+                (hidden(&seen, cx.posted(&seen).unwrap_or(&digest(&effective[name]))))
+                (node.render(cx, name, &stored[name], &defaults[name]))
+            }
+        }
+        @if group.key == "receipts" {
+            (field(cx, "logo", t!(cx, "settings-logo")).kind("file"))
+            @if !records.settings.receipt_logo.is_empty() { (field(cx, "no-logo", t!(cx, "settings-no-logo")).checkbox(false)) }
+        }
+        @if group.key == "mail" { (notice(Tint::Info, &t!(cx, "settings-mail-password"))) }
+        (form::buttons(cx, &t!(cx, "form-save"), &cx.url("/settings", &[])))
+    };
+    let wrap = if group.key == "receipts" {
+        form::upload
+    } else {
+        form::post
+    };
+    let body = html! {
+        .two {
+            .stack {
+                @if group.key == "taxes" { (taxes::list(cx, &records)) }
+                .card.pad.settings { (wrap(&cx.here(&[]), fields)) }
+            }
+            @if has_preview { #preview.stack { (preview(cx, Settings::clone(&records.settings))?) } }
+        }
+    };
+    cx.page(&t!(cx, group.texts[0]), html! {}, body)
+}
+
+/// Shows the latest receipt as these settings would print it.
+fn preview(cx: &Cx, settings: Settings) -> OfficeResult<Markup> {
+    cx.require(Permit::Customers)?;
+    let days = ReportFilter::new(
+        &cx.site.scope,
+        (0..7).fold(cx.site.today, |day, _| day.previous()),
+        cx.site.today,
+    );
+    let paper = match receipts::load_receipts(cx, days.first, days.last, 1)?
+        .0
+        .pop()
+    {
+        Some(mut receipt) => {
+            model::MaskCodes::mask_codes(&mut receipt);
+            // The secret in the barcode would allow a return.
+            receipt.detail.secret = None;
+            if !settings.store_name.is_empty() {
+                receipt.store_name.clone_from(&settings.store_name);
+            }
+            receipts::view::paper(&devices::receipt_document(
+                &receipt,
+                &devices::receipt_style(settings, PrintKind::Original),
+            ))
+        }
+        None => html! {
+            .card.receipt-paper {
+                p.centered.heavy { (settings.store_name) }
+                @for line in settings.receipt_header() { p.centered { (line) } }
+                hr; p.centered { "…" } hr;
+                p.centered { (settings.receipt_footer) }
+            }
+        },
+    };
+    Ok(html! { h2 { (t!(cx, "settings-preview")) } (paper) })
+}
+
+/// Returns the id of a message if a setting breaks a rule that the schema cannot express.
+fn problem(settings: &Settings, name: &str) -> Option<&'static str> {
+    let unit = |rate: &catalog::ForeignRate| {
+        rate.convert(
+            money::Money::from_minor(1, rate.currency),
+            settings.currency,
+        )
+    };
+    let (is_valid, message) = match name {
+        "time_zone" => (
+            jiff::tz::TimeZone::get(&settings.time_zone).is_ok(),
+            "settings-invalid",
+        ),
+        // Leave room for the receipt's number.
+        "receipt_qr" => (
+            settings.receipt_qr.len() <= QR_BYTES_MAX - 20,
+            "settings-bad-link",
+        ),
+        "mail" => (
+            settings.mail.validation_error().is_none(),
+            "settings-bad-mail",
+        ),
+        "custom_tenders" => (settings.has_valid_payment_types(), "settings-bad-types"),
+        "tenders" => (
+            settings
+                .tenders
+                .iter()
+                .all(|(kind, rule)| rule.is_valid(kind)),
+            "settings-bad-change",
+        ),
+        "foreign_cash" => (
+            settings.foreign_cash.iter().all(|it| unit(it).is_some()),
+            "settings-bad-rate",
+        ),
+        "offline_cards" => (settings.offline_cards.is_valid(), "settings-invalid"),
+        "not_sold" => (
+            settings.not_sold.iter().all(|it| it.is_valid()),
+            "settings-invalid",
+        ),
+        "embedded_codes" => (
+            settings.embedded_codes.iter().all(|it| it.is_valid()),
+            "settings-bad-barcode",
+        ),
+        _ => return None,
+    };
+    (!is_valid).then_some(message)
+}
+
+/// Applies the posted form to the current settings. A setting that the user did not touch keeps its current
+/// value, even if someone else has changed it since the form was shown.
+fn read(cx: &Cx) -> OfficeResult<Settings> {
+    let (mut settings, defaults) = (
+        Settings::clone(&cx.records()?.settings),
+        defaults(cx.currency()),
+    );
+    for node in Group::requested(cx)?.nodes(cx) {
+        let (name, mut all) = (&node.name, json!(settings));
+        let Some(seen) = cx.posted(&format!("seen-{name}")) else {
+            continue;
+        };
+        let errors = cx.errors.borrow().len();
+        match node.read(cx, name, &defaults[name]) {
+            _ if cx.errors.borrow().len() > errors => continue,
+            Some(value) => all[name] = value,
+            None => drop(all.as_object_mut().and_then(|it| it.remove(name))),
+        }
+        match serde_json::from_value::<Settings>(all) {
+            Ok(new) if digest(&effective_settings(&new)[name]) == seen => {}
+            Ok(new) => match problem(&new, name) {
+                Some(message) => cx.reject(name, t!(cx, message)),
+                None => settings = new,
+            },
+            Err(_) => cx.reject(name, t!(cx, "settings-invalid")),
+        }
+    }
+    match cx
+        .file("logo")
+        .filter(|it| !it.bytes.is_empty())
+        .map(|it| Bitmap::from_png(&it.bytes))
+    {
+        Some(Ok(logo)) => settings.receipt_logo = logo.to_base64(),
+        Some(Err(_)) => cx.reject("logo", t!(cx, "settings-bad-logo")),
+        None if cx.has("no-logo") => settings.receipt_logo.clear(),
+        None => {}
+    }
+    Ok(settings)
+}
+
+fn save(cx: &Cx) -> PageResult {
+    let change = OfficeChange {
+        records: vec![Record::Settings(read(cx)?)],
+        starts: None,
+    };
+    if !cx.has_errors()
+        && let Some(saved) = cx.attempt("", cx.host.submit(cx, change))?
+    {
+        return cx.saved(&cx.here(&[]), &t!(cx, "settings-saved"), &saved);
+    }
+    edit(cx)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn check_labels(node: &Node) {
+        assert!(node.label.is_some(), "{} has no label", node.name);
+        if let schema::Shape::Choice(all) | schema::Shape::Choices(all) = &node.shape
+            && node.name != "language"
+        {
+            assert!(
+                all.iter().all(|it| labels::find("", it).is_some()),
+                "{all:?}"
+            );
+        }
+        node.children.iter().for_each(check_labels);
+    }
+
+    #[test]
+    fn every_setting_has_a_group_and_labels() {
+        let grouped = Vec::from_iter(GROUPS.iter().flat_map(|it| it.names.split(' ')));
+        for name in &grouped {
+            check_labels(SETTINGS.child(name).unwrap());
+        }
+        let all = SETTINGS.children.iter().map(|it| it.name.as_str());
+        let mut elsewhere = Vec::from_iter(all.filter(|name| !grouped.contains(name)));
+        elsewhere.sort_unstable();
+        assert_eq!(
+            elsewhere.join(" "),
+            "accounting currency permissions receipt_logo role_limits tiles"
+        );
+    }
+}

@@ -1,0 +1,369 @@
+//! Generates form fields from the settings' JSON Schema, and reads them back as JSON.
+//!
+//! A field's name is its path in the settings, such as `mail.port`. A value that equals its default is omitted.
+
+use std::sync::LazyLock;
+
+use catalog::{Country, Language, Settings};
+use maud::{Markup, Render, html};
+use money::Money;
+use serde_json::{Map, Value, json};
+
+use super::labels;
+use crate::form::{field, hidden};
+use crate::{Cx, t};
+
+const ROWS_MAX: usize = 200;
+const TEXT_CHARS_MAX: usize = 1000;
+
+pub(super) static SETTINGS: LazyLock<Node> = LazyLock::new(|| {
+    let schema = Settings::schema();
+    Node::new(&schema, &schema, "", "")
+});
+
+pub(super) enum Shape {
+    Flag,
+    Text,
+    Integer(i64, i64),
+    /// An integer in minor units.
+    Amount,
+    Choice(Vec<String>),
+    Choices(Vec<String>),
+    /// A list, with one value on each line.
+    Lines {
+        are_numbers: bool,
+    },
+    /// A map, with `name = value` on each line.
+    Pairs {
+        are_amounts: bool,
+    },
+    Object,
+    /// A list of objects.
+    Rows,
+}
+
+pub(super) struct Node {
+    pub name: String,
+    pub label: Option<(usize, &'static str)>,
+    pub shape: Shape,
+    pub children: Vec<Node>,
+    is_required: bool,
+}
+
+/// Follows references, and skips the `null` alternative of an optional value.
+fn resolve<'a>(root: &'a Value, schema: &'a Value) -> &'a Value {
+    let target = schema["$ref"]
+        .as_str()
+        .and_then(|path| root.pointer(&path[1..]));
+    target
+        .or(schema["anyOf"].get(0))
+        .map_or(schema, |next| resolve(root, next))
+}
+
+fn elements(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn choices(schema: &Value) -> Vec<String> {
+    let own = elements(&schema["enum"]).iter().chain([&schema["const"]]);
+    let own = own.filter_map(|it| it.as_str().map(str::to_owned));
+    own.chain(elements(&schema["oneOf"]).iter().flat_map(choices))
+        .collect()
+}
+
+fn plain(value: &Value) -> String {
+    match value {
+        Value::Null => String::new(),
+        Value::String(text) => text.clone(),
+        other => other.to_string(),
+    }
+}
+
+fn amount_text(cx: &Cx, value: &Value) -> String {
+    let format = |minor| {
+        cx.locale
+            .format_decimal(Money::from_minor(minor, cx.currency()))
+    };
+    value.as_i64().map(format).unwrap_or_default()
+}
+
+fn choice_label(cx: &Cx, choice: &str) -> String {
+    let mut languages = Language::ALL
+        .iter()
+        .zip(["English", "Deutsch", "Français", "Español"]);
+    match labels::find("", choice) {
+        Some((_, id)) => t!(cx, id),
+        None => languages
+            .find(|it| it.0.code() == choice)
+            .map_or(choice, |it| it.1)
+            .to_owned(),
+    }
+}
+
+/// Returns the choices for a setting that is only text according to the schema.
+fn known_texts(cx: &Cx, path: &str, current: &str) -> Option<Vec<(String, String)>> {
+    let mut all: Vec<(String, String)> = match path {
+        "country" => Country::all()
+            .map(|it| (it.code.into(), it.name(cx.locale.language).into()))
+            .collect(),
+        "time_zone" => Country::all()
+            .flat_map(|it| it.time_zones())
+            .map(|it| (it.into(), it.replace('_', " ")))
+            .collect(),
+        _ => return None,
+    };
+    if all.iter().all(|it| it.0 != current) {
+        all.push((current.to_owned(), current.to_owned()));
+    }
+    all.sort_by_cached_key(|it| catalog::fold_text(&it.1));
+    all.dedup();
+    Some(all)
+}
+
+impl Node {
+    fn new(root: &Value, schema: &Value, parent: &str, name: &str) -> Node {
+        let schema = resolve(root, schema);
+        let (item, other) = (
+            resolve(root, &schema["items"]),
+            &schema["additionalProperties"],
+        );
+        let object = if item.is_null() { schema } else { item };
+        let keys = choices(resolve(root, &schema["propertyNames"]));
+        let listed = object["properties"].as_object().into_iter().flatten();
+        let mut children = Vec::from_iter(listed.chain(keys.iter().map(|key| (key, other))).map(
+            |(key, child)| Node {
+                is_required: elements(&object["required"]).contains(&json!(key)),
+                ..Node::new(root, child, name, key)
+            },
+        ));
+        children.sort_by_key(|child| child.label);
+        let bound = |key: &str, default| schema[key].as_i64().unwrap_or(default);
+        let shape = match schema["type"]
+            .as_str()
+            .or(schema["type"][0].as_str())
+            .unwrap_or_default()
+        {
+            _ if !choices(schema).is_empty() => Shape::Choice(choices(schema)),
+            "boolean" => Shape::Flag,
+            "integer" if name.ends_with("_minor") => Shape::Amount,
+            "integer" => Shape::Integer(bound("minimum", 0), bound("maximum", u32::MAX.into())),
+            "array" if !children.is_empty() => Shape::Rows,
+            "array" if !choices(item).is_empty() => Shape::Choices(choices(item)),
+            "array" => Shape::Lines {
+                are_numbers: item["type"] == "integer",
+            },
+            "object" if children.is_empty() => Shape::Pairs {
+                are_amounts: other["type"] == "integer",
+            },
+            "object" => Shape::Object,
+            _ => Shape::Text,
+        };
+        Node {
+            name: name.to_owned(),
+            label: labels::find(parent, name),
+            shape,
+            children,
+            is_required: false,
+        }
+    }
+
+    pub fn child(&self, name: &str) -> Option<&Node> {
+        self.children.iter().find(|it| it.name == name)
+    }
+
+    pub fn render(&self, cx: &Cx, path: &str, stored: &Value, default: &Value) -> Markup {
+        let label = self
+            .label
+            .map_or_else(|| self.name.clone(), |(_, id)| t!(cx, id));
+        let value = if stored.is_null() { default } else { stored };
+        let input = field(cx, path, label.clone()).value(plain(value));
+        let lines = |all: Vec<String>| {
+            field(cx, path, label.clone())
+                .lines(3)
+                .value(all.join("\n"))
+                .hint(t!(cx, "settings-per-line"))
+                .render()
+        };
+        match &self.shape {
+            Shape::Flag => input.checkbox(*value == true).render(),
+            Shape::Text if path == "receipt_footer" => input.lines(2).render(),
+            Shape::Text => match known_texts(cx, path, &plain(value)) {
+                Some(all) => input.select(all).render(),
+                None => input.render(),
+            },
+            Shape::Integer(..) => input.integer().render(),
+            Shape::Amount => {
+                let label = format!("{label} ({})", i18n::currency_symbol(cx.currency()));
+                field(cx, path, label)
+                    .decimal()
+                    .value(amount_text(cx, value))
+                    .render()
+            }
+            Shape::Choice(all) => {
+                let unset = value.is_null().then(|| (String::new(), "–".to_owned()));
+                let all = all.iter().map(|it| (it.clone(), choice_label(cx, it)));
+                let options = unset.into_iter().chain(all);
+                input.select(options.collect()).render()
+            }
+            Shape::Choices(all) => html! {
+                fieldset {
+                    legend { (label) }
+                    @for one in all { (field(cx, &format!("{path}.{one}"), choice_label(cx, one)).checkbox(elements(value).contains(&json!(one)))) }
+                }
+            },
+            Shape::Lines { .. } => lines(elements(value).iter().map(plain).collect()),
+            Shape::Pairs { are_amounts } => lines(pair_lines(cx, value, *are_amounts)),
+            Shape::Object => section(
+                cx,
+                path,
+                &label,
+                !stored.is_null(),
+                self.render_children(cx, path, stored, default),
+            ),
+            Shape::Rows => section(
+                cx,
+                path,
+                &label,
+                true,
+                self.render_rows(cx, path, elements(value)),
+            ),
+        }
+    }
+
+    fn render_children(&self, cx: &Cx, path: &str, stored: &Value, default: &Value) -> Markup {
+        html! {
+            @for child in &self.children {
+                (child.render(cx, &format!("{path}.{}", child.name), &stored[&child.name], &default[&child.name]))
+            }
+        }
+    }
+
+    /// Renders the existing rows, and a blank one for adding another.
+    fn render_rows(&self, cx: &Cx, path: &str, rows: &[Value]) -> Markup {
+        html! {
+            (hidden(path, &rows.len().to_string()))
+            @for (at, row) in rows.iter().chain([&Value::Null]).enumerate() {
+                @let path = format!("{path}.{at}");
+                @let first = self.children.iter().map(|it| &row[&it.name]).find(|it| it.is_string() || it.is_number());
+                @let title = if row.is_null() { t!(cx, "settings-add") } else { format!("{}. {}", at + 1, first.map(plain).unwrap_or_default()) };
+                (section(cx, &path, &title, !row.is_null() && rows.len() < 3, html! {
+                    (self.render_children(cx, &path, row, &Value::Null))
+                    @if !row.is_null() { (field(cx, &format!("{path}.remove"), t!(cx, "settings-remove")).checkbox(false)) }
+                }))
+            }
+        }
+    }
+
+    /// Reads the posted value. Returns `None` if it is the default, or if an error was recorded.
+    pub fn read(&self, cx: &Cx, path: &str, default: &Value) -> Option<Value> {
+        let lines = cx.param(path).lines().map(str::trim);
+        let entries = lines.clone().filter(|line| !line.is_empty());
+        let checked = |value: Option<Value>| {
+            if value.is_none() {
+                cx.reject(path, t!(cx, "settings-invalid"));
+            }
+            value
+        };
+        let is_text = |text: &&str| {
+            text.chars().count() <= TEXT_CHARS_MAX && !text.contains(char::is_control)
+        };
+        let value = match &self.shape {
+            Shape::Integer(..) | Shape::Amount | Shape::Choice(_) if !cx.has(path) => return None,
+            Shape::Flag => json!(cx.has(path)),
+            Shape::Text | Shape::Choice(_) => {
+                let lines = Vec::from_iter(lines);
+                checked(lines.iter().all(is_text).then(|| json!(lines.join("\n"))))?
+            }
+            Shape::Integer(min, max) => json!(cx.read_integer(path, *min, *max)?),
+            Shape::Amount => json!(cx.read_money(path)?.minor()),
+            Shape::Choices(all) => all
+                .iter()
+                .filter(|it| cx.has(&format!("{path}.{it}")))
+                .cloned()
+                .collect(),
+            Shape::Lines { are_numbers: true } => {
+                checked(entries.map(|it| it.parse::<u32>().ok()).collect())?
+            }
+            Shape::Lines { are_numbers: false } => {
+                checked(entries.map(|it| Some(it).filter(is_text)).collect())?
+            }
+            Shape::Pairs { are_amounts } => {
+                checked(entries.map(|it| read_pair(cx, it, *are_amounts)).collect())?
+            }
+            Shape::Object => self.read_children(cx, path, default)?,
+            Shape::Rows => {
+                let paths = (0..=cx.param(path).parse().unwrap_or(0).min(ROWS_MAX))
+                    .map(|at| format!("{path}.{at}"));
+                let kept = paths.filter(|path| !cx.has(&format!("{path}.remove")));
+                kept.filter_map(|path| self.read_children(cx, &path, &Value::Null))
+                    .collect()
+            }
+        };
+        let is_blank = [json!(false), json!(""), json!([]), json!({})].contains(&value);
+        (value != *default && !(is_blank && default.is_null())).then_some(value)
+    }
+
+    fn read_children(&self, cx: &Cx, path: &str, default: &Value) -> Option<Value> {
+        let path = |child: &Node| format!("{path}.{}", child.name);
+        let read = |it: &Node| Some((it.name.clone(), it.read(cx, &path(it), &default[&it.name])?));
+        let mut object = Map::from_iter(self.children.iter().filter_map(read));
+        if object.is_empty() {
+            return None;
+        }
+        for child in self.children.iter().filter(|it| it.is_required) {
+            if matches!(child.shape, Shape::Flag) {
+                object.entry(&child.name).or_insert(json!(false));
+            } else if !object.contains_key(&child.name) && !cx.has(&path(child)) {
+                cx.reject(&path(child), t!(cx, "form-required"));
+            }
+        }
+        Some(object.into())
+    }
+}
+
+fn pair_lines(cx: &Cx, map: &Value, are_amounts: bool) -> Vec<String> {
+    let text = |it| {
+        if are_amounts {
+            amount_text(cx, it)
+        } else {
+            plain(it)
+        }
+    };
+    let pairs = map.as_object().into_iter().flatten();
+    pairs
+        .map(|(key, it)| format!("{key} = {}", text(it)))
+        .collect()
+}
+
+fn read_pair(cx: &Cx, line: &str, is_amount: bool) -> Option<(String, Value)> {
+    let (name, text) = line.split_once('=')?;
+    let minor = || {
+        Some(
+            Money::parse(&cx.locale.parse_amount(text.trim())?, cx.currency())
+                .ok()?
+                .minor(),
+        )
+    };
+    Some((
+        name.trim().to_owned(),
+        if is_amount {
+            json!(minor()?)
+        } else {
+            json!(text.trim())
+        },
+    ))
+}
+
+/// Groups fields. A nested group can be collapsed, but is open while it has an error.
+fn section(cx: &Cx, path: &str, title: &str, is_open: bool, fields: Markup) -> Markup {
+    let has_error = cx
+        .errors
+        .borrow()
+        .iter()
+        .any(|(name, _)| name.starts_with(path));
+    let body = html! { .stack { @if let Some(error) = cx.error(path) { p.error role="alert" tabindex="-1" autofocus { (error) } } (fields) } };
+    html! {
+        @if path.contains('.') { details open[is_open || has_error] { summary { (title) } (body) } }
+        @else { fieldset.setting-group { legend { (title) } (body) } }
+    }
+}

@@ -1,0 +1,120 @@
+//! Tax rates. The thresholds and holidays of an imported tax are kept when it is edited.
+
+use catalog::{Record, TaxCategory, TaxId, TaxPart};
+use maud::{Markup, html};
+
+use crate::form::{self, field};
+use crate::pages::promotions::read_percent;
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{button, card};
+use crate::{Cx, Icon, OfficeChange, OfficeError, PageResult, SiteRecords, t};
+
+const NAME_CHARS_MAX: usize = 60;
+
+pub(super) fn list(cx: &Cx, records: &SiteRecords) -> Markup {
+    let title = t!(cx, "settings-tax-rates");
+    let mut table = DataTable::new(cx, "taxes", title.clone())
+        .column(t!(cx, "settings-tax-name"))
+        .numeric(t!(cx, "settings-tax-rate"))
+        .numeric(t!(cx, "nav-items"));
+    for tax in records.taxes.values() {
+        let note = t!(
+            cx,
+            if tax.included {
+                "settings-tax-included"
+            } else {
+                "settings-tax-added"
+            }
+        );
+        let items = records
+            .items
+            .values()
+            .filter(|it| it.tax == tax.id && !it.archived);
+        table.row(vec![
+            DataCell::text(&tax.name)
+                .link(&cx.url("/settings/tax", &[("id", &tax.id.0)]))
+                .note(&note),
+            DataCell::number(cx, tax.rate.to_string().replace('%', "")),
+            DataCell::number(cx, items.count()),
+        ]);
+    }
+    card(
+        &title,
+        button(
+            &cx.url("/settings/tax", &[]),
+            Icon::Plus,
+            &t!(cx, "settings-tax-new"),
+        ),
+        html! { (table) },
+    )
+}
+
+fn read(cx: &Cx, old: Option<&TaxCategory>) -> Option<TaxCategory> {
+    let name = cx.read_text("name", NAME_CHARS_MAX);
+    let mut parts = old.map(|it| it.parts.clone()).unwrap_or_default();
+    for (at, part) in parts.iter_mut().enumerate() {
+        part.rate = read_percent(cx, &format!("rate{at}"))?;
+    }
+    let rate = if parts.is_empty() {
+        read_percent(cx, "rate")?
+    } else {
+        cx.read("rate0", t!(cx, "promotions-bad-percent"), |_| {
+            TaxPart::combined_rate(&parts)
+        })?
+    };
+    let id = old.map_or_else(
+        || TaxId(format!("tax-{:.6}", cx.form_id())),
+        |it| it.id.clone(),
+    );
+    Some(TaxCategory {
+        id,
+        name: name?,
+        rate,
+        included: cx.has("included"),
+        parts,
+    })
+}
+
+pub(super) fn edit(cx: &Cx) -> PageResult {
+    let (records, back) = (
+        cx.records()?,
+        cx.url("/settings/edit", &[("group", "taxes")]),
+    );
+    let old = records.taxes.get(&cx.param("id").into());
+    if cx.has("id") && old.is_none() {
+        return Err(OfficeError::NotFound);
+    }
+    if cx.is_post
+        && let Some(tax) = read(cx, old)
+    {
+        let change = OfficeChange {
+            records: vec![Record::Tax(tax)],
+            starts: None,
+        };
+        if let Some(mut saved) = cx.attempt("", cx.host.submit(cx, change))? {
+            // A tax cannot be deleted, but has no effect until an item uses it.
+            saved.id.take_if(|_| old.is_none());
+            return cx.saved(&back, &t!(cx, "settings-saved"), &saved);
+        }
+    }
+    let percent = |rate: money::Rate| cx.locale.format_decimal(rate).replace('%', "");
+    let parts = old.map_or(&[][..], |it| &it.parts);
+    let is_included = old
+        .or(records.taxes.values().max_by_key(|it| it.rate))
+        .is_some_and(|it| it.included);
+    let fields = html! {
+        (field(cx, "name", t!(cx, "settings-tax-name")).value(old.map_or("", |it| &it.name)))
+        @if parts.is_empty() { (field(cx, "rate", t!(cx, "settings-tax-rate")).decimal().value(old.map(|it| percent(it.rate)).unwrap_or_default())) }
+        @for (at, part) in parts.iter().enumerate() {
+            (field(cx, &format!("rate{at}"), format!("{} (%)", part.name)).decimal().value(percent(part.rate)))
+        }
+        (field(cx, "included", t!(cx, "settings-tax-included")).checkbox(is_included))
+        (form::buttons(cx, &t!(cx, "form-save"), &back))
+    };
+    let title = old.map_or_else(|| t!(cx, "settings-tax-new"), |it| it.name.clone());
+    cx.page(
+        &title,
+        html! {},
+        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
+    )
+}

@@ -1,0 +1,283 @@
+//! The Staff pages: employees, their permissions and the audit trail.
+
+mod permissions;
+mod trail;
+
+use std::collections::BTreeSet;
+
+use api::EmployeeEdit;
+use catalog::{Employee, EmployeeId, Reference, Role, fold_text};
+use maud::{Markup, html};
+
+pub(crate) use trail::{field_label, trail_table};
+
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{Tint, button, card, list_row, mark, tab, tag};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
+
+/// The PIN hash of an employee who has not chosen a PIN yet. No PIN matches it.
+pub const NO_PIN: &str = "none";
+const NAME_CHARS_MAX: usize = 60;
+const ROLES: [Role; 3] = [Role::Cashier, Role::Supervisor, Role::Manager];
+
+/// The host's part of the Staff pages.
+pub trait StaffHost {
+    /// Returns the employees who have a badge, or `None` if this host cannot issue badges and PINs. A host that
+    /// can also serves `POST /staff/badge`.
+    fn badge_holders(&self) -> OfficeResult<Option<BTreeSet<EmployeeId>>>;
+
+    /// Adds or changes an employee. In a store, a manager must approve `summary` at a register, which also asks
+    /// for a new PIN if `sets_pin` is true.
+    fn save_employee(
+        &self,
+        cx: &Cx,
+        edit: EmployeeEdit,
+        sets_pin: bool,
+        summary: String,
+    ) -> OfficeResult<SavedChange>;
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/staff", Permit::Manage, list),
+        PageRoute::get("/staff/edit", Permit::Manage, edit_page),
+        PageRoute::post("/staff/edit", Permit::Manage, save),
+        PageRoute::get("/staff/permissions", Permit::Manage, permissions::page),
+        PageRoute::post("/staff/permissions", Permit::Manage, permissions::save),
+        PageRoute::get("/staff/audit", Permit::Manage, trail::page),
+    ]
+}
+
+/// Returns the employee in the parameter `id`.
+pub fn requested(cx: &Cx) -> OfficeResult<Employee> {
+    cx.records()?
+        .employee(&cx.param("id").into())
+        .ok_or(OfficeError::NotFound)
+}
+
+fn role_key(role: Role) -> String {
+    format!("{role:?}").to_lowercase()
+}
+
+fn role_name(cx: &Cx, role: Role) -> String {
+    match role {
+        Role::Cashier => t!(cx, "role-cashier"),
+        Role::Supervisor => t!(cx, "role-supervisor"),
+        Role::Manager => t!(cx, "role-manager"),
+    }
+}
+
+fn role_options(cx: &Cx) -> Vec<(String, String)> {
+    ROLES
+        .map(|role| (role_key(role), role_name(cx, role)))
+        .into()
+}
+
+fn read_role(cx: &Cx, name: &str) -> Option<Role> {
+    cx.read(name, t!(cx, "items-bad-choice"), |text| {
+        ROLES.into_iter().find(|role| role_key(*role) == text)
+    })
+}
+
+fn tabs(cx: &Cx) -> Markup {
+    let link =
+        |path: &str, label: &str| tab(&cx.url(path, &[]), &t!(cx, label), None, cx.path == path);
+    html! {
+        .tabs {
+            (link("/staff", "staff-employees"))
+            (link("/staff/permissions", "staff-permissions"))
+            (link("/staff/audit", "staff-audit"))
+            @if !cx.site.is_head_office { (link("/devices", "staff-devices")) }
+            (tab(&cx.url("/reports", &[("by", "loss")]), &t!(cx, "staff-loss"), None, false))
+        }
+    }
+}
+
+fn list(cx: &Cx) -> PageResult {
+    let (records, badges) = (cx.records()?, cx.host.badge_holders()?.unwrap_or_default());
+    let wanted = fold_text(cx.param("q"));
+    let matches =
+        |one: &&Employee| fold_text(&one.name).contains(&wanted) || one.id.0 == cx.param("q");
+    let mut employees = Vec::from_iter(records.employees.values().filter(matches));
+    employees.sort_by_cached_key(|one| (one.left, fold_text(&one.name)));
+    let mut table = DataTable::new(cx, "employees", t!(cx, "staff-employees"))
+        .column(t!(cx, "items-name"))
+        .column(t!(cx, "staff-number"))
+        .optional()
+        .column(t!(cx, "staff-role"))
+        .column(t!(cx, "staff-sign-in"))
+        .paged();
+    let (offset, limit) = cx.paging();
+    for one in employees.into_iter().skip(offset).take(limit) {
+        let (tint, status) = match (one.left, &*one.pin_hash, badges.contains(&one.id)) {
+            (true, ..) => (Tint::Stop, t!(cx, "staff-left")),
+            (_, NO_PIN, _) => (Tint::Warn, t!(cx, "staff-no-pin")),
+            (.., true) => (Tint::Info, t!(cx, "staff-pin-or-badge")),
+            (.., false) => (Tint::Plain, t!(cx, "staff-pin")),
+        };
+        let name = html! {
+            .row {
+                span.face.wide-only aria-hidden="true" { (api::images::initials(&one.name)) }
+                a href=(cx.url("/staff/edit", &[("id", &one.id.0)])) { (one.name) }
+            }
+        };
+        table.row(vec![
+            DataCell::new(name, &one.name),
+            DataCell::text(&one.id),
+            DataCell::text(role_name(cx, one.role)),
+            DataCell::new(tag(tint, &status), status),
+        ]);
+    }
+    let body = html! {
+        (tabs(cx))
+        .card { .toolbar { (form::search(cx, &t!(cx, "staff-search"), &[])) } #results { (table) } }
+        @if !matches!(cx.site.scope, reports::ReportScope::Store(_)) { p.soft { (t!(cx, "staff-chain-note")) } }
+    };
+    cx.page(
+        &t!(cx, "nav-staff"),
+        button(
+            &cx.url("/staff/edit", &[]),
+            Icon::Plus,
+            &t!(cx, "staff-add"),
+        ),
+        body,
+    )
+}
+
+fn edit_page(cx: &Cx) -> PageResult {
+    let old = cx.has("id").then(|| requested(cx)).transpose()?;
+    let (name, role) = old
+        .as_ref()
+        .map_or(("", Role::Cashier), |one| (&one.name, one.role));
+    let fields = html! {
+        (field(cx, "name", t!(cx, "items-name")).value(name))
+        (field(cx, "role", t!(cx, "staff-role")).choice(role_options(cx)).value(role_key(role)).hint(t!(cx, "staff-role-hint")))
+        p.soft { (t!(cx, if cx.site.is_head_office { "staff-pin-in-store" } else { "staff-approval-hint" })) }
+        (form::buttons(cx, &t!(cx, "form-save"), &cx.url("/staff", &[])))
+    };
+    let body = html! {
+        .two {
+            .card.pad { (form::post(&cx.here(&[("do", "")]), fields)) }
+            @if let Some(one) = &old { (access(cx, one)?) }
+        }
+    };
+    let activity = html! {
+        @if let Some(one) = &old {
+            (button(&cx.url("/staff/audit", &[("by", &one.id.0)]), Icon::ScrollText, &t!(cx, "staff-audit")))
+        }
+    };
+    cx.page(
+        &old.map_or_else(|| t!(cx, "staff-add"), |one| one.name),
+        activity,
+        body,
+    )
+}
+
+fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
+    let action = |path, what, label: &str| {
+        form::action(
+            cx,
+            &cx.url(path, &[("id", &one.id.0), what]),
+            &t!(cx, label),
+        )
+    };
+    let row =
+        |symbol, title: &str, end| list_row("", mark(Tint::Plain, symbol), &t!(cx, title), "", end);
+    let rows = html! {
+        .list.staff-access {
+            (row(Icon::Hash, "staff-number", html! { b { (one.id) } }))
+            @if let Some(badges) = cx.host.badge_holders()?.filter(|_| !one.left) {
+                (row(Icon::KeyRound, "staff-pin", action("/staff/edit", ("do", "pin"), "staff-set-pin")))
+                (row(Icon::IdCard, "staff-badge", html! {
+                    @if badges.contains(&one.id) { (action("/staff/badge", ("revoke", "yes"), "staff-revoke")) }
+                    (action("/staff/badge", ("revoke", ""), "staff-print-badge"))
+                }))
+            }
+            @if one.left { (row(Icon::UserX, "staff-left", action("/staff/edit", ("do", "restore"), "items-restore"))) }
+            @else { (row(Icon::UserCheck, "staff-active", action("/staff/edit", ("do", "remove"), "items-remove"))) }
+        }
+    };
+    Ok(card(&t!(cx, "staff-sign-in"), html! {}, rows))
+}
+
+/// Returns the requested details, and the id of the message that describes the change.
+fn read_edit(cx: &Cx, old: Option<&Employee>) -> Option<(EmployeeEdit, &'static str)> {
+    let was_active = old.is_none_or(|one| !one.left);
+    let (kept, is_active, summary) = match (old, cx.param("do")) {
+        (None, _) => (None, true, "staff-ask-add"),
+        (_, "remove") => (old, false, "staff-ask-remove"),
+        (_, "restore") => (old, true, "staff-ask-restore"),
+        (_, "pin") => (old, was_active, "staff-ask-pin"),
+        _ => (None, was_active, "staff-ask-change"),
+    };
+    let (name, role) = match kept {
+        Some(one) => (one.name.clone(), one.role),
+        None => cx
+            .read_text("name", NAME_CHARS_MAX)
+            .zip(read_role(cx, "role"))?,
+    };
+    let id = old.map(|one| one.id.clone());
+    Some((
+        EmployeeEdit {
+            id,
+            name,
+            role,
+            is_active,
+            pin: None,
+        },
+        summary,
+    ))
+}
+
+fn save(cx: &Cx) -> PageResult {
+    let old = cx.has("id").then(|| requested(cx)).transpose()?;
+    let Some((edit, summary)) = read_edit(cx, old.as_ref()) else {
+        return edit_page(cx);
+    };
+    let sets_pin = !cx.site.is_head_office && (old.is_none() || cx.param("do") == "pin");
+    let can_sign_in = sets_pin || old.as_ref().is_some_and(|one| one.pin_hash != NO_PIN);
+    let records = cx.records()?;
+    let managers = records
+        .employees
+        .values()
+        .filter(|one| one.is_active_manager());
+    let is_only_manager = old.is_some() && managers.eq(&old);
+    match (
+        edit.role == Role::Manager && edit.is_active,
+        can_sign_in,
+        is_only_manager,
+    ) {
+        // A store whose only manager cannot sign in would be locked.
+        (true, false, _) => cx.reject("role", t!(cx, "staff-manager-needs-pin")),
+        (false, _, true) if matches!(cx.site.scope, reports::ReportScope::Store(_)) => {
+            cx.reject("role", t!(cx, "staff-last-manager"));
+        }
+        _ => {}
+    }
+    let who = old
+        .map(|one| format!("{} ({})", one.name, one.id))
+        .unwrap_or_default();
+    let summary = t!(
+        cx,
+        summary,
+        who = who,
+        name = edit.name,
+        role = role_name(cx, edit.role)
+    );
+    let message = t!(
+        cx,
+        if edit.is_active {
+            "items-saved"
+        } else {
+            "items-removed"
+        },
+        name = edit.name
+    );
+    if !cx.has_errors()
+        && let Some(saved) = cx.attempt("", cx.host.save_employee(cx, edit, sets_pin, summary))?
+    {
+        return cx.saved(&cx.url("/staff", &[]), &message, &saved);
+    }
+    edit_page(cx)
+}

@@ -1,0 +1,211 @@
+//! The audit trail: who changed or approved what, and when.
+
+use maud::{Markup, Render, html};
+use reports::{ReportFilter, ReportScope, RowRange, TrailCriteria, TrailRow};
+use serde_json::Value;
+
+use crate::form::{self, field};
+use crate::pages::items::picked;
+use crate::pages::reports::period::DaySpan;
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint, tag};
+use crate::{Cx, OfficeResult, PageResult, SiteRecords, t};
+
+/// Longer values are complete only in the export.
+const SHOWN_CHARS_MAX: usize = 120;
+/// The first word of an entry, and its label.
+const SUBJECTS: [(&str, &str); 12] = [
+    ("item", "items-item"),
+    ("department", "items-department"),
+    ("tax", "items-tax"),
+    ("promotion", "nav-promotions"),
+    ("employee", "staff-employee"),
+    ("customer", "nav-customers"),
+    ("setting", "nav-settings"),
+    ("approved", "staff-approved"),
+    ("declined", "staff-declined"),
+    ("cash", "staff-cash"),
+    ("no-sale", "staff-can-no-sale"),
+    ("wrong-pin", "staff-wrong-pin"),
+];
+
+/// Names a record's field or an import column. Rarely used ones keep their technical names.
+pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
+    let label = match name {
+        "item_id" => "items-number",
+        "description" | "name" => "items-name",
+        "gtin" | "codes" => "items-codes",
+        "price" => "items-price",
+        "sold_by" => "items-sold-by",
+        "cost" => "items-cost",
+        "stock" => "items-on-hand",
+        "min_stock" | "selling min_stock_milli" => "items-min-stock",
+        "department" => "items-department",
+        "tax" => "items-tax",
+        "brand" => "items-brand",
+        "age_min" => "items-age",
+        "deposit" | "deposit minor" => "items-deposit",
+        "archived" => "items-archived",
+        "photo" => "items-photo",
+        "selling" => "items-more-options",
+        "id" => "staff-number",
+        "role" => "staff-role",
+        "pin_hash" => "staff-pin",
+        "badge" => "staff-badge",
+        "left" => "staff-left",
+        "device" => "staff-devices",
+        other => return other.replace('_', " "),
+    };
+    t!(cx, label)
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let (records, span) = (cx.records()?, DaySpan::selected(cx));
+    let given = |name| cx.has(name).then(|| cx.param(name).to_owned());
+    let mut criteria = TrailCriteria {
+        by: given("by"),
+        subject: given("subject"),
+        text: given("q"),
+    };
+    // Entries name an item only by its number.
+    if matches!(cx.param("subject"), "" | "item")
+        && let Some(item) = picked(cx, &records, cx.param("q"))
+    {
+        (criteria.subject, criteria.text) = (Some(format!("item {}", item.id)), None);
+    }
+    let select = |name, label: &str, mut options: Vec<(String, String)>| {
+        options.insert(0, (String::new(), t!(cx, "items-tab-all")));
+        field(cx, name, t!(cx, label))
+            .select(options)
+            .value(cx.param(name))
+    };
+    let people = records
+        .employees
+        .values()
+        .map(|one| (one.id.0.clone(), one.name.clone()));
+    let filters = html! {
+        (field(cx, "q", t!(cx, "staff-audit-search")).kind("search").value(cx.param("q")))
+        (select("subject", "staff-subject", SUBJECTS.map(|(key, label)| (key.to_owned(), t!(cx, label))).into()))
+        (select("by", "staff-by", people.collect()))
+    };
+    let body = html! {
+        (super::tabs(cx))
+        (widgets::missing(cx, span.first, span.last)?)
+        .card {
+            .toolbar { (form::filters(cx, &["period", "from", "to"], filters)) }
+            (trail_table(cx, &ReportFilter::new(&cx.site.scope, span.first, span.last), &criteria)?)
+        }
+    };
+    cx.page(&t!(cx, "staff-audit"), span.menu(cx), body)
+}
+
+/// Renders one page of the entries that match.
+pub(crate) fn trail_table(
+    cx: &Cx,
+    filter: &ReportFilter,
+    criteria: &TrailCriteria,
+) -> OfficeResult<Markup> {
+    let (records, (offset, limit)) = (cx.records()?, cx.paging());
+    let rows =
+        cx.report(|db| reports::audit_trail(db, filter, criteria, RowRange { offset, limit }))?;
+    let stores = match &filter.scope {
+        ReportScope::Store(_) => [].into(),
+        scope => cx.report(|db| reports::store_names(db, scope))?,
+    };
+    let mut table = DataTable::new(cx, "audit-trail", t!(cx, "staff-audit"))
+        .column(t!(cx, "staff-when"))
+        .column(t!(cx, "staff-by"))
+        .optional()
+        .column(t!(cx, "staff-subject"))
+        .column(t!(cx, "items-change"))
+        .when_empty(t!(cx, "staff-audit-empty"))
+        .paged();
+    for row in &rows {
+        let (source, at_ms) = (&row.source, row.source.at.unix_ms);
+        let name = records
+            .employees
+            .get(&source.by.as_str().into())
+            .map_or(&source.by_name, |one| &one.name);
+        let by = stores
+            .get(&source.store)
+            .map_or_else(|| name.clone(), |store| format!("{name} · {store}"));
+        table.row(vec![
+            DataCell::new(
+                html! { (cx.when(at_ms)) small.narrow-only { (by) } },
+                cx.local(at_ms),
+            ),
+            DataCell::text(by),
+            DataCell::new(subject(cx, &records, &row.what), &row.what),
+            change(cx, row),
+        ]);
+    }
+    Ok(table.render())
+}
+
+fn subject(cx: &Cx, records: &SiteRecords, what: &str) -> Markup {
+    let (kind, rest) = what.split_once(' ').unwrap_or((what, ""));
+    let (id, field) = rest.split_once(' ').unwrap_or((rest, ""));
+    let name = match kind {
+        "item" => records.items.get(&id.into()).map(|it| &it.description),
+        "employee" => records.employees.get(&id.into()).map(|it| &it.name),
+        _ => None,
+    };
+    match (name, SUBJECTS.iter().find(|(key, _)| *key == kind)) {
+        (Some(_), _) if id == cx.param("id") && !field.is_empty() => {
+            field_label(cx, field).render()
+        }
+        (Some(name), _) => html! { (name) small { (field_label(cx, field)) } },
+        (None, Some((_, label))) => {
+            html! { (t!(cx, label)) small { (rest.replace(['_', '-'], " ")) } }
+        }
+        (None, None) => html! { (what) },
+    }
+}
+
+/// Lists the options that are set. An item's first and last selling options are recorded as one JSON object.
+fn selling_options(cx: &Cx, json: &str) -> String {
+    let Ok(Value::Object(options)) = serde_json::from_str(json) else {
+        return json.to_owned();
+    };
+    let defaults = serde_json::json!(catalog::SellingOptions::default());
+    let set = options
+        .iter()
+        .filter(|(name, value)| defaults[name] != **value);
+    let texts = set.map(
+        |(name, value)| match (name.strip_suffix("_milli"), value.as_f64()) {
+            (Some(name), Some(milli)) => {
+                format!("{}: {}", field_label(cx, name), cx.number(milli / 1000.0))
+            }
+            _ => format!("{}: {value}", field_label(cx, name)),
+        },
+    );
+    Vec::from_iter(texts).join(", ")
+}
+
+fn change(cx: &Cx, row: &TrailRow) -> DataCell {
+    let shown = |value: &str| match value.char_indices().nth(SHOWN_CHARS_MAX) {
+        _ if row.what.ends_with(" selling") => selling_options(cx, value),
+        _ if value.starts_with('{') && row.before.is_none() => t!(cx, "staff-added"),
+        _ if value == "true" => t!(cx, "staff-yes"),
+        _ if value == "false" => t!(cx, "staff-no"),
+        _ if row.what.ends_with("_milli") => cx.number(value.parse().unwrap_or(0.0) / 1000.0),
+        _ if row.what.ends_with(" price") => cx.number(value),
+        Some((end, _)) => format!("{}…", &value[..end]),
+        None => value.to_owned(),
+    };
+    let markup = html! {
+        .trail-change {
+            @if let Some(before) = &row.before { del.soft { (shown(before)) } " " }
+            @if let Some(after) = &row.after { (shown(after)) " " }
+            @if row.is_unconfirmed { (tag(Tint::Warn, &t!(cx, "staff-unconfirmed"))) }
+        }
+    };
+    let [before, after] =
+        [&row.before, &row.after].map(|value| value.as_deref().unwrap_or_default());
+    let note = if row.is_unconfirmed {
+        t!(cx, "staff-unconfirmed")
+    } else {
+        String::new()
+    };
+    DataCell::new(markup, format!("{before} → {after} {note}").trim())
+}

@@ -1,0 +1,330 @@
+//! The stock pages: levels, movements and value, and the worksheets for deliveries, counts and transfers.
+//!
+//! Only a store can move its stock. Head office shows what the stores have reported.
+
+pub(crate) mod entry;
+mod history;
+mod levels;
+mod review;
+mod sheets;
+mod start;
+mod transfers;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use api::StockList;
+use catalog::{EmployeeId, Item, ItemId, Permission};
+use ledger::{StockTask, StoreView, TableError};
+use maud::{Markup, html};
+use model::{BusinessDay, StockDayTotals, StockTransfer};
+use money::{Money, Quantity, UnitCost};
+use reports::{MovementCause, ReportDb, ReportError, ReportFilter, ReportScope, RowRange};
+
+use crate::table::DataCell;
+use crate::widgets::{self, Tint};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, t};
+
+/// The number of days for which a cost increase or a cash difference is pointed out.
+pub(crate) const RECENT_DAYS: usize = 30;
+/// The maximum number of delivered lines that are searched for cost increases.
+const DELIVERIES_MAX: usize = 20_000;
+
+/// The part of a host that knows about stock.
+pub trait StockHost {
+    /// Returns the stock of all items, from a cache.
+    fn stock(&self, cx: &Cx) -> OfficeResult<Arc<SiteStock>>;
+
+    /// Returns the daily changes in the value of the scope's stock, oldest first.
+    fn stock_days(
+        &self,
+        cx: &Cx,
+        first: BusinessDay,
+        last: BusinessDay,
+    ) -> OfficeResult<Vec<(BusinessDay, StockDayTotals)>>;
+
+    /// Returns the open transfers and, in a store, the stores that it can exchange stock with.
+    fn stock_transfers(&self, cx: &Cx) -> OfficeResult<StockList>;
+
+    /// Runs `read` once on a snapshot of the store's ledger. Head office has none.
+    fn read_ledger(&self, _read: &mut dyn FnMut(&StoreView<'_>)) -> OfficeResult<()> {
+        Err(OfficeError::NotFound)
+    }
+
+    /// Carries out a task in the viewer's name, at most once for each [`Cx::form_id`].
+    fn perform(&self, cx: &Cx, _task: StockTask) -> OfficeResult<PerformedTask> {
+        Err(OfficeError::Invalid(t!(cx, "stock-in-store")))
+    }
+}
+
+/// The result of a [`StockTask`].
+#[derive(Default)]
+pub struct PerformedTask {
+    pub undo: Option<StockTask>,
+    /// The id of the worksheet that the task started, if it started one.
+    pub sheet: Option<String>,
+}
+
+/// An item's stock. Quantities are in thousandths of its unit.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct ItemStock {
+    /// The stock on hand, or `None` if the item was never received or counted.
+    pub milli: Option<i64>,
+    /// The average daily sales over the last three to four weeks.
+    pub daily_milli: i64,
+    /// The moving average cost.
+    pub cost: Option<UnitCost>,
+    /// The average cost before a recent delivery raised it.
+    pub previous_cost: Option<UnitCost>,
+    /// The part of the stock that is held for customers' orders. Head office does not know it.
+    pub reserved_milli: i64,
+    /// The quantity that is in transit from other stores.
+    pub incoming_milli: i64,
+}
+
+impl ItemStock {
+    pub fn days_of_supply(&self) -> Option<i64> {
+        self.milli?.max(0).checked_div(self.daily_milli)
+    }
+
+    /// Returns whether the item is at or below its minimum stock level.
+    pub fn is_low(&self, item: &Item) -> bool {
+        let min = item.selling.min_stock_milli.filter(|_| !item.archived);
+        min.is_some_and(|min| self.milli.unwrap_or(0) <= min)
+    }
+
+    fn value_minor(&self) -> Option<i64> {
+        Some(self.cost?.value_minor(self.milli?))
+    }
+}
+
+/// A delivery that cost more than the stock on hand.
+#[derive(Clone, Copy, Debug)]
+pub struct CostIncrease {
+    pub from: UnitCost,
+    pub to: UnitCost,
+    pub at_ms: u64,
+}
+
+/// The stock of a store, or the sum over several stores.
+#[derive(Clone, Default)]
+pub struct SiteStock {
+    pub items: BTreeMap<ItemId, ItemStock>,
+    pub increases: BTreeMap<ItemId, CostIncrease>,
+}
+
+impl SiteStock {
+    pub fn of(&self, item: &ItemId) -> ItemStock {
+        self.items.get(item).copied().unwrap_or_default()
+    }
+
+    pub fn add_incoming(&mut self, transfers: &[StockTransfer]) {
+        for line in transfers.iter().flat_map(StockTransfer::shipped_lines) {
+            let stock = self.items.entry(line.item.clone()).or_default();
+            stock.incoming_milli = stock.incoming_milli.saturating_add(line.quantity.milli());
+        }
+    }
+
+    /// Finds the items whose latest delivery is recent, and cost over 1% more than their average.
+    pub fn find_increases(
+        &mut self,
+        db: &dyn ReportDb,
+        scope: &ReportScope,
+        today: BusinessDay,
+    ) -> Result<(), ReportError> {
+        let filter = ReportFilter::new(scope, days_before(today, RECENT_DAYS), today.next());
+        let (cause, range) = (
+            Some(MovementCause::Delivery),
+            RowRange::first(DELIVERIES_MAX),
+        );
+        let deliveries = reports::stock_movements(db, &filter, None, cause, range)?;
+        for item in std::mem::take(&mut self.increases).into_keys() {
+            self.items.entry(item).or_default().previous_cost = None;
+        }
+        for row in deliveries.into_iter().rev() {
+            let Some((from, to)) = row.previous_cost.zip(row.unit_cost) else {
+                continue;
+            };
+            if row.milli > 0 && to.scaled > from.mul_ratio(101, 100).scaled {
+                let at_ms = row.source.at.unix_ms;
+                self.increases
+                    .insert(row.item, CostIncrease { from, to, at_ms });
+            } else {
+                self.increases.remove(&row.item);
+            }
+        }
+        for (item, increase) in &self.increases {
+            self.items.entry(item.clone()).or_default().previous_cost = Some(increase.from);
+        }
+        Ok(())
+    }
+}
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/stock", Permit::View, levels::page),
+        PageRoute::get("/stock/movements", Permit::Reports, history::movements),
+        PageRoute::get("/stock/value", Permit::Costs, history::value),
+        PageRoute::get("/stock/transfers", Permit::View, transfers::page),
+        PageRoute::post("/stock/transfers", Permit::Stock, transfers::start),
+        PageRoute::get(
+            "/stock/delivery-note",
+            Permit::Stock,
+            transfers::delivery_note,
+        ),
+        PageRoute::get("/stock/receive", Permit::View, start::delivery_page),
+        PageRoute::post("/stock/receive", Permit::Stock, start::delivery),
+        PageRoute::get("/stock/count", Permit::View, start::count_page),
+        PageRoute::post("/stock/count", Permit::Stock, start::count),
+        PageRoute::get("/stock/sheet", Permit::Stock, sheets::page),
+        PageRoute::post("/stock/sheet", Permit::Stock, sheets::add),
+        PageRoute::post("/stock/remove", Permit::Stock, sheets::remove),
+        PageRoute::post("/stock/discard", Permit::Stock, sheets::discard),
+        PageRoute::post("/stock/post", Permit::Stock, sheets::post),
+        PageRoute::get("/stock/review", Permit::Manage, review::page),
+        PageRoute::post("/stock/undo", Permit::Stock, undo),
+    ]
+}
+
+pub(crate) fn days_before(day: BusinessDay, days: usize) -> BusinessDay {
+    (0..days).fold(day, |day, _| day.previous())
+}
+
+/// Returns whether to offer an action. The lane checks the permission again.
+pub(crate) fn may(cx: &Cx, records: &SiteRecords, permission: Permission) -> bool {
+    let employee = records.employees.get(&EmployeeId(cx.viewer.id.clone()));
+    !cx.site.is_head_office
+        && employee.is_some_and(|it| it.role >= cx.site.settings.required_role(permission))
+}
+
+fn read_ledger<T>(
+    cx: &Cx,
+    read: impl Fn(&StoreView<'_>) -> Result<T, TableError>,
+) -> OfficeResult<T> {
+    let mut result = None;
+    cx.host
+        .read_ledger(&mut |store| result = Some(read(store)))?;
+    Ok(result.ok_or(OfficeError::NotFound)??)
+}
+
+/// Redirects after a task, and confirms it with an Undo button if it can be undone.
+pub(crate) fn confirm(cx: &Cx, url: &str, message: &str, done: &PerformedTask) -> PageResult {
+    let task = done
+        .undo
+        .as_ref()
+        .and_then(|task| serde_json::to_string(task).ok());
+    let undo_url = task.map(|task| cx.url("/stock/undo", &[("task", &task)]));
+    cx.done_with_undo(url, message, &undo_url.unwrap_or_default())
+}
+
+fn undo(cx: &Cx) -> PageResult {
+    use StockTask::{SetDiscarded, SetRemoved, Undo};
+    let Ok(task @ (Undo { .. } | SetRemoved { .. } | SetDiscarded { .. })) =
+        serde_json::from_str(cx.param("task"))
+    else {
+        return Err(OfficeError::NotFound);
+    };
+    cx.host.perform(cx, task)?;
+    cx.done(&cx.back("/stock"), &t!(cx, "undo-done"))
+}
+
+/// Renders one of the section's main pages, with its tabs.
+fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
+    let tabs = [
+        ("/stock", Permit::View, t!(cx, "stock-on-hand")),
+        (
+            "/stock/movements",
+            Permit::Reports,
+            t!(cx, "stock-movements"),
+        ),
+        ("/stock/value", Permit::Costs, t!(cx, "stock-value")),
+        ("/stock/transfers", Permit::View, t!(cx, "stock-transfers")),
+    ];
+    let header = html! {
+        h1 { (t!(cx, "nav-stock")) }
+        .row.wrap.button-bar {
+            @if may(cx, records, Permission::AdjustStock) {
+                (widgets::button(&cx.url("/scan", &[("do", "write-off")]), Icon::Trash2, &t!(cx, "stock-write-off")))
+            }
+            @if may(cx, records, Permission::CountStock) {
+                (widgets::button(&cx.url("/stock/count", &[]), Icon::ClipboardList, &t!(cx, "stock-count")))
+            }
+            @if may(cx, records, Permission::ReceiveStock) {
+                a.btn.go href=(cx.url("/stock/receive", &[])) { (widgets::icon(Icon::Truck)) (t!(cx, "stock-receive")) }
+            }
+        }
+    };
+    let body = html! {
+        .tabs {
+            @for (path, _, label) in tabs.iter().filter(|tab| cx.may(tab.1)) {
+                (widgets::tab(&cx.url(path, &[]), label, None, cx.path == *path))
+            }
+        }
+        (widgets::missing(cx, cx.site.today, cx.site.today)?)
+        (body)
+        @if cx.site.is_head_office { (widgets::notice(Tint::Info, &t!(cx, "stock-in-store"))) }
+    };
+    cx.page_with_header(&t!(cx, "nav-stock"), header, body)
+}
+
+fn item_name<'a>(records: &'a SiteRecords, id: &'a ItemId) -> &'a str {
+    records
+        .items
+        .get(id)
+        .map_or(&id.0, |item| &item.description)
+}
+
+fn name_cell(records: &SiteRecords, id: &ItemId, lot: Option<&str>) -> DataCell {
+    let lot = lot.map(|lot| format!(" ({lot})")).unwrap_or_default();
+    DataCell::text(format!("{}{lot}", item_name(records, id)))
+}
+
+fn quantity_cell(cx: &Cx, records: &SiteRecords, id: &ItemId, milli: i64) -> DataCell {
+    match records
+        .items
+        .get(id)
+        .filter(|item| item.sold_by.is_measured())
+    {
+        Some(item) => DataCell::quantity(cx, Quantity::from_milli(milli, item.sold_by)),
+        None => DataCell::number(cx, model::format_milli(milli)),
+    }
+}
+
+/// Renders an amount, or a dash if it is not known.
+fn amount_cell(cx: &Cx, minor: Option<i64>) -> DataCell {
+    match minor {
+        Some(minor) => DataCell::money(cx, amount(cx, minor)),
+        None => DataCell::new(html! { "–" }, ""),
+    }
+}
+
+pub(crate) fn amount(cx: &Cx, minor: i64) -> Money {
+    Money::from_minor(minor.max(-i64::MAX), cx.currency())
+}
+
+pub(crate) fn sum(minors: impl Iterator<Item = i64>) -> i64 {
+    minors.fold(0, i64::saturating_add)
+}
+
+/// Formats a cost with two decimal places, or with four if it needs them.
+fn cost_text(cx: &Cx, cost: UnitCost) -> String {
+    let text = cost.to_string();
+    cx.number(text.strip_suffix("00").unwrap_or(&text))
+}
+
+fn employee_name<'a>(records: &'a SiteRecords, id: &'a EmployeeId) -> &'a str {
+    records.employees.get(id).map_or(&id.0, |it| &it.name)
+}
+
+/// Returns the choices of a department filter, starting with all departments.
+fn departments(cx: &Cx, records: &SiteRecords) -> Vec<(String, String)> {
+    let mut all = Vec::from_iter(
+        records
+            .departments
+            .values()
+            .map(|it| (it.id.0.clone(), it.name.clone())),
+    );
+    all.sort_by(|one, other| one.1.cmp(&other.1));
+    all.insert(0, (String::new(), t!(cx, "stock-all-departments")));
+    all
+}

@@ -1,0 +1,123 @@
+//! The fields for one item's quantity, lot and cost, which the scanner and the worksheets share.
+
+use catalog::Item;
+use ledger::StockTaskLine;
+use maud::{Markup, html};
+use money::{Quantity, UnitCost};
+
+use super::cost_text;
+use crate::form::field;
+use crate::pages::scan::FoundCode;
+use crate::{Cx, OfficeResult, Permit, t};
+
+const LOT_CHARS_MAX: usize = 40;
+const CASE_UNITS_MAX: i64 = 10_000;
+
+/// The reasons for a write-off, as they are journaled, and their messages.
+pub(crate) const REASONS: [(&str, &str); 6] = [
+    ("damaged", "stock-reason-damaged"),
+    ("expired", "stock-reason-expired"),
+    ("theft", "stock-reason-theft"),
+    ("store-use", "stock-reason-store-use"),
+    ("donated", "stock-reason-donated"),
+    ("other", "stock-reason-other"),
+];
+
+/// Translates a reason that the back office wrote, and keeps the note after it.
+pub(super) fn describe_reason(cx: &Cx, reason: &str) -> String {
+    let (key, note) = reason.split_at(reason.find(": ").unwrap_or(reason.len()));
+    let mut known = REASONS.iter().chain(&[("undo", "stock-reason-undo")]);
+    known
+        .find(|it| it.0 == key)
+        .map_or_else(|| reason.to_owned(), |it| t!(cx, it.1) + note)
+}
+
+pub(crate) fn fields(
+    cx: &Cx,
+    found: &FoundCode,
+    mut label: String,
+    is_delivery: bool,
+) -> OfficeResult<Markup> {
+    let item = &found.item;
+    let quantity = if item.sold_by.is_measured() {
+        label = format!("{label} ({})", item.sold_by.symbol());
+        field(cx, "quantity", label).decimal()
+    } else {
+        field(cx, "quantity", label).integer()
+    };
+    let cost = cx
+        .host
+        .stock(cx)?
+        .of(&item.id)
+        .cost
+        .filter(|_| cx.may(Permit::Costs));
+    let hint = cost.map_or_else(
+        || t!(cx, "stock-optional"),
+        |cost| t!(cx, "stock-cost-hint", cost = cost_text(cx, cost)),
+    );
+    let records = cx.records()?;
+    let mut parts = item
+        .selling
+        .kit
+        .iter()
+        .filter_map(|part| records.items.get(&part.item));
+    let has_lots = item.selling.by_lot || parts.any(|part| part.selling.by_lot);
+    Ok(html! {
+        .pair {
+            (quantity.autofocus())
+            @if is_delivery { (field(cx, "cost", t!(cx, "stock-unit-cost")).decimal().hint(hint)) }
+        }
+        @if has_lots { (field(cx, "lot", t!(cx, "stock-lot")).value(found.lot.as_deref().unwrap_or_default())) }
+        @if is_delivery {
+            details open[cx.has("case")] {
+                summary { (t!(cx, "stock-by-case")) }
+                (field(cx, "case", t!(cx, "stock-case-units")).integer().hint(t!(cx, "stock-case-hint")))
+            }
+        }
+    })
+}
+
+/// Reads the posted [`fields`], and converts cases to units.
+pub(crate) fn read(cx: &Cx, item: &Item) -> Option<StockTaskLine> {
+    let quantity = cx.read_quantity("quantity", item.sold_by);
+    let lot = cx.has("lot").then(|| cx.read_text("lot", LOT_CHARS_MAX));
+    let units = cx
+        .has("case")
+        .then(|| cx.read_integer("case", 1, CASE_UNITS_MAX));
+    let units = units.flatten().unwrap_or(1);
+    let cost = cx.has("cost").then(|| {
+        cx.read(
+            "cost",
+            t!(cx, "form-bad-amount", example = cx.number("1.25")),
+            |text| {
+                let text = text.replace(&i18n::currency_symbol(cx.currency()), "");
+                UnitCost::parse(&cx.locale.parse_amount(text.trim())?, cx.currency())
+            },
+        )
+    });
+    let line = StockTaskLine {
+        item: item.id.clone(),
+        lot: lot.flatten(),
+        milli: quantity?.milli().saturating_mul(units),
+        cost: cost.flatten().map(|cost| cost.mul_ratio(1, units.into())),
+    };
+    (!cx.has_errors()).then_some(line)
+}
+
+/// Returns the field at which to show the lane's refusal of a line.
+pub(crate) fn refused_field(cx: &Cx) -> &'static str {
+    if cx.posted("lot").is_some() && !cx.has("lot") {
+        "lot"
+    } else {
+        "quantity"
+    }
+}
+
+/// Describes a line for a confirmation: `12 × Whole Milk`.
+pub(crate) fn describe(cx: &Cx, item: &Item, line: &StockTaskLine) -> String {
+    format!(
+        "{} × {}",
+        cx.quantity(Quantity::from_milli(line.milli, item.sold_by)),
+        item.description
+    )
+}

@@ -1,0 +1,211 @@
+//! The history of stock: every movement, and the value and shrinkage by day.
+
+use std::collections::BTreeMap;
+
+use catalog::ItemId;
+use maud::{Markup, html};
+use model::{BusinessDay, StockDayTotals, StoreId};
+use reports::{MovementCause, ReportFilter, ReportScope, RowRange, StockMovementRow};
+
+use super::{
+    RECENT_DAYS, amount, amount_cell, days_before, entry, item_name, quantity_cell, section, sum,
+};
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint};
+use crate::{Cx, PageResult, Permit, SiteRecords, t};
+
+/// Each cause, its value in a URL, and its message.
+const CAUSES: [(MovementCause, &str, &str); 8] = [
+    (MovementCause::Delivery, "delivery", "stock-delivery"),
+    (MovementCause::Count, "count", "stock-cause-count"),
+    (
+        MovementCause::Adjustment,
+        "adjustment",
+        "stock-cause-adjustment",
+    ),
+    (MovementCause::TransferIn, "in", "stock-cause-in"),
+    (MovementCause::TransferOut, "out", "stock-cause-out"),
+    (MovementCause::Import, "import", "stock-cause-import"),
+    (MovementCause::Sale, "sale", "stock-cause-sale"),
+    (MovementCause::Return, "return", "stock-cause-return"),
+];
+
+/// Returns the selected days, and the fields that select them.
+fn period(cx: &Cx) -> (BusinessDay, BusinessDay, Markup) {
+    let read = |name| cx.has(name).then(|| cx.read_day(name)).flatten();
+    let last = read("to").unwrap_or(cx.site.today);
+    let first = read("from")
+        .unwrap_or_else(|| days_before(last, RECENT_DAYS))
+        .min(last);
+    let fields = html! {
+        (field(cx, "from", t!(cx, "stock-from")).kind("date").value(first))
+        (field(cx, "to", t!(cx, "stock-to")).kind("date").value(last))
+    };
+    (first, last, fields)
+}
+
+pub(super) fn movements(cx: &Cx) -> PageResult {
+    let (records, (first, last, fields)) = (cx.records()?, period(cx));
+    let item = cx.has("item").then(|| ItemId::from(cx.param("item")));
+    let cause = CAUSES
+        .iter()
+        .find(|it| it.1 == cx.param("cause"))
+        .map(|it| it.0);
+    let (filter, (offset, limit)) = (ReportFilter::new(&cx.site.scope, first, last), cx.paging());
+    let (rows, stores) = cx.report(|db| {
+        let rows = reports::stock_movements(
+            db,
+            &filter,
+            item.as_ref(),
+            cause,
+            RowRange { offset, limit },
+        )?;
+        Ok((rows, reports::store_names(db, &cx.site.scope)?))
+    })?;
+    let offered = CAUSES
+        .iter()
+        .filter(|it| item.is_some() || !["sale", "return"].contains(&it.1));
+    let mut causes = vec![(String::new(), t!(cx, "stock-all"))];
+    causes.extend(offered.map(|it| (it.1.to_owned(), t!(cx, it.2))));
+    let fields = html! { (fields) (field(cx, "cause", t!(cx, "stock-cause")).select(causes).value(cx.param("cause"))) };
+    let body = html! {
+        section.card {
+            @if let Some(item) = &item {
+                .head { h2 { (item_name(&records, item)) } a href=(cx.url("/scan", &[("code", &item.0)])) { (t!(cx, "stock-open-item")) } }
+            }
+            .toolbar { (form::filters(cx, &["item"], fields)) }
+            (movement_table(cx, &records, &rows, &stores))
+        }
+        @if item.is_none() { p.soft { (t!(cx, "stock-movements-hint")) } }
+    };
+    section(cx, &records, body)
+}
+
+fn movement_table<'a>(
+    cx: &'a Cx,
+    records: &SiteRecords,
+    rows: &[StockMovementRow],
+    stores: &BTreeMap<StoreId, String>,
+) -> DataTable<'a> {
+    let has_stores = !matches!(cx.site.scope, ReportScope::Store(_));
+    let mut table = DataTable::new(cx, "movements", t!(cx, "stock-movements"))
+        .paged()
+        .column(t!(cx, "stock-item"))
+        .column(t!(cx, "stock-time"))
+        .optional()
+        .column(t!(cx, "stock-cause"))
+        .optional()
+        .column(t!(cx, "stock-reference"))
+        .optional()
+        .column(t!(
+            cx,
+            if has_stores {
+                "stock-store"
+            } else {
+                "stock-by"
+            }
+        ))
+        .optional()
+        .numeric(t!(cx, "stock-change"))
+        .numeric(t!(cx, "stock-on-hand"))
+        .optional();
+    if cx.may(Permit::Costs) {
+        table = table.numeric(t!(cx, "stock-value")).optional();
+    }
+    for row in rows {
+        let (item, at_ms) = (&row.item, row.source.at.unix_ms);
+        let cause = CAUSES
+            .iter()
+            .find(|it| it.0 == row.cause)
+            .map(|it| t!(cx, it.2))
+            .unwrap_or_default();
+        let reference = entry::describe_reason(cx, &row.reference);
+        let name = html! {
+            a href=(cx.here(&[("item", &item.0)])) { (item_name(records, item)) }
+            small.narrow-only { (cause) " · " (cx.when(at_ms)) @if !reference.is_empty() { " · " (reference) } }
+        };
+        let employee = records.employees.get(&row.source.by.as_str().into());
+        let by = employee.map_or(&row.source.by_name, |it| &it.name);
+        let store = stores.get(&row.source.store).filter(|_| has_stores);
+        let mut cells = vec![
+            DataCell::new(name, item_name(records, item)),
+            DataCell::time(cx, at_ms),
+            DataCell::text(cause),
+            DataCell::text(reference),
+            DataCell::text(store.unwrap_or(by)),
+            quantity_cell(cx, records, item, row.milli),
+            quantity_cell(cx, records, item, row.on_hand_milli),
+        ];
+        let value = row
+            .value
+            .map_or_else(|| amount_cell(cx, None), |value| DataCell::money(cx, value));
+        cells.extend(cx.may(Permit::Costs).then_some(value));
+        table.row(cells);
+    }
+    table
+}
+
+pub(super) fn value(cx: &Cx) -> PageResult {
+    let (first, last, fields) = period(cx);
+    let days = cx
+        .host
+        .stock_days(cx, ReportFilter::all_time(&cx.site.scope).first, last)?;
+    let mut table = DataTable::new(cx, "value", t!(cx, "stock-value"))
+        .paged()
+        .column(t!(cx, "stock-day"));
+    for title in [
+        "stock-received",
+        "stock-sold",
+        "stock-transfers",
+        "stock-other-changes",
+    ] {
+        table = table.numeric(t!(cx, title)).optional();
+    }
+    table = table
+        .numeric(t!(cx, "stock-shrinkage"))
+        .numeric(t!(cx, "stock-closing-value"));
+    let closing = sum(days.iter().map(|(_, totals)| totals.inventory_change()));
+    let (mut total, (offset, limit)) = (StockDayTotals::default(), cx.paging());
+    for (at, (day, totals)) in days
+        .iter()
+        .rev()
+        .take_while(|(day, _)| *day >= first)
+        .enumerate()
+    {
+        let amounts = [
+            totals.received,
+            totals.cost_of_sales,
+            totals.transferred_in.saturating_sub(totals.transferred_out),
+            totals.opening.saturating_sub(totals.cost_adjustments),
+            totals.shrinkage,
+            closing.saturating_sub(total.inventory_change()),
+        ];
+        total.add(totals);
+        if (offset..offset + limit).contains(&at) {
+            let url = cx.url(
+                "/stock/movements",
+                &[("from", &day.to_string()), ("to", &day.to_string())],
+            );
+            let mut cells = vec![DataCell::day(cx, *day).link(&url)];
+            cells.extend(amounts.map(|minor| amount_cell(cx, Some(minor))));
+            table.row(cells);
+        }
+    }
+    let figure = |label: String, minor| widgets::figure(&label, &cx.money(amount(cx, minor)), "");
+    let body = html! {
+        @if total.uncosted_lines > 0 { (widgets::notice(Tint::Info, &t!(cx, "stock-uncosted", count = total.uncosted_lines))) }
+        section.card {
+            .toolbar { (form::filters(cx, &[], fields)) }
+            .figures.roomy {
+                (figure(t!(cx, "stock-value-on", day = cx.short_date(last)), closing))
+                (figure(t!(cx, "stock-received"), total.received))
+                (figure(t!(cx, "stock-sold"), total.cost_of_sales))
+                (figure(t!(cx, "stock-shrinkage"), total.shrinkage))
+            }
+        }
+        section.card { (table) }
+        @if !matches!(cx.site.scope, ReportScope::Store(_)) { p.soft { (t!(cx, "stock-one-currency", currency = cx.currency())) } }
+    };
+    section(cx, &*cx.records()?, body)
+}

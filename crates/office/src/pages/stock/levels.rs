@@ -1,0 +1,210 @@
+//! The stock on hand, with the items that are running low, not selling or due for a recount.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use catalog::Item;
+use maud::{Markup, html};
+
+use super::{
+    ItemStock, SiteStock, amount, amount_cell, quantity_cell, read_ledger, section, start, sum,
+};
+use crate::pages::items;
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint};
+use crate::{Cx, PageResult, Permit, SiteRecords, form, t};
+
+const RECOUNTS_MAX: usize = 10_000;
+
+type Level<'a> = (&'a Item, ItemStock);
+
+fn is_dead((_, stock): &Level<'_>) -> bool {
+    stock.milli > Some(0) && stock.daily_milli == 0
+}
+
+/// Stands in for the items that stores created themselves, which a chain's catalog lacks, so that totals
+/// include them.
+fn unpublished(cx: &Cx, records: &SiteRecords, stock: &SiteStock) -> Vec<Item> {
+    let ids = stock
+        .items
+        .keys()
+        .filter(|id| cx.site.is_head_office && !records.items.contains_key(id));
+    let items = ids.map(|id| Item {
+        id: id.clone(),
+        description: id.0.clone(),
+        department: "".into(),
+        brand: None,
+        sold_by: money::Unit::Each,
+        price: amount(cx, 0),
+        price_excess: 0,
+        tax: "".into(),
+        age_min: None,
+        deposit: None,
+        codes: Vec::new(),
+        selling: Default::default(),
+        archived: false,
+    });
+    items.collect()
+}
+
+fn levels<'a>(records: &'a SiteRecords, more: &'a [Item], stock: &SiteStock) -> Vec<Level<'a>> {
+    let items = records.items.values().map(|item| &**item).chain(more);
+    let mut rows = Vec::from_iter(items.map(|item| (item, stock.of(&item.id))));
+    rows.retain(|(item, stock)| {
+        let is_stocked = stock
+            .milli
+            .is_some_and(|milli| milli != 0 || !item.archived);
+        is_stocked || stock.incoming_milli > 0 || stock.is_low(item)
+    });
+    rows
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let (records, stock) = (cx.records()?, cx.host.stock(cx)?);
+    let mut recounts = BTreeSet::new();
+    if !cx.site.is_head_office {
+        let listed = read_ledger(cx, |store| store.recounts(RECOUNTS_MAX))?;
+        recounts.extend(listed.into_iter().map(|(item, _)| item));
+    }
+    let unpublished = unpublished(cx, &records, &stock);
+    let mut rows = levels(&records, &unpublished, &stock);
+    let is_shown = |show: &str, row: &Level<'_>| match show {
+        "low" => row.1.is_low(row.0),
+        "dead" => is_dead(row),
+        "negative" => row.1.milli.is_some_and(|milli| milli < 0),
+        "recount" => recounts.contains(&row.0.id),
+        _ => true,
+    };
+    let tabs = [
+        ("", "stock-all"),
+        ("low", "stock-low"),
+        ("dead", "stock-dead"),
+        ("negative", "stock-negative"),
+        ("recount", "stock-recount"),
+    ];
+    let (show, summary) = (cx.param("show"), summary(cx, &rows));
+    let tabs = html! {
+        @for (key, label) in tabs {
+            @let count = rows.iter().filter(|row| is_shown(key, row)).count();
+            @if count > 0 || ["", "low", show].contains(&key) {
+                (widgets::tab(&cx.here(&[("show", key)]), &t!(cx, label), (!key.is_empty()).then_some(count), show == key))
+            }
+        }
+    };
+    rows.retain(|row| is_shown(show, row));
+    if cx.has("q") {
+        let found = items::search(cx, &records, cx.param("q"), records.items.len());
+        let found = BTreeSet::from_iter(found.iter().map(|item| &item.id));
+        rows.retain(|(item, _)| found.contains(&item.id) || item.id.0 == cx.param("q"));
+    }
+    if show == "dead" && cx.may(Permit::Costs) {
+        rows.sort_by_cached_key(|(_, stock)| Reverse(stock.value_minor()));
+    } else {
+        rows.sort_by_cached_key(|(_, stock)| stock.days_of_supply().unwrap_or(i64::MAX));
+    }
+    let body = html! {
+        (start::open_sheets(cx, &records)?)
+        (summary)
+        section.card {
+            .toolbar { (form::search(cx, &t!(cx, "scan-code"), &["show"])) .tabs { (tabs) } }
+            @if show == "dead" { p.pad.soft { (t!(cx, "stock-dead-hint")) } }
+            #results { (table(cx, &records, &rows)) }
+        }
+    };
+    section(cx, &records, body)
+}
+
+fn summary(cx: &Cx, rows: &[Level<'_>]) -> Markup {
+    let value = |is_included: fn(&Level<'_>) -> bool| {
+        let included = rows.iter().filter(|row| is_included(row));
+        cx.money(amount(
+            cx,
+            sum(included.filter_map(|row| row.1.value_minor())),
+        ))
+    };
+    let in_stock = || rows.iter().filter(|(_, stock)| stock.milli > Some(0));
+    let uncosted = in_stock().filter(|(_, stock)| stock.cost.is_none()).count();
+    html! {
+        @if cx.may(Permit::Costs) && !rows.is_empty() {
+            .card.figures.roomy {
+                (widgets::figure(&t!(cx, "stock-value-at-cost"), &value(|_| true), &cx.url("/stock/value", &[])))
+                (widgets::figure(&t!(cx, "stock-dead"), &value(is_dead), &cx.url("/stock", &[("show", "dead")])))
+                (widgets::figure(&t!(cx, "stock-items-in-stock"), &cx.number(in_stock().count()), ""))
+                (widgets::figure(&t!(cx, "stock-without-cost"), &cx.number(uncosted), &cx.url("/items", &[("tab", "no-cost")])))
+            }
+        }
+    }
+}
+
+fn table<'a>(cx: &'a Cx, records: &SiteRecords, rows: &[Level<'_>]) -> DataTable<'a> {
+    let empty = match cx.param("show") {
+        "low" => t!(cx, "stock-low-empty"),
+        "" if !cx.has("q") => t!(cx, "stock-empty"),
+        _ => t!(cx, "table-empty"),
+    };
+    let mut table = DataTable::new(cx, "stock", t!(cx, "stock-on-hand"))
+        .paged()
+        .when_empty(empty);
+    if cx.has("csv") {
+        table = table.column(t!(cx, "stock-item-number"));
+    }
+    table = table
+        .column(t!(cx, "stock-item"))
+        .numeric(t!(cx, "stock-on-hand"));
+    let titles = ["stock-supply", "stock-minimum", "stock-in-transit"].into_iter();
+    let titles = titles.chain((!cx.site.is_head_office).then_some("stock-reserved"));
+    for title in titles.chain(cx.may(Permit::Costs).then_some("stock-value")) {
+        table = table.numeric(t!(cx, title)).optional();
+    }
+    let (offset, limit) = cx.paging();
+    for (item, stock) in rows.iter().skip(offset).take(limit) {
+        let quantity = |milli: Option<i64>| {
+            milli
+                .map(|milli| quantity_cell(cx, records, &item.id, milli))
+                .unwrap_or_default()
+        };
+        let mut cells = Vec::from_iter(cx.has("csv").then(|| DataCell::text(&item.id)));
+        cells.extend([
+            if records.items.contains_key(&item.id) {
+                DataCell::new(items::item_cell(cx, records, item), &item.description)
+            } else {
+                DataCell::text(&item.id).note(&t!(cx, "stock-unpublished"))
+            },
+            on_hand_cell(cx, item, stock),
+            stock
+                .days_of_supply()
+                .map(|days| DataCell::number(cx, days))
+                .unwrap_or_default(),
+            quantity(item.selling.min_stock_milli),
+            quantity(Some(stock.incoming_milli).filter(|milli| *milli > 0)),
+        ]);
+        cells.extend(
+            (!cx.site.is_head_office)
+                .then(|| quantity(Some(stock.reserved_milli).filter(|milli| *milli > 0))),
+        );
+        cells.extend(
+            cx.may(Permit::Costs)
+                .then(|| amount_cell(cx, stock.value_minor())),
+        );
+        table.row(cells);
+    }
+    table
+}
+
+fn on_hand_cell(cx: &Cx, item: &Item, stock: &ItemStock) -> DataCell {
+    let milli = stock.milli.unwrap_or(0);
+    let quantity = if item.sold_by.is_measured() {
+        cx.quantity(money::Quantity::from_milli(milli, item.sold_by))
+    } else {
+        cx.number(model::format_milli(milli))
+    };
+    let shown = html! {
+        @if stock.is_low(item) { (widgets::tag(Tint::Warn, &t!(cx, "stock-low-tag"))) " " }
+        @if cx.param("show") == "recount" {
+            (quantity) " " a.btn.s href=(cx.url("/scan", &[("code", &item.id.0), ("do", "count")])) { (t!(cx, "stock-count")) }
+        } @else if cx.may(Permit::Reports) {
+            a.stock-level href=(cx.url("/stock/movements", &[("item", &item.id.0)])) { (quantity) }
+        } @else { (quantity) }
+    };
+    DataCell::new(shown, model::format_milli(milli))
+}

@@ -1,0 +1,184 @@
+//! A manager's review of a count before it is posted: its variances by value, and the items that nobody found.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use catalog::ItemId;
+use ledger::{Worksheet, WorksheetKind, WorksheetLine, WorksheetState};
+use maud::html;
+
+use super::{SiteStock, amount, amount_cell, name_cell, quantity_cell, read_ledger, sheets, sum};
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint};
+use crate::{Cx, OfficeResult, PageResult, SiteRecords, t};
+
+/// The number of lines that are compared in one snapshot of the ledger.
+const BATCH_LINES: usize = 200;
+
+struct Variance {
+    item: ItemId,
+    lot: Option<String>,
+    expected_milli: i64,
+    /// `None` if the item was not counted.
+    counted_milli: Option<i64>,
+}
+
+impl Variance {
+    fn milli(&self) -> i64 {
+        self.counted_milli
+            .unwrap_or(0)
+            .saturating_sub(self.expected_milli)
+    }
+
+    fn value_minor(&self, stock: &SiteStock) -> Option<i64> {
+        Some(stock.of(&self.item).cost?.value_minor(self.milli()))
+    }
+}
+
+/// Compares each line with the stock at the moment it was counted. Lines that a later count has replaced are
+/// left out.
+fn compare(cx: &Cx, lines: &[WorksheetLine]) -> OfficeResult<Vec<Variance>> {
+    let mut all = Vec::new();
+    for batch in lines.chunks(BATCH_LINES) {
+        let expected: Vec<_> = read_ledger(cx, |store| {
+            batch
+                .iter()
+                .map(|line| store.expected_milli(line))
+                .collect()
+        })?;
+        all.extend(batch.iter().zip(expected).filter_map(|(line, expected)| {
+            Some(Variance {
+                item: line.item.clone(),
+                lot: line.lot.clone(),
+                expected_milli: expected?,
+                counted_milli: Some(line.count.milli),
+            })
+        }));
+    }
+    Ok(all)
+}
+
+fn uncounted(
+    cx: &Cx,
+    records: &SiteRecords,
+    sheet: &Worksheet,
+    lines: &[WorksheetLine],
+) -> OfficeResult<Vec<Variance>> {
+    let counted = BTreeSet::from_iter(lines.iter().map(|line| (&line.item, line.lot.as_deref())));
+    let (stock, mut all) = (cx.host.stock(cx)?, Vec::new());
+    for item in records
+        .items
+        .values()
+        .filter(|item| sheet.kind.covers(item))
+    {
+        let mut places = vec![(None, stock.of(&item.id).milli.unwrap_or(0))];
+        if item.selling.by_lot {
+            let lots = read_ledger(cx, |store| store.lots(&item.id, usize::MAX))?;
+            places = lots
+                .into_iter()
+                .map(|(lot, milli)| (Some(lot), milli))
+                .collect();
+        }
+        places.retain(|(lot, milli)| *milli != 0 && !counted.contains(&(&item.id, lot.as_deref())));
+        all.extend(places.into_iter().map(|(lot, expected_milli)| Variance {
+            item: item.id.clone(),
+            lot,
+            expected_milli,
+            counted_milli: None,
+        }));
+    }
+    Ok(all)
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let (records, stock) = (cx.records()?, cx.host.stock(cx)?);
+    let (sheet, lines) = sheets::load(cx, &records)?;
+    let back = sheets::url(cx, &sheet.id);
+    if sheet.state != WorksheetState::Open || !sheet.kind.is_count() {
+        return cx.redirect(&back);
+    }
+    let lines = WorksheetLine::totals(lines);
+    let (counted, uncounted) = (
+        compare(cx, &lines)?,
+        uncounted(cx, &records, &sheet, &lines)?,
+    );
+    let value = |rows: &[Variance]| {
+        cx.money(amount(
+            cx,
+            sum(rows.iter().filter_map(|row| row.value_minor(&stock))),
+        ))
+    };
+    let (replaced, shows_uncounted) = (lines.len() - counted.len(), cx.has("uncounted"));
+    let differing = counted.iter().filter(|row| row.milli() != 0).count();
+    let fields = html! {
+        @if !uncounted.is_empty() {
+            (field(cx, "zero", t!(cx, "stock-zero", count = uncounted.len(), value = value(&uncounted))).checkbox(false))
+        }
+        .row.wrap { button.btn.go { (t!(cx, "stock-post-count")) } a.btn href=(back) { (t!(cx, "stock-keep-counting")) } }
+    };
+    let body = html! {
+        (widgets::missing(cx, cx.site.today, cx.site.today)?)
+        @if replaced > 0 { (widgets::notice(Tint::Info, &t!(cx, "stock-replaced", count = replaced))) }
+        section.card {
+            .figures {
+                (widgets::figure(&t!(cx, "stock-items-counted"), &cx.number(counted.len()), ""))
+                (widgets::figure(&t!(cx, "stock-differences"), &cx.number(differing), ""))
+                (widgets::figure(&t!(cx, "stock-value-at-cost"), &value(&counted), ""))
+            }
+            .pad { (form::post(&cx.url("/stock/post", &[("id", &sheet.id)]), fields)) }
+        }
+        section.card {
+            @if sheet.kind != WorksheetKind::ShelfCount {
+                .toolbar { .tabs {
+                    (widgets::tab(&cx.here(&[("uncounted", "")]), &t!(cx, "stock-counted"), Some(counted.len()), !shows_uncounted))
+                    (widgets::tab(&cx.here(&[("uncounted", "1")]), &t!(cx, "stock-uncounted"), Some(uncounted.len()), shows_uncounted))
+                } }
+            }
+            (table(cx, &records, &stock, if shows_uncounted { uncounted } else { counted }))
+        }
+        p.soft { (t!(cx, "stock-review-hint")) }
+    };
+    cx.page(&sheets::title(cx, &records, &sheet), html! {}, body)
+}
+
+fn table<'a>(
+    cx: &'a Cx,
+    records: &SiteRecords,
+    stock: &SiteStock,
+    mut rows: Vec<Variance>,
+) -> DataTable<'a> {
+    // A difference whose value is not known comes first, because it may be the largest.
+    rows.sort_by_cached_key(|row| {
+        Reverse((
+            row.milli() != 0,
+            row.value_minor(stock).map_or(u64::MAX, i64::unsigned_abs),
+        ))
+    });
+    let mut table = DataTable::new(cx, "variances", t!(cx, "stock-differences"))
+        .paged()
+        .column(t!(cx, "stock-item"))
+        .numeric(t!(cx, "stock-expected"))
+        .optional()
+        .numeric(t!(cx, "stock-counted"))
+        .optional()
+        .numeric(t!(cx, "stock-difference"))
+        .numeric(t!(cx, "stock-value"));
+    let (offset, limit) = cx.paging();
+    for row in rows.iter().skip(offset).take(limit) {
+        let quantity = |milli| quantity_cell(cx, records, &row.item, milli);
+        let recount = cx.url(
+            "/stock/sheet",
+            &[("id", cx.param("id")), ("code", &row.item.0), ("edit", "1")],
+        );
+        let counted: Option<DataCell> = row.counted_milli.map(quantity);
+        table.row(vec![
+            name_cell(records, &row.item, row.lot.as_deref()).link(&recount),
+            quantity(row.expected_milli),
+            counted.unwrap_or_default(),
+            quantity(row.milli()),
+            amount_cell(cx, row.value_minor(stock)),
+        ]);
+    }
+    table
+}

@@ -1,0 +1,303 @@
+//! One worksheet: scan an item, enter its quantity, and repeat. The page never shows the expected stock, so a
+//! count is blind.
+
+use std::cmp::Reverse;
+
+use ledger::{StockTask, Worksheet, WorksheetKind, WorksheetLine, WorksheetState};
+use maud::{Markup, html};
+use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
+use money::Quantity;
+
+use super::{
+    amount, amount_cell, confirm, cost_text, employee_name, entry, item_name, may, name_cell,
+    quantity_cell, read_ledger, sum,
+};
+use crate::form::{self, field};
+use crate::pages::scan::{self, FoundCode};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, Permit, SiteRecords, t};
+
+pub(super) fn url(cx: &Cx, id: &str) -> String {
+    cx.url("/stock/sheet", &[("id", id)])
+}
+
+pub(super) fn title(cx: &Cx, records: &SiteRecords, sheet: &Worksheet) -> String {
+    let (kind, part) = match &sheet.kind {
+        WorksheetKind::Delivery => ("stock-delivery", None),
+        WorksheetKind::ShelfCount => ("stock-cause-count", None),
+        WorksheetKind::FullCount(None) => {
+            ("stock-cause-count", Some(t!(cx, "stock-all-departments")))
+        }
+        WorksheetKind::FullCount(Some(id)) => (
+            "stock-cause-count",
+            records.departments.get(id).map(|it| it.name.clone()),
+        ),
+        WorksheetKind::Transfer(Request { .. }) => ("stock-request", None),
+        WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => ("stock-cause-out", None),
+        WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => ("stock-cause-in", None),
+    };
+    let mut parts = vec![t!(cx, kind), part.unwrap_or_default(), sheet.name.clone()];
+    parts.retain(|part| !part.is_empty());
+    parts.join(" · ")
+}
+
+/// Returns the worksheet that the parameter `id` names, and its lines, newest first.
+pub(super) fn load(
+    cx: &Cx,
+    records: &SiteRecords,
+) -> OfficeResult<(Worksheet, Vec<WorksheetLine>)> {
+    let id = cx.param("id");
+    let (sheet, mut lines) = read_ledger(cx, |store| {
+        Ok((store.worksheet(id)?, store.worksheet_lines(id)?))
+    })?;
+    let sheet = sheet.ok_or(OfficeError::NotFound)?;
+    if !may(cx, records, sheet.kind.permission()) {
+        return Err(OfficeError::Forbidden);
+    }
+    lines.retain(|line| !line.is_removed);
+    lines.sort_by_key(|line| Reverse(line.at.unix_ms));
+    Ok((sheet, lines))
+}
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    let (sheet, lines) = load(cx, &records)?;
+    let found = scan::find(cx, &records);
+    // Finishing now would drop the line that is being typed.
+    let can_finish = sheet.state == WorksheetState::Open && found.is_none();
+    let entry = match (sheet.state, found) {
+        (WorksheetState::Open, Some(found)) => line_form(cx, &records, &sheet, &lines, &found)?,
+        (WorksheetState::Open, None) => {
+            html! { (scan::scanner(cx, "id", true)) (scan::matches(cx, &records)) }
+        }
+        (WorksheetState::Posted, _) => widgets::notice(Tint::Good, &t!(cx, "stock-sheet-posted")),
+        (WorksheetState::Discarded, _) => {
+            widgets::notice(Tint::Info, &t!(cx, "stock-sheet-discarded"))
+        }
+    };
+    let total = sum(lines
+        .iter()
+        .filter_map(|line| Some(visible_cost(cx, line)?.value_minor(line.count.milli))));
+    let total = html! { @if total > 0 { b { (cx.money(amount(cx, total))) } } };
+    let list = html! { (table(cx, &records, &sheet, &lines)) };
+    let body = html! {
+        .worksheet {
+            .stack { (entry) }
+            .stack {
+                @if can_finish { (actions(cx, &sheet, lines.is_empty())) }
+                (widgets::card(&t!(cx, "stock-lines", count = lines.len()), total, list))
+            }
+        }
+    };
+    cx.page(&title(cx, &records, &sheet), html! {}, body)
+}
+
+/// People may always check the costs that they typed themselves.
+fn visible_cost(cx: &Cx, line: &WorksheetLine) -> Option<money::UnitCost> {
+    line.cost
+        .filter(|_| cx.may(Permit::Costs) || line.by.0 == cx.viewer.id)
+}
+
+fn line_form(
+    cx: &Cx,
+    records: &SiteRecords,
+    sheet: &Worksheet,
+    lines: &[WorksheetLine],
+    found: &FoundCode,
+) -> OfficeResult<Markup> {
+    let label = t!(
+        cx,
+        if sheet.kind.is_count() {
+            "stock-counted"
+        } else {
+            "stock-quantity"
+        }
+    );
+    let earlier = Vec::from_iter(lines.iter().filter(|line| line.item == found.item.id));
+    let entered = Quantity::from_milli(
+        sum(earlier.iter().map(|line| line.count.milli)),
+        found.item.sold_by,
+    );
+    let modes = vec![
+        ("add".to_owned(), t!(cx, "stock-mode-add")),
+        ("replace".to_owned(), t!(cx, "stock-mode-replace")),
+    ];
+    let is_prefilled = matches!(
+        sheet.kind,
+        WorksheetKind::Transfer(Fulfill { .. } | Receive { .. })
+    );
+    let mode = if is_prefilled || cx.has("edit") {
+        "replace"
+    } else {
+        "add"
+    };
+    let fields = html! {
+        (entry::fields(cx, found, label, sheet.kind == WorksheetKind::Delivery)?)
+        @if sheet.kind.is_count() { small { (t!(cx, "stock-count-everywhere")) } }
+        @if !earlier.is_empty() {
+            (field(cx, "mode", t!(cx, "stock-already-listed", quantity = cx.quantity(entered))).choice(modes).value(mode))
+        }
+        (form::buttons(cx, &t!(cx, "stock-add-line"), &url(cx, &sheet.id)))
+    };
+    Ok(
+        html! { section.card.pad.stack { (scan::heading(cx, records, &found.item)) (form::post(&cx.here(&[]), fields)) } },
+    )
+}
+
+fn actions(cx: &Cx, sheet: &Worksheet, is_empty: bool) -> Markup {
+    let link = |path| cx.url(path, &[("id", &sheet.id)]);
+    let label = match &sheet.kind {
+        WorksheetKind::Transfer(Fulfill { .. }) if is_empty => Some("stock-decline"),
+        WorksheetKind::Transfer(Receive { .. } | ReceiveNote { .. }) => Some("stock-post-delivery"),
+        _ if is_empty => None,
+        WorksheetKind::ShelfCount | WorksheetKind::FullCount(_) => None,
+        WorksheetKind::Delivery => Some("stock-post-delivery"),
+        WorksheetKind::Transfer(Request { .. }) => Some("stock-send-request"),
+        WorksheetKind::Transfer(Ship { .. } | Fulfill { .. }) => Some("stock-ship"),
+    };
+    html! {
+        .row.wrap {
+            @if let Some(label) = label {
+                (form::post(&link("/stock/post"), html! { button.btn.go { (t!(cx, label)) } }))
+            } @else if sheet.kind.is_count() && cx.may(Permit::Manage) && !is_empty {
+                a.btn.go href=(link("/stock/review")) { (t!(cx, "stock-review")) }
+            }
+            @if sheet.by.0 == cx.viewer.id || cx.may(Permit::Manage) {
+                (form::post(&link("/stock/discard"), html! { button.btn { (t!(cx, "stock-discard")) } }))
+            }
+        }
+        @if sheet.kind.is_count() && !cx.may(Permit::Manage) { p.soft { (t!(cx, "stock-manager-reviews")) } }
+        @if matches!(sheet.kind, WorksheetKind::Transfer(_)) { p.soft { (t!(cx, "stock-transfer-final")) } }
+    }
+}
+
+fn table<'a>(
+    cx: &'a Cx,
+    records: &SiteRecords,
+    sheet: &Worksheet,
+    lines: &[WorksheetLine],
+) -> DataTable<'a> {
+    let (is_open, is_delivery) = (
+        sheet.state == WorksheetState::Open,
+        sheet.kind == WorksheetKind::Delivery,
+    );
+    let mut table = DataTable::new(cx, "lines", title(cx, records, sheet))
+        .paged()
+        .when_empty(t!(cx, "stock-no-lines"))
+        .column(t!(cx, "stock-item"))
+        .numeric(t!(cx, "stock-quantity"));
+    if is_delivery {
+        table = table
+            .numeric(t!(cx, "stock-unit-cost"))
+            .optional()
+            .numeric(t!(cx, "stock-value"));
+    }
+    let (offset, limit) = cx.paging();
+    for line in lines.iter().skip(offset).take(limit) {
+        let mut name = name_cell(records, &line.item, line.lot.as_deref());
+        if is_open && !cx.has("csv") {
+            let label = t!(cx, "stock-remove", item = item_name(records, &line.item));
+            let remove = html! { button.btn.s aria-label=(label) { (widgets::icon(Icon::X)) } };
+            let shown = html! {
+                .row.sheet-line {
+                    (form::post(&cx.url("/stock/remove", &[("id", &sheet.id), ("line", &line.id)]), remove))
+                    .grow {
+                        a href=(cx.here(&[("code", &line.item.0), ("edit", "1")])) { (item_name(records, &line.item)) }
+                        small { @if let Some(lot) = &line.lot { (lot) " · " } (employee_name(records, &line.by)) " · " (cx.when(line.at.unix_ms)) }
+                    }
+                }
+            };
+            name = DataCell::new(shown, "");
+        }
+        let mut cells = vec![
+            name,
+            quantity_cell(cx, records, &line.item, line.count.milli),
+        ];
+        if is_delivery {
+            let cost = visible_cost(cx, line);
+            cells.push(
+                cost.map(|cost| DataCell::new(html! { (cost_text(cx, cost)) }, cost))
+                    .unwrap_or_default(),
+            );
+            cells.push(amount_cell(
+                cx,
+                cost.map(|cost| cost.value_minor(line.count.milli)),
+            ));
+        }
+        table.row(cells);
+    }
+    table
+}
+
+pub(super) fn add(cx: &Cx) -> PageResult {
+    let item = scan::find(cx, &cx.records()?)
+        .ok_or(OfficeError::NotFound)?
+        .item;
+    let Some(mut line) = entry::read(cx, &item) else {
+        return page(cx);
+    };
+    if cx.has("mode") && line.cost.is_none() {
+        // Correcting a quantity keeps the cost that was entered before.
+        let earlier = load(cx, &*cx.records()?)?.1.into_iter();
+        line.cost = earlier
+            .filter(|it| it.item == item.id)
+            .find_map(|it| it.cost);
+    }
+    let (id, message) = (
+        cx.param("id"),
+        t!(
+            cx,
+            "stock-line-added",
+            line = entry::describe(cx, &item, &line)
+        ),
+    );
+    let task = StockTask::Add {
+        sheet: id.to_owned(),
+        line,
+        replaces: cx.param("mode") == "replace",
+    };
+    match cx.attempt(entry::refused_field(cx), cx.host.perform(cx, task))? {
+        Some(done) => confirm(cx, &url(cx, id), &message, &done),
+        None => page(cx),
+    }
+}
+
+pub(super) fn remove(cx: &Cx) -> PageResult {
+    let (id, line) = (cx.param("id"), cx.param("line").to_owned());
+    let done = cx.host.perform(
+        cx,
+        StockTask::SetRemoved {
+            sheet: id.to_owned(),
+            line,
+            is_removed: true,
+        },
+    )?;
+    confirm(cx, &url(cx, id), &t!(cx, "stock-line-removed"), &done)
+}
+
+pub(super) fn discard(cx: &Cx) -> PageResult {
+    let done = cx.host.perform(
+        cx,
+        StockTask::SetDiscarded {
+            sheet: cx.param("id").to_owned(),
+            is_discarded: true,
+        },
+    )?;
+    confirm(cx, "/stock", &t!(cx, "stock-sheet-discarded"), &done)
+}
+
+pub(super) fn post(cx: &Cx) -> PageResult {
+    let (sheet, _) = load(cx, &*cx.records()?)?;
+    let done = cx.host.perform(
+        cx,
+        StockTask::Post {
+            sheet: sheet.id,
+            zeroes_uncounted: cx.has("zero"),
+        },
+    )?;
+    match sheet.kind {
+        WorksheetKind::Transfer(_) => cx.done("/stock/transfers", &t!(cx, "stock-transfer-saved")),
+        _ => confirm(cx, "/stock", &t!(cx, "stock-updated"), &done),
+    }
+}

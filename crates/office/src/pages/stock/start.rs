@@ -1,0 +1,160 @@
+//! Starts deliveries and counts, and lists their worksheets.
+
+use std::cmp::Reverse;
+
+use catalog::{DepartmentId, Permission};
+use ledger::{StockTask, Worksheet, WorksheetKind, WorksheetState};
+use maud::{Markup, html};
+
+use super::{departments, employee_name, may, read_ledger, sheets};
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{self, Tint};
+use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, SiteRecords, t};
+
+const NAME_CHARS_MAX: usize = 60;
+const OPEN_SHEETS_SHOWN: usize = 20;
+
+/// Returns the worksheets that the viewer may work on, newest first.
+pub(super) fn all_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Vec<Worksheet>> {
+    if cx.site.is_head_office {
+        return Ok(Vec::new());
+    }
+    let mut sheets = read_ledger(cx, |store| store.worksheets())?;
+    sheets.retain(|sheet| may(cx, records, sheet.kind.permission()));
+    sheets.sort_by_key(|sheet| Reverse(sheet.at.unix_ms));
+    Ok(sheets)
+}
+
+/// Lists the unfinished worksheets, so that others can join them.
+pub(super) fn open_sheets(cx: &Cx, records: &SiteRecords) -> OfficeResult<Markup> {
+    let mut open = all_sheets(cx, records)?;
+    open.retain(|sheet| sheet.state == WorksheetState::Open);
+    let rows = html! {
+        .list {
+            @for sheet in open.iter().take(OPEN_SHEETS_SHOWN) {
+                @let mark = widgets::mark(Tint::Info, if sheet.kind.is_count() { Icon::ClipboardList } else { Icon::Truck });
+                @let note = format!("{} · {}", employee_name(records, &sheet.by), cx.when(sheet.at.unix_ms));
+                (widgets::list_row(&sheets::url(cx, &sheet.id), mark, &sheets::title(cx, records, sheet), &note, html! {}))
+            }
+        }
+    };
+    Ok(
+        html! { @if !open.is_empty() { (widgets::card(&t!(cx, "stock-in-progress"), html! {}, rows)) } },
+    )
+}
+
+fn start_page(cx: &Cx, title: &str, permission: Permission, fields: Markup) -> PageResult {
+    if cx.site.is_head_office {
+        return cx.page(
+            title,
+            html! {},
+            widgets::notice(Tint::Info, &t!(cx, "stock-in-store")),
+        );
+    }
+    let records = cx.records()?;
+    if !may(cx, &records, permission) {
+        return Err(OfficeError::Forbidden);
+    }
+    let mut past = all_sheets(cx, &records)?;
+    past.retain(|sheet| {
+        sheet.kind.permission() == permission && sheet.state == WorksheetState::Posted
+    });
+    let mut table = DataTable::new(cx, "finished", t!(cx, "stock-finished"))
+        .paged()
+        .column(t!(cx, "stock-reference"))
+        .column(t!(cx, "stock-by"))
+        .optional()
+        .column(t!(cx, "stock-time"));
+    let (offset, limit) = cx.paging();
+    for sheet in past.iter().skip(offset).take(limit) {
+        table.row(vec![
+            DataCell::text(sheets::title(cx, &records, sheet)).link(&sheets::url(cx, &sheet.id)),
+            DataCell::text(employee_name(&records, &sheet.by)),
+            DataCell::time(cx, sheet.at.unix_ms),
+        ]);
+    }
+    let fields = html! { (fields) (form::buttons(cx, &t!(cx, "stock-start"), "")) };
+    let body = html! {
+        (open_sheets(cx, &records)?)
+        .card.pad { (form::post(&cx.url(&cx.path, &[]), fields)) }
+        @if !past.is_empty() { (widgets::card(&t!(cx, "stock-finished"), html! {}, html! { (table) })) }
+    };
+    cx.page(title, html! {}, body)
+}
+
+pub(super) fn delivery_page(cx: &Cx) -> PageResult {
+    let fields = html! {
+        p { (t!(cx, "stock-receive-hint")) }
+        (field(cx, "name", t!(cx, "stock-delivery-name")).hint(t!(cx, "stock-optional")))
+    };
+    start_page(
+        cx,
+        &t!(cx, "stock-receive-title"),
+        Permission::ReceiveStock,
+        fields,
+    )
+}
+
+pub(super) fn count_page(cx: &Cx) -> PageResult {
+    let mut choices = vec![("shelf".to_owned(), t!(cx, "stock-count-shelf"))];
+    choices.extend(
+        departments(cx, &*cx.records()?)
+            .into_iter()
+            .map(|(id, name)| (format!("all:{id}"), name)),
+    );
+    let fields = html! {
+        p { (t!(cx, "stock-count-hint")) }
+        (field(cx, "covers", t!(cx, "stock-count-covers")).select(choices))
+        (field(cx, "name", t!(cx, "stock-count-name")).hint(t!(cx, "stock-count-name-hint")))
+    };
+    start_page(
+        cx,
+        &t!(cx, "stock-count-title"),
+        Permission::CountStock,
+        fields,
+    )
+}
+
+pub(super) fn delivery(cx: &Cx) -> PageResult {
+    start(cx, WorksheetKind::Delivery, read_name(cx), delivery_page)
+}
+
+pub(super) fn count(cx: &Cx) -> PageResult {
+    let kind = match cx.param("covers").strip_prefix("all:") {
+        None => WorksheetKind::ShelfCount,
+        Some("") => WorksheetKind::FullCount(None),
+        Some(id)
+            if cx
+                .records()?
+                .departments
+                .contains_key(&DepartmentId::from(id)) =>
+        {
+            WorksheetKind::FullCount(Some(id.into()))
+        }
+        Some(_) => return Err(OfficeError::NotFound),
+    };
+    start(cx, kind, read_name(cx), count_page)
+}
+
+fn read_name(cx: &Cx) -> String {
+    let name = cx.has("name").then(|| cx.read_text("name", NAME_CHARS_MAX));
+    name.flatten().unwrap_or_default()
+}
+
+/// Starts a worksheet and opens it, or shows `page` again with the errors.
+pub(super) fn start(
+    cx: &Cx,
+    kind: WorksheetKind,
+    name: String,
+    page: fn(&Cx) -> PageResult,
+) -> PageResult {
+    if cx.has_errors() {
+        return page(cx);
+    }
+    let done = cx.attempt("name", cx.host.perform(cx, StockTask::Start { kind, name }))?;
+    match done.and_then(|done| done.sheet) {
+        Some(id) => cx.redirect(&sheets::url(cx, &id)),
+        None => page(cx),
+    }
+}

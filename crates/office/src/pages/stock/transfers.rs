@@ -1,0 +1,133 @@
+//! The open transfers between stores. Each step is entered on a worksheet.
+
+use catalog::{ItemId, Permission};
+use ledger::{WorksheetKind, WorksheetState};
+use maud::{Markup, html};
+use model::{StockTransfer, StockTransferAction, StockTransferStage};
+use reports::ReportScope;
+
+use super::{item_name, may, read_ledger, section, sheets, start};
+use crate::form::{self, field};
+use crate::table::{DataCell, DataTable};
+use crate::{Cx, OfficeError, PageReply, PageResult, SiteRecords, t, widgets};
+
+pub(super) fn page(cx: &Cx) -> PageResult {
+    let (records, list) = (cx.records()?, cx.host.stock_transfers(cx)?);
+    let mut open = Vec::from_iter(list.incoming.iter().chain(&list.outgoing));
+    open.sort_by_key(|it| &it.number);
+    open.dedup();
+    let mut table = DataTable::new(cx, "transfers", t!(cx, "stock-transfers"))
+        .paged()
+        .when_empty(t!(cx, "stock-no-transfers"))
+        .column(t!(cx, "stock-reference"))
+        .column(t!(cx, "stock-store"))
+        .optional()
+        .column(t!(cx, "stock-status"));
+    let (offset, limit) = cx.paging();
+    for transfer in open.into_iter().skip(offset).take(limit) {
+        table.row(cells(cx, &records, transfer));
+    }
+    let stores = Vec::from_iter(
+        list.stores
+            .iter()
+            .map(|it| (it.store.to_string(), it.name.clone())),
+    );
+    let directions = vec![
+        ("ship".to_owned(), t!(cx, "stock-send-items")),
+        ("request".to_owned(), t!(cx, "stock-request-items")),
+    ];
+    let fields = html! {
+        (field(cx, "direction", t!(cx, "stock-cause")).choice(directions).value("ship"))
+        (field(cx, "store", t!(cx, "stock-store")).select(stores))
+        (form::buttons(cx, &t!(cx, "stock-start"), ""))
+    };
+    let body = html! {
+        (start::open_sheets(cx, &records)?)
+        section.card { (table) }
+        @if may(cx, &records, Permission::TransferStock) {
+            (widgets::card(&t!(cx, "stock-new-transfer"), html! {}, html! {
+                .pad { @if list.stores.is_empty() { p { (t!(cx, "stock-no-stores")) } } @else { (form::post("/stock/transfers", fields)) } }
+            }))
+        }
+    };
+    section(cx, &records, body)
+}
+
+fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCell> {
+    let is_shipped = transfer.stage() == StockTransferStage::Shipped;
+    let is_sender = cx.site.scope == ReportScope::Store(transfer.from.store);
+    let link = |path| cx.url(path, &[("number", &transfer.number)]);
+    let action = match (is_sender, is_shipped) {
+        _ if !may(cx, records, Permission::TransferStock) => Markup::default(),
+        (true, false) => form::action(cx, &link("/stock/transfers"), &t!(cx, "stock-send-items")),
+        (false, true) => form::action(cx, &link("/stock/transfers"), &t!(cx, "stock-receive")),
+        (true, true) => {
+            html! { a.btn.s href=(link("/stock/delivery-note")) { (t!(cx, "stock-delivery-note")) } }
+        }
+        (false, false) => Markup::default(),
+    };
+    let route = format!("{} – {}", transfer.from.name, transfer.to.name);
+    let lines = html! {
+        details {
+            summary { (transfer.number) }
+            @for line in transfer.lines() { small { (cx.quantity(line.quantity)) " × " (item_name(records, &line.item)) } }
+        }
+        small.narrow-only { (route) }
+    };
+    let status = t!(
+        cx,
+        if is_shipped {
+            "stock-in-transit"
+        } else {
+            "stock-requested"
+        }
+    );
+    vec![
+        DataCell::new(lines, &transfer.number),
+        DataCell::text(route),
+        DataCell::new(html! { .row.wrap.between { (status) (action) } }, &status),
+    ]
+}
+
+pub(super) fn start(cx: &Cx) -> PageResult {
+    let (list, number) = (cx.host.stock_transfers(cx)?, cx.param("number").to_owned());
+    let store = cx.param("store").to_owned();
+    let (action, partner) = if let Some(asked) = list.outgoing.iter().find(|it| it.number == number)
+    {
+        (StockTransferAction::Fulfill { number }, &asked.to)
+    } else if let Some(sent) = list.incoming.iter().find(|it| it.number == number) {
+        (StockTransferAction::Receive { number }, &sent.from)
+    } else {
+        let partner = list.stores.iter().find(|it| it.store.to_string() == store);
+        let action = match cx.param("direction") {
+            "request" => StockTransferAction::Request { from: store },
+            _ => StockTransferAction::Ship { to: store },
+        };
+        (action, partner.ok_or(OfficeError::NotFound)?)
+    };
+    let kind = WorksheetKind::Transfer(action);
+    let mut started = start::all_sheets(cx, &*cx.records()?)?.into_iter();
+    match started.find(|it| it.kind == kind && it.state == WorksheetState::Open) {
+        Some(sheet) => cx.redirect(&sheets::url(cx, &sheet.id)),
+        None => start::start(cx, kind, partner.name.clone(), page),
+    }
+}
+
+pub(super) fn delivery_note(cx: &Cx) -> PageResult {
+    let records = cx.records()?;
+    if !may(cx, &records, Permission::TransferStock) {
+        return Err(OfficeError::Forbidden);
+    }
+    let transfer = read_ledger(cx, |store| store.stock_transfer(cx.param("number")))?;
+    let transfer = transfer
+        .filter(|it| !it.shipped_lines().is_empty())
+        .ok_or(OfficeError::NotFound)?;
+    let describe = |id: &ItemId| item_name(&records, id).to_owned();
+    let document = devices::delivery_note_document(&transfer, &describe, cx.locale);
+    let name = format!("{}.pdf", transfer.number);
+    Ok(PageReply::download(
+        &name,
+        "application/pdf",
+        devices::pdf::render(&document, &name),
+    ))
+}

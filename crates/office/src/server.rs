@@ -1,0 +1,340 @@
+//! Turns HTTP requests into calls of pages, after the checks that every page needs.
+//!
+//! - The `Host` header must name this server, which defeats DNS rebinding.
+//! - A `POST` must carry this server's own `Origin`, which defeats cross-site request forgery.
+//! - The content security policy allows no inline script, and nothing from another origin.
+//! - Only a user who may use a route can send it a large body.
+
+use std::collections::BTreeMap;
+use std::convert::Infallible;
+use std::net::{IpAddr, Ipv4Addr};
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::body::{Body, Bytes};
+use axum::extract::{Request, State};
+use axum::http::request::Parts;
+use axum::http::uri::Authority;
+use axum::http::{HeaderMap, HeaderValue, Method, StatusCode};
+use axum::response::Response;
+use i18n::{Language, Locale};
+use tokio::sync::Semaphore;
+
+use crate::cx::{cookie, find, header};
+use crate::{
+    ClientInfo, Cx, OfficeError, OfficeHost, OfficeResult, PageReply, PageResult, Permit,
+    UploadedFile, assets, layout, pages, t,
+};
+
+/// The number of pages that are rendered at once. Requests without a session have their own, smaller limit,
+/// so that they cannot crowd out signed-in users.
+const RENDERS_MAX: usize = 8;
+const ANONYMOUS_RENDERS_MAX: usize = 4;
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(30);
+const BODY_TIMEOUT: Duration = Duration::from_secs(120);
+const PUBLIC_BODY_TIMEOUT: Duration = Duration::from_secs(10);
+/// The largest body from a user who may edit, which is enough for a large catalog.
+const EDITOR_BODY_BYTES_MAX: usize = 32 << 20;
+const BODY_BYTES_MAX: usize = 1 << 20;
+const PUBLIC_BODY_BYTES_MAX: usize = 16 << 10;
+const FIELDS_MAX: usize = 20_000;
+
+const DEFAULT_HEADERS: [(&str, &str); 5] = [
+    (
+        "content-security-policy",
+        "default-src 'self'; img-src 'self' data: blob:; object-src 'none'; base-uri 'none'; \
+         form-action 'self'; frame-ancestors 'none'",
+    ),
+    ("x-content-type-options", "nosniff"),
+    ("referrer-policy", "same-origin"),
+    ("cross-origin-resource-policy", "same-origin"),
+    ("cache-control", "no-store"),
+];
+
+/// A page with its method, its path and the permit that it requires.
+#[derive(Clone, Copy)]
+pub struct PageRoute {
+    is_post: bool,
+    path: &'static str,
+    permit: Permit,
+    page: fn(&Cx) -> PageResult,
+}
+
+impl PageRoute {
+    pub fn get(path: &'static str, permit: Permit, page: fn(&Cx) -> PageResult) -> PageRoute {
+        PageRoute {
+            is_post: false,
+            path,
+            permit,
+            page,
+        }
+    }
+
+    pub fn post(path: &'static str, permit: Permit, page: fn(&Cx) -> PageResult) -> PageRoute {
+        PageRoute {
+            is_post: true,
+            ..PageRoute::get(path, permit, page)
+        }
+    }
+}
+
+struct Server {
+    host: Arc<dyn OfficeHost>,
+    routes: BTreeMap<(bool, &'static str), PageRoute>,
+    renders: Arc<Semaphore>,
+    anonymous_renders: Arc<Semaphore>,
+}
+
+/// Returns a router whose fallback serves all of a host's pages.
+pub fn router(host: Arc<dyn OfficeHost>) -> axum::Router {
+    let routes = [pages::routes(), layout::routes(), host.routes()].concat();
+    let server = Server {
+        host,
+        routes: routes
+            .into_iter()
+            .map(|it| ((it.is_post, it.path), it))
+            .collect(),
+        renders: Arc::new(Semaphore::new(RENDERS_MAX)),
+        anonymous_renders: Arc::new(Semaphore::new(ANONYMOUS_RENDERS_MAX)),
+    };
+    axum::Router::new()
+        .fallback(handle)
+        .with_state(Arc::new(server))
+}
+
+async fn handle(State(server): State<Arc<Server>>, request: Request) -> Response {
+    let language = preferred_language(request.headers()).unwrap_or_default();
+    let is_htmx = request.headers().contains_key("hx-request");
+    let reply = server.answer(request).await;
+    let reply = reply.unwrap_or_else(|error| layout::bare_error(language, is_htmx, &error));
+    let mut response = Response::new(Body::from(reply.body));
+    *response.status_mut() = StatusCode::from_u16(reply.status).unwrap_or_default();
+    let headers = response.headers_mut();
+    for (name, value) in reply.headers {
+        if let Ok(value) = HeaderValue::try_from(value) {
+            headers.append(name, value);
+        }
+    }
+    for (name, value) in DEFAULT_HEADERS {
+        headers
+            .entry(name)
+            .or_insert(HeaderValue::from_static(value));
+    }
+    response
+}
+
+impl Server {
+    async fn answer(&self, request: Request) -> PageResult {
+        let (parts, body) = request.into_parts();
+        if let Some(reply) = assets::find(parts.uri.path()) {
+            return Ok(reply);
+        }
+        let host = self.host.clone();
+        let admit = move || match refusal(&parts, &|name| host.has_name(name)) {
+            Some((status, text)) => {
+                Ok(Err(PageReply::bytes("text/plain", text).with_status(status)))
+            }
+            None if parts.uri.path() == "/ping" => Ok(Err(PageReply::bytes("text/plain", ""))),
+            None => context(host, parts).map(Ok),
+        };
+        let mut cx = match run_blocking(&self.renders, admit).await? {
+            Ok(cx) => cx,
+            Err(reply) => return Ok(reply),
+        };
+        let route = self.routes.get(&(cx.is_post, cx.path.as_str())).copied();
+        if cx.is_post && route.is_some_and(|route| cx.may(route.permit)) {
+            read_form(&mut cx, body).await?;
+        }
+        let limit = if cx.may(Permit::View) {
+            &self.renders
+        } else {
+            &self.anonymous_renders
+        };
+        let render = move || dispatch(&cx, route).or_else(|error| layout::error_page(&cx, &error));
+        run_blocking(limit, render).await
+    }
+}
+
+async fn run_blocking<T: Send + 'static>(
+    limit: &Arc<Semaphore>,
+    work: impl FnOnce() -> OfficeResult<T> + Send + 'static,
+) -> OfficeResult<T> {
+    let turn = tokio::time::timeout(QUEUE_TIMEOUT, limit.clone().acquire_owned()).await;
+    let turn = turn.map_err(OfficeError::unavailable)?;
+    // The work holds the permit, because it continues even if the client disconnects.
+    let task = tokio::task::spawn_blocking(move || (ledger::contain_panic(work), turn).0);
+    // A bug in a page fails that request, instead of restarting head office.
+    let result = task.await.map_err(OfficeError::unavailable)?;
+    result.ok_or_else(|| OfficeError::unavailable("the page panicked"))?
+}
+
+/// Returns the status and the reason if a request must not reach any page.
+fn refusal(parts: &Parts, has_name: &dyn Fn(&str) -> bool) -> Option<(u16, &'static str)> {
+    let authority = header(&parts.headers, "host").unwrap_or_default();
+    let is_known = authority.parse::<Authority>().is_ok_and(|authority| {
+        let name = authority.host().trim_matches(['[', ']']).to_lowercase();
+        name == "localhost" || name.parse::<IpAddr>().is_ok() || has_name(&name)
+    });
+    if !is_known {
+        return Some((
+            421,
+            "This server does not answer to that name. Use its own name or address.",
+        ));
+    }
+    if [Method::GET, Method::HEAD].contains(&parts.method) {
+        return None;
+    }
+    if parts.method != Method::POST {
+        return Some((405, "Pages accept only GET and POST."));
+    }
+    let origin = header(&parts.headers, "origin").and_then(|it| it.split_once("://"));
+    let is_same_origin = origin.is_some_and(|(_, origin)| origin == authority)
+        && header(&parts.headers, "sec-fetch-site")
+            .is_none_or(|it| ["same-origin", "none"].contains(&it));
+    (!is_same_origin).then_some((
+        403,
+        "This form came from another site. Nothing was changed.",
+    ))
+}
+
+fn context(host: Arc<dyn OfficeHost>, parts: Parts) -> OfficeResult<Cx> {
+    let query = parse_pairs(parts.uri.query().unwrap_or_default().as_bytes());
+    let viewer = match cookie(&parts.headers, &host.cookie_name()) {
+        Some(token) => host.authenticate(token)?,
+        None => None,
+    };
+    let scope = find(&query, "scope").filter(|scope| viewer.is_some() && !scope.is_empty());
+    let site = host.site(viewer.as_ref(), scope)?;
+    let language = preferred_language(&parts.headers).unwrap_or(site.settings.language);
+    let unknown = ClientInfo {
+        address: Ipv4Addr::UNSPECIFIED.into(),
+        is_tls: false,
+    };
+    Ok(Cx {
+        host,
+        viewer: viewer.unwrap_or_default(),
+        locale: Locale::new(language, site.settings.country),
+        site,
+        client: parts.extensions.get().copied().unwrap_or(unknown),
+        path: parts.uri.path().to_owned(),
+        is_post: parts.method == Method::POST,
+        query,
+        fields: Vec::new(),
+        files: Vec::new(),
+        headers: parts.headers,
+        errors: Default::default(),
+        export: Default::default(),
+        loaded: Default::default(),
+    })
+}
+
+/// Returns the language that the user chose, or else the browser's first supported language.
+fn preferred_language(headers: &HeaderMap) -> Option<Language> {
+    let accepted = header(headers, "accept-language").unwrap_or_default();
+    let chosen = cookie(headers, layout::LANGUAGE_COOKIE);
+    chosen
+        .into_iter()
+        .chain(accepted.split(','))
+        .find_map(|tag| {
+            let code = tag.trim().split(['-', ';']).next()?;
+            Language::ALL.into_iter().find(|it| it.code() == code)
+        })
+}
+
+fn parse_pairs(encoded: &[u8]) -> Vec<(String, String)> {
+    let pairs = form_urlencoded::parse(encoded).into_owned();
+    pairs.take(FIELDS_MAX + 1).collect()
+}
+
+async fn read_form(cx: &mut Cx, body: Body) -> OfficeResult<()> {
+    let (bytes_max, timeout) = if cx.may(Permit::Edit) {
+        (EDITOR_BODY_BYTES_MAX, BODY_TIMEOUT)
+    } else if cx.may(Permit::View) {
+        (BODY_BYTES_MAX, BODY_TIMEOUT)
+    } else {
+        (PUBLIC_BODY_BYTES_MAX, PUBLIC_BODY_TIMEOUT)
+    };
+    let too_large = OfficeError::Invalid(t!(cx, "error-too-large", count = bytes_max >> 10));
+    let bytes = tokio::time::timeout(timeout, axum::body::to_bytes(body, bytes_max)).await;
+    let Ok(bytes) = bytes.map_err(OfficeError::unavailable)? else {
+        return Err(too_large);
+    };
+    match multer::parse_boundary(cx.header("content-type").unwrap_or_default()) {
+        Ok(boundary) => read_multipart(cx, bytes, boundary)
+            .await
+            .map_err(OfficeError::invalid)?,
+        Err(_) => cx.fields = parse_pairs(&bytes),
+    }
+    if cx.fields.len() > FIELDS_MAX {
+        return Err(too_large);
+    }
+    Ok(())
+}
+
+async fn read_multipart(cx: &mut Cx, bytes: Bytes, boundary: String) -> multer::Result<()> {
+    let stream = futures::stream::iter([Ok::<_, Infallible>(bytes)]);
+    let mut parts = multer::Multipart::new(stream, boundary);
+    while let Some(part) = parts.next_field().await? {
+        let field = part.name().unwrap_or_default().to_owned();
+        match part.file_name().map(str::to_owned) {
+            // Browsers send a file without a name if none was chosen.
+            Some(name) if name.is_empty() => {}
+            Some(name) => {
+                let bytes = part.bytes().await?.into();
+                cx.files.push(UploadedFile { field, name, bytes });
+            }
+            None => cx.fields.push((field, part.text().await?)),
+        }
+    }
+    Ok(())
+}
+
+fn dispatch(cx: &Cx, route: Option<PageRoute>) -> PageResult {
+    let route = route.ok_or(OfficeError::NotFound)?;
+    if cx.may(route.permit) {
+        let reply = (route.page)(cx)?;
+        cx.export.take().unwrap_or(Ok(reply))
+    } else if !cx.may(Permit::View) {
+        let back = if cx.is_post || cx.path == "/" {
+            String::new()
+        } else {
+            cx.here(&[])
+        };
+        cx.redirect(&cx.url("/sign-in", &[("back", &back), ("scope", "")]))
+    } else if cx.path == "/" {
+        // A clerk may not see sales, and starts with the scanner instead.
+        cx.redirect(&cx.url("/scan", &[]))
+    } else {
+        Err(OfficeError::Forbidden)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn foreign_names_and_origins_are_refused() {
+        for (method, host, origin, expected) in [
+            ("GET", "store.local:8443", "", None),
+            ("GET", "[::1]:80", "", None),
+            ("GET", "evil.test", "", Some(421)),
+            ("GET", "127.0.0.1.evil.test", "", Some(421)),
+            ("GET", "", "", Some(421)),
+            ("POST", "localhost:1", "http://localhost:1", None),
+            ("POST", "localhost:1", "http://localhost:2", Some(403)),
+            ("POST", "localhost:1", "null", Some(403)),
+            ("POST", "localhost:1", "", Some(403)),
+            ("PUT", "localhost:1", "http://localhost:1", Some(405)),
+        ] {
+            let request = Request::builder().method(method).header("host", host);
+            let (parts, ()) = request
+                .header("origin", origin)
+                .body(())
+                .unwrap()
+                .into_parts();
+            let status = refusal(&parts, &|name| name == "store.local").map(|it| it.0);
+            assert_eq!(status, expected, "{method} {host} {origin}");
+        }
+    }
+}

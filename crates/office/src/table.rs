@@ -1,0 +1,264 @@
+//! Tables that render as HTML and export as CSV.
+//!
+//! A page that renders a [`DataTable`] needs no code for the export. The table links to the same page with the
+//! parameter `csv`, and the server then answers with the table's rows instead of the page.
+
+use std::fmt::Display;
+
+use maud::{Markup, Render, html};
+use model::BusinessDay;
+use money::{Money, Quantity};
+use reports::accounting::escape_formula;
+
+use crate::format::percentage;
+use crate::widgets::icon;
+use crate::{Cx, Icon, PageReply, t};
+
+const PAGE_ROWS: usize = 50;
+/// The maximum number of rows in an export. A larger export is refused rather than cut short.
+const EXPORT_ROWS_MAX: usize = 250_000;
+
+impl Cx {
+    /// Returns the offset and the number of rows to fetch for [`DataTable::paged`]. The number includes one
+    /// extra row, which reveals whether there is a next page.
+    pub fn paging(&self) -> (usize, usize) {
+        if self.has("csv") {
+            (0, EXPORT_ROWS_MAX + 1)
+        } else {
+            ((self.page_number() - 1) * PAGE_ROWS, PAGE_ROWS + 1)
+        }
+    }
+
+    fn page_number(&self) -> usize {
+        self.param("page").parse().unwrap_or(1).clamp(1, 1_000_000)
+    }
+}
+
+/// A value as it is shown, and as it is exported.
+#[derive(Clone, Default)]
+pub struct DataCell {
+    shown: Markup,
+    exported: String,
+}
+
+impl DataCell {
+    pub fn new(shown: Markup, exported: impl Display) -> DataCell {
+        let exported = exported.to_string();
+        DataCell { shown, exported }
+    }
+
+    pub fn text(text: impl Display) -> DataCell {
+        DataCell::new(text.to_string().render(), text)
+    }
+
+    pub fn number(cx: &Cx, number: impl Display) -> DataCell {
+        DataCell::new(cx.number(&number).render(), number)
+    }
+
+    /// The currency is shown only if it is not the site's.
+    pub fn money(cx: &Cx, money: Money) -> DataCell {
+        if money.currency() == cx.currency() {
+            return DataCell::number(cx, money);
+        }
+        DataCell::number(cx, format!("{money} {}", money.currency()))
+    }
+
+    pub fn quantity(cx: &Cx, quantity: Quantity) -> DataCell {
+        DataCell::new(
+            cx.quantity(quantity).render(),
+            quantity.milli() as f64 / 1000.0,
+        )
+    }
+
+    pub fn percent(cx: &Cx, part: i64, whole: i64) -> DataCell {
+        DataCell::new(
+            cx.percent(part, whole).render(),
+            percentage(part, whole).unwrap_or_default(),
+        )
+    }
+
+    pub fn day(cx: &Cx, day: BusinessDay) -> DataCell {
+        DataCell::new(cx.date(day).render(), day)
+    }
+
+    pub fn time(cx: &Cx, unix_ms: u64) -> DataCell {
+        DataCell::new(cx.when(unix_ms).render(), cx.local(unix_ms))
+    }
+
+    pub fn link(self, url: &str) -> DataCell {
+        let shown = html! { a href=(url) { (self.shown) } };
+        DataCell { shown, ..self }
+    }
+
+    /// Adds a second line, which is not exported.
+    pub fn note(self, note: &str) -> DataCell {
+        let shown = html! { (self.shown) small { (note) } };
+        DataCell { shown, ..self }
+    }
+}
+
+struct Column {
+    title: String,
+    is_numeric: bool,
+    is_optional: bool,
+}
+
+/// A table. Add its columns, then its rows, and render it inside a card.
+pub struct DataTable<'a> {
+    cx: &'a Cx,
+    name: String,
+    caption: String,
+    columns: Vec<Column>,
+    rows: Vec<Vec<DataCell>>,
+    totals: Vec<Vec<DataCell>>,
+    is_paged: bool,
+    empty: String,
+}
+
+impl<'a> DataTable<'a> {
+    /// `name` is unique on the page and names the CSV file. Screen readers announce `caption`.
+    pub fn new(cx: &'a Cx, name: &str, caption: String) -> Self {
+        DataTable {
+            cx,
+            name: name.to_owned(),
+            caption,
+            columns: Vec::new(),
+            rows: Vec::new(),
+            totals: Vec::new(),
+            is_paged: false,
+            empty: t!(cx, "table-empty"),
+        }
+    }
+
+    pub fn column(self, title: String) -> Self {
+        self.with_column(title, false)
+    }
+
+    /// Adds a right-aligned column.
+    pub fn numeric(self, title: String) -> Self {
+        self.with_column(title, true)
+    }
+
+    fn with_column(mut self, title: String, is_numeric: bool) -> Self {
+        self.columns.push(Column {
+            title,
+            is_numeric,
+            is_optional: false,
+        });
+        self
+    }
+
+    /// Hides the last column that was added on phones, which have room for about three.
+    pub fn optional(mut self) -> Self {
+        if let Some(column) = self.columns.last_mut() {
+            column.is_optional = true;
+        }
+        self
+    }
+
+    /// Declares that the rows are those that [`Cx::paging`] selects, and adds links to the other pages.
+    pub fn paged(mut self) -> Self {
+        self.is_paged = true;
+        self
+    }
+
+    /// Sets the text that replaces a table without rows.
+    pub fn when_empty(self, empty: String) -> Self {
+        Self { empty, ..self }
+    }
+
+    pub fn row(&mut self, cells: Vec<DataCell>) {
+        self.rows.push(cells);
+    }
+
+    /// Adds a row of totals, which is not exported.
+    pub fn total(&mut self, cells: Vec<DataCell>) {
+        self.totals.push(cells);
+    }
+
+    fn export(&self) -> crate::PageResult {
+        use crate::OfficeError;
+        if self.rows.len() > EXPORT_ROWS_MAX {
+            let reason = t!(self.cx, "table-too-large", count = EXPORT_ROWS_MAX);
+            return Err(OfficeError::Invalid(reason));
+        }
+        // Excel reads a file as UTF-8 only if it starts with a byte order mark.
+        let mut out = csv::WriterBuilder::new()
+            .flexible(true)
+            .from_writer(Vec::from("\u{feff}"));
+        let titles = self.columns.iter().map(|it| escape_formula(&it.title));
+        out.write_record(titles).map_err(OfficeError::unavailable)?;
+        for row in &self.rows {
+            let cells = row.iter().map(|it| escape_formula(&it.exported));
+            out.write_record(cells).map_err(OfficeError::unavailable)?;
+        }
+        let body = out.into_inner().map_err(OfficeError::unavailable)?;
+        let name = format!("{}.csv", self.name);
+        Ok(PageReply::download(&name, "text/csv; charset=utf-8", body))
+    }
+
+    fn render_rows(&self, rows: &[Vec<DataCell>]) -> Markup {
+        html! {
+            @for row in rows {
+                tr {
+                    @for (cell, column) in row.iter().zip(&self.columns) {
+                        td.n[column.is_numeric].wide-only[column.is_optional] { (cell.shown) }
+                    }
+                }
+            }
+        }
+    }
+}
+
+impl Render for DataTable<'_> {
+    fn render(&self) -> Markup {
+        let cx = self.cx;
+        if cx.param("csv") == self.name {
+            cx.export.replace(Some(self.export()));
+            return Markup::default();
+        }
+        if self.rows.is_empty() {
+            return html! { p.empty { (self.empty) } };
+        }
+        let has_more = self.is_paged && self.rows.len() > PAGE_ROWS;
+        let shown = if has_more { PAGE_ROWS } else { self.rows.len() };
+        html! {
+            .scroll tabindex="0" role="group" aria-label=(self.caption) {
+                table {
+                    caption.sr { (self.caption) }
+                    thead { tr {
+                        @for column in &self.columns {
+                            th.n[column.is_numeric].wide-only[column.is_optional] scope="col" { (column.title) }
+                        }
+                    } }
+                    tbody { (self.render_rows(&self.rows[..shown])) }
+                    @if !self.totals.is_empty() { tfoot { (self.render_rows(&self.totals)) } }
+                }
+            }
+            @if !cx.is_post {
+                .table-foot {
+                    a.row href=(cx.here(&[("csv", &self.name)])) { (icon(Icon::Download)) (t!(cx, "table-export")) }
+                    @if self.is_paged { (pager(cx, has_more)) }
+                }
+            }
+        }
+    }
+}
+
+/// Renders links to the previous and the next value of the parameter `page`, which starts at 1.
+pub fn pager(cx: &Cx, has_more: bool) -> Markup {
+    let page = cx.page_number();
+    let link = |page: usize, symbol, label: String| {
+        let url = cx.here(&[("page", &page.to_string())]);
+        html! { a.btn.s href=(url) aria-label=(label) { (icon(symbol)) } }
+    };
+    html! {
+        @if page > 1 || has_more {
+            .row {
+                span.soft { (t!(cx, "table-page", page = page)) }
+                @if page > 1 { (link(page - 1, Icon::ChevronLeft, t!(cx, "table-previous"))) }
+                @if has_more { (link(page + 1, Icon::ChevronRight, t!(cx, "table-next"))) }
+            }
+        }
+    }
+}

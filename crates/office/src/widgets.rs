@@ -1,0 +1,125 @@
+//! Small pieces of markup that many pages use. `assets/office.css` has the layout classes.
+
+use maud::{Markup, html};
+use model::BusinessDay;
+
+use crate::{Cx, Icon, OfficeResult, form, t};
+
+/// The color of a tag, a mark or a notice. The text always carries the meaning as well.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Tint {
+    Plain,
+    Good,
+    Info,
+    Warn,
+    Stop,
+}
+
+impl Tint {
+    pub fn class(self) -> &'static str {
+        match self {
+            Tint::Plain => "plain",
+            Tint::Good => "good",
+            Tint::Info => "info",
+            Tint::Warn => "warn",
+            Tint::Stop => "stop",
+        }
+    }
+}
+
+/// Renders a decorative icon, which screen readers skip.
+pub fn icon(symbol: Icon) -> Markup {
+    html! { i aria-hidden="true" data-icon=(symbol.unicode()) {} }
+}
+
+pub fn tag(tint: Tint, text: &str) -> Markup {
+    html! { span.tag.(tint.class()) { (text) } }
+}
+
+/// Renders an icon on a rounded square.
+pub fn mark(tint: Tint, symbol: Icon) -> Markup {
+    html! { span.mark.(tint.class()) { (icon(symbol)) } }
+}
+
+/// Renders a link that looks like a button.
+pub fn button(url: &str, symbol: Icon, label: &str) -> Markup {
+    html! { a.btn href=(url) { (icon(symbol)) (label) } }
+}
+
+pub fn notice(tint: Tint, text: &str) -> Markup {
+    let symbol = match tint {
+        Tint::Plain | Tint::Info => Icon::Info,
+        Tint::Good => Icon::CircleCheck,
+        Tint::Warn | Tint::Stop => Icon::TriangleAlert,
+    };
+    html! { p.notice.(tint.class()) { (icon(symbol)) span { (text) } } }
+}
+
+/// Renders a notice for each reason why a report on these days may be incomplete.
+pub fn missing(cx: &Cx, first: BusinessDay, last: BusinessDay) -> OfficeResult<Markup> {
+    let reasons = cx.host.missing(cx, first, last)?;
+    Ok(html! { @for reason in reasons { (notice(Tint::Warn, &reason)) } })
+}
+
+/// Renders a card with a heading, and `aside` to its right. The body has no padding, which suits tables and
+/// lists. Wrap anything else in `.pad`.
+pub fn card(title: &str, aside: Markup, body: Markup) -> Markup {
+    html! { section.card { .head { h2 { (title) } (aside) } (body) } }
+}
+
+/// Renders a row of a `.list`. It is a link unless `url` is empty.
+pub fn list_row(url: &str, start: Markup, title: &str, note: &str, end: Markup) -> Markup {
+    let content = html! {
+        (start)
+        span.grow { b { (title) } @if !note.is_empty() { small { (note) } } }
+        (end)
+    };
+    html! {
+        @if url.is_empty() { div { (content) } }
+        @else { a href=(url) { (content) (icon(Icon::ChevronRight)) } }
+    }
+}
+
+/// Renders a labeled number for a `.figures` row. It is a link unless `url` is empty.
+pub fn figure(label: &str, value: &str, url: &str) -> Markup {
+    let content = html! { small { (label) } b { (value) } };
+    html! { @if url.is_empty() { div { (content) } } @else { a href=(url) { (content) } } }
+}
+
+/// Renders a link for a `.tabs` row.
+pub fn tab(url: &str, label: &str, count: Option<usize>, is_current: bool) -> Markup {
+    html! {
+        a href=(url) aria-current=[is_current.then_some("true")] {
+            (label) @if let Some(count) = count { " " em { (count) } }
+        }
+    }
+}
+
+/// Renders labeled values, and omits the empty ones.
+pub fn facts(facts: &[(String, String)]) -> Markup {
+    let facts = facts.iter().filter(|(_, value)| !value.is_empty());
+    html! { dl.facts { @for (label, value) in facts { dt { (label) } dd { (value) } } } }
+}
+
+/// Renders a confirmation for an htmx response, with an Undo button unless `undo_url` is empty.
+pub fn toast(cx: &Cx, message: &str, undo_url: &str) -> Markup {
+    html! { div hx-swap-oob="innerHTML:#toasts" { (toast_content(cx, message, undo_url)) } }
+}
+
+pub(crate) fn toast_content(cx: &Cx, message: &str, undo_url: &str) -> Markup {
+    let shown = cx
+        .header("hx-current-url")
+        .and_then(|url| url.splitn(4, '/').nth(3));
+    let back = shown.map_or_else(|| cx.here(&[]), |path| format!("/{path}"));
+    html! {
+        .toast {
+            (icon(Icon::CircleCheck)) span.grow { (message) }
+            @if crate::cx::is_local(undo_url) {
+                form method="post" action=(undo_url) {
+                    (form::nonce()) (form::hidden("back", &back)) button { (t!(cx, "undo-button")) }
+                }
+            }
+            button type="button" data-dismiss aria-label=(t!(cx, "form-close")) { (icon(Icon::X)) }
+        }
+    }
+}

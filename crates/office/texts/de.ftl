@@ -1,0 +1,1106 @@
+accounting-account = Konto
+accounting-account-hint = Verwendet für „{ $key }“. Ein leeres Feld stellt den Standard wieder her.
+accounting-accounts = Konten
+accounting-accounts-hint = Gleichen Sie diese Konten einmal mit Ihrem Kontenplan ab. Für eine einzelne Warengruppe oder Steuer wählen Sie deren Zeile in einer Tagesbuchung.
+accounting-as-of = Stichtag
+accounting-balanced = Soll = Haben
+accounting-bottle-deposits = Pfand
+accounting-closed = Abgeschlossen
+accounting-credit = Haben
+accounting-currencies = Diese Filialen nutzen verschiedene Währungen. Wählen Sie eine Filiale oder Region, oder exportieren Sie als CSV.
+accounting-dates = Datum für QuickBooks Online und Xero
+accounting-debit = Soll
+accounting-deposits = Anzahlungen
+accounting-empty = In diesem Monat gibt es keine Buchungen.
+accounting-entries = Buchungen
+accounting-export = { $month } exportieren
+accounting-gift-cards = Geschenkkarten
+accounting-hint = Die Datei enthält eine ausgeglichene Buchung je abgeschlossenem Tag. Diese ändert sich nie: Verspätete Bons werden gesondert gebucht.
+accounting-include-open = Offene Tage einschließen
+accounting-key = Verwendet für
+accounting-liabilities = Verbindlichkeiten
+accounting-name-hint = QuickBooks Online erkennt das Konto am Namen.
+accounting-next-close = Eine Änderung gilt im Export der Zentrale nach dem nächsten Tagesabschluss der Filiale.
+accounting-number = Nummer
+accounting-number-hint = Xero erkennt das Konto an der Nummer.
+accounting-open = Offen
+accounting-open-hint = Deren Buchungen können sich noch ändern.
+accounting-owed = Gegenüber Kunden
+accounting-points = Treuepunkte
+accounting-saved = Die Konten wurden gespeichert.
+accounting-store-credit = Guthaben
+accounting-supplement = Nachtrag
+accounting-total = Summe
+accounting-xero-hint = Der Name eines Satzes von 0 %. Standard ist „Tax Exempt“.
+accounting-xero-rate = Steuersatz in Xero
+
+attention-all = Alle anzeigen
+attention-at-stake = Betrag
+attention-corrected = Korrigiert
+attention-costs =
+    { $count ->
+        [one] { $count } Artikel ist im Einkauf teurer
+       *[other] { $count } Artikel sind im Einkauf teurer
+    }
+attention-costs-detail = Etwa { $loss } weniger Gewinn pro Monat
+attention-decided = Ihre Entscheidung wurde gespeichert.
+attention-details = Details
+attention-low =
+    { $count ->
+        [one] { $count } Artikel wird knapp
+       *[other] { $count } Artikel werden knapp
+    }
+attention-low-detail = Etwa { $sales } Umsatz pro Woche
+attention-no-issue = In Ordnung
+attention-none = Es gibt nichts zu klären
+attention-over = In Kasse { $lane } sind { $difference } zu viel
+attention-reviewed = Als geprüft markieren
+attention-short = In Kasse { $lane } fehlen { $difference }
+attention-written-off = Abgeschrieben
+
+calendar-day = { $day }. { $month }
+calendar-months = Januar Februar März April Mai Juni Juli August September Oktober November Dezember
+calendar-short-months = Jan. Feb. März Apr. Mai Juni Juli Aug. Sept. Okt. Nov. Dez.
+calendar-weekdays = Montag Dienstag Mittwoch Donnerstag Freitag Samstag Sonntag
+
+customers-amount = Betrag
+customers-bad-number = Nur Buchstaben, Ziffern und Bindestriche, keine Zahlungskartennummer.
+customers-balance = Saldo
+customers-basic = Basis
+customers-birthday = Geburtstag
+customers-birthday-hint = Monat und Tag, etwa 04-27.
+customers-card-data = Das sieht wie eine Kartennummer aus und wird nie gespeichert.
+customers-closing = Offener Betrag
+customers-consent = Werbeeinwilligung
+customers-consent-hint = Zum Beispiel: email sms
+customers-contracts = Verträge
+customers-date = Datum
+customers-details = Angaben
+customers-edit = Bearbeiten
+customers-email = E-Mail
+customers-employee = Gehört zum Personal
+customers-erase = Kunden löschen
+customers-erase-one = Kunden { $number } löschen
+customers-erase-warning = Daten, Punkte und Guthaben von { $name } werden in allen Filialen gelöscht. Auf Bons bleibt nur die Nummer. Das ist endgültig.
+customers-erased = Kunde gelöscht.
+customers-exempt-until = Befreit bis
+customers-exemption = Steuerbefreiungsnummer
+customers-export = Daten exportieren
+customers-export-list = Kundenliste exportieren
+customers-export-one = Daten des Kunden { $number } exportieren
+customers-export-warning = Die Datei enthält personenbezogene Daten. Bewahren Sie sie sicher auf und löschen Sie sie danach.
+customers-gift-balance = Die Karte mit der Endung { $digits } hat { $amount } Guthaben.
+customers-gift-card = Geschenkkarte prüfen
+customers-gift-check = Guthaben abfragen
+customers-gift-number = Kartennummer
+customers-gift-unknown = Keine Geschenkkarte hat diese Nummer.
+customers-gold = Gold
+customers-groups = Gruppen
+customers-invalid = Prüfen Sie dieses Feld: { $reason }
+customers-merge = Dublette zusammenführen
+customers-merge-hint = Suchen Sie die Dublette von { $name }.
+customers-merge-warning = Einkäufe, Punkte und Saldo von { $from } gehen auf { $into } über. Beide Karten bleiben gültig. Das ist endgültig.
+customers-merged = Kunden zusammengeführt.
+customers-name = Name
+customers-new = Neuer Kunde
+customers-no-charges = Keine Buchungen in diesem Zeitraum.
+customers-none = Keine Kunden gefunden.
+customers-note = Notiz
+customers-number = Kundennummer
+customers-number-hint = Kundenkarte scannen oder leer lassen.
+customers-on-account = Darf auf Rechnung kaufen
+customers-opening = Anfangssaldo
+customers-owed = Offen auf Rechnung
+customers-owes = Es sind noch { $amount } offen. Gleichen Sie zuerst das Konto aus.
+customers-phone = Telefon
+customers-print = Drucken
+customers-purchases = Einkäufe
+customers-receipt = Bon
+customers-saved = Kunde gespeichert.
+customers-search = Name, Telefon, E-Mail oder Nummer
+customers-silver = Silber
+customers-spent = Gesamtumsatz
+customers-statement = Kontoauszug
+customers-terms = Preise und Zahlung
+customers-tier = Stufe
+customers-undo-expired = Die alten Angaben sind nicht mehr verfügbar. Bearbeiten Sie den Kunden.
+customers-words-hint = Namen mit Leerzeichen trennen.
+customers-yes = Ja
+
+error-approval = An einer Kasse freigeben
+error-approval-hint = Ein Manager öffnet an einer Kasse „Backoffice“ und gibt diesen Code ein. Danach geht es hier automatisch weiter.
+error-forbidden = Kein Zugriff
+error-forbidden-hint = Ihre Rolle erlaubt das nicht. Wenden Sie sich an einen Manager.
+error-invalid = Das hat nicht geklappt
+error-invalid-hint = Es wurde nichts geändert.
+error-not-found = Nicht gefunden
+error-not-found-hint = Diese Seite oder dieser Eintrag existiert nicht. Prüfen Sie die Adresse oder suchen Sie erneut.
+error-reconnecting = Verbindung wird wiederhergestellt … Ihre Eingaben bleiben erhalten.
+error-retry = Erneut versuchen
+error-too-large = Das Formular oder die Datei ist zu groß. Es wurde nichts geändert. Senden Sie Teile unter { $count } kB.
+error-unavailable = Zurzeit nicht verfügbar
+error-unavailable-hint = Die Anfrage konnte nicht abgeschlossen werden. Versuchen Sie es gleich noch einmal. Eine doppelt gesendete Änderung zählt nur einmal.
+
+form-apply = Anwenden
+form-back = Zurück
+form-bad-amount = Geben Sie einen Betrag ein, z. B. { $example }.
+form-bad-date = Geben Sie ein Datum ein, z. B. { $example }.
+form-bad-integer = Geben Sie eine ganze Zahl von { $min } bis { $max } ein.
+form-bad-quantity = Geben Sie eine Menge ein, z. B. { $example }.
+form-bad-text = Geben Sie eine Zeile mit höchstens { $max } Zeichen ein.
+form-cancel = Abbrechen
+form-close = Schließen
+form-continue = Weiter
+form-required = Füllen Sie dieses Feld aus.
+form-save = Speichern
+
+items-active = Aktiv
+items-add-variant = Variante anlegen
+items-after = Nachher
+items-age = Mindestalter
+items-all-departments = Alle Warengruppen
+items-archive = Archivieren
+items-archived = Archiviert
+items-archived-note = { $name } ist archiviert. Rückgaben sind möglich, Verkäufe nicht.
+items-ask-serial = Seriennummer abfragen
+items-attributes = Merkmale für Aktionen
+items-attributes-hint = Geben Sie bis zu 20 Paare ein, etwa bio=ja farbe=rot.
+items-bad-choice = Wählen Sie eine der Optionen.
+items-bad-code = Zeile { $line } ist kein gültiger Artikelcode. Prüfen Sie die Ziffern oder scannen Sie erneut.
+items-bad-percent = Geben Sie einen Prozentsatz von 0 bis 100 ein.
+items-bad-pick = Scannen Sie einen Artikel oder wählen Sie einen Vorschlag.
+items-bad-price = Geben Sie einen Preis über null ein, etwa { $example }.
+items-bad-start = Wählen Sie ein Datum in den nächsten zwei Jahren.
+items-before = Vorher
+items-below-floor = Der Mindestpreis dieses Artikels ist { $price }.
+items-brand = Marke
+items-bulk = Sammeländerung
+items-bulk-apply =
+    { $count ->
+        [one] { $count } Artikel ändern
+       *[other] { $count } Artikel ändern
+    }
+items-bulk-department = Warengruppe ändern
+items-bulk-minimum = Mindestbestand festlegen
+items-bulk-percent-down = Preise prozentual senken
+items-bulk-percent-up = Preise prozentual erhöhen
+items-bulk-price-down = Preise um einen Betrag senken
+items-bulk-price-up = Preise um einen Betrag erhöhen
+items-bulk-saved =
+    { $count ->
+        [one] { $count } Artikel wurde geändert.
+       *[other] { $count } Artikel wurden geändert.
+    }
+items-bulk-scheduled =
+    { $count ->
+        [one] { $count } Artikel ändert sich { $from }.
+       *[other] { $count } Artikel ändern sich { $from }.
+    }
+items-bulk-set-price = Einheitspreis festlegen
+items-bulk-skipped = Ausgelassene Artikel: { $count }. Geschenkkarten, Pfand, freie Preise, Cent-Bruchteile und zu niedrige Preise bleiben unverändert.
+items-bulk-tax = Steuer ändern
+items-by-lot = Bestand nach Charge führen
+items-cancel-change =
+    { $count ->
+        [one] Für { $count } Artikel verwerfen
+       *[other] Für { $count } Artikel verwerfen
+    }
+items-change = Änderung
+items-change-price = Preis ändern
+items-change-selected = Ausgewählte Artikel ändern
+items-changes-from = Ändert sich { $from }
+items-code-taken = Der Code { $code } gehört bereits zu { $name }.
+items-codes = Barcodes
+items-codes-hint = Ein Barcode oder PLU-Code pro Zeile. Optional.
+items-cost = EK
+items-cost-hint = Wird durch Lieferungen aktualisiert.
+items-cost-rose = Der EK stieg kürzlich durch eine Lieferung von { $old } auf { $new }.
+items-date = Startdatum
+items-days =
+    { $count ->
+        [one] { $count } Tag
+       *[other] { $count } Tage
+    }
+items-department = Warengruppe
+items-department-new = Neue Warengruppe
+items-department-rename = Warengruppe umbenennen
+items-department-taken = Dieser Name ist nicht verfügbar. Wählen Sie einen anderen.
+items-department-used = Verschieben Sie zuerst alle Artikel, auch archivierte, in eine andere Warengruppe.
+items-departments = Warengruppen
+items-deposit = Pfand
+items-details = Details
+items-earns-less = Bei gleichem Absatz bringt das in vier Wochen { $amount } weniger.
+items-earns-more = Bei gleichem Absatz bringt das in vier Wochen { $amount } mehr.
+items-edit = Artikel bearbeiten
+items-ending = Preisendung
+items-ending-option = Endet auf { $digits }, wie { $example }
+items-export = Exportieren
+items-favorites = Favoriten
+items-fee = Gebühr oder Dienstleistung ohne Bestand
+items-floor = Mindestpreis
+items-from-day = ab { $day }
+items-from-tomorrow = ab morgen
+items-gift-card = Geschenkkarte
+items-history = Verlauf
+items-import = Importieren
+items-import-changed = Geändert
+items-import-changes = Änderungen
+items-import-clears =
+    { $count ->
+        [one] „{ $field }“ wird bei { $count } Artikel geleert.
+       *[other] „{ $field }“ wird bei { $count } Artikeln geleert.
+    }
+items-import-columns = Spalten der Datei
+items-import-confirm = Diese Änderungen importieren
+items-import-counts = Der Bestand aus der Datei wird als Zählung gebucht und lässt sich nicht rückgängig machen.
+items-import-dated = Die Datei enthält Startdaten. Ignorieren Sie diese Spalte unten und wählen Sie oben ein Startdatum.
+items-import-file = CSV-Datei
+items-import-first = Die ersten { $max }
+items-import-hint = Nutzen Sie einen Export aus Lanemesh, Square, Shopify oder Lightspeed oder eine Tabelle mit den Spalten name, price und barcode. Erst Ihre Bestätigung der Vorschau ändert etwas.
+items-import-ignore = Ignorieren
+items-import-new = Neu
+items-import-no-counts = Bestand lässt sich nur sofort und in eine Filiale importieren. Ignorieren Sie unten die Bestandsspalte.
+items-import-skipped = Fehlerhafte Zeilen
+items-import-stock = Bestand oder EK
+items-import-title = Artikel importieren
+items-import-too-large = Die Datei hat zu viele Zeilen. Teilen Sie sie auf.
+items-import-unchanged = Unverändert
+items-import-unknown = Nicht erkannt
+items-import-working = Datei wird gelesen …
+items-imported = Importiert: { $new } neu, { $changed } geändert.
+items-item = Artikel
+items-lasts = Reichweite
+items-margin = Marge
+items-min-stock = Mindestbestand
+items-min-stock-hint = Ab diesem Bestand gilt der Artikel als knapp. Optional.
+items-more-options = Weitere Optionen
+items-name = Name
+items-name-hint = Für Varianten steht Größe oder Farbe nach einem Komma: „T-Shirt, blau“.
+items-needs-pieces = Geschenkkarten und Artikel mit Pfand oder Seriennummer werden stückweise verkauft.
+items-new = Neuer Artikel
+items-new-price = Neuer Preis
+items-no-changes = Es würde sich nichts ändern.
+items-no-match = Keine passenden Artikel.
+items-no-rounding = Beliebig
+items-none = Hier gibt es noch keine Artikel. Legen Sie einen an oder importieren Sie eine Datei.
+items-not-returnable = Keine Rückgabe
+items-now = Sofort
+items-number = Artikelnummer
+items-on-hand = Bestand
+items-open-price = Preis wird an der Kasse eingegeben
+items-over-a-year = Über ein Jahr
+items-pending-price = Für { $name } ist ein Preis geplant, den diese Änderung nicht ersetzen würde. Stornieren Sie ihn oder warten Sie, bis er gilt. Nutzen Sie für befristete Preise eine Aktion.
+items-photo = Foto
+items-photo-add = Foto hinzufügen
+items-photo-bad = Diese Datei ist nicht verwendbar. Wählen Sie ein JPEG- oder PNG-Foto.
+items-photo-change = Foto ändern
+items-photo-remove = Foto entfernen
+items-pick-date = Datum
+items-piece = Stück
+items-preview = Vorschau
+items-price = Preis
+items-price-link = { $price }, Preis von { $name } ändern
+items-price-saved = Der Preis für { $name } ist jetzt { $price }.
+items-price-scheduled = Der Preis für { $name } ist { $from } { $price }.
+items-range = { $first }–{ $last } von { $total }
+items-remove = Entfernen
+items-removed = { $name } wurde entfernt.
+items-restore = Wiederherstellen
+items-restored = { $name } kann wieder verkauft werden.
+items-same-price = Das ist bereits der Preis. Legen Sie für einen befristeten Preis eine Aktion an.
+items-save-price = Preis speichern
+items-saved = { $name } wurde gespeichert.
+items-search = Scannen oder Name oder Code eingeben
+items-select-all = Alle Artikel dieser Seite auswählen
+items-selected =
+    { $count ->
+        [one] { $count } Artikel ausgewählt
+       *[other] { $count } Artikel ausgewählt
+    }
+items-selected-hint = Um weniger Artikel zu ändern, filtern Sie zuerst die Liste.
+items-sold = Absatz in 4 Wochen
+items-sold-by = Einheit
+items-sold-out = Ausverkauft
+items-starts = Gilt ab
+items-tab-all = Alle
+items-tab-cost-up = EK gestiegen
+items-tab-low = Wird knapp
+items-tab-no-cost = Ohne EK
+items-tab-not-selling = Ohne Absatz
+items-tare = Tara in Gramm
+items-tax = Steuer
+items-tile-add = Kachel hinzufügen
+items-tile-earlier = Nach vorn
+items-tile-first = An den Anfang
+items-tile-later = Nach hinten
+items-tiles = Kassenkacheln
+items-tiles-full = Es ist Platz für { $max } Kacheln. Entfernen Sie zuerst eine.
+items-tiles-hint = Eine Kachel verkauft einen Artikel mit einem Tipp. Standardmäßig zeigt jede Warengruppe ihre Artikel ohne Barcode.
+items-tiles-reset = Zurücksetzen
+items-tiles-saved = Die Kacheln wurden gespeichert.
+items-tomorrow = Morgen
+items-under-a-day = Unter 1 Tag
+items-value = Wert
+items-variants = Weitere Varianten
+items-was = vorher { $value }
+
+lanes-add = Kasse hinzufügen
+lanes-briefly =
+    { $count ->
+        [one] { $what } für { $count } Sekunde um { $from }
+       *[other] { $what } für { $count } Sekunden um { $from }
+    }
+lanes-choose-store = Wählen Sie eine Filiale, um ihre Kassen zu sehen.
+lanes-cut-off = Kasse { $number } getrennt
+lanes-date = Datum
+lanes-days =
+    { $count ->
+        [one] { $count } Tag
+       *[other] { $count } Tage
+    }
+lanes-details = Details
+lanes-during = Umsatz während des Ausfalls
+lanes-fault-clock = Uhrzeit prüfen
+lanes-fault-disk = Speicherproblem
+lanes-fault-printer = Drucker prüfen
+lanes-fault-signer = TSE prüfen
+lanes-fault-stopped = Verkauf nicht möglich
+lanes-from-to = { $what } von { $from } bis { $until }
+lanes-in-store = Kassen werden in der Filiale hinzugefügt und stillgelegt.
+lanes-minutes = Minuten
+lanes-no-internet = Kein Internet
+lanes-no-outages = Keine Ausfälle in diesem Zeitraum.
+lanes-no-sales = Keine Verkäufe in dieser Zeit, nichts verloren.
+lanes-nothing-lost =
+    { $count ->
+        [one] { $count } Verkauf, nichts verloren.
+       *[other] { $count } Verkäufe, nichts verloren.
+    }
+lanes-off = Ausgeschaltet
+lanes-outages = Ausfälle
+lanes-release = Version { $release }
+lanes-running = Verbunden
+lanes-serving = Liefert diese Seite
+lanes-since = { $what } seit { $from }
+lanes-so-far =
+    { $count ->
+        [one] Bisher { $count } Verkauf gemeldet.
+       *[other] Bisher { $count } Verkäufe gemeldet.
+    }
+lanes-sold = Umsatz währenddessen
+lanes-statement = Ereignis
+lanes-stopped = Kasse { $number } außer Betrieb
+lanes-store = Filiale
+lanes-unknown = Keine aktuelle Meldung
+lanes-unreachable = Antwortet nicht
+lanes-unreplicated =
+    { $count ->
+        [one] { $count } Verkauf noch nicht abgeglichen
+       *[other] { $count } Verkäufe noch nicht abgeglichen
+    }
+
+nav-accounting = Buchhaltung
+nav-admin = Verwaltung
+nav-all-lanes =
+    { $count ->
+        [one] { $count } Kasse online
+       *[other] { $count } Kassen online
+    }
+nav-all-stores = Alle Filialen
+nav-attention = Zu prüfen
+nav-changes = Letzte Änderungen
+nav-close-kiosk = Zurück zur Kasse
+nav-customers = Kunden
+nav-devices = Gekoppelte Geräte
+nav-items = Artikel
+nav-label = Hauptmenü
+nav-lanes = Kassen
+nav-language = Sprache
+nav-more = Mehr
+nav-promotions = Aktionen
+nav-publishing = Veröffentlichungen
+nav-receipts = Belege
+nav-reports = Berichte
+nav-scan = Scannen
+nav-settings = Einstellungen
+nav-sign-out = Abmelden
+nav-skip = Zum Inhalt springen
+nav-some-lanes = { $connected } von { $count } Kassen
+nav-staff = Personal
+nav-stock = Bestand
+nav-stores = Filialen
+nav-stores-reporting = { $connected } von { $count } online
+nav-today = Heute
+
+promotions-as-text = Als Text bearbeiten
+promotions-bad-code = Verwenden Sie bis zu 48 Buchstaben, Ziffern und Bindestriche.
+promotions-bad-percent = Geben Sie einen Prozentsatz von 0 bis 100 ein.
+promotions-bad-until = Der letzte Tag darf nicht vor dem ersten liegen.
+promotions-buy = Kaufen
+promotions-code = Couponcode
+promotions-code-hint = Er wird an der Kasse gescannt oder eingegeben.
+promotions-contract = Vertragspreis
+promotions-contract-example = Vereinbarte Preise für Geschäftskunden
+promotions-contract-hint = Tragen Sie genau diesen Namen bei den Kunden unter Verträge ein.
+promotions-contract-name = Vertragsname
+promotions-cost = Kosten
+promotions-coupon = Coupon
+promotions-coupon-example = { $small } Rabatt mit einem Code
+promotions-dates = Zeitraum
+promotions-deal-contract = Preise für { $code }
+promotions-deal-coupon = { $value } Rabatt mit { $code }
+promotions-deal-free =
+    { $count ->
+        [one] { $units } kaufen, { $count } gratis
+       *[other] { $units } kaufen, { $count } gratis
+    }
+promotions-deal-multi = { $units } für { $value }
+promotions-deal-off = { $value } Rabatt
+promotions-deal-price = Jetzt { $value }
+promotions-deal-spend = { $value } Rabatt ab { $spend }
+promotions-delete = Löschen
+promotions-deleted = Aktion gelöscht.
+promotions-department = Oder eine ganze Warengruppe
+promotions-discount = Rabatt
+promotions-end = Jetzt beenden
+promotions-ended = Beendet
+promotions-estimate = Was sie im letzten Monat gekostet hätte
+promotions-estimate-basis =
+    { $count ->
+        [one] { $count } Bon der letzten 30 Tage wurde mit und ohne diese Aktion berechnet. Noch ist nichts gespeichert.
+       *[other] { $count } Bons der letzten 30 Tage wurden mit und ohne diese Aktion berechnet. Noch ist nichts gespeichert.
+    }
+promotions-extra-cost = Mehr Rabatt
+promotions-file = Alle als Text
+promotions-file-changed = Jemand hat die Aktionen inzwischen geändert. Erneutes Speichern ersetzt diese Änderungen.
+promotions-file-saved = Aktionen gespeichert.
+promotions-find-hint = Namen eingeben oder Code scannen, dann die Artikel ankreuzen.
+promotions-free = X kaufen, Y gratis
+promotions-free-example = 2 kaufen, 1 gratis. Der günstigste Artikel ist gratis.
+promotions-from = Erster Tag
+promotions-from-hint = Leer lassen für sofort.
+promotions-get = Gratis dazu
+promotions-id-taken = Eine andere Aktion hat bereits diese id.
+promotions-line = Zeile { $line }: { $problem }
+promotions-minimum = Mindesteinkauf ({ $symbol })
+promotions-multi = Mengenpreis
+promotions-multi-example = 2 für { $small }
+promotions-name = Name auf dem Bon
+promotions-name-hint = Leer lassen für einen automatischen Namen.
+promotions-new = Neue Aktion
+promotions-no-department = Keine
+promotions-no-items = Wählen Sie mindestens einen Artikel.
+promotions-no-match = Kein Artikel gefunden.
+promotions-none = Hier gibt es keine Aktionen.
+promotions-off = Rabatt
+promotions-off-example = 20 % auf eine Warengruppe oder { $small } auf einen Artikel
+promotions-ongoing = Unbefristet
+promotions-only-one = Schreiben Sie genau eine Aktion und behalten Sie ihre id. Sonst nutzen Sie „Alle als Text“.
+promotions-period = Zahlen der letzten { $days } Tage
+promotions-price = Aktionspreis
+promotions-price-example = Diese Woche nur { $small }
+promotions-promotion = Aktion
+promotions-receipts = Bons
+promotions-running = Laufend
+promotions-sale-price = Aktionspreis ({ $symbol })
+promotions-sales = Umsatz
+promotions-sampled = Dies ist eine Stichprobe neuerer Bons, hochgerechnet auf alle { $all }. Bei Limits oder einzelnen Tagen kann sie stark abweichen.
+promotions-saved = „{ $name }“ gespeichert.
+promotions-scheduled = Geplant
+promotions-search = Aktionen suchen
+promotions-since = Ab { $date }
+promotions-spend = Rabatt ab Einkaufswert
+promotions-spend-example = { $small } Rabatt ab { $large }
+promotions-text = Etwas anderes
+promotions-text-example = Sets, Happy Hours, Punkte oder Limits als Text schreiben
+promotions-through = Bis { $date }
+promotions-toml = Definition (TOML)
+promotions-toml-hint = Das Handbuch enthält für jede Art ein Beispiel.
+promotions-total-price = Für zusammen ({ $symbol })
+promotions-try = Am letzten Monat testen
+promotions-unit = Rabattart
+promotions-units = Stückzahl
+promotions-unsplit = Diese Aktionen lassen sich nur über „Alle als Text“ ändern.
+promotions-until = Letzter Tag
+promotions-until-hint = Leer lassen für unbefristet.
+promotions-upper-bound = Angenommen wird, dass Coupon, Vertrag, Stufe oder Datum bei jedem Verkauf passten. Die echten Kosten wären niedriger.
+promotions-uptake = Anteil der Bons
+promotions-was-ended = Aktion beendet.
+promotions-weekdays = Nur an bestimmten Wochentagen
+
+receipts-all = Alle
+receipts-copy = Kopie für den Kunden
+receipts-customer = Kunde
+receipts-draft = Im E-Mail-Programm öffnen
+receipts-email = E-Mail-Adresse
+receipts-email-hint = Leer lassen, um die Adresse des Kunden zu verwenden.
+receipts-kind = Art
+receipts-money-back = Erstattungen und Stornos
+receipts-none = Es wurden keine Belege gefunden.
+receipts-original = Ursprünglicher Verkauf
+receipts-pdf = PDF herunterladen
+receipts-print = Nachdrucken
+receipts-receipt = Beleg
+receipts-refund = Erstattung
+receipts-remove-filter = Filter entfernen
+receipts-sales = Verkäufe
+receipts-same-day = Belege dieser Kassenkraft am selben Tag
+receipts-search = Nummer, Betrag, Artikel, Name oder letzte 4 Kartenziffern
+receipts-send = Beleg senden
+receipts-store-only = Bondrucker und Mailserver sind nur im Backoffice der Filiale verfügbar.
+receipts-vague = Zu viele Artikel oder Personen passen, daher können Belege fehlen. Geben Sie mehr vom Namen ein.
+receipts-void = Storno
+receipts-voided = Storniert
+receipts-voided-by = Dieser Beleg wurde mit Beleg { $number } storniert.
+
+reports-30-days = Letzte 30 Tage
+reports-7-days = Letzte 7 Tage
+reports-accounting = Export für die Buchhaltung
+reports-add-costs = Einkaufspreise ergänzen
+reports-against = im Vergleich zu { $period }
+reports-amount = Betrag
+reports-average = Ø Bon
+reports-bar = { $label }: { $amount }, im Vergleich zu { $past }
+reports-cash = Kassendifferenzen
+reports-cashier = Kassenkraft
+reports-cashiers = Kassenkräfte
+reports-counted = Gezählt
+reports-day = Tag
+reports-department = Warengruppe
+reports-departments = Warengruppen
+reports-difference = Differenz
+reports-discounts = Rabatte
+reports-drawers = Kassenladen
+reports-ends-early = Das Ende darf nicht vor dem Beginn liegen.
+reports-exempt = Befreit
+reports-expected = Soll
+reports-from = Von
+reports-gross = Bruttoumsatz
+reports-high = Hoch
+reports-hour = Stunde
+reports-hours = Stunden
+reports-item = Artikel
+reports-item-number = Artikelnummer
+reports-lane = Kasse
+reports-lane-number = Kasse { $number }
+reports-last-month = Letzter Monat
+reports-last-week = Letzte Woche
+reports-last-year = Letztes Jahr
+reports-liabilities = Geschenkkarten, Punkte und Konten
+reports-loss = Verlustprävention
+reports-loss-note = Die Quoten gelten je Beleg. „Hoch“ bedeutet mindestens drei Fälle und mindestens die doppelte Quote der übrigen Kassenkräfte. Das ist ein Anlass, die Belege zu prüfen, aber kein Beweis.
+reports-margin = Marge
+reports-month = Monat
+reports-name = Name
+reports-net = Nettoumsatz
+reports-net-definition = Der Nettoumsatz ist der Bruttoumsatz abzüglich Rabatten und Retouren, ohne Steuer, Pfand, Trinkgeld und verkaufte Geschenkkarten.
+reports-no-counts = In diesem Zeitraum wurde keine Kassenlade gezählt.
+reports-no-sale = Nullbons
+reports-no-sales = In diesem Zeitraum gibt es keine Verkäufe.
+reports-overrides = Preiseingriffe
+reports-payments = Zahlungen
+reports-payments-note = Beträge einschließlich Steuer, abzüglich Rückgeld und Erstattungen.
+reports-profit = Rohertrag
+reports-promotion = Aktion
+reports-quantity = Menge
+reports-rate = Satz
+reports-rates = { $own } · Filiale { $store }
+reports-refunded = Erstattet
+reports-refunds = Erstattungen
+reports-returns = Retouren
+reports-sales = Umsatz
+reports-share = Anteil
+reports-stock = Bestandswert und Schwund
+reports-store = Filiale
+reports-tax = Steuer
+reports-tax-by-authority = Steuer nach Behörde
+reports-tax-by-rate = Steuer nach Satz
+reports-tax-included = Enthaltene Steuer
+reports-taxable = Nettobetrag
+reports-tender = Zahlungsart
+reports-this-month = Dieser Monat
+reports-this-week = Diese Woche
+reports-this-year = Dieses Jahr
+reports-time = Zeit
+reports-to = Bis
+reports-total = Summe
+reports-transactions = Belege
+reports-uncosted = In der Marge fehlen { $amount } Umsatz mit Artikeln ohne Einkaufspreis.
+reports-voids = Stornos
+reports-week = Woche
+
+role-admin = Administrator
+role-cashier = Kassenkraft
+role-manager = Manager
+role-publisher = Redaktion
+role-supervisor = Aufsicht
+role-viewer = Lesezugriff
+
+scan-camera = Kamera verwenden
+scan-code = Barcode oder Name
+scan-counted = Gezählt: { $line }.
+scan-find = Suchen
+scan-hint = Scannen Sie einen Barcode mit Kamera oder Scanner, oder tippen Sie einen Artikelnamen ein.
+scan-new-item = Neuer Artikel
+scan-no-camera = Die Kamera ist nicht verfügbar. Erlauben Sie sie im Browser oder tippen Sie den Code ein.
+scan-note = Notiz
+scan-price = Preis
+scan-reason = Grund
+scan-received = Angenommen: { $line }.
+scan-take-out = Ausbuchen
+scan-unknown = Kein Artikel passt zu „{ $code }“.
+scan-written-off = Abgeschrieben: { $line }.
+
+setting-accept = Annehmen
+setting-account = Auf Rechnung
+setting-account-limit-minor = Kreditlimit je Kunde (leer für unbegrenzt)
+setting-address = Adresse
+setting-ask = Die Filialleitung entscheidet
+setting-attributes = Artikelmerkmale, etwa bio = ja
+setting-bottle-return-limit-minor = Leergut je Verkauf ohne Freigabe
+setting-brands = Höchstbetrag je Kartenmarke, etwa Visa = 50
+setting-card = Karte
+setting-cash = Bargeld
+setting-cash-max-minor = Höchstbetrag in bar
+setting-cash-rounding-minor = Barzahlungen runden auf
+setting-check = Scheck
+setting-conflicts = Wenn Zentrale und Filiale dasselbe ändern
+setting-count = Stückzahl
+setting-country = Land
+setting-coupon = Einmalcoupons
+setting-coupons-need-head-office = Einmalcoupons ohne Bestätigung der Zentrale ablehnen
+setting-currency = Währungscode
+setting-custom-amount-max-minor = Höchster freier Betrag ohne Freigabe
+setting-custom-tenders = Eigene Zahlungsarten (bis zu sechs)
+setting-customer-limit = Aktionen mit Kundenlimit
+setting-day-max-minor = Höchstbetrag je Kunde und Tag
+setting-day-starts-at-hour = Beginn des Geschäftstags (Stunde 0–23)
+setting-days = Tage nach dem Verkauf
+setting-departments = Warengruppen
+setting-deposits-taxed = Pfand besteuern
+setting-disabled-tenders = Abgeschaltete Zahlungsarten
+setting-down = Immer abrunden
+setting-drawer-per-cashier = Nur die zugewiesene Kassenkraft nutzt die Lade
+setting-ebt = EBT
+setting-embedded-codes = Barcodes auf Waagenetiketten
+setting-embeds = Der Barcode enthält
+setting-employees = Personal
+setting-except = Nicht für diese Artikel
+setting-exempt-from-included = Befreiung gilt auch für enthaltene Steuern
+setting-foreign-cash = Fremdwährungen
+setting-from = Von, etwa 22:00
+setting-gift-card = Geschenkkarte
+setting-gold-minor = Gesamtumsatz für Gold
+setting-goods = Betroffene Artikel
+setting-half-even = Zur geraden Ziffer
+setting-half-up = Kaufmännisch
+setting-head-office = Die Zentrale hat Vorrang
+setting-invoice = Einmal je Bon
+setting-item-digits = Stellen für den Artikel
+setting-items = Artikelnummern
+setting-keep-benefit = Der Kunde behält den Rabatt
+setting-language = Sprache
+setting-line = Je Position
+setting-lock-after-minutes = Minuten bis zur Sperre einer ungenutzten Kasse (0 für nie)
+setting-mail = Mailserver für Bons
+setting-mail-from = Absenderadresse
+setting-manager = Filialleitung fragen
+setting-manufacturer-coupons-reduce-tax = Herstellercoupons mindern die Steuer
+setting-max-minor = Höchstbetrag je Verkauf
+setting-min-minor = Mindestbetrag
+setting-newest = Die spätere Änderung gilt
+setting-none = Keine
+setting-not-sold = Verkaufssperrzeiten
+setting-not-sold-days = Tage: mon bis sun, 12-25 oder 2027-05-09 (leer für täglich)
+setting-offer = Begrenzte Aktionen
+setting-offline = Wenn eine Kasse die anderen nicht erreicht
+setting-offline-cards = Kartenzahlungen ohne Internet
+setting-only = Nur für diese Artikel
+setting-opening-balances-store = Filiale, die Anfangssalden importiert
+setting-other-store-returns = Rückgaben aus einer unerreichbaren Filiale
+setting-overpay-max-minor = Höchstes Rückgeld
+setting-partial-returns = Bei Teilrückgabe eines Mengenangebots
+setting-past-best-before = Artikel nach Ablauf des MHD
+setting-payments-max = Wartende Zahlungen je Kasse
+setting-points = Treuepunkte
+setting-port = Port (0 für den Standardport)
+setting-prefix = Anfangsziffern
+setting-price = Preis
+setting-prices = Preise
+setting-print-redirect-after-s = Sekunden, bis ein anderer Drucker übernimmt (0 für nie)
+setting-promotions = Aktionen
+setting-prorated = Zuerst die rabattierten Stücke erstatten
+setting-quantity-reasons = Bei Mengenänderung nach dem Grund fragen
+setting-rate = Wert einer Einheit in Ihrer Währung
+setting-recalls = Rückrufe
+setting-receipt-footer = Text am Ende
+setting-receipt-qr = Link für einen QR-Code
+setting-receipts-on-request = Bons nur auf Wunsch drucken
+setting-refund = Erstattungen mit Bon
+setting-refuse = Ablehnen
+setting-return-max-minor = Höchstbetrag je Rückgabe (0 schaltet sie ab)
+setting-return-periods = Rückgabefristen (die erste passende gilt)
+setting-return-periods-items = Nur für diese Artikel
+setting-risk-max-minor = Höchstes Risiko je Kasse und Tag
+setting-rules = Regeln je Fall
+setting-sale = Verkäufe einer anderen Kasse
+setting-security = Verschlüsselung
+setting-self-checkout-lanes = Nummern der SB-Kassen
+setting-serial = Artikel mit Seriennummer
+setting-server = Servername
+setting-settings = Einstellungen
+setting-silver-minor = Gesamtumsatz für Silber
+setting-standalone-terminal = Karten an einem separaten Terminal annehmen
+setting-starttls = STARTTLS
+setting-step = Punkte je Einlösung
+setting-stock = Für Bestellungen reservierter Bestand
+setting-store = Die Filiale hat Vorrang
+setting-store-credit = Guthaben
+setting-store-groups = Filialgruppen
+setting-store-name = Name des Geschäfts
+setting-store-number = Filialnummer
+setting-stored-value = Geschenkkarten und Guthaben
+setting-sum-max-minor = Höchstsumme wartender Zahlungen
+setting-tax-number = Steuernummer
+setting-tax-rounding = Steuer runden
+setting-tax-rounding-mode = Rundungsart
+setting-taxes = Steuern
+setting-tenders = Grenzen je Zahlungsart
+setting-tiers = Automatische Höherstufung
+setting-time-zone = Zeitzone
+setting-tips = Trinkgeld bei Kartenzahlung erlauben
+setting-tls = TLS
+setting-unreceipted-refund = Erstattungen ohne Bon
+setting-unreceipted-returns = Rückgaben ohne Bon
+setting-unreceipted-returns-tenders = Erstatten als
+setting-until = Bis, etwa 06:00
+setting-up = Immer aufrunden
+setting-user = Benutzername
+setting-value-check = Der Wert hat eine eigene Prüfziffer
+setting-value-digits = Stellen für den Wert
+setting-value-minor = Wert dieser Punkte (0 schaltet das Einlösen ab)
+setting-voucher = Gutschein
+setting-voucher-limit-minor = Gutscheine je Verkauf ohne Freigabe
+setting-warn = Mit Hinweis verkaufen
+setting-weight = Gewicht
+setting-whole = Muss den ganzen Betrag decken
+
+settings-add = Hinzufügen
+settings-bad-barcode = Anfang, Artikel, Wert und dessen Prüfziffer müssen zusammen 12 Stellen haben.
+settings-bad-change = Rückgeld gibt es nur bei Bargeld, Gutscheinen und Schecks.
+settings-bad-link = Der Link ist zu lang für einen QR-Code.
+settings-bad-logo = Wählen Sie ein kleines PNG-Bild.
+settings-bad-mail = Geben Sie einen Server wie smtp.example.com und die Absenderadresse ein. Ein Benutzername erfordert Verschlüsselung.
+settings-bad-rate = Geben Sie den Kurs mit Punkt ein, etwa 1.0845.
+settings-bad-types = Geben Sie bis zu sechs verschiedene Namen mit höchstens 20 Zeichen ein.
+settings-chain = Zentrale
+settings-chain-about = Filialnummer, Gruppen und Konflikte
+settings-invalid = Diese Eingabe ist ungültig. Prüfen Sie Format und Größe.
+settings-logo = Logo (PNG)
+settings-loyalty = Treueprogramm und Konten
+settings-loyalty-about = Punkte, Stufen und Kreditlimit
+settings-mail = E-Mail
+settings-mail-about = Bons per E-Mail senden
+settings-mail-password = Das Passwort wird an jeder Kasse hinterlegt und hier nie angezeigt.
+settings-no-logo = Aktuelles Logo entfernen
+settings-offline = Offline verkaufen
+settings-offline-about = Risiken, die Sie bei einem Ausfall eingehen
+settings-payments = Zahlungen
+settings-payments-about = Zahlungsarten, Trinkgeld und Rundung
+settings-per-line = Ein Eintrag je Zeile.
+settings-permissions = Berechtigungen
+settings-permissions-about = Was jede Rolle darf
+settings-preview = Vorschau des Bontexts
+settings-receipts-about = Logo, Text und Druck
+settings-remove = Diesen Eintrag entfernen
+settings-returns = Rückgaben
+settings-returns-about = Fristen und Erstattungsgrenzen
+settings-saved = Einstellungen gespeichert.
+settings-security = Sicherheit
+settings-security-about = Kassensperre, Laden und Freigabegrenzen
+settings-selling = Kassieren
+settings-selling-about = Sperrzeiten und Waagenetiketten
+settings-store = Geschäftsdaten
+settings-store-about = Name, Adresse, Sprache und Zeitzone
+settings-tax-added = Wird an der Kasse aufgeschlagen
+settings-tax-included = Im Preis enthalten
+settings-tax-name = Name
+settings-tax-new = Neue Steuer
+settings-tax-rate = Satz (%)
+settings-tax-rates = Steuersätze
+settings-taxes-about = Sätze und Rundung
+
+staff-active = Beschäftigt
+staff-add = Mitarbeiter anlegen
+staff-added = Hinzugefügt
+staff-approval-hint = Die Filialleitung bestätigt dies an einer Kasse. Auch eine neue PIN wird dort eingegeben, nie im Browser.
+staff-approved = Genehmigt
+staff-ask-add = Mitarbeiter mit der Rolle { $role } anlegen: { $name }
+staff-ask-change = { $who } die Rolle { $role } und den Namen { $name } geben
+staff-ask-pin = Neue PIN für { $who } festlegen
+staff-ask-remove = { $who } aus dem Personal entfernen
+staff-ask-restore = { $who } mit der Rolle { $role } wieder aktivieren
+staff-audit = Protokoll
+staff-audit-empty = Keine Änderungen gefunden.
+staff-audit-search = Artikel oder Text
+staff-badge = Ausweis
+staff-by = Von
+staff-can-accept-check = Scheck annehmen
+staff-can-accept-risk = Guthaben und Coupons offline annehmen
+staff-can-add-item = Artikel anlegen
+staff-can-adjust-stock = Bestand korrigieren
+staff-can-assign-drawer = Lade zuweisen
+staff-can-bottle-return = Pfand auszahlen
+staff-can-cash-drop = Bargeld abschöpfen
+staff-can-change-quantity = Menge ändern
+staff-can-close-day = Tag einer Kasse abschließen
+staff-can-close-store = Tag der Filiale abschließen
+staff-can-count-drawer = Lade zählen
+staff-can-count-stock = Bestand zählen
+staff-can-custom-amount = Freien Betrag verkaufen
+staff-can-defer-card = Bei unbestätigter Kartenzahlung fortfahren
+staff-can-edit-customer = Kunden anlegen und bearbeiten
+staff-can-edit-customer-terms = Stufen und Konditionen ändern
+staff-can-edit-item = Artikel und Kacheln bearbeiten
+staff-can-erase-customer = Kunden löschen
+staff-can-exceed-limit = Pfand- oder Gutscheinlimit überschreiten
+staff-can-merge-customers = Kunden zusammenführen
+staff-can-no-sale = Lade ohne Verkauf öffnen
+staff-can-open-day = Tag eröffnen
+staff-can-open-drawer = Lade eröffnen
+staff-can-override-price = Preis überschreiben
+staff-can-override-refund-method = Mit anderer Zahlungsart erstatten
+staff-can-override-tax = Steuer überschreiben
+staff-can-pay-in = Einzahlen
+staff-can-pay-out = Auszahlen
+staff-can-receive-stock = Lieferung annehmen
+staff-can-report-x = X-Bericht ansehen
+staff-can-report-z = Z-Bericht erstellen
+staff-can-resume = Verkauf fortsetzen
+staff-can-return = Rückgabe mit Bon
+staff-can-return-late = Rückgabe nach Fristablauf
+staff-can-return-unreceipted = Rückgabe ohne Bon
+staff-can-set-clock = Datum ändern
+staff-can-suspend = Verkauf parken
+staff-can-take-over = Verkauf einer anderen Kasse übernehmen
+staff-can-training = Trainingsmodus nutzen
+staff-can-transfer-stock = Bestand umlagern
+staff-can-void-line = Position stornieren
+staff-can-void-receipt = Bon stornieren
+staff-can-void-sale = Verkauf abbrechen
+staff-cash = Kassenführung
+staff-chain-note = Diese Mitarbeiter können sich in allen gewählten Filialen anmelden. Wählen Sie eine Filiale, um ihr Personal zu sehen.
+staff-declined = Abgelehnt
+staff-devices = Gekoppelte Geräte
+staff-employee = Mitarbeiter
+staff-employees = Mitarbeiter
+staff-last-manager = Dies ist die einzige Person mit Leitungsrolle. Vergeben Sie die Rolle zuerst an jemand anderen.
+staff-left = Entfernt
+staff-limits = { $role }: Limits in { $currency }
+staff-loss = Verlustprävention
+staff-manager-needs-pin = Diese Rolle braucht eine PIN. Wählen Sie eine andere, bis in der Filiale eine PIN festgelegt wurde.
+staff-no = Nein
+staff-no-pin = Noch keine PIN
+staff-number = Personalnummer
+staff-permissions = Berechtigungen
+staff-permissions-hint = Wählen Sie die niedrigste Rolle, die dies an der Kasse ohne Genehmigung darf. Ein leeres Limit erlaubt jeden Betrag.
+staff-permissions-saved = Die Berechtigungen wurden gespeichert.
+staff-permissions-stale = Jemand anderes hat die Berechtigungen geändert. Öffnen Sie die Seite erneut und wiederholen Sie Ihre Änderung.
+staff-pin = PIN
+staff-pin-in-store = PINs und Ausweise vergibt die Leitung in der Filiale. Erst dann können sich neue Mitarbeiter anmelden.
+staff-pin-or-badge = PIN oder Ausweis
+staff-print-badge = Neuen Ausweis drucken
+staff-returns = Rückgaben
+staff-revoke = Sperren
+staff-role = Rolle
+staff-role-hint = Jede Rolle darf alles, was die Rollen davor dürfen.
+staff-search = Nach Name oder Nummer suchen
+staff-selling = Verkauf
+staff-set-pin = Neue PIN festlegen
+staff-sign-in = Anmeldung
+staff-subject = Betreff
+staff-unconfirmed = Nicht bestätigt
+staff-when = Zeit
+staff-wrong-pin = Falsche PIN
+staff-yes = Ja
+
+stock-add-line = Auf die Liste
+stock-all = Alle
+stock-all-departments = Die ganze Filiale
+stock-already-listed = Bereits auf der Liste: { $quantity }
+stock-by = Mitarbeiter
+stock-by-case = In Kartons annehmen
+stock-case-hint = Geben Sie oben die Anzahl der Kartons und den Preis eines Kartons ein.
+stock-case-units = Einheiten je Karton
+stock-cause = Art
+stock-cause-adjustment = Korrektur
+stock-cause-count = Zählung
+stock-cause-import = Import
+stock-cause-in = Umlagerungseingang
+stock-cause-out = Umlagerungsausgang
+stock-cause-return = Rückgabe
+stock-cause-sale = Verkauf
+stock-change = Änderung
+stock-closing-value = Endwert
+stock-cost-hint = Bisher { $cost }
+stock-count = Zählen
+stock-count-covers = Umfang
+stock-count-everywhere = Liegt der Artikel auch anderswo in der Filiale, zählen Sie ihn auch dort.
+stock-count-hint = Sie können weiter verkaufen, und mehrere Personen können gleichzeitig zählen. Der Bestand ändert sich erst nach Prüfung durch die Filialleitung.
+stock-count-name = Name
+stock-count-name-hint = Optional, etwa „Gang 4“
+stock-count-shelf = Ein Regal: nur gescannte Artikel
+stock-count-title = Bestand zählen
+stock-counted = Gezählt
+stock-day = Tag
+stock-dead = Ohne Verkäufe
+stock-dead-hint = Diese Artikel sind vorrätig, wurden aber seit drei Wochen nicht verkauft.
+stock-decline = Anforderung ablehnen
+stock-delivery = Lieferung
+stock-delivery-name = Lieferant oder Lieferschein
+stock-delivery-note = Lieferschein
+stock-difference = Differenz
+stock-differences = Differenzen
+stock-discard = Verwerfen
+stock-empty = Ein Artikel erscheint hier, sobald er angenommen oder gezählt wurde.
+stock-expected = Soll
+stock-finished = Abgeschlossen
+stock-from = Von
+stock-in-progress = In Arbeit
+stock-in-store = Wareneingang, Zählung und Abschreibung erfolgen im Backoffice der Filiale. Die Zentrale zeigt den zuletzt gemeldeten Stand.
+stock-in-transit = Unterwegs
+stock-item = Artikel
+stock-item-number = Artikelnummer
+stock-items-counted = Gezählte Artikel
+stock-items-in-stock = Vorrätige Artikel
+stock-keep-counting = Weiterzählen
+stock-line-added = Erfasst: { $line }.
+stock-line-removed = Die Position wurde entfernt.
+stock-lines =
+    { $count ->
+        [one] { $count } Position
+       *[other] { $count } Positionen
+    }
+stock-lot = Charge
+stock-low = Wird knapp
+stock-low-empty = Nichts wird knapp. Legen Sie beim Artikel einen Mindestbestand fest, um hier gewarnt zu werden.
+stock-low-tag = Knapp
+stock-manager-reviews = Jede Position ist gespeichert. Lassen Sie die Zählung am Ende von der Filialleitung prüfen.
+stock-minimum = Mindestbestand
+stock-mode-add = Addieren
+stock-mode-replace = Ersetzen
+stock-movements = Bewegungen
+stock-movements-hint = Wählen Sie einen Artikel, um auch Verkäufe und Rückgaben zu sehen.
+stock-negative = Unter null
+stock-new-transfer = Neue Umlagerung
+stock-no-lines = Scannen oder suchen Sie den ersten Artikel.
+stock-no-stores = Umlagerungen erfordern eine weitere Filiale derselben Zentrale. Eine neue Filiale erscheint hier binnen zehn Minuten.
+stock-no-transfers = Es sind keine Umlagerungen offen.
+stock-on-hand = Bestand
+stock-one-currency = Diese Werte umfassen die Filialen mit der Währung { $currency }.
+stock-open-item = Artikel öffnen
+stock-optional = Optional
+stock-other-changes = Anfangsbestand und Korrekturen
+stock-post-count = Bestand aktualisieren
+stock-post-delivery = Einbuchen
+stock-quantity = Menge
+stock-reason-damaged = Beschädigt
+stock-reason-donated = Gespendet
+stock-reason-expired = Abgelaufen
+stock-reason-other = Sonstiges
+stock-reason-store-use = Eigenverbrauch
+stock-reason-theft = Diebstahl
+stock-reason-undo = Rückgängig gemacht
+stock-receive = Annehmen
+stock-receive-hint = Scannen Sie jeden Artikel und geben Sie Menge und Einkaufspreis ein. Der Bestand ändert sich erst beim Abschluss.
+stock-receive-title = Lieferung annehmen
+stock-received = Wareneingang
+stock-recount = Nachzählen
+stock-reference = Beleg
+stock-remove = { $item } entfernen
+stock-replaced =
+    { $count ->
+        [one] { $count } Artikel entfällt wegen einer neueren Zählung.
+       *[other] { $count } Artikel entfallen wegen einer neueren Zählung.
+    }
+stock-request = Anforderung
+stock-request-items = Artikel anfordern
+stock-requested = Angefordert
+stock-reserved = Reserviert
+stock-review = Zählung prüfen
+stock-review-hint = Jeder Artikel wird mit dem Bestand im Moment der Zählung verglichen. Spätere Verkäufe ergeben keine Differenz. Wählen Sie einen Artikel, um ihn nachzuzählen.
+stock-send-items = Artikel senden
+stock-send-request = Anforderung senden
+stock-sheet-discarded = Die Liste wurde verworfen. Der Bestand ist unverändert.
+stock-sheet-posted = Diese Liste ist abgeschlossen und kann nicht mehr geändert werden.
+stock-ship = Versenden
+stock-shrinkage = Schwund
+stock-sold = Wareneinsatz
+stock-start = Beginnen
+stock-status = Status
+stock-store = Filiale
+stock-supply = Reichweite in Tagen
+stock-time = Zeit
+stock-to = Bis
+stock-transfer-final = Prüfen Sie zuerst die Mengen. Die andere Filiale wird benachrichtigt, daher ist dieser Schritt endgültig.
+stock-transfer-saved = Die Umlagerung wurde gebucht.
+stock-transfers = Umlagerungen
+stock-uncosted =
+    { $count ->
+        [one] { $count } verkaufte Position ohne Einkaufspreis fehlt.
+       *[other] { $count } verkaufte Positionen ohne Einkaufspreis fehlen.
+    }
+stock-uncounted = Nicht gezählt
+stock-unit-cost = Einkaufspreis
+stock-unpublished = In einer Filiale angelegt. Wählen Sie diese für Details.
+stock-updated = Der Bestand wurde aktualisiert.
+stock-value = Wert
+stock-value-at-cost = Einkaufswert
+stock-value-on = Wert am { $day }
+stock-without-cost = Ohne Einkaufspreis
+stock-write-off = Abschreiben
+stock-zero =
+    { $count ->
+        [one] Auch { $count } ungezählten Artikel auf null setzen ({ $value })
+       *[other] Auch { $count } ungezählte Artikel auf null setzen ({ $value })
+    }
+
+table-empty = Keine Einträge.
+table-export = CSV exportieren
+table-next = Nächste Seite
+table-page = Seite { $page }
+table-previous = Vorherige Seite
+table-too-large = Dieser Export hat mehr als { $count } Zeilen. Wählen Sie einen kürzeren Zeitraum oder einen Filter.
+
+theme-auto = Automatisch
+theme-dark = Dunkel
+theme-label = Darstellung
+theme-light = Hell
+
+today-ahead = { $amount } mehr als letzten { $weekday } bis { $time }
+today-all-items = Alle Artikel
+today-behind = { $amount } weniger als letzten { $weekday } bis { $time }
+today-best-sellers = Bestseller
+today-close-hint = Tagesabschluss an einer Kasse durchführen
+today-complete = Abgeschlossen und vollständig
+today-day-report = Tagesbericht
+today-differs = Weicht vom Z-Bericht ab
+today-differs-note = Belege: { $closed } beim Abschluss, jetzt { $now }
+today-incomplete = Abgeschlossen, aber eventuell unvollständig
+today-last-sale = zuletzt um { $time }
+today-last-weekday = Letzter { $weekday }
+today-left = { $quantity } auf Lager
+today-left-low = nur noch { $quantity } auf Lager
+today-matches = Stimmt mit dem Z-Bericht überein
+today-net-at = Nettoumsatz um { $time }
+today-not-closed = Noch nicht abgeschlossen
+today-sales =
+    { $count ->
+        [one] { $count } Verkauf
+       *[other] { $count } Verkäufe
+    }
+today-sold = { $quantity } verkauft
+today-yesterday = Gestern
+
+undo-button = Rückgängig
+undo-done = Die Änderung wurde rückgängig gemacht.

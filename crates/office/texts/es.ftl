@@ -1,0 +1,1106 @@
+accounting-account = Cuenta
+accounting-account-hint = Se usa para «{ $key }». Vacíe un campo para restaurar su valor predeterminado.
+accounting-accounts = Cuentas
+accounting-accounts-hint = Ajuste estas cuentas a su plan contable. Para un solo departamento o impuesto, elija su línea en el asiento de un día.
+accounting-as-of = Al final del
+accounting-balanced = Debe = haber
+accounting-bottle-deposits = Envases
+accounting-closed = Cerrado
+accounting-credit = Haber
+accounting-currencies = Estas tiendas usan monedas distintas. Elija una tienda o región, o exporte en CSV.
+accounting-dates = Fechas para QuickBooks Online y Xero
+accounting-debit = Debe
+accounting-deposits = Anticipos
+accounting-empty = No hay asientos en este mes.
+accounting-entries = Asientos
+accounting-export = Exportar { $month }
+accounting-gift-cards = Tarjetas regalo
+accounting-hint = El archivo tiene un asiento cuadrado por cada día cerrado. Nunca cambia: los tickets tardíos tienen su propio asiento.
+accounting-include-open = Incluir los días sin cerrar
+accounting-key = Se usa para
+accounting-liabilities = Pasivos
+accounting-name-hint = QuickBooks Online identifica la cuenta por su nombre.
+accounting-next-close = Un cambio se aplica a la exportación de la central tras el próximo cierre de la tienda.
+accounting-number = Número
+accounting-number-hint = Xero identifica la cuenta por su número.
+accounting-open = Sin cerrar
+accounting-open-hint = Sus asientos aún pueden cambiar.
+accounting-owed = Adeudado a clientes
+accounting-points = Puntos de fidelidad
+accounting-saved = Se guardaron las cuentas.
+accounting-store-credit = Saldo a favor
+accounting-supplement = Complemento
+accounting-total = Total
+accounting-xero-hint = El nombre de un tipo del 0 %. Por defecto, «Tax Exempt».
+accounting-xero-rate = Tipo impositivo en Xero
+
+attention-all = Ver todo
+attention-at-stake = En juego
+attention-corrected = Corregido
+attention-costs =
+    { $count ->
+        [one] Subió el coste de { $count } artículo
+       *[other] Subió el coste de { $count } artículos
+    }
+attention-costs-detail = Unos { $loss } menos de beneficio al mes
+attention-decided = Se registró su decisión.
+attention-details = Detalles
+attention-low =
+    { $count ->
+        [one] { $count } artículo se está agotando
+       *[other] { $count } artículos se están agotando
+    }
+attention-low-detail = Unos { $sales } en ventas por semana
+attention-no-issue = Sin problema
+attention-none = Nada requiere atención
+attention-over = Sobran { $difference } en la caja { $lane }
+attention-reviewed = Marcar como revisado
+attention-short = Faltan { $difference } en la caja { $lane }
+attention-written-off = Dado por perdido
+
+calendar-day = { $day } { $month }
+calendar-months = enero febrero marzo abril mayo junio julio agosto septiembre octubre noviembre diciembre
+calendar-short-months = ene feb mar abr may jun jul ago sept oct nov dic
+calendar-weekdays = lunes martes miércoles jueves viernes sábado domingo
+
+customers-amount = Importe
+customers-bad-number = Use letras, cifras y guiones, sin números de tarjeta bancaria.
+customers-balance = Saldo
+customers-basic = Básico
+customers-birthday = Cumpleaños
+customers-birthday-hint = Mes y día, por ejemplo 04-27.
+customers-card-data = Parece un número de tarjeta, que nunca se guarda.
+customers-closing = Saldo pendiente
+customers-consent = Consentimiento comercial
+customers-consent-hint = Por ejemplo: email sms
+customers-contracts = Contratos
+customers-date = Fecha
+customers-details = Datos
+customers-edit = Editar
+customers-email = Correo
+customers-employee = Empleado
+customers-erase = Borrar cliente
+customers-erase-one = Borrar el cliente { $number }
+customers-erase-warning = Se borrarán los datos, puntos y saldo de { $name } en todas las tiendas. Los recibos solo conservan el número. No se puede deshacer.
+customers-erased = Cliente borrado.
+customers-exempt-until = Exento hasta
+customers-exemption = Certificado de exención
+customers-export = Exportar datos
+customers-export-list = Exportar la lista de clientes
+customers-export-one = Exportar los datos del cliente { $number }
+customers-export-warning = El archivo contiene datos personales. Protéjalo y elimínelo al terminar.
+customers-gift-balance = La tarjeta terminada en { $digits } tiene { $amount }.
+customers-gift-card = Saldo de tarjeta regalo
+customers-gift-check = Consultar saldo
+customers-gift-number = Número de la tarjeta
+customers-gift-unknown = Ninguna tarjeta regalo tiene este número.
+customers-gold = Oro
+customers-groups = Grupos
+customers-invalid = Revise este campo: { $reason }
+customers-merge = Fusionar un duplicado
+customers-merge-hint = Busque el duplicado de { $name }.
+customers-merge-warning = Las compras, puntos y saldo de { $from } pasan a { $into }. Ambas tarjetas siguen valiendo. No se puede deshacer.
+customers-merged = Clientes fusionados.
+customers-name = Nombre
+customers-new = Nuevo cliente
+customers-no-charges = No hay movimientos en este periodo.
+customers-none = No se encontraron clientes.
+customers-note = Nota
+customers-number = Número de cliente
+customers-number-hint = Escanee su tarjeta de fidelidad o déjelo vacío.
+customers-on-account = Puede comprar a cuenta
+customers-opening = Saldo inicial
+customers-owed = Deuda en cuenta
+customers-owes = Este cliente aún debe { $amount }. Salde antes la cuenta.
+customers-phone = Teléfono
+customers-print = Imprimir
+customers-purchases = Compras
+customers-receipt = Recibo
+customers-saved = Cliente guardado.
+customers-search = Nombre, teléfono, correo o número
+customers-silver = Plata
+customers-spent = Gasto total
+customers-statement = Extracto de cuenta
+customers-terms = Precios y pago
+customers-tier = Nivel
+customers-undo-expired = Los datos anteriores ya no están disponibles. Edite el cliente.
+customers-words-hint = Separe los nombres con espacios.
+customers-yes = Sí
+
+error-approval = Aprobar en una caja
+error-approval-hint = Un gerente debe abrir Back office en una caja y escribir este código. Esta página continuará automáticamente.
+error-forbidden = Sin acceso
+error-forbidden-hint = Su rol no lo permite. Consulte a un gerente.
+error-invalid = No se pudo completar
+error-invalid-hint = No se cambió nada.
+error-not-found = No encontrado
+error-not-found-hint = Esta página o este registro no existe. Revise la dirección o vuelva a buscar.
+error-reconnecting = Reconectando… Sus datos se conservan.
+error-retry = Reintentar
+error-too-large = El formulario o el archivo es demasiado grande y no se cambió nada. Divídalo en partes de menos de { $count } kB.
+error-unavailable = No disponible por ahora
+error-unavailable-hint = No se pudo completar la solicitud. Inténtelo de nuevo en un momento. Un cambio enviado dos veces cuenta solo una.
+
+form-apply = Aplicar
+form-back = Volver
+form-bad-amount = Escriba un importe, por ejemplo { $example }.
+form-bad-date = Escriba una fecha, por ejemplo { $example }.
+form-bad-integer = Escriba un número entero entre { $min } y { $max }.
+form-bad-quantity = Escriba una cantidad, por ejemplo { $example }.
+form-bad-text = Escriba una línea de { $max } caracteres como máximo.
+form-cancel = Cancelar
+form-close = Cerrar
+form-continue = Continuar
+form-required = Complete este campo.
+form-save = Guardar
+
+items-active = Activo
+items-add-variant = Añadir variante
+items-after = Después
+items-age = Edad mínima
+items-all-departments = Todas las secciones
+items-archive = Archivar
+items-archived = Archivado
+items-archived-note = El artículo { $name } está archivado. Se puede devolver, pero no vender.
+items-ask-serial = Pedir el número de serie
+items-attributes = Atributos para promociones
+items-attributes-hint = Escriba hasta 20 pares, como color=rojo talla=xl.
+items-bad-choice = Elija una de las opciones.
+items-bad-code = La línea { $line } no es un código válido. Revise los dígitos o vuelva a escanearlo.
+items-bad-percent = Escriba un porcentaje de 0 a 100.
+items-bad-pick = Escanee un artículo o elija una sugerencia.
+items-bad-price = Escriba un precio mayor que cero, como { $example }.
+items-bad-start = Elija una fecha de los próximos dos años.
+items-before = Antes
+items-below-floor = El precio mínimo de este artículo es { $price }.
+items-brand = Marca
+items-bulk = Cambio masivo
+items-bulk-apply =
+    { $count ->
+        [one] Cambiar { $count } artículo
+       *[other] Cambiar { $count } artículos
+    }
+items-bulk-department = Cambiar de sección
+items-bulk-minimum = Fijar el stock mínimo
+items-bulk-percent-down = Bajar los precios un porcentaje
+items-bulk-percent-up = Subir los precios un porcentaje
+items-bulk-price-down = Bajar los precios un importe
+items-bulk-price-up = Subir los precios un importe
+items-bulk-saved =
+    { $count ->
+        [one] Se cambió { $count } artículo.
+       *[other] Se cambiaron { $count } artículos.
+    }
+items-bulk-scheduled =
+    { $count ->
+        [one] { $count } artículo cambiará { $from }.
+       *[other] { $count } artículos cambiarán { $from }.
+    }
+items-bulk-set-price = Fijar un mismo precio
+items-bulk-skipped = Artículos excluidos: { $count }. No cambian las tarjetas regalo, los envases ni los precios libres, fraccionarios o demasiado bajos.
+items-bulk-tax = Cambiar el impuesto
+items-by-lot = Controlar el stock por lote
+items-cancel-change =
+    { $count ->
+        [one] Cancelar para { $count } artículo
+       *[other] Cancelar para { $count } artículos
+    }
+items-change = Cambio
+items-change-price = Cambiar precio
+items-change-selected = Cambiar los artículos seleccionados
+items-changes-from = Cambia { $from }
+items-code-taken = El código { $code } ya pertenece a { $name }.
+items-codes = Códigos de barras
+items-codes-hint = Un código de barras o PLU por línea. Opcional.
+items-cost = Coste
+items-cost-hint = Se actualiza con las entregas.
+items-cost-rose = El coste subió de { $old } a { $new } con una entrega reciente.
+items-date = Fecha de inicio
+items-days =
+    { $count ->
+        [one] { $count } día
+       *[other] { $count } días
+    }
+items-department = Sección
+items-department-new = Nueva sección
+items-department-rename = Renombrar sección
+items-department-taken = Este nombre no está disponible. Elija otro.
+items-department-used = Mueva primero sus artículos, incluidos los archivados, a otra sección.
+items-departments = Secciones
+items-deposit = Depósito de envase
+items-details = Detalles
+items-earns-less = Con el mismo volumen, gana { $amount } menos cada cuatro semanas.
+items-earns-more = Con el mismo volumen, gana { $amount } más cada cuatro semanas.
+items-edit = Editar artículo
+items-ending = Terminación del precio
+items-ending-option = Termina en { $digits }, como { $example }
+items-export = Exportar
+items-favorites = Favoritos
+items-fee = Cargo o servicio sin stock
+items-floor = Precio mínimo
+items-from-day = desde el { $day }
+items-from-tomorrow = desde mañana
+items-gift-card = Tarjeta regalo
+items-history = Historial
+items-import = Importar
+items-import-changed = Modificados
+items-import-changes = Cambios
+items-import-clears =
+    { $count ->
+        [one] «{ $field }» se borrará en { $count } artículo.
+       *[other] «{ $field }» se borrará en { $count } artículos.
+    }
+items-import-columns = Columnas del archivo
+items-import-confirm = Importar estos cambios
+items-import-counts = El stock del archivo se registra como un recuento, que no se puede deshacer.
+items-import-dated = El archivo tiene fechas de inicio. Ignore esa columna abajo y elija una fecha arriba.
+items-import-file = Archivo CSV
+items-import-first = Los primeros { $max }
+items-import-hint = Use una exportación de Lanemesh, Square, Shopify o Lightspeed, o una hoja con las columnas name, price y barcode. Nada cambia hasta que confirme la vista previa.
+items-import-ignore = Ignorar
+items-import-new = Nuevos
+items-import-no-counts = El stock solo se importa de inmediato y en una tienda. Ignore abajo la columna de stock.
+items-import-skipped = Filas omitidas
+items-import-stock = Stock o coste
+items-import-title = Importar artículos
+items-import-too-large = El archivo tiene demasiadas filas. Divídalo.
+items-import-unchanged = Sin cambios
+items-import-unknown = No reconocida
+items-import-working = Leyendo el archivo…
+items-imported = Importación completada. Nuevos: { $new }, modificados: { $changed }.
+items-item = Artículo
+items-lasts = Cobertura
+items-margin = Margen
+items-min-stock = Stock mínimo
+items-min-stock-hint = En este nivel, el artículo figura con stock bajo. Opcional.
+items-more-options = Más opciones
+items-name = Nombre
+items-name-hint = Para agrupar variantes, ponga la talla o el color tras una coma: «Camiseta, azul».
+items-needs-pieces = Las tarjetas regalo y los artículos con depósito o número de serie se venden por unidad.
+items-new = Nuevo artículo
+items-new-price = Nuevo precio
+items-no-changes = No cambiaría nada.
+items-no-match = Ningún artículo coincide.
+items-no-rounding = Cualquiera
+items-none = Aún no hay artículos. Añada uno o importe un archivo.
+items-not-returnable = No admite devolución
+items-now = Ahora
+items-number = Referencia
+items-on-hand = En stock
+items-open-price = El precio se introduce en caja
+items-over-a-year = Más de un año
+items-pending-price = { $name } tiene un precio programado que este cambio no reemplazaría. Cancélelo o espere a que empiece. Para un precio temporal, use una promoción.
+items-photo = Foto
+items-photo-add = Añadir foto
+items-photo-bad = No se puede usar este archivo. Elija una foto JPEG o PNG.
+items-photo-change = Cambiar foto
+items-photo-remove = Quitar foto
+items-pick-date = Fecha
+items-piece = Unidad
+items-preview = Vista previa
+items-price = Precio
+items-price-link = { $price }, cambiar el precio de { $name }
+items-price-saved = El precio de { $name } es ahora { $price }.
+items-price-scheduled = El precio de { $name } será { $price } { $from }.
+items-range = { $first }–{ $last } de { $total }
+items-remove = Quitar
+items-removed = Baja registrada: { $name }.
+items-restore = Restaurar
+items-restored = El artículo { $name } vuelve a estar a la venta.
+items-same-price = Este ya es el precio. Para un precio temporal, cree una promoción.
+items-save-price = Guardar precio
+items-saved = Guardado: { $name }.
+items-search = Escanee o escriba un nombre o código
+items-select-all = Seleccionar todos los artículos de la página
+items-selected =
+    { $count ->
+        [one] { $count } artículo seleccionado
+       *[other] { $count } artículos seleccionados
+    }
+items-selected-hint = Para cambiar menos artículos, filtre primero la lista.
+items-sold = Ventas en 4 semanas
+items-sold-by = Unidad de venta
+items-sold-out = Agotado
+items-starts = Empieza
+items-tab-all = Todos
+items-tab-cost-up = Coste al alza
+items-tab-low = Stock bajo
+items-tab-no-cost = Sin coste
+items-tab-not-selling = Sin ventas
+items-tare = Tara en gramos
+items-tax = Impuesto
+items-tile-add = Añadir botón
+items-tile-earlier = Mover antes
+items-tile-first = Mover al principio
+items-tile-later = Mover después
+items-tiles = Botones de caja
+items-tiles-full = Caben { $max } botones. Quite uno primero.
+items-tiles-hint = Un botón vende un artículo con un toque. De forma predeterminada, cada sección muestra sus artículos sin código de barras.
+items-tiles-reset = Restablecer
+items-tiles-saved = Se guardaron los botones.
+items-tomorrow = Mañana
+items-under-a-day = Menos de un día
+items-value = Valor
+items-variants = Otras variantes
+items-was = antes { $value }
+
+lanes-add = Añadir una caja
+lanes-briefly =
+    { $count ->
+        [one] { $what } durante { $count } segundo ({ $from })
+       *[other] { $what } durante { $count } segundos ({ $from })
+    }
+lanes-choose-store = Elija una tienda para ver sus cajas.
+lanes-cut-off = Caja { $number } desconectada
+lanes-date = Fecha
+lanes-days =
+    { $count ->
+        [one] { $count } día
+       *[other] { $count } días
+    }
+lanes-details = Detalles
+lanes-during = en ventas durante la interrupción
+lanes-fault-clock = Revise el reloj
+lanes-fault-disk = Problema de almacenamiento
+lanes-fault-printer = Revise la impresora
+lanes-fault-signer = Revise el dispositivo fiscal
+lanes-fault-stopped = No puede vender
+lanes-from-to = { $what } de { $from } a { $until }
+lanes-in-store = Las cajas se añaden y se dan de baja en la tienda.
+lanes-minutes = Minutos
+lanes-no-internet = Sin internet
+lanes-no-outages = No hubo interrupciones en este periodo.
+lanes-no-sales = Sin ventas en ese tiempo, no se perdió nada.
+lanes-nothing-lost =
+    { $count ->
+        [one] { $count } venta, no se perdió nada.
+       *[other] { $count } ventas, no se perdió nada.
+    }
+lanes-off = Apagada
+lanes-outages = Interrupciones
+lanes-release = Versión { $release }
+lanes-running = Conectada
+lanes-serving = Sirve esta página
+lanes-since = { $what } desde { $from }
+lanes-so-far =
+    { $count ->
+        [one] { $count } venta recibida hasta ahora.
+       *[other] { $count } ventas recibidas hasta ahora.
+    }
+lanes-sold = Vendido entretanto
+lanes-statement = Qué pasó
+lanes-stopped = Caja { $number } fuera de servicio
+lanes-store = Tienda
+lanes-unknown = Sin datos recientes
+lanes-unreachable = No responde
+lanes-unreplicated =
+    { $count ->
+        [one] { $count } venta por sincronizar
+       *[other] { $count } ventas por sincronizar
+    }
+
+nav-accounting = Contabilidad
+nav-admin = Administración
+nav-all-lanes =
+    { $count ->
+        [one] { $count } caja en línea
+       *[other] { $count } cajas en línea
+    }
+nav-all-stores = Todas las tiendas
+nav-attention = Requiere atención
+nav-changes = Cambios recientes
+nav-close-kiosk = Volver a la caja
+nav-customers = Clientes
+nav-devices = Dispositivos vinculados
+nav-items = Artículos
+nav-label = Menú principal
+nav-lanes = Cajas
+nav-language = Idioma
+nav-more = Más
+nav-promotions = Promociones
+nav-publishing = Publicaciones
+nav-receipts = Recibos
+nav-reports = Informes
+nav-scan = Escanear
+nav-settings = Ajustes
+nav-sign-out = Cerrar sesión
+nav-skip = Ir al contenido
+nav-some-lanes = { $connected } de { $count } cajas
+nav-staff = Personal
+nav-stock = Inventario
+nav-stores = Tiendas
+nav-stores-reporting = { $connected } de { $count } en línea
+nav-today = Hoy
+
+promotions-as-text = Editar como texto
+promotions-bad-code = Use hasta 48 letras, cifras y guiones.
+promotions-bad-percent = Introduzca un porcentaje de 0 a 100.
+promotions-bad-until = El último día no puede ser anterior al primero.
+promotions-buy = Comprar
+promotions-code = Código del cupón
+promotions-code-hint = Se escanea o se escribe en la caja.
+promotions-contract = Precio de contrato
+promotions-contract-example = Precios acordados para empresas
+promotions-contract-hint = Escriba exactamente este nombre en Contratos para cada cliente.
+promotions-contract-name = Nombre del contrato
+promotions-cost = Coste
+promotions-coupon = Cupón
+promotions-coupon-example = { $small } de descuento con un código
+promotions-dates = Fechas
+promotions-deal-contract = Precios para { $code }
+promotions-deal-coupon = { $value } de descuento con { $code }
+promotions-deal-free =
+    { $count ->
+        [one] { $units } + { $count } gratis
+       *[other] { $units } + { $count } gratis
+    }
+promotions-deal-multi = { $units } por { $value }
+promotions-deal-off = { $value } de descuento
+promotions-deal-price = Ahora { $value }
+promotions-deal-spend = Gaste { $spend } y ahorre { $value }
+promotions-delete = Eliminar
+promotions-deleted = Promoción eliminada.
+promotions-department = O un departamento entero
+promotions-discount = Descuento
+promotions-end = Finalizar ahora
+promotions-ended = Finalizadas
+promotions-estimate = Lo que habría costado el último mes
+promotions-estimate-basis =
+    { $count ->
+        [one] Se recalculó { $count } recibo de los últimos 30 días con y sin esta promoción. Aún no se ha guardado nada.
+       *[other] Se recalcularon { $count } recibos de los últimos 30 días con y sin esta promoción. Aún no se ha guardado nada.
+    }
+promotions-extra-cost = Descuento adicional
+promotions-file = Editar todo como texto
+promotions-file-changed = Alguien cambió las promociones mientras tanto. Si guarda de nuevo, sustituirá sus cambios.
+promotions-file-saved = Promociones guardadas.
+promotions-find-hint = Escriba un nombre o escanee un código y marque los artículos.
+promotions-free = Compre X y lleve Y gratis
+promotions-free-example = Compre 2 y lleve 1 gratis. El más barato es gratis.
+promotions-from = Primer día
+promotions-from-hint = Vacío para empezar ya.
+promotions-get = Gratis
+promotions-id-taken = Otra promoción ya tiene este id.
+promotions-line = Línea { $line }: { $problem }
+promotions-minimum = Compra mínima ({ $symbol })
+promotions-multi = Precio por lote
+promotions-multi-example = 2 por { $small }
+promotions-name = Nombre en el recibo
+promotions-name-hint = Vacío para un nombre automático.
+promotions-new = Nueva promoción
+promotions-no-department = Ninguno
+promotions-no-items = Seleccione al menos un artículo.
+promotions-no-match = Ningún artículo coincide.
+promotions-none = Aquí no hay promociones.
+promotions-off = Descuento
+promotions-off-example = 20 % en un departamento o { $small } en un artículo
+promotions-ongoing = Sin fecha de fin
+promotions-only-one = Escriba una sola promoción y conserve su id. Si no, use «Editar todo como texto».
+promotions-period = Cifras de los últimos { $days } días
+promotions-price = Precio de oferta
+promotions-price-example = Solo { $small } esta semana
+promotions-promotion = Promoción
+promotions-receipts = Recibos
+promotions-running = En curso
+promotions-sale-price = Precio de oferta ({ $symbol })
+promotions-sales = Ventas
+promotions-sampled = Es una muestra de recibos recientes, extrapolada a los { $all }. Puede desviarse mucho si hay límites o días concretos.
+promotions-saved = «{ $name }» guardada.
+promotions-scheduled = Programadas
+promotions-search = Buscar promociones
+promotions-since = Desde el { $date }
+promotions-spend = Descuento por importe
+promotions-spend-example = Gaste { $large } y ahorre { $small }
+promotions-text = Otro tipo
+promotions-text-example = Escribir como texto combos, horarios, puntos o límites
+promotions-through = Hasta el { $date }
+promotions-toml = Definición (TOML)
+promotions-toml-hint = El manual incluye un ejemplo de cada tipo.
+promotions-total-price = Precio del lote ({ $symbol })
+promotions-try = Probar con el último mes
+promotions-unit = Tipo de descuento
+promotions-units = Cantidad
+promotions-unsplit = Estas promociones solo se pueden cambiar con «Editar todo como texto».
+promotions-until = Último día
+promotions-until-hint = Vacío si no tiene fin.
+promotions-upper-bound = Se supone que cada venta tenía el cupón, contrato, nivel o fecha exigidos. El coste real sería menor.
+promotions-uptake = Parte de los recibos
+promotions-was-ended = Promoción finalizada.
+promotions-weekdays = Solo ciertos días
+
+receipts-all = Todos
+receipts-copy = Copia para el cliente
+receipts-customer = Cliente
+receipts-draft = Abrir en su aplicación de correo
+receipts-email = Correo electrónico
+receipts-email-hint = Déjelo vacío para usar la dirección del cliente.
+receipts-kind = Tipo
+receipts-money-back = Reembolsos y anulaciones
+receipts-none = No se encontraron recibos.
+receipts-original = Venta original
+receipts-pdf = Descargar PDF
+receipts-print = Reimprimir
+receipts-receipt = Recibo
+receipts-refund = Reembolso
+receipts-remove-filter = Quitar filtro
+receipts-sales = Ventas
+receipts-same-day = Recibos de este cajero del mismo día
+receipts-search = Número, importe, artículo, nombre o últimos 4 dígitos de la tarjeta
+receipts-send = Enviar recibo
+receipts-store-only = Solo la administración de la propia tienda puede usar su impresora y su servidor de correo.
+receipts-vague = Coinciden demasiados artículos o personas, por lo que pueden faltar recibos. Escriba más del nombre.
+receipts-void = Anulación
+receipts-voided = Anulado
+receipts-voided-by = Este recibo se anuló con el recibo { $number }.
+
+reports-30-days = Últimos 30 días
+reports-7-days = Últimos 7 días
+reports-accounting = Exportación contable
+reports-add-costs = Añadir costos
+reports-against = frente a { $period }
+reports-amount = Importe
+reports-average = Venta media
+reports-bar = { $label }: { $amount }, frente a { $past }
+reports-cash = Sobrantes y faltantes de caja
+reports-cashier = Cajero
+reports-cashiers = Cajeros
+reports-counted = Contado
+reports-day = Día
+reports-department = Departamento
+reports-departments = Departamentos
+reports-difference = Diferencia
+reports-discounts = Descuentos
+reports-drawers = Cajones
+reports-ends-early = El final no puede ser anterior al inicio.
+reports-exempt = Exento
+reports-expected = Esperado
+reports-from = Desde
+reports-gross = Ventas brutas
+reports-high = Alto
+reports-hour = Hora
+reports-hours = Horas
+reports-item = Artículo
+reports-item-number = Referencia
+reports-lane = Caja
+reports-lane-number = Caja { $number }
+reports-last-month = Mes pasado
+reports-last-week = Semana pasada
+reports-last-year = Año pasado
+reports-liabilities = Tarjetas de regalo, puntos y cuentas
+reports-loss = Prevención de pérdidas
+reports-loss-note = Las tasas son por transacción. «Alto» significa tres casos o más y al menos el doble de la tasa de los demás cajeros. Es un motivo para revisar los recibos, no una prueba.
+reports-margin = Margen
+reports-month = Mes
+reports-name = Nombre
+reports-net = Ventas netas
+reports-net-definition = Las ventas netas son las ventas brutas menos descuentos y devoluciones, sin impuestos, depósitos, propinas ni tarjetas de regalo vendidas.
+reports-no-counts = No se contó ningún cajón en este período.
+reports-no-sale = Aperturas sin venta
+reports-no-sales = No hay ventas en este período.
+reports-overrides = Cambios manuales
+reports-payments = Pagos
+reports-payments-note = Los importes incluyen impuestos y descuentan el cambio y los reembolsos.
+reports-profit = Beneficio bruto
+reports-promotion = Promoción
+reports-quantity = Cantidad
+reports-rate = Tasa
+reports-rates = { $own } · tienda { $store }
+reports-refunded = Reembolsado
+reports-refunds = Reembolsos
+reports-returns = Devoluciones
+reports-sales = Ventas
+reports-share = Proporción
+reports-stock = Valor del inventario y mermas
+reports-store = Tienda
+reports-tax = Impuestos
+reports-tax-by-authority = Impuestos por autoridad
+reports-tax-by-rate = Impuestos por tasa
+reports-tax-included = Impuestos incluidos
+reports-taxable = Base imponible
+reports-tender = Forma de pago
+reports-this-month = Este mes
+reports-this-week = Esta semana
+reports-this-year = Este año
+reports-time = Fecha
+reports-to = Hasta
+reports-total = Total
+reports-transactions = Transacciones
+reports-uncosted = El margen excluye { $amount } en ventas de artículos sin costo.
+reports-voids = Anulaciones
+reports-week = Semana
+
+role-admin = Administrador
+role-cashier = Cajero
+role-manager = Gerente
+role-publisher = Editor
+role-supervisor = Supervisor
+role-viewer = Lector
+
+scan-camera = Usar la cámara
+scan-code = Código o nombre
+scan-counted = Contado: { $line }.
+scan-find = Buscar
+scan-hint = Escanee un código con la cámara o un lector, o escriba el nombre de un artículo.
+scan-new-item = Nuevo artículo
+scan-no-camera = La cámara no está disponible. Permítala en el navegador o escriba el código.
+scan-note = Nota
+scan-price = Precio
+scan-reason = Motivo
+scan-received = Recibido: { $line }.
+scan-take-out = Retirar de existencias
+scan-unknown = Ningún artículo coincide con «{ $code }».
+scan-written-off = Dado de baja: { $line }.
+
+setting-accept = Aceptar
+setting-account = A cuenta
+setting-account-limit-minor = Límite de crédito por cliente (vacío si no hay)
+setting-address = Dirección
+setting-ask = Decide un gerente
+setting-attributes = Atributos, por ejemplo eco = sí
+setting-bottle-return-limit-minor = Envases por venta sin autorización
+setting-brands = Límite por marca, por ejemplo Visa = 50
+setting-card = Tarjeta
+setting-cash = Efectivo
+setting-cash-max-minor = Límite en efectivo
+setting-cash-rounding-minor = Redondear el efectivo a
+setting-check = Cheque
+setting-conflicts = Cuando la central y la tienda cambian lo mismo
+setting-count = Cantidad
+setting-country = País
+setting-coupon = Cupones de un solo uso
+setting-coupons-need-head-office = Rechazar cupones únicos que la central no confirme
+setting-currency = Código de moneda
+setting-custom-amount-max-minor = Importe libre máximo sin autorización
+setting-custom-tenders = Formas de pago propias (hasta seis)
+setting-customer-limit = Promociones limitadas por cliente
+setting-day-max-minor = Límite por cliente y día
+setting-day-starts-at-hour = Hora de inicio de la jornada (0–23)
+setting-days = Días tras la venta
+setting-departments = Departamentos
+setting-deposits-taxed = Gravar los depósitos de envases
+setting-disabled-tenders = Formas de pago desactivadas
+setting-down = Siempre hacia abajo
+setting-drawer-per-cashier = Solo el cajero asignado puede usar el cajón
+setting-ebt = EBT
+setting-embedded-codes = Códigos de barras de báscula
+setting-embeds = El código contiene
+setting-employees = Personal
+setting-except = Excepto estos artículos
+setting-exempt-from-included = La exención también cubre los impuestos incluidos
+setting-foreign-cash = Monedas extranjeras
+setting-from = Desde, por ejemplo 22:00
+setting-gift-card = Tarjeta regalo
+setting-gold-minor = Gasto total para Oro
+setting-goods = Artículos afectados
+setting-half-even = Redondeo bancario
+setting-half-up = Al más cercano
+setting-head-office = Prevalece la central
+setting-invoice = Una vez por recibo
+setting-item-digits = Dígitos del artículo
+setting-items = Números de artículo
+setting-keep-benefit = El cliente conserva el descuento
+setting-language = Idioma
+setting-line = En cada línea
+setting-lock-after-minutes = Minutos de inactividad antes del bloqueo (0 para nunca)
+setting-mail = Servidor de correo para recibos
+setting-mail-from = Dirección del remitente
+setting-manager = Preguntar a un gerente
+setting-manufacturer-coupons-reduce-tax = Los cupones del fabricante reducen el impuesto
+setting-max-minor = Límite por venta
+setting-min-minor = Pago mínimo
+setting-newest = Prevalece el cambio más reciente
+setting-none = Ninguno
+setting-not-sold = Horarios de venta prohibida
+setting-not-sold-days = Días: mon a sun, 12-25 o 2027-05-09 (vacío para todos)
+setting-offer = Promociones limitadas
+setting-offline = Cuando una caja está aislada
+setting-offline-cards = Pagos con tarjeta sin Internet
+setting-only = Solo para estos artículos
+setting-opening-balances-store = Tienda que importa los saldos iniciales
+setting-other-store-returns = Devoluciones de una tienda sin conexión
+setting-overpay-max-minor = Cambio máximo
+setting-partial-returns = Al devolver parte de un lote
+setting-past-best-before = Artículos con consumo preferente vencido
+setting-payments-max = Pagos pendientes por caja
+setting-points = Puntos de fidelidad
+setting-port = Puerto (0 para el estándar)
+setting-prefix = Primeros dígitos
+setting-price = Precio
+setting-prices = Precios
+setting-print-redirect-after-s = Segundos antes de usar otra impresora (0 para nunca)
+setting-promotions = Promociones
+setting-prorated = Reembolsar primero las unidades rebajadas
+setting-quantity-reasons = Pedir un motivo al cambiar una cantidad
+setting-rate = Valor de una unidad en su moneda
+setting-recalls = Retiradas
+setting-receipt-footer = Mensaje al pie
+setting-receipt-qr = Enlace del código QR
+setting-receipts-on-request = Imprimir recibos solo a petición
+setting-refund = Reembolsos con recibo
+setting-refuse = Rechazar
+setting-return-max-minor = Límite por devolución (0 las desactiva)
+setting-return-periods = Plazos de devolución (rige el primero aplicable)
+setting-return-periods-items = Solo para estos artículos
+setting-risk-max-minor = Riesgo máximo por caja y día
+setting-rules = Reglas para cada caso
+setting-sale = Ventas de otra caja
+setting-security = Cifrado
+setting-self-checkout-lanes = Números de las cajas de autopago
+setting-serial = Artículos con número de serie
+setting-server = Nombre del servidor
+setting-settings = Ajustes
+setting-silver-minor = Gasto total para Plata
+setting-standalone-terminal = Aceptar tarjetas en un terminal independiente
+setting-starttls = STARTTLS
+setting-step = Puntos por canje
+setting-stock = Existencias reservadas para pedidos
+setting-store = Prevalece la tienda
+setting-store-credit = Saldo a favor
+setting-store-groups = Grupos de tiendas
+setting-store-name = Nombre de la tienda
+setting-store-number = Número de tienda
+setting-stored-value = Tarjetas regalo y saldos
+setting-sum-max-minor = Límite de todos los pagos pendientes
+setting-tax-number = Número fiscal
+setting-tax-rounding = Redondear el impuesto
+setting-tax-rounding-mode = Método de redondeo
+setting-taxes = Impuestos
+setting-tenders = Límites por forma de pago
+setting-tiers = Ascenso automático de nivel
+setting-time-zone = Zona horaria
+setting-tips = Permitir propinas con tarjeta
+setting-tls = TLS
+setting-unreceipted-refund = Reembolsos sin recibo
+setting-unreceipted-returns = Devoluciones sin recibo
+setting-unreceipted-returns-tenders = Reembolsar como
+setting-until = Hasta, por ejemplo 06:00
+setting-up = Siempre hacia arriba
+setting-user = Nombre de usuario
+setting-value-check = El valor tiene su propio dígito de control
+setting-value-digits = Dígitos del valor
+setting-value-minor = Valor de esos puntos (0 para desactivar)
+setting-voucher = Vale
+setting-voucher-limit-minor = Vales por venta sin autorización
+setting-warn = Vender con un aviso
+setting-weight = Peso
+setting-whole = Debe cubrir todo el saldo
+
+settings-add = Añadir
+settings-bad-barcode = El prefijo, el artículo, el valor y su dígito de control deben sumar 12 dígitos.
+settings-bad-change = Solo el efectivo, los vales y los cheques dan cambio.
+settings-bad-link = El enlace es demasiado largo para un código QR.
+settings-bad-logo = Elija una imagen PNG pequeña.
+settings-bad-mail = Indique un servidor como smtp.example.com y la dirección del remitente. Un usuario requiere cifrado.
+settings-bad-rate = Escriba el cambio con punto, por ejemplo 1.0845.
+settings-bad-types = Indique hasta seis nombres distintos de 20 caracteres como máximo.
+settings-chain = Central
+settings-chain-about = Número de tienda, grupos y conflictos
+settings-invalid = No es válido. Revise el formato y el tamaño.
+settings-logo = Logotipo (PNG)
+settings-loyalty = Fidelidad y cuentas
+settings-loyalty-about = Puntos, niveles y límite de crédito
+settings-mail = Correo electrónico
+settings-mail-about = Enviar recibos por correo
+settings-mail-password = La contraseña se configura en cada caja y nunca se muestra aquí.
+settings-no-logo = Quitar el logotipo actual
+settings-offline = Venta sin conexión
+settings-offline-about = Los riesgos que acepta durante un corte
+settings-payments = Pagos
+settings-payments-about = Formas de pago, propinas y redondeo
+settings-per-line = Uno por línea.
+settings-permissions = Permisos
+settings-permissions-about = Qué puede hacer cada rol
+settings-preview = Vista previa del texto del recibo
+settings-receipts-about = Logotipo, mensaje e impresión
+settings-remove = Quitar este elemento
+settings-returns = Devoluciones
+settings-returns-about = Plazos y límites de reembolso
+settings-saved = Ajustes guardados.
+settings-security = Seguridad
+settings-security-about = Bloqueo, cajones y límites de autorización
+settings-selling = Cobro
+settings-selling-about = Horarios restringidos y etiquetas de báscula
+settings-store = Datos de la tienda
+settings-store-about = Nombre, dirección, idioma y zona horaria
+settings-tax-added = Se añade al cobrar
+settings-tax-included = Incluido en los precios
+settings-tax-name = Nombre
+settings-tax-new = Nuevo impuesto
+settings-tax-rate = Tipo (%)
+settings-tax-rates = Tipos impositivos
+settings-taxes-about = Tipos y redondeo
+
+staff-active = En plantilla
+staff-add = Añadir empleado
+staff-added = Añadido
+staff-approval-hint = Un gerente lo aprueba en una caja. El PIN nuevo también se escribe allí, nunca en un navegador.
+staff-approved = Aprobado
+staff-ask-add = Añadir un empleado con el rol { $role }: { $name }
+staff-ask-change = Dar a { $who } el rol { $role } y el nombre { $name }
+staff-ask-pin = Definir un PIN nuevo para { $who }
+staff-ask-remove = Dar de baja a { $who }
+staff-ask-restore = Reincorporar a { $who } con el rol { $role }
+staff-audit = Registro de auditoría
+staff-audit-empty = No se encontraron cambios.
+staff-audit-search = Artículo o texto
+staff-badge = Credencial
+staff-by = Por
+staff-can-accept-check = Aceptar un cheque
+staff-can-accept-risk = Aceptar saldos y cupones sin conexión
+staff-can-add-item = Añadir artículos
+staff-can-adjust-stock = Ajustar existencias
+staff-can-assign-drawer = Asignar un cajón
+staff-can-bottle-return = Reembolsar envases
+staff-can-cash-drop = Retirar efectivo
+staff-can-change-quantity = Cambiar una cantidad
+staff-can-close-day = Cerrar el día de una caja
+staff-can-close-store = Cerrar el día de la tienda
+staff-can-count-drawer = Hacer el arqueo
+staff-can-count-stock = Contar existencias
+staff-can-custom-amount = Vender un importe libre
+staff-can-defer-card = Continuar con un pago con tarjeta sin confirmar
+staff-can-edit-customer = Añadir y editar clientes
+staff-can-edit-customer-terms = Cambiar niveles y condiciones
+staff-can-edit-item = Editar artículos y botones
+staff-can-erase-customer = Borrar un cliente
+staff-can-exceed-limit = Superar el límite de envases o vales
+staff-can-merge-customers = Fusionar clientes
+staff-can-no-sale = Abrir el cajón sin venta
+staff-can-open-day = Abrir el día
+staff-can-open-drawer = Iniciar un cajón
+staff-can-override-price = Modificar un precio
+staff-can-override-refund-method = Reembolsar por otro medio
+staff-can-override-tax = Modificar un impuesto
+staff-can-pay-in = Entrada de efectivo
+staff-can-pay-out = Salida de efectivo
+staff-can-receive-stock = Recibir una entrega
+staff-can-report-x = Ver un informe X
+staff-can-report-z = Crear un informe Z
+staff-can-resume = Reanudar una venta
+staff-can-return = Devolución con recibo
+staff-can-return-late = Devolución fuera de plazo
+staff-can-return-unreceipted = Devolución sin recibo
+staff-can-set-clock = Cambiar la fecha
+staff-can-suspend = Poner una venta en espera
+staff-can-take-over = Continuar la venta de otra caja
+staff-can-training = Usar el modo de formación
+staff-can-transfer-stock = Traspasar existencias
+staff-can-void-line = Anular una línea
+staff-can-void-receipt = Anular un recibo
+staff-can-void-sale = Anular una venta
+staff-cash = Gestión de caja
+staff-chain-note = Estos empleados pueden iniciar sesión en todas las tiendas seleccionadas. Elija una tienda para ver su personal.
+staff-declined = Rechazado
+staff-devices = Dispositivos vinculados
+staff-employee = Empleado
+staff-employees = Empleados
+staff-last-manager = Es el único gerente de la tienda. Nombre primero a otro.
+staff-left = De baja
+staff-limits = { $role }: límites en { $currency }
+staff-loss = Prevención de pérdidas
+staff-manager-needs-pin = Un gerente necesita un PIN. Elija otro rol hasta que se defina en la tienda.
+staff-no = No
+staff-no-pin = Sin PIN
+staff-number = Número de empleado
+staff-permissions = Permisos
+staff-permissions-hint = Elija el rol mínimo que puede hacer cada acción en caja sin aprobación. Un límite vacío permite cualquier importe.
+staff-permissions-saved = Se guardaron los permisos.
+staff-permissions-stale = Otra persona cambió los permisos. Abra de nuevo la página y repita el cambio.
+staff-pin = PIN
+staff-pin-in-store = Un gerente define los PIN e imprime las credenciales en la tienda. Hasta entonces, un empleado nuevo no puede iniciar sesión.
+staff-pin-or-badge = PIN o credencial
+staff-print-badge = Imprimir credencial
+staff-returns = Devoluciones
+staff-revoke = Revocar
+staff-role = Rol
+staff-role-hint = Cada rol puede hacer todo lo que hacen los anteriores.
+staff-search = Buscar por nombre o número
+staff-selling = Venta
+staff-set-pin = Definir PIN
+staff-sign-in = Acceso
+staff-subject = Asunto
+staff-unconfirmed = Sin confirmar
+staff-when = Hora
+staff-wrong-pin = PIN incorrecto
+staff-yes = Sí
+
+stock-add-line = Añadir a la lista
+stock-all = Todos
+stock-all-departments = Toda la tienda
+stock-already-listed = Ya en la lista: { $quantity }
+stock-by = Empleado
+stock-by-case = Recibir por cajas
+stock-case-hint = Arriba, indique el número de cajas y el coste de una caja.
+stock-case-units = Unidades por caja
+stock-cause = Tipo
+stock-cause-adjustment = Ajuste
+stock-cause-count = Recuento
+stock-cause-import = Importación
+stock-cause-in = Traspaso de entrada
+stock-cause-out = Traspaso de salida
+stock-cause-return = Devolución
+stock-cause-sale = Venta
+stock-change = Cambio
+stock-closing-value = Valor final
+stock-cost-hint = Ahora { $cost }
+stock-count = Contar
+stock-count-covers = Qué contar
+stock-count-everywhere = Si este artículo también está en otro lugar de la tienda, cuéntelo allí también.
+stock-count-hint = Puede seguir vendiendo y contar entre varias personas. Las existencias solo cambian tras la revisión de un gerente.
+stock-count-name = Nombre
+stock-count-name-hint = Opcional, como «Pasillo 4»
+stock-count-shelf = Un estante: solo lo que escanee
+stock-count-title = Hacer un recuento
+stock-counted = Contado
+stock-day = Día
+stock-dead = Sin ventas
+stock-dead-hint = Hay existencias de estos artículos, pero no se han vendido en las últimas tres semanas.
+stock-decline = Rechazar solicitud
+stock-delivery = Entrega
+stock-delivery-name = Proveedor o albarán
+stock-delivery-note = Albarán
+stock-difference = Diferencia
+stock-differences = Diferencias
+stock-discard = Descartar
+stock-empty = Un artículo aparece aquí cuando se ha recibido o contado.
+stock-expected = Previsto
+stock-finished = Finalizados
+stock-from = Desde
+stock-in-progress = En curso
+stock-in-store = Las recepciones, los recuentos y las bajas se registran en cada tienda. La central muestra los últimos datos recibidos.
+stock-in-transit = En tránsito
+stock-item = Artículo
+stock-item-number = Número de artículo
+stock-items-counted = Artículos contados
+stock-items-in-stock = Artículos con existencias
+stock-keep-counting = Seguir contando
+stock-line-added = Añadido: { $line }.
+stock-line-removed = Se quitó la línea.
+stock-lines =
+    { $count ->
+        [one] { $count } línea
+       *[other] { $count } líneas
+    }
+stock-lot = Lote
+stock-low = Quedan pocos
+stock-low-empty = No falta nada. Asigne un mínimo a un artículo para recibir un aviso aquí.
+stock-low-tag = Bajo
+stock-manager-reviews = Cada línea queda guardada. Al terminar, pida a un gerente que revise el recuento.
+stock-minimum = Mínimo
+stock-mode-add = Sumar
+stock-mode-replace = Sustituir
+stock-movements = Movimientos
+stock-movements-hint = Elija un artículo para ver también sus ventas y devoluciones.
+stock-negative = En negativo
+stock-new-transfer = Nuevo traspaso
+stock-no-lines = Escanee o busque el primer artículo.
+stock-no-stores = Los traspasos requieren otra tienda de la misma central. Una tienda nueva aparece aquí en diez minutos.
+stock-no-transfers = No hay traspasos abiertos.
+stock-on-hand = Existencias
+stock-one-currency = Estos valores abarcan las tiendas que usan { $currency }.
+stock-open-item = Abrir artículo
+stock-optional = Opcional
+stock-other-changes = Inicial y correcciones
+stock-post-count = Actualizar existencias
+stock-post-delivery = Añadir a existencias
+stock-quantity = Cantidad
+stock-reason-damaged = Dañado
+stock-reason-donated = Donado
+stock-reason-expired = Caducado
+stock-reason-other = Otro
+stock-reason-store-use = Uso interno
+stock-reason-theft = Robo
+stock-reason-undo = Deshecho
+stock-receive = Recibir
+stock-receive-hint = Escanee cada artículo e indique su cantidad y coste. Las existencias solo cambian al terminar.
+stock-receive-title = Recibir una entrega
+stock-received = Recibido
+stock-recount = Por recontar
+stock-reference = Referencia
+stock-remove = Quitar { $item }
+stock-replaced =
+    { $count ->
+        [one] Se omite { $count } artículo con un recuento más reciente.
+       *[other] Se omiten { $count } artículos con un recuento más reciente.
+    }
+stock-request = Solicitud
+stock-request-items = Solicitar artículos
+stock-requested = Solicitado
+stock-reserved = Reservado
+stock-review = Revisar recuento
+stock-review-hint = Cada artículo se compara con sus existencias en el momento de contarlo. Las ventas posteriores no causan diferencias. Elija un artículo para recontarlo.
+stock-send-items = Enviar artículos
+stock-send-request = Enviar solicitud
+stock-sheet-discarded = Se descartó la lista. Las existencias no han cambiado.
+stock-sheet-posted = Esta lista está finalizada y ya no se puede modificar.
+stock-ship = Enviar
+stock-shrinkage = Merma
+stock-sold = Coste de ventas
+stock-start = Empezar
+stock-status = Estado
+stock-store = Tienda
+stock-supply = Días de cobertura
+stock-time = Fecha
+stock-to = Hasta
+stock-transfer-final = Compruebe antes las cantidades. Se avisa a la otra tienda, así que este paso es definitivo.
+stock-transfer-saved = Se registró el traspaso.
+stock-transfers = Traspasos
+stock-uncosted =
+    { $count ->
+        [one] Se omite { $count } línea vendida sin coste.
+       *[other] Se omiten { $count } líneas vendidas sin coste.
+    }
+stock-uncounted = Sin contar
+stock-unit-cost = Coste unitario
+stock-unpublished = Creado en una tienda. Selecciónela para ver detalles.
+stock-updated = Se actualizaron las existencias.
+stock-value = Valor
+stock-value-at-cost = Valor a coste
+stock-value-on = Valor a { $day }
+stock-without-cost = Sin coste
+stock-write-off = Dar de baja
+stock-zero =
+    { $count ->
+        [one] Poner también a cero { $count } artículo sin contar ({ $value })
+       *[other] Poner también a cero { $count } artículos sin contar ({ $value })
+    }
+
+table-empty = No hay nada que mostrar.
+table-export = Exportar CSV
+table-next = Página siguiente
+table-page = Página { $page }
+table-previous = Página anterior
+table-too-large = Esta exportación supera las { $count } filas. Elija un periodo más corto o añada un filtro.
+
+theme-auto = Automática
+theme-dark = Oscura
+theme-label = Apariencia
+theme-light = Clara
+
+today-ahead = { $amount } más que el { $weekday } pasado a las { $time }
+today-all-items = Todos los artículos
+today-behind = { $amount } menos que el { $weekday } pasado a las { $time }
+today-best-sellers = Más vendidos
+today-close-hint = Cierre el día en una caja
+today-complete = Cerrado y completo
+today-day-report = Informe del día
+today-differs = Difiere del informe Z
+today-differs-note = Recibos: { $closed } al cierre, { $now } ahora
+today-incomplete = Cerrado, pero puede estar incompleto
+today-last-sale = la última a las { $time }
+today-last-weekday = El { $weekday } pasado
+today-left = { $quantity } en existencia
+today-left-low = solo { $quantity } en existencia
+today-matches = Coincide con el informe Z de la tienda
+today-net-at = Ventas netas a las { $time }
+today-not-closed = Aún sin cerrar
+today-sales =
+    { $count ->
+        [one] { $count } venta
+       *[other] { $count } ventas
+    }
+today-sold = Vendido: { $quantity }
+today-yesterday = Ayer
+
+undo-button = Deshacer
+undo-done = Se deshizo el cambio.
