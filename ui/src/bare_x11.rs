@@ -5,8 +5,11 @@ use egui::{Rect, pos2, vec2};
 use egui_winit::winit::window::Window;
 use raw_window_handle::{HasWindowHandle, RawWindowHandle};
 use x11rb::connection::Connection;
+use x11rb::errors::ReplyError;
 use x11rb::protocol::randr::ConnectionExt as _;
-use x11rb::protocol::xproto::{AtomEnum, ConfigureWindowAux, ConnectionExt, InputFocus};
+use x11rb::protocol::xproto::{
+    AtomEnum, ChangeWindowAttributesAux, ConfigureWindowAux, ConnectionExt, EventMask, InputFocus,
+};
 
 /// Where the customer display is shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
@@ -66,5 +69,56 @@ pub fn claim_screen(window: &Window) -> Option<CustomerScreen> {
     let focus = connection.set_input_focus(InputFocus::PARENT, window, x11rb::CURRENT_TIME);
     focus.ok()?.check().ok()?;
     tracing::info!("no window manager: the window has filled the screen and taken keyboard focus");
+    let root = screen.root;
+    std::thread::spawn(move || keep_focus(&connection, root, window));
     second.or(Some(CustomerScreen::Inset))
+}
+
+/// Takes the keyboard focus back whenever no window has it, as after the back office's browser has closed.
+fn keep_focus(connection: &impl Connection, root: u32, window: u32) -> Result<(), ReplyError> {
+    let events = ChangeWindowAttributesAux::new().event_mask(EventMask::FOCUS_CHANGE);
+    connection
+        .change_window_attributes(root, &events)?
+        .check()?;
+    let unfocused = [x11rb::NONE, InputFocus::POINTER_ROOT.into(), root];
+    loop {
+        connection.wait_for_event()?;
+        if unfocused.contains(&connection.get_input_focus()?.reply()?.focus) {
+            // If only a dialog of the browser has closed, keys must not go to the hidden checkout window.
+            for target in covering_window(connection, root, window)
+                .into_iter()
+                .chain([window])
+            {
+                let focus =
+                    connection.set_input_focus(InputFocus::PARENT, target, x11rb::CURRENT_TIME);
+                if focus?.check().is_ok() {
+                    break;
+                }
+            }
+        }
+    }
+}
+
+/// Returns the window that is on top at two opposite corners of `window`.
+fn covering_window(connection: &impl Connection, root: u32, window: u32) -> Option<u32> {
+    const INSET: i16 = 8;
+    let size = connection.get_geometry(window).ok()?.reply().ok()?;
+    let top_at = |x, y| {
+        let point = connection.translate_coordinates(window, root, x, y);
+        Some(point.ok()?.reply().ok()?.child)
+    };
+    let far = top_at(
+        size.width.cast_signed() - INSET,
+        size.height.cast_signed() - INSET,
+    );
+    top_at(INSET, INSET).filter(|top| Some(*top) == far && *top != x11rb::NONE)
+}
+
+/// Returns the bounds of the focused window in pixels, so that another program can cover it.
+pub fn focused_window_bounds() -> Option<Rect> {
+    let (connection, _) = x11rb::connect(None).ok()?;
+    let focused = connection.get_input_focus().ok()?.reply().ok()?.focus;
+    let at = connection.get_geometry(focused).ok()?.reply().ok()?;
+    let size = vec2(at.width.into(), at.height.into());
+    Some(Rect::from_min_size(pos2(at.x.into(), at.y.into()), size))
 }

@@ -144,6 +144,7 @@ pub enum Action {
     StoreDetails,
     Invite,
     Enroll,
+    BackOffice,
     ImportItems,
     /// Continues without the lanes that the store is waiting for. It is offered only during that wait.
     ContinueWithoutLanes,
@@ -403,6 +404,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::DisplaySettings, "menu-display", Icon::Settings).in_menus(&[Menu::More]),
     row(Action::Lock, "action-lock", Icon::Lock).key(Key::Ctrl('L')).in_menus(&[Menu::More]).sends(&["lock", "activity"]),
     row(Action::SignOut, "action-sign-out", Icon::LogOut).in_menus(&[Menu::More]).sends(&["sign-out"]),
+    row(Action::BackOffice, "action-back-office", Icon::Smartphone).in_menus(&[Menu::More]).sends(&["back-office"]),
     row(Action::TakeOver, "action-take-over", Icon::MonitorUp).in_menus(&[Menu::More]).sends(&["open-sales", "take-over"]),
     row(Action::RedirectPrinting, "action-redirect-printing", Icon::Printer).in_menus(&[Menu::More]).sends(&["redirect-print-jobs"]),
 

@@ -20,7 +20,6 @@ pub mod contents;
 pub mod entry;
 pub mod fit;
 pub mod form;
-pub mod images;
 pub mod keys;
 pub mod message;
 pub mod numbers;
@@ -44,6 +43,7 @@ pub mod update;
 pub mod view;
 mod window;
 
+pub use bare_x11::focused_window_bounds;
 pub use egui::{Context, Event, Key, Modifiers};
 pub use state::DemoEmployee;
 pub use window::{WindowError, WindowOptions, close, run};

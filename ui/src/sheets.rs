@@ -1,6 +1,7 @@
 //! The window's sheets, one in each module. See [`crate::sheet`] for the framework that runs them.
 
 pub mod add_register;
+pub(crate) mod back_office;
 pub(crate) mod custom_amount;
 pub(crate) mod customers;
 pub(crate) mod devices;

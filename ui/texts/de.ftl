@@ -1111,3 +1111,30 @@ stock-refused = { $count ->
     [one] { $count } Artikel wurde nicht gebucht. Korrigieren oder entfernen Sie ihn und versuchen Sie es erneut.
    *[other] { $count } Artikel wurden nicht gebucht. Korrigieren oder entfernen Sie sie und versuchen Sie es erneut.
 }
+
+action-back-office = Backoffice
+office-subtitle = Berichte, Artikel und Bestand im Browser
+office-scan = 1. Mit dem Handy scannen
+office-scan-hint = Nutzen Sie das WLAN der Filiale. Am Laptop öffnen Sie { $address }
+office-enter = 2. Angezeigten Code eingeben
+office-code = Sechsstelliger Code
+office-code-hint = Meldet ein Gerät an oder genehmigt eine Änderung.
+office-code-unknown = Dieser Code ist falsch oder abgelaufen.
+office-continue = Weiter
+office-off = Der Handyzugriff ist aus. Die Filialleitung kann ihn für die ganze Filiale einschalten.
+office-starting = Der Handyzugriff startet. Erscheint kein QR-Code, prüfen Sie die Netzwerkverbindung dieser Kasse.
+office-turn-on = Handyzugriff ein
+office-turn-off = Handyzugriff aus
+office-open-here = Hier öffnen
+office-no-browser = Diese Kasse hat keinen Browser.
+office-no-browser-hint = Installieren Sie Chromium oder nutzen Sie ein Handy oder einen Laptop.
+office-pair-title = Dieses Gerät anmelden?
+office-pair-text = Es bleibt 30 Tage als { $name } angemeldet. Fahren Sie nur fort, wenn es Ihr eigenes Gerät ist.
+office-pair = Gerät anmelden
+office-paired = Das Gerät ist angemeldet.
+office-change-title = Diese Änderung genehmigen?
+office-change-author = Angefordert von { $name }
+office-approve = Genehmigen
+office-approved = Genehmigt. Fahren Sie im Browser fort.
+office-decline = Ablehnen
+office-as-manager = Als Filialleitung

@@ -1130,3 +1130,30 @@ stock-refused = { $count ->
     [one] { $count } item was not updated. Correct or remove it, then try again.
    *[other] { $count } items were not updated. Correct or remove them, then try again.
 }
+
+action-back-office = Back office
+office-subtitle = Reports, items and stock in a browser
+office-scan = 1. Scan with your phone
+office-scan-hint = Use the store's Wi-Fi. On a laptop, open { $address }
+office-enter = 2. Enter the code it shows
+office-code = Six-digit code
+office-code-hint = To sign in a device or approve a change.
+office-code-unknown = This code is wrong or has expired.
+office-continue = Continue
+office-off = Phone access is off. A manager can turn it on for the whole store.
+office-starting = Phone access is starting. If no QR code appears, check this register's network connection.
+office-turn-on = Turn on phone access
+office-turn-off = Turn off phone access
+office-open-here = Open here
+office-no-browser = This register has no browser.
+office-no-browser-hint = Install Chromium, or use a phone or laptop.
+office-pair-title = Sign in this device?
+office-pair-text = It will be signed in as { $name } for 30 days. Continue only if it is your own device.
+office-pair = Sign in device
+office-paired = The device is signed in.
+office-change-title = Approve this change?
+office-change-author = Requested by { $name }
+office-approve = Approve
+office-approved = Approved. Continue in the browser.
+office-decline = Decline
+office-as-manager = Continue as manager

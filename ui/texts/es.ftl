@@ -1120,3 +1120,30 @@ stock-refused = { $count ->
     [one] { $count } artículo no se actualizó. Corríjalo o quítelo y vuelva a intentarlo.
    *[other] { $count } artículos no se actualizaron. Corríjalos o quítelos y vuelva a intentarlo.
 }
+
+action-back-office = Back office
+office-subtitle = Informes, artículos y existencias en un navegador
+office-scan = 1. Escanee con el teléfono
+office-scan-hint = Use el wifi de la tienda. En un portátil, abra { $address }
+office-enter = 2. Introduzca el código
+office-code = Código de seis dígitos
+office-code-hint = Para conectar un dispositivo o aprobar un cambio.
+office-code-unknown = Este código es incorrecto o ha caducado.
+office-continue = Continuar
+office-off = El acceso por teléfono está desactivado. Un gerente puede activarlo para toda la tienda.
+office-starting = El acceso por teléfono se está iniciando. Si no aparece un código QR, revise la red de esta caja.
+office-turn-on = Activar el acceso
+office-turn-off = Desactivar el acceso
+office-open-here = Abrir aquí
+office-no-browser = Esta caja no tiene navegador.
+office-no-browser-hint = Instale Chromium o use un teléfono o un portátil.
+office-pair-title = ¿Conectar este dispositivo?
+office-pair-text = Quedará conectado como { $name } durante 30 días. Continúe solo si es su propio dispositivo.
+office-pair = Conectar
+office-paired = El dispositivo está conectado.
+office-change-title = ¿Aprobar este cambio?
+office-change-author = Solicitado por { $name }
+office-approve = Aprobar
+office-approved = Aprobado. Continúe en el navegador.
+office-decline = Rechazar
+office-as-manager = Seguir como gerente

@@ -1120,3 +1120,30 @@ stock-refused = { $count ->
     [one] { $count } article n'a pas été mis à jour. Corrigez-le ou retirez-le, puis réessayez.
    *[other] { $count } articles n'ont pas été mis à jour. Corrigez-les ou retirez-les, puis réessayez.
 }
+
+action-back-office = Back-office
+office-subtitle = Rapports, articles et stock dans un navigateur
+office-scan = 1. Scannez avec un téléphone
+office-scan-hint = Utilisez le Wi-Fi du magasin. Sur un ordinateur, ouvrez { $address }
+office-enter = 2. Saisissez le code affiché
+office-code = Code à six chiffres
+office-code-hint = Pour connecter un appareil ou approuver une modification.
+office-code-unknown = Ce code est incorrect ou a expiré.
+office-continue = Continuer
+office-off = L'accès par téléphone est désactivé. Un responsable peut l'activer pour tout le magasin.
+office-starting = L'accès par téléphone démarre. Si aucun code QR n'apparaît, vérifiez le réseau de cette caisse.
+office-turn-on = Activer l'accès
+office-turn-off = Désactiver l'accès
+office-open-here = Ouvrir ici
+office-no-browser = Cette caisse n'a pas de navigateur.
+office-no-browser-hint = Installez Chromium ou utilisez un téléphone ou un ordinateur.
+office-pair-title = Connecter cet appareil ?
+office-pair-text = Il sera connecté au nom de { $name } pendant 30 jours. Continuez seulement si c'est votre appareil.
+office-pair = Connecter
+office-paired = L'appareil est connecté.
+office-change-title = Approuver cette modification ?
+office-change-author = Demandé par { $name }
+office-approve = Approuver
+office-approved = Approuvé. Continuez dans le navigateur.
+office-decline = Refuser
+office-as-manager = En tant que responsable

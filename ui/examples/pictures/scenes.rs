@@ -82,6 +82,16 @@ pub const SCENES: &[(&str, &[&str])] = &[
         &["@setup", "[join-store]", "[code=4F7K]", "[next]"],
     ),
     ("head-office", &["@manager", "!Enroll"]),
+    ("back-office-off", &["@manager", "!BackOffice"]),
+    ("back-office", &["@manager", "!BackOffice", "[turn-on]"]),
+    (
+        "back-office-pairing",
+        &["@manager", "!BackOffice", "[code=111111]", "[look-up]"],
+    ),
+    (
+        "back-office-approval",
+        &["@manager", "!BackOffice", "[code=222222]", "[look-up]"],
+    ),
     ("add-register", &["@manager", "!Invite"]),
     ("store-details", &["@manager", "!StoreDetails"]),
     (

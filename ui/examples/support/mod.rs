@@ -4,6 +4,7 @@
 // Each example or test uses only part of this module.
 #![allow(dead_code)]
 
+pub mod back_office;
 pub mod devices;
 pub mod items;
 mod reports;
@@ -764,6 +765,7 @@ impl FakeLaneState {
             | Query::PrintRecoveryCode { .. }
             | Query::RecoverPin { .. } => self.run_staff_query(query).map_err(refused),
             Query::Devices { request } => self.handle_device_request(request),
+            Query::BackOffice { request } => Ok(back_office::reply(request)),
             Query::Enroll { .. } => Ok(QueryReply::Enrolled),
             Query::Invite => Ok(QueryReply::Invited {
                 code: setup::JOIN_CODE.to_owned(),

@@ -16,6 +16,7 @@ use crate::form::{Choice, FormKind};
 use crate::message::Effect;
 use crate::panel::{ItemPurpose, ListKind, Panel};
 use crate::sheets::add_register::AddRegisterSheet;
+use crate::sheets::back_office::BackOfficeSheet;
 use crate::sheets::devices::DevicesSheet;
 use crate::sheets::enrollment::EnrollmentSheet;
 use crate::sheets::exceptions::ExceptionsSheet;
@@ -123,6 +124,10 @@ pub(super) fn must_be_queued(action: Action) -> bool {
 /// Handles the remaining actions, which change a window setting, send a command or open a form.
 fn perform_other(model: &mut Model, action: Action) {
     match action {
+        Action::BackOffice if model.sheet().is_some() => {
+            super::manager::require(model, catalog::Role::Manager, action);
+        }
+        Action::BackOffice => open_sheet(model, BackOfficeSheet::default()),
         Action::Fullscreen => model.effects.push(Effect::ToggleFullscreen),
         Action::CustomerDisplay => {
             model.appearance.customer_display = !model.appearance.customer_display

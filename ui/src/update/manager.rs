@@ -54,7 +54,10 @@ pub(super) fn resume_action(model: &mut Model, granted: Role) {
     model.panels.pop();
     model.entry.clear();
     model.entry.push(&typed);
-    handle_action(model, action);
+    // The Back office sheet asks for a manager while it is already open.
+    if action != Action::BackOffice {
+        handle_action(model, action);
+    }
 }
 
 /// Ends manager access once nothing is open or in progress.

@@ -15,12 +15,12 @@ use lucide_icons::Icon;
 use money::Money;
 
 use crate::commands::{Action, command_info};
-use crate::images::{image_for_item, initials};
 use crate::message::Message;
 use crate::numbers::{format_amount, format_total};
 use crate::state::Model;
 use crate::texts::{localize, localize_with_args};
 use crate::theme::{self, Palette, palette};
+use api::images::{image_for_item, initials};
 
 /// The font scale factors to try before truncating text.
 const SHRINK_STEPS: [f32; 4] = [1.0, 0.9, 0.8, 0.7];

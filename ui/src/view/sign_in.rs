@@ -9,10 +9,10 @@ use super::keypad::{self, KeypadKind};
 use super::layout::{grid_cells, split_bottom, split_right, split_top};
 use super::{approval, keys};
 use crate::commands::{Action, command_info};
-use crate::images::initials;
 use crate::message::Message;
 use crate::staff::{PinPrompt, role_label_id};
 use crate::theme;
+use api::images::initials;
 
 const SIZE_MAX: egui::Vec2 = vec2(1180.0, 600.0);
 const PAD_WIDTH: f32 = 440.0;

@@ -234,6 +234,7 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
         "enroll",
         "!Enroll 401 <Enter> 4444 <Enter> [code=hq1-code] [connect]",
     ),
+    ("back-office", "!BackOffice"),
     ("invite", "!Invite 401 <Enter> 4444 <Enter>"),
     ("devices", "!Devices 401 <Enter> 4444 <Enter>"),
     (

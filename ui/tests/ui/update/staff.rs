@@ -269,3 +269,13 @@ fn the_recovery_code_replaces_a_forgotten_pin() {
     checkout.run_script("[done] !Employees [recovery] [create]");
     assert_shows(&checkout, "The previous one no longer works.");
 }
+
+#[test]
+fn a_back_office_change_is_shown_to_a_cashier_but_approved_by_a_manager() {
+    let checkout = cashier_after("!BackOffice [code=222222] [look-up]");
+    let page = checkout.model.sheet_page().expect("the request");
+    assert!(page.find("confirm").is_none());
+    let checkout = after(checkout, &format!("[as-manager] {MANAGER_PIN}"));
+    let checkout = after(checkout, "[pin=7391] [pin-again=7391] [confirm]");
+    assert!(notice(&checkout).starts_with("Approved."));
+}

@@ -1,0 +1,213 @@
+//! Opens the back office on a phone or on this screen, and takes the codes that browsers show.
+
+use api::{
+    BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest, Query, QueryReply,
+};
+use catalog::Role;
+use lucide_icons::Icon;
+
+use super::employees::{checked_new_pin, new_pin_fields};
+use crate::commands::Action;
+use crate::sheet::{
+    FieldValues, Page, PageBlock, Sheet, SheetButton, SheetContext, SheetEvent, SheetField, Tone,
+};
+use crate::state::{Model, NoticeKind};
+use crate::texts::localize_with_args;
+
+const CODE: &str = "code";
+const LOOK_UP: &str = "look-up";
+const CONFIRM: &str = "confirm";
+const DECLINE: &str = "decline";
+const CANCEL: &str = "cancel";
+const TURN_ON: &str = "turn-on";
+const TURN_OFF: &str = "turn-off";
+const OPEN_HERE: &str = "open-here";
+const AS_MANAGER: &str = "as-manager";
+/// How often the status is read while the back office or its phone access is starting.
+const REFRESH_MS: u64 = 500;
+
+#[derive(Clone, Default)]
+pub struct BackOfficeSheet {
+    status: Option<BackOfficeStatus>,
+    /// The request whose code was entered.
+    found: Option<BrowserRequest>,
+}
+
+fn is_manager(model: &Model) -> bool {
+    model.acting_role() == Some(Role::Manager)
+}
+
+fn button(model: &Model, id: &str, label: &'static str) -> SheetButton {
+    SheetButton::new(id, model.localize(label))
+}
+
+fn send(cx: &mut SheetContext<'_>, request: BackOfficeRequest) {
+    cx.request("request", Query::BackOffice { request });
+}
+
+fn start_page(model: &Model, status: &BackOfficeStatus) -> Page {
+    let mut phone = vec![PageBlock::heading(model.localize("office-scan"))];
+    if let Some(url) = &status.phone_url {
+        let address = [("address", url.trim_start_matches("http://"))];
+        let hint = localize_with_args(model.locale(), "office-scan-hint", &address);
+        phone.extend([
+            PageBlock::QrCode(url.clone()),
+            PageBlock::note(hint, Tone::Muted),
+        ]);
+    } else if status.has_phone_access {
+        phone.push(PageBlock::note(
+            model.localize("office-starting"),
+            Tone::Info,
+        ));
+    } else {
+        phone.push(PageBlock::note(model.localize("office-off"), Tone::Info));
+    }
+    let code = SheetField::digits(CODE, model.localize("office-code"))
+        .hint(model.localize("office-code-hint"))
+        .required()
+        .without_scans()
+        .submits(LOOK_UP);
+    let code = vec![
+        PageBlock::heading(model.localize("office-enter")),
+        code.into(),
+    ];
+    let switch = if !is_manager(model) {
+        button(model, AS_MANAGER, "office-as-manager")
+    } else if status.has_phone_access {
+        button(model, TURN_OFF, "office-turn-off")
+    } else {
+        button(model, TURN_ON, "office-turn-on")
+    };
+    let open = button(model, OPEN_HERE, "office-open-here").icon(Icon::Monitor);
+    Page::new(model.localize("action-back-office"))
+        .subtitle(model.localize("office-subtitle"))
+        .block(PageBlock::Columns(vec![phone, code]))
+        .button(switch)
+        .button(open.enabled(is_manager(model) && status.local_url.is_some()))
+        .button(button(model, LOOK_UP, "office-continue").primary())
+}
+
+fn request_page(model: &Model, request: &BrowserRequest) -> Page {
+    let with_name = |id, name: &str| localize_with_args(model.locale(), id, &[("name", name)]);
+    let page = |title| {
+        let page = Page::new(model.localize(title)).back(CANCEL);
+        page.button(button(model, DECLINE, "office-decline"))
+    };
+    match request {
+        BrowserRequest::Pairing { device, address } => {
+            let registers = model.view.iter().map(|view| &view.register);
+            let present = registers.flat_map(|it| it.cashier.iter().chain(it.manager.as_deref()));
+            let person = present.max_by_key(|person| person.role);
+            let text = with_name("office-pair-text", person.map_or("", |one| &one.name));
+            let mut page = page("office-pair-title");
+            if !is_manager(model) {
+                page = page.button(button(model, AS_MANAGER, "office-as-manager"));
+            }
+            page.subtitle(address)
+                .block(PageBlock::hero(Icon::Smartphone, Tone::Info, device, text))
+                .button(button(model, CONFIRM, "office-pair").primary())
+        }
+        BrowserRequest::Change {
+            author,
+            summary,
+            needs_pin,
+        } => {
+            let page = page("office-change-title")
+                .subtitle(with_name("office-change-author", author))
+                .block(PageBlock::note(summary, Tone::Warning));
+            if !is_manager(model) {
+                return page.button(button(model, AS_MANAGER, "office-as-manager").primary());
+            }
+            page.blocks(needs_pin.then(|| new_pin_fields(model, true, CONFIRM)))
+                .button(button(model, CONFIRM, "office-approve").primary())
+        }
+    }
+}
+
+impl BackOfficeSheet {
+    fn reset(&mut self, cx: &mut SheetContext<'_>) {
+        self.found = None;
+        for field in [CODE, "pin", "pin-again"] {
+            cx.set(field, "");
+        }
+        cx.set_unsaved(false);
+    }
+
+    fn press(&mut self, id: &str, cx: &mut SheetContext<'_>) {
+        let code = cx.values().text(CODE).to_owned();
+        match id {
+            LOOK_UP => send(cx, BackOfficeRequest::LookUp { code }),
+            DECLINE => send(cx, BackOfficeRequest::Decline { code }),
+            CONFIRM => {
+                let needs_pin = matches!(self.found, Some(BrowserRequest::Change { needs_pin, .. }) if needs_pin);
+                let new_pin = needs_pin.then(|| checked_new_pin(cx)).flatten();
+                if new_pin.is_some() == needs_pin {
+                    send(cx, BackOfficeRequest::Confirm { code, new_pin });
+                }
+            }
+            TURN_ON => send(cx, BackOfficeRequest::SetPhoneAccess { is_on: true }),
+            TURN_OFF => send(cx, BackOfficeRequest::SetPhoneAccess { is_on: false }),
+            OPEN_HERE => send(cx, BackOfficeRequest::OpenHere),
+            // With this sheet open, the action asks for a manager's PIN.
+            AS_MANAGER => cx.perform(Action::BackOffice),
+            CANCEL => self.reset(cx),
+            _ => {}
+        }
+    }
+
+    fn receive(&mut self, reply: BackOfficeReply, cx: &mut SheetContext<'_>) {
+        match reply {
+            BackOfficeReply::Status(status) => {
+                if status.local_url.is_none()
+                    || status.has_phone_access != status.phone_url.is_some()
+                {
+                    cx.set_timer(REFRESH_MS);
+                }
+                self.status = Some(status);
+            }
+            BackOfficeReply::Found { request } => self.found = Some(request),
+            BackOfficeReply::UnknownCode => {
+                self.found = None;
+                cx.set_error(CODE, cx.model.localize("office-code-unknown"));
+            }
+            BackOfficeReply::Confirmed { request } => {
+                let message = cx.model.localize(match request {
+                    BrowserRequest::Pairing { .. } => "office-paired",
+                    BrowserRequest::Change { .. } => "office-approved",
+                });
+                cx.notify(NoticeKind::Info, message, "");
+                cx.close();
+            }
+            BackOfficeReply::Declined => self.reset(cx),
+            BackOfficeReply::Opened => cx.close(),
+            BackOfficeReply::NoBrowser => {
+                let texts = ["office-no-browser", "office-no-browser-hint"];
+                let [message, hint] = texts.map(|id| cx.model.localize(id));
+                cx.notify(NoticeKind::Info, message, hint);
+            }
+        }
+    }
+}
+
+impl Sheet for BackOfficeSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        match (&self.found, &self.status) {
+            (Some(request), _) => request_page(model, request),
+            (None, Some(status)) => start_page(model, status),
+            (None, None) => Page::new(model.localize("action-back-office")),
+        }
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened | SheetEvent::Timer => {
+                let request = BackOfficeRequest::Status;
+                cx.query("status", Query::BackOffice { request });
+            }
+            SheetEvent::Changed(CODE) => cx.set_unsaved(false),
+            SheetEvent::Pressed(id) => self.press(id, cx),
+            SheetEvent::Reply(_, QueryReply::BackOffice(reply)) => self.receive(reply, cx),
+            _ => {}
+        }
+    }
+}
