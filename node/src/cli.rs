@@ -73,6 +73,11 @@ enum Command {
     Lane(LaneArgs),
     /// Open the checkout window for a running lane.
     Window(WindowArgs),
+    /// Sign in to a store's back office, and control access to it.
+    Office {
+        #[command(subcommand)]
+        command: commands::office::OfficeCommand,
+    },
     /// Permanently remove a lane from the store.
     Retire(RetireArgs),
     /// Change an employee's PIN, or record that they have left.
@@ -147,6 +152,7 @@ pub fn run() -> ExitCode {
         Command::Enroll(args) => commands::enroll::run(&args),
         Command::Lane(args) => commands::lane::run(&args, json),
         Command::Window(args) => commands::window::run(&args, json),
+        Command::Office { command } => commands::office::run(&command),
         Command::Retire(args) => commands::retire::run(&args),
         Command::Employee(args) => commands::employee::run(&args),
         Command::Recover(args) => commands::recover::run(&args, json),

@@ -18,7 +18,7 @@ use clap::{Args, Subcommand};
 use hq_http::{HqConfig, TlsMode, serve};
 use serde_json::json;
 
-use crate::production::{log_to_files, restart_on_panic};
+use crate::production::{log_to_files, restart_on_panic, stop_restarting};
 use crate::report::Report;
 pub use connection::HqConnection;
 use publish::PublishArgs;
@@ -100,6 +100,12 @@ pub enum HqCommand {
     Token(access::HqTokenCommand),
     /// Sign in to head office, so that later commands need no address or token.
     Login(access::HqLoginArgs),
+    /// Print a link that opens the back office on this machine, signed in as an administrator.
+    Link {
+        /// The data directory of the running head office.
+        #[arg(long, value_name = "DIR")]
+        dir: PathBuf,
+    },
     /// End the session that `login` started.
     Logout,
     /// Show who changed what at head office.
@@ -133,6 +139,7 @@ pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
         (Some(HqCommand::User(command)), _) => access::user(command),
         (Some(HqCommand::Token(command)), _) => access::token(command),
         (Some(HqCommand::Login(args)), _) => access::login(args),
+        (Some(HqCommand::Link { dir }), _) => link(dir),
         (Some(HqCommand::Logout), _) => access::logout(),
         (Some(HqCommand::Audit(args)), _) => access::audit(args),
         (Some(HqCommand::Backup(args)), _) => copy::backup(args),
@@ -142,6 +149,15 @@ pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
         (None, Some(dir)) => serve_until_stopped(args, dir, json),
         (None, None) => anyhow::bail!("specify the data directory for head office"),
     }
+}
+
+fn link(dir: &Path) -> anyhow::Result<Report> {
+    let client = hq_http::OperatorClient::local(dir)?;
+    let url = super::runtime()?.block_on(client.office_link())?;
+    Ok(Report::success(
+        url.clone(),
+        json!({ "ok": true, "url": url }),
+    ))
 }
 
 fn config(args: &HqArgs, dir: &Path) -> HqConfig {
@@ -155,6 +171,7 @@ fn config(args: &HqArgs, dir: &Path) -> HqConfig {
         tls,
         public_url: args.public_url.clone(),
         connections_max: args.max_connections,
+        pages: Some(office_hq::pages),
         ..HqConfig::new(dir, args.listen)
     }
 }
@@ -182,6 +199,7 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
         }
         super::shutdown_requested().await;
         running.shutdown().await;
+        stop_restarting();
         Ok(Report::success("Closed.", json!({ "ok": true })))
     })
 }

@@ -8,11 +8,13 @@ use serde_json::json;
 
 use crate::production::{
     LaneOptions, RunningLane, log_to_files, restart_on_panic, restart_process, start_lane,
+    stop_restarting,
 };
 use crate::report::Report;
 
 mod first_run;
 mod item_import;
+mod kiosk;
 mod supervisor;
 mod window_server;
 
@@ -77,9 +79,16 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     }
     runtime.block_on(async {
         let server = WindowServer::start(args, running).await;
-        super::shutdown_requested().await;
+        let office =
+            async { super::office::supervise(server.started_lane().await, &args.dir).await };
+        tokio::select! {
+            biased;
+            () = super::shutdown_requested() => {}
+            () = office => {}
+        }
         server.close().await;
     });
+    stop_restarting();
     Ok(Report::success("Closed.", json!({ "ok": true })))
 }
 

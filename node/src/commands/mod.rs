@@ -12,6 +12,7 @@ pub mod import;
 pub mod invite;
 pub mod join;
 pub mod lane;
+pub mod office;
 pub mod pin;
 pub mod printer;
 pub mod promotions;

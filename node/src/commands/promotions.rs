@@ -13,10 +13,9 @@ use flate2::read::MultiGzDecoder;
 use jiff::Timestamp;
 use jiff::fmt::temporal::Pieces;
 use jiff::tz::{Offset, TimeZone};
-use money::{Currency, Money, Quantity};
+use money::{Currency, Money};
 use promotions::{
-    BasketLine, CheckItem, CompiledBook, Instant, PromotionFile, PromotionFileProblem,
-    SaleLocation, check,
+    CheckItem, CompiledBook, Instant, PromotionFile, PromotionFileProblem, SaleLocation, check,
 };
 use serde_json::json;
 
@@ -24,7 +23,6 @@ use crate::report::{Exit, Report};
 
 mod past;
 mod price;
-mod redemptions;
 mod replay;
 
 pub use price::{PriceArgs, price};
@@ -173,22 +171,6 @@ fn problems_report(path: &Path, problems: &[PromotionFileProblem]) -> Report {
         text,
         json: json!({ "ok": false, "problems": problems }),
         exit: Exit::Failed,
-    }
-}
-
-fn basket_line(number: u32, item: &Item, quantity: Quantity) -> BasketLine {
-    BasketLine {
-        brand: item.brand.clone(),
-        floor: item.selling.floor,
-        attributes: item.selling.attributes.clone(),
-        fee: item.selling.fee,
-        ..BasketLine::new(
-            number,
-            item.id.clone(),
-            item.department.clone(),
-            quantity,
-            item.exact_price(),
-        )
     }
 }
 

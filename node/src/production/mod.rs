@@ -44,7 +44,9 @@ pub use discovery::CombinedDiscovery;
 pub use head_office::HttpHqConnector;
 pub use logs::to_files as log_to_files;
 pub use printer::EscposPrinter;
-pub use restart::{PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process};
+pub use restart::{
+    PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process, stop_restarting,
+};
 pub use scale::ToledoScale;
 pub use signer::KeyFileSigner;
 pub use terminal::{NexoTerminal, TerminalAddress};

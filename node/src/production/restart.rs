@@ -67,6 +67,14 @@ pub fn restart_on_panic() {
     }));
 }
 
+/// Undoes [`restart_on_panic`] after the lane has closed. A worker thread that outlives the runtime panics on
+/// its next timer, which must not bring back a lane that was asked to stop.
+pub fn stop_restarting() {
+    std::panic::set_hook(Box::new(|panic| {
+        tracing::debug!("a thread ended during shutdown: {panic}");
+    }));
+}
+
 /// Logs `reason` and replaces this process with a new instance. If that fails, exits so that a supervisor can
 /// restart it.
 pub fn restart_process(reason: &str) -> ! {

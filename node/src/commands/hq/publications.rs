@@ -63,6 +63,7 @@ fn publication_line(publication: &PublicationSummary) -> String {
             format!(" (starts at {})", time_text(starts_ms))
         }
         PublicationPurpose::Withdrawal { of } => format!(" (withdraws {of})"),
+        PublicationPurpose::Restoration { of } => format!(" (restores the values before {of})"),
         PublicationPurpose::CatchUp => " (repeats current values)".to_owned(),
     };
     format!("{number:>6}  {records} records by {author}, for {scopes}{note}")

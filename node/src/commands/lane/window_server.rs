@@ -55,6 +55,18 @@ impl WindowServer {
         WindowServer { host, accepting }
     }
 
+    /// Returns the lane, after waiting for first-time setup if necessary.
+    pub async fn started_lane(&self) -> Lane {
+        let mut started = self.host.lane.subscribe();
+        loop {
+            if let Ok(lane) = self.host.lane() {
+                return lane;
+            }
+            // The sender lives as long as this server.
+            let _ = started.changed().await;
+        }
+    }
+
     /// Disconnects the windows and closes the lane. Each window follows up on its unanswered commands once
     /// the lane is back.
     pub async fn close(self) {
@@ -231,6 +243,11 @@ impl Host {
             Query::ItemFiles | Query::ImportItems { .. } => {
                 super::item_import::handle_query(&self.lane()?, &self.args.dir, query).await
             }
+            Query::BackOffice {
+                request: api::BackOfficeRequest::OpenHere,
+            } => super::kiosk::open(self.lane()?, &self.args.dir)
+                .await
+                .map(QueryReply::BackOffice),
             Query::Devices { request } => {
                 let lane = self.lane()?;
                 let devices = self

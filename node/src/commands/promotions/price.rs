@@ -13,7 +13,7 @@ use promotions::{
 };
 use serde_json::json;
 
-use super::{basket_line, book, items, parse_time, problems_report, read_item_column, records};
+use super::{book, items, parse_time, problems_report, read_item_column, records};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -297,7 +297,7 @@ fn basket(
             );
         }
         let quantity = Quantity::parse(&text, found.sold_by)?;
-        let mut line = basket_line(number, found, quantity);
+        let mut line = promotions::BasketLine::for_item(number, found, quantity);
         let tax = taxes.get(&found.tax);
         line.tax = tax.map(|tax| (tax.rate, tax.included));
         lines.push(line);

@@ -3,64 +3,32 @@
 //! Baskets are priced in chronological order, each at its own time. A household's earlier purchases, spending
 //! and redemptions carry over to its later baskets, and limited promotions run out.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{IsTerminal, Write};
 use std::path::PathBuf;
 
-use catalog::{Item, ItemId};
 use clap::Args;
 use money::{Currency, Money};
 use promotions::{
-    Basket, BasketLine, CompiledBook, Instant, Pricing, PromotionFile, PromotionId, Shopper,
-    evaluate,
+    Basket, BasketLine, BasketReplay, CompiledBook, PromotionId, ReplayTotals, ReplayedPromotion,
+    Shopper,
 };
 use serde_json::{Value, json};
 
-use super::past::{PastBasket, PastBasketFile};
-use super::redemptions::RedemptionCounts;
+use super::past::PastBasketFile;
 use super::{
-    PROBLEMS_SHOWN_MAX, basket_line, book, items, parse_time, past, problems_report,
-    read_decompressed,
+    PROBLEMS_SHOWN_MAX, book, items, parse_time, past, problems_report, read_decompressed,
 };
 use crate::report::{Exit, Report};
 
 /// The number of baskets between updates of the progress bar.
 const PROGRESS_STEP_BASKETS: usize = 500;
 
-/// The effect that a promotion would have had on the past baskets.
-#[derive(Default)]
-struct PromotionStats {
-    baskets: u64,
-    times: u64,
-    /// The number of units on the lines that the promotion discounted. A weighed item counts as one unit.
-    units: i64,
-    /// The revenue from the discounted lines after all promotions.
-    revenue_minor: i64,
-    cost_minor: i64,
-    points: i64,
-    coupons: u64,
-}
-
-/// The totals of all baskets.
-#[derive(Default)]
-struct Totals {
-    baskets: u64,
-    /// The number of baskets to which at least one promotion applied.
-    promoted: u64,
-    units: i64,
-    gross_minor: i64,
-    discount_minor: i64,
-    unproven: u64,
-}
-
 struct Replay<'b> {
     book: &'b CompiledBook,
     currency: Currency,
-    households: BTreeMap<String, Shopper>,
-    redemptions: RedemptionCounts<'b>,
-    place: promotions::SaleLocation,
-    stats: BTreeMap<PromotionId, PromotionStats>,
-    totals: Totals,
+    stats: BTreeMap<PromotionId, ReplayedPromotion>,
+    totals: ReplayTotals,
 }
 
 #[derive(Debug, Args)]
@@ -102,102 +70,40 @@ pub fn run(args: &PromotionsTryArgs) -> anyhow::Result<Report> {
         anyhow::bail!("{} contains no baskets", args.baskets.display());
     }
     let stated = parse_time(args.at.as_deref(), &zone)?;
-    let mut replay = Replay::new(&book, &file, args.currency);
-    replay.place = super::place(settings);
+    let mut replay = BasketReplay::new(&book, &file);
+    let place = super::place(settings);
     for (done, past) in read.baskets.iter().enumerate() {
         draw_progress(done, read.baskets.len());
         let at = match (past.time, &args.at) {
             (Some(time), None) => time,
             _ => stated,
         };
-        replay.price(past, &items, at);
-    }
-    draw_progress(read.baskets.len(), read.baskets.len());
-    Ok(replay.report(&read))
-}
-
-impl<'b> Replay<'b> {
-    fn new(book: &'b CompiledBook, file: &PromotionFile, currency: Currency) -> Replay<'b> {
-        Replay {
-            book,
-            currency,
-            households: BTreeMap::new(),
-            redemptions: RedemptionCounts::new(book, file),
-            place: promotions::SaleLocation::default(),
-            stats: BTreeMap::new(),
-            totals: Totals::default(),
-        }
-    }
-
-    fn price(&mut self, past: &PastBasket, items: &BTreeMap<ItemId, Item>, at: Instant) {
         let lines = past.lines.iter().zip(1_u32..);
         let lines = lines.filter_map(|((item, quantity), number)| {
             // Promotions never apply to gift cards.
             let item = items.get(item).filter(|item| !item.selling.gift_card)?;
-            Some(basket_line(number, item, *quantity))
+            Some(BasketLine::for_item(number, item, *quantity))
         });
-        let mut basket = Basket::new(self.currency, lines.collect());
-        let household = past.household.clone();
-        basket.place = self.place.clone();
-        basket.reservations = self
-            .redemptions
-            .remaining_redemptions(at, household.as_ref());
-        let known = household.as_ref().map(|id| self.household(id));
-        let mut customer = known.unwrap_or_default();
-        let pricing = evaluate(self.book, &basket, &customer, at);
-        self.redemptions
-            .record_pricing(&pricing, at, household.as_ref());
-        if let Some(id) = household {
-            add_to_history(&mut customer, &basket, &pricing, (self.book, at));
-            self.households.insert(id, customer);
-        }
-        self.count(&basket, &pricing);
-    }
-
-    /// Returns a household's history from the earlier baskets.
-    fn household(&self, id: &str) -> Shopper {
-        self.households.get(id).cloned().unwrap_or_else(|| Shopper {
+        let mut basket = Basket::new(args.currency, lines.collect());
+        basket.place = place.clone();
+        let household = past.household.as_deref().map(|id| Shopper {
             id: Some(id.into()),
             purchases: Some(0),
             ..Shopper::default()
-        })
+        });
+        replay.price(basket, household.unwrap_or_default(), at);
     }
+    draw_progress(read.baskets.len(), read.baskets.len());
+    let replay = Replay {
+        book: &book,
+        currency: args.currency,
+        stats: replay.stats,
+        totals: replay.totals,
+    };
+    Ok(replay.report(&read))
+}
 
-    fn count(&mut self, basket: &Basket, pricing: &Pricing) {
-        let totals = &mut self.totals;
-        totals.baskets += 1;
-        totals.units += basket.lines.iter().map(pieces).sum::<i64>();
-        totals.gross_minor += gross(basket).minor();
-        totals.discount_minor += pricing.total().minor();
-        totals.unproven += u64::from(!pricing.proven);
-        let mut applied_promotions: BTreeSet<&PromotionId> = BTreeSet::new();
-        for applied in &pricing.applied {
-            applied_promotions.insert(&applied.promotion);
-            let stats = self.stats.entry(applied.promotion.clone()).or_default();
-            stats.times += u64::from(applied.times);
-            stats.cost_minor += applied.amount.minor();
-            let off = |line: &&BasketLine| applied.per_line.iter().any(|(of, _)| *of == line.line);
-            for line in basket.lines.iter().filter(off) {
-                stats.units += pieces(line);
-                stats.revenue_minor += (line.extended - pricing.line_discount(line.line)).minor();
-            }
-        }
-        for points in &pricing.points {
-            applied_promotions.insert(&points.promotion);
-            let stats = self.stats.entry(points.promotion.clone()).or_default();
-            stats.points = stats.points.saturating_add(points.points);
-        }
-        for coupon in &pricing.next_coupons {
-            applied_promotions.insert(&coupon.promotion);
-            let stats = self.stats.entry(coupon.promotion.clone()).or_default();
-            stats.coupons += u64::from(coupon.count);
-        }
-        totals.promoted += u64::from(!applied_promotions.is_empty());
-        for promotion in applied_promotions {
-            self.stats.entry(promotion.clone()).or_default().baskets += 1;
-        }
-    }
-
+impl Replay<'_> {
     fn money(&self, minor: i64) -> Money {
         Money::from_minor(minor, self.currency)
     }
@@ -293,51 +199,6 @@ impl<'b> Replay<'b> {
             "unproven": totals.unproven, "promotions": promotions, "unused": idle,
             "unknown_items": unknown, "rows_skipped": bad,
         })
-    }
-}
-
-fn pieces(line: &BasketLine) -> i64 {
-    line.quantity.pieces().unwrap_or(1)
-}
-
-fn gross(basket: &Basket) -> Money {
-    let lines = basket.lines.iter().map(|line| line.extended);
-    lines.fold(Money::zero(basket.currency), |sum, line| sum + line)
-}
-
-/// Adds a basket to its customer's history.
-fn add_to_history(
-    customer: &mut Shopper,
-    basket: &Basket,
-    pricing: &Pricing,
-    (book, at): (&CompiledBook, Instant),
-) {
-    for (card, numbers) in promotions::tracked_promotions(book, basket, customer, at).stamps {
-        let lines = basket
-            .lines
-            .iter()
-            .filter(|line| numbers.contains(&line.line));
-        *customer.stamps.entry(card).or_default() += lines.map(pieces).sum::<i64>();
-    }
-    if book.depends_on_months() {
-        let month = customer.months.entry(promotions::month_of(at)).or_default();
-        month.spent_minor += pricing.total_paid().minor();
-        for applied in &pricing.applied {
-            *month
-                .saved_minor
-                .entry(applied.promotion.0.clone())
-                .or_default() += applied.amount.minor();
-        }
-    }
-    customer.purchases = customer.purchases.map(|before| before + 1);
-    customer.spent_minor += (gross(basket) - pricing.total()).minor();
-    for line in &basket.lines {
-        let bought = customer.bought.entry(line.item.clone()).or_default();
-        *bought = bought.saturating_add(u32::try_from(pieces(line)).unwrap_or(u32::MAX));
-    }
-    for (promotion, times) in pricing.redemption_counts() {
-        let given = customer.redemptions.entry(promotion.clone()).or_default();
-        *given = given.saturating_add(times);
     }
 }
 
