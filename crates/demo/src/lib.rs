@@ -10,6 +10,7 @@ mod board;
 mod console;
 mod demo_dir;
 mod fleet;
+mod history;
 mod keys;
 mod monitor;
 mod process;
@@ -83,6 +84,9 @@ pub struct DemoArgs {
     /// Baskets for the robots to ring up once each (CSV, gzip or plain).
     #[arg(long)]
     pub baskets: Option<PathBuf>,
+    /// Days of sample sales that a new store with several lanes starts with [default: 21, or 0 with --baskets].
+    #[arg(long, conflicts_with = "catalog", value_parser = clap::value_parser!(u16).range(0..=366))]
+    pub history_days: Option<u16>,
     /// Stop after this many seconds. With --baskets, the demo also stops when all are rung up.
     #[arg(long)]
     pub seconds: Option<u64>,
@@ -103,6 +107,7 @@ impl Default for DemoArgs {
             robots: None,
             catalog: None,
             baskets: None,
+            history_days: None,
             seconds: None,
             headless: false,
             keep_running: false,
@@ -111,6 +116,16 @@ impl Default for DemoArgs {
 }
 
 impl DemoArgs {
+    /// Returns the number of days of history for a new store.
+    fn days_of_history(&self) -> u16 {
+        match self.history_days {
+            _ if self.lanes == 1 || self.catalog.is_some() => 0,
+            Some(days) => days,
+            None if self.baskets.is_some() => 0,
+            None => history::DAYS_DEFAULT,
+        }
+    }
+
     /// Returns whether the scripted story can be played. It needs enough lanes and no conflicting options.
     fn allows_story(&self) -> bool {
         self.lanes >= story::LANES_MIN
@@ -195,9 +210,8 @@ async fn demo(
     let plays_story = window.is_err() && args.allows_story();
     console.print_line(&opening_line(window, plays_story));
     let mut fleet = Fleet::new(&folder, args.lanes, window.is_ok())?;
-    let catalog = args.catalog.as_deref();
     let set_up = tokio::select! {
-        set_up = set_up_store(&mut folder, &mut fleet, catalog, console) => set_up.map(Some),
+        set_up = set_up_store(&mut folder, &mut fleet, args, console) => set_up.map(Some),
         _ = stop.wait_for(|requests| *requests > 0) => Ok(None),
     };
     let done = match set_up {
@@ -289,6 +303,7 @@ impl RunningDemo<'_> {
         let mut stats = DemoStats::default();
         let work = self.prepare_work(loaded, &mut stats).await?.map(Arc::new);
         if let Some(work) = work.as_ref().filter(|_| self.plays_story) {
+            self.print_office_links().await;
             let mut stop = self.stop.clone();
             stats.story = tokio::select! {
                 facts = Box::pin(story::play(self, work, &mut stats.robots)) => Some(facts?),
@@ -312,10 +327,21 @@ impl RunningDemo<'_> {
         DemoResult::read(self.fleet, &self.watch, stats).await
     }
 
+    async fn print_office_links(&mut self) {
+        tokio::select! {
+            links = setup::office_links(self.folder, self.fleet) => self.console.print_line(&links),
+            _ = self.stop.wait_for(|requests| *requests > 0) => {}
+        }
+    }
+
     /// Lets the robots sell, and shows the status board, until the demo ends.
     async fn keep_selling(&mut self, work: &Option<Arc<WorkQueue>>, report: &mut RobotReport) {
         self.console
             .print_introduction(!self.folder.has_custom_catalog());
+        // A replay of baskets is timed, so it does not wait for the back office to start.
+        if self.args.baskets.is_none() {
+            self.print_office_links().await;
+        }
         let robots = work
             .as_deref()
             .map_or(Vec::new(), |work| self.robot_lanes(work));

@@ -1,7 +1,8 @@
 //! Sets up the demo store: starts head office and the existing lanes, imports the catalog, then adds more
 //! lanes.
 //!
-//! Each step is skipped if it is already done, so an interrupted setup continues on the next run.
+//! Each step is skipped if it is already done, so an interrupted setup continues on the next run. The
+//! exception is the sample history, which only the run that creates the store adds.
 
 use std::path::Path;
 use std::process::Stdio;
@@ -23,7 +24,7 @@ use super::demo_dir::{self, DemoDir};
 use super::fleet::{Fleet, FleetMember};
 use super::monitor::{HqClient, lane_client};
 use super::process::self_command;
-use crate::sample;
+use crate::{DemoArgs, history, sample};
 
 /// How long a process may take to start responding.
 const START_TIMEOUT: Duration = Duration::from_secs(120);
@@ -44,12 +45,11 @@ pub struct SetupResult {
     pub lane_1: LaneView,
 }
 
-/// Starts all processes and sets up the store. If `catalog` is given, it is imported instead of the sample
-/// items.
+/// Starts all processes and sets up the store.
 pub async fn set_up_store(
     demo_root: &mut DemoDir,
     fleet: &mut Fleet,
-    catalog: Option<&Path>,
+    args: &DemoArgs,
     console: &DemoConsole,
 ) -> anyhow::Result<SetupResult> {
     wait_for_leftovers(fleet).await?;
@@ -57,7 +57,8 @@ pub async fn set_up_store(
     fleet.reconnect()?;
     console.show_progress("Starting head office and the lanes …");
     let hq = start_hq(demo_root, fleet).await?;
-    if !demo_root.has_lane(1) || discard_unenrolled_store(demo_root)? {
+    let is_new = !demo_root.has_lane(1) || discard_unenrolled_store(demo_root)?;
+    if is_new {
         create_store(demo_root).await?;
     }
     for member in fleet
@@ -75,9 +76,13 @@ pub async fn set_up_store(
         wait_until_ready(member).await?;
     }
     let client = client(&fleet.lanes[0])?;
-    import_all(demo_root, &client, catalog, console).await?;
+    import_all(demo_root, &client, args.catalog.as_deref(), console).await?;
 
     let mut try_multicast = true;
+    let days = args.days_of_history();
+    if is_new && days > 0 {
+        add_history(fleet, days, &mut try_multicast, console).await?;
+    }
     for member in &mut fleet.lanes {
         if !demo_root.has_lane(member.number) {
             join(member, &client, &mut try_multicast, console).await?;
@@ -90,6 +95,81 @@ pub async fn set_up_store(
         hq,
         lane_1: client.view().await?,
     })
+}
+
+/// Returns the lines that tell the user how to open the store's and the chain's back office.
+pub async fn office_links(demo_root: &DemoDir, fleet: &Fleet) -> String {
+    let (store, chain) = tokio::join!(
+        async { anyhow::Ok(client(&fleet.lanes[0])?.office_link().await?) },
+        async {
+            anyhow::Ok(
+                hq_http::OperatorClient::local(&demo_root.hq_dir())?
+                    .office_link()
+                    .await?,
+            )
+        },
+    );
+    let dir = demo_root.display_path().display();
+    format!(
+        "Open the back office in a browser, already signed in:\nStore    {}\nChain    {}",
+        store.unwrap_or_else(|_| format!("Not ready yet. Run: lanemesh office link {dir}/lane-1")),
+        chain.unwrap_or_else(|_| format!("Not ready yet. Run: lanemesh hq link --dir {dir}/hq")),
+    )
+}
+
+/// Adds the lanes that bring the sample history, and waits until the store has applied it.
+async fn add_history(
+    fleet: &mut Fleet,
+    days: u16,
+    try_multicast: &mut bool,
+    console: &DemoConsole,
+) -> anyhow::Result<()> {
+    let (founder, others) = fleet.lanes.split_first_mut().context("there is no lane")?;
+    let count = others.len().min(history::LANES_MAX);
+    let (first, members) = (client(founder)?, &mut others[..count]);
+    wait_until_committed(&first).await?;
+    for member in &*members {
+        join(member, &first, try_multicast, console).await?;
+    }
+    let dirs = members.iter().map(|member| member.dir.clone()).collect();
+    let (written, imported) = tokio::join!(
+        history::write(founder.dir.clone(), dirs, days),
+        import(
+            &first,
+            Some("items"),
+            history::stock_file(),
+            "sample stock",
+            console
+        ),
+    );
+    if let Err(error) = written.and(imported) {
+        console.print_line(&format!("The sample history is incomplete: {error:#}"));
+    }
+    for member in members {
+        let title = &member.process.title;
+        console.show_progress(&format!("{title} is sharing {days} days of sample sales …"));
+        member.start()?;
+        wait_until_ready(member).await?;
+        wait_until_committed(&client(member)?).await?;
+    }
+    Ok(())
+}
+
+/// Waits until the store has applied all of a lane's entries.
+async fn wait_until_committed(client: &LaneClient) -> anyhow::Result<()> {
+    let mut moved = (0, Instant::now());
+    loop {
+        let status = client.status().await?;
+        if status.mode == Mode::Connected && status.unreplicated_entries == 0 {
+            return Ok(());
+        }
+        if moved.0 != status.applied_index {
+            moved = (status.applied_index, Instant::now());
+        } else if moved.1.elapsed() >= START_TIMEOUT {
+            bail!("the lanes cannot share the sample history: try --fresh --history-days 0");
+        }
+        tokio::time::sleep(4 * POLL_INTERVAL).await;
+    }
 }
 
 /// Waits for any lanes left over from a killed demo to exit. Fails if a lane keeps running, which means that
@@ -182,6 +262,7 @@ async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
     let mut enroll = tokio::process::Command::from(self_command()?);
     enroll
         .args(["hq", "enroll", "--name", &store_name()])
+        .args(["--region", "Hudson Valley"])
         .args(["--url", &hq_url(demo_root), "--dir"])
         .arg(demo_root.hq_dir());
     let issued = enroll

@@ -31,7 +31,7 @@ pub const LANES_MIN: u32 = 3;
 /// The text printed after the story finishes successfully.
 pub const EPILOGUE: &str = "\
 The store kept selling through both failures, and the totals match to the cent.
-To break it yourself, run: cargo run -- demo --keep-running";
+To browse or break it yourself, run: cargo run -- demo --keep-running";
 
 /// How long the story waits for any condition before it fails.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(180);

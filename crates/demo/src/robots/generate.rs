@@ -211,7 +211,7 @@ fn price_barcode(item: u32, price: Money) -> String {
 
 /// SplitMix64. Source: Steele, Lea and Flood, "Fast splittable pseudorandom number generators",
 /// OOPSLA 2014.
-struct SplitMix64(u64);
+pub(crate) struct SplitMix64(pub u64);
 
 impl SplitMix64 {
     fn next_u64(&mut self) -> u64 {
@@ -223,16 +223,16 @@ impl SplitMix64 {
     }
 
     /// Returns a number in `0..end`.
-    fn below(&mut self, end: u64) -> u64 {
+    pub fn below(&mut self, end: u64) -> u64 {
         self.next_u64() % end
     }
 
-    fn within(&mut self, range: std::ops::RangeInclusive<u64>) -> u64 {
+    pub fn within(&mut self, range: std::ops::RangeInclusive<u64>) -> u64 {
         range.start() + self.below(range.end() - range.start() + 1)
     }
 
     /// Picks a random element. `from` must not be empty.
-    fn choose<'a, T>(&mut self, from: &'a [T]) -> &'a T {
+    pub fn choose<'a, T>(&mut self, from: &'a [T]) -> &'a T {
         let place = self.below(from.len() as u64);
         &from[usize::try_from(place).unwrap_or(0)]
     }

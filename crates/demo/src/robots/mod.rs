@@ -21,6 +21,7 @@ mod work;
 pub(crate) use cashier::find_receipt;
 pub use cashier::{Pace, RobotCashier};
 pub use crew::{RobotCrew, RobotReport};
+pub(crate) use generate::SplitMix64;
 pub use generate::TripGenerator;
 pub use progress::{ProgressFile, SalesBaseline};
 pub(crate) use retrying_client::{RetryingClient, RobotError};
