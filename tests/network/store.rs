@@ -56,6 +56,7 @@ pub fn run_lanemesh(arguments: &[&str]) -> Output {
 fn start(host: &Host, dir: &Path, arguments: &[&str], overrides: &str) -> Process {
     let mut program = host.command(LANEMESH);
     program.env(overrides::ENV_VAR, overrides);
+    program.envs(overrides::NO_OFFICE);
     program.args(arguments).arg("--until-stdin-closes");
     Process::start(program, &dir.with_extension("out")).expect("the binary runs")
 }
@@ -157,6 +158,7 @@ impl Lane {
         // lane.
         let mut program = self.host.command("env");
         program.env(overrides::ENV_VAR, overrides::FAST);
+        program.envs(overrides::NO_OFFICE);
         program.arg("--ignore-signal=XFSZ").args(variables);
         program
             .args([

@@ -20,7 +20,12 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Returns a command for the binary under test.
 pub fn lanemesh_command() -> Command {
-    Command::new(env!("CARGO_BIN_EXE_lanemesh"))
+    let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
+    // Only the back office's own tests pay for its process.
+    if env!("CARGO_CRATE_NAME") != "office" {
+        command.envs(overrides::NO_OFFICE);
+    }
+    command
 }
 
 /// Runs a command to completion.
@@ -111,6 +116,7 @@ impl Lane {
         let mut shell = Command::new("sh");
         shell.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\""]);
         shell.arg(env!("CARGO_BIN_EXE_lanemesh"));
+        shell.envs(overrides::NO_OFFICE);
         shell.env(overrides::ENV_VAR, overrides::FAST);
         Lane::spawn(shell, dir, options).await
     }

@@ -66,6 +66,7 @@ impl Demo {
     fn command(&self, args: &[&str]) -> Command {
         let mut command = lanemesh(&["demo", "--headless", "--json", "--dir"]);
         command.arg(&self.dir).args(args);
+        command.args(["--history-days", "0"]);
         command
     }
 
@@ -157,7 +158,13 @@ impl Demo {
     }
 
     fn assert_nothing_is_left(&self) {
-        assert_eq!(self.processes(), Vec::<String>::new());
+        // A lane kills its back office process, but does not wait for it to exit.
+        let mut others = self.processes();
+        others.retain(|line| !line.contains(" office serve "));
+        assert_eq!(others, Vec::<String>::new());
+        wait_for("the back office to exit", || {
+            self.processes().is_empty().then_some(())
+        });
         let noted: Value =
             serde_json::from_slice(&fs::read(self.dir.join("demo.json")).unwrap()).unwrap();
         let hq = u16::try_from(noted["hq_port"].as_u64().unwrap()).unwrap();
@@ -242,7 +249,7 @@ fn assert_taken_over(demo: &Demo, story: &Value) {
 fn without_a_display_the_demo_plays_black_friday() {
     let demo = Demo::new();
     let printed = demo.dir.with_file_name("printed");
-    let mut command = lanemesh(&["demo", "--json", "--dir"]);
+    let mut command = lanemesh(&["demo", "--json", "--history-days", "2", "--dir"]);
     command
         .arg(&demo.dir)
         .env_remove("DISPLAY")
@@ -273,6 +280,10 @@ fn without_a_display_the_demo_plays_black_friday() {
         assert!(narration.contains(words), "{narration}");
     }
 
+    assert!(narration.contains("Chain    http://"), "{narration}");
+    let history = demo.journal(&Value::from(3));
+    assert_eq!(history.matches("\"store-closed\"").count(), 2);
+
     assert_taken_over(&demo, story);
     assert_eq!(report["all_lanes"]["gross"], report["hq"]["gross"]);
     demo.assert_nothing_is_left();
@@ -301,7 +312,7 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
     let demo = Demo::new();
     let printed = demo.dir.with_file_name("printed");
     let screen = || String::from_utf8_lossy(&fs::read(&printed).unwrap()).into_owned();
-    let shell = r#"stty -g; "$LANEMESH" demo --headless --robots 3 --dir "$DIR" && stty -g"#;
+    let shell = r#"stty -g; "$LANEMESH" demo --headless --robots 3 --history-days 0 --dir "$DIR" && stty -g"#;
     let mut command = Command::new("script");
     command
         .args(["-qefc", shell, "/dev/null"])

@@ -260,6 +260,7 @@ fn the_api_matches_its_openapi_description() {
         api.post(&format!("/v1/employees/{cashier}/pin"), pins).await;
         let by_manager = json!({ "manager": manager, "pin": managers_pin });
         api.get("/v1/author").await;
+        api.post("/v1/office/access", json!({ "type": "status" })).await;
         let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
         api.assert_refused("/v1/exceptions/99/settle", decided).await;
         api.post(&format!("/v1/employees/{cashier}/badge"), by_manager.clone()).await;
@@ -277,7 +278,7 @@ fn the_api_matches_its_openapi_description() {
         let all = api.operations().into_iter();
         let all = all.map(|(method, path)| format!("{method} {path}"));
         let untried: Vec<String> = all.filter(|name| !api.tried.contains(name)).collect();
-        // The event stream is not tested, because it never ends.
-        assert_eq!(untried, ["get /v1/events"]);
+        // The event stream is not tested, because it never ends. The back office's tests use the links.
+        assert_eq!(untried, ["get /v1/events", "post /v1/office/links"]);
     });
 }

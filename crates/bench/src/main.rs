@@ -8,6 +8,7 @@
 mod failover;
 mod head_office;
 mod import;
+mod office;
 mod pending;
 mod promotions;
 mod reservations;
@@ -49,6 +50,8 @@ enum BenchCommand {
     Hq(head_office::BenchHqArgs),
     /// Measure importing a large catalog into three lanes while they keep selling.
     Import(import::BenchImportArgs),
+    /// Measure the back office: its pages with a year of receipts, and the chain's with many stores.
+    Office(office::BenchOfficeArgs),
     /// Measure pricing realistic baskets against 10 to 10,000 promotions.
     Promotions(BenchPromotionsArgs),
     /// Measure reservations: spending from a share, requesting a grant, and selling one limited item on many
@@ -75,6 +78,7 @@ fn run(command: BenchCommand) -> anyhow::Result<Report> {
     match command {
         BenchCommand::Failover(args) => node::runtime()?.block_on(failover::run(&args)),
         BenchCommand::Hq(args) => node::runtime()?.block_on(head_office::run(&args)),
+        BenchCommand::Office(args) => node::runtime()?.block_on(office::run(&args)),
         BenchCommand::Promotions(args) => promotions::run(&args),
         BenchCommand::Import(args) => node::runtime()?.block_on(import::run(&args)),
         BenchCommand::Reservations(args) => node::runtime()?.block_on(reservations::run(&args)),

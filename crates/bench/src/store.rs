@@ -155,6 +155,7 @@ pub(super) fn print_stage(label: &str) {
 /// Starts a lane process in `dir`, using this executable. The lane exits when this process does.
 pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<LaneProcess> {
     let mut lanemesh = current_exe_command()?;
+    lanemesh.env("LANEMESH_OFFICE", "off");
     lanemesh.env(RUN_AS_LANEMESH, "1");
     let args = [&["--until-stdin-closes"], extra_args].concat();
     LaneProcess::start(lanemesh, dir, &args, READY_LIMIT).await
@@ -222,7 +223,7 @@ pub(super) async fn add_lane(dir: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow
     Ok(())
 }
 
-async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {
+pub(super) async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {
     for file in sample::SAMPLE_FILES {
         let mut text = file.text.to_owned();
         if file.kind == "promotions" {

@@ -83,7 +83,7 @@ fn every_benchmark_has_a_test() {
         .collect();
     assert_eq!(
         names.join(" "),
-        "failover hq import promotions reservations sale store ui"
+        "failover hq import office promotions reservations sale store ui"
     );
 }
 
@@ -220,5 +220,18 @@ fn a_usage_error_prints_nothing_on_standard_output() {
     assert!(
         output.stdout.is_empty() && !output.stderr.is_empty(),
         "{output:?}"
+    );
+}
+
+#[test]
+fn office() {
+    check(
+        &mut bench("office --items 50 --receipts 20 --stores 2 --requests 1 --scans 2"),
+        &[
+            "Today",
+            "yearly report: item",
+            "scan, while reports run",
+            "the chain's Today",
+        ],
     );
 }

@@ -3,6 +3,9 @@
 /// The environment variable from which a debug build of a lane reads its overrides.
 pub const ENV_VAR: &str = "LANEMESH_TEST_OVERRIDES";
 
+/// The environment of a lane that starts no back office.
+pub const NO_OFFICE: [(&str, &str); 1] = [("LANEMESH_OFFICE", "off")];
+
 /// Overrides nothing, so the lane runs with the shipped defaults.
 pub const NONE: &str = "";
 

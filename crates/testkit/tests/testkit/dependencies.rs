@@ -44,15 +44,28 @@ const RESTRICTED: [(&str, &[&str]); 10] = [
     ("openraft", &["consensus"]),
     ("libp2p", &["mesh"]),
     ("mdns-sd", &["mesh"]),
-    ("rusqlite", &["storage", "hq", "simulations"]),
+    ("rusqlite", &["storage", "reports", "hq", "simulations"]),
     ("tokio-postgres", &["hq-postgres"]),
     ("egui-winit", &["ui"]),
-    ("axum", &["lane-http", "hq-http"]),
+    (
+        "axum",
+        &["lane-http", "hq-http", "office", "office-lane", "office-hq"],
+    ),
     (
         "reqwest",
-        &["node", "lane-http", "hq-http", "demo", "adyen"],
+        &["node", "lane-http", "hq-http", "demo", "adyen", "bench"],
     ),
-    ("getrandom", &["node", "hq-http", "workspace-hack"]),
+    (
+        "getrandom",
+        &[
+            "node",
+            "hq-http",
+            "office",
+            "office-lane",
+            "office-hq",
+            "workspace-hack",
+        ],
+    ),
 ];
 
 /// Crates that the simulator must not depend on, because it runs lanes on a simulated network and disks.
@@ -62,8 +75,25 @@ const NOT_SIMULATED: [&str; 5] = ["axum", "libp2p", "mdns-sd", "egui", "reqwest"
 const LEAVES: [&str; 3] = ["ui", "demo", "audit"];
 
 /// The workspace crates that each adapter may depend on.
-const MAY_USE: [(&str, &[&str]); 12] = [
+const MAY_USE: [(&str, &[&str]); 14] = [
     ("providers", &[]),
+    ("reports", &["money", "catalog", "model", "ledger"]),
+    (
+        "office",
+        &[
+            "money",
+            "i18n",
+            "catalog",
+            "promotions",
+            "model",
+            "sale",
+            "ledger",
+            "wire",
+            "api",
+            "devices",
+            "reports",
+        ],
+    ),
     ("api", &["money", "catalog", "model"]),
     ("devices", &["money", "i18n", "catalog", "model"]),
     ("storage", &["model", "ledger", "wire", "providers"]),
@@ -73,6 +103,7 @@ const MAY_USE: [(&str, &[&str]); 12] = [
         "hq",
         &[
             "promotions",
+            "reports",
             "money",
             "catalog",
             "model",

@@ -1,0 +1,180 @@
+//! Generates past sales. A real register prices each basket once, and its receipt is reused with other dates.
+
+use std::time::{SystemTime, UNIX_EPOCH};
+
+use anyhow::{Context as _, ensure};
+use catalog::{EmployeeId, Item};
+use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Hlc};
+use model::{Event, LaneId, LocalTime, Receipt, SaleEvent, StockEvent, StockOperation, StoreId};
+use money::UnitCost;
+use promotions::workload;
+
+use super::BenchOfficeArgs;
+use crate::promotions::{Dataset, compile_book};
+use crate::sale::{BenchRegister, InMemoryCatalog};
+
+pub const LANE: LaneId = LaneId([1; 16]);
+const HOUR_MS: u64 = 3_600_000;
+const DAY_MS: u64 = 24 * HOUR_MS;
+const OPENS_AT_HOUR: u64 = 7;
+const OPEN_HOURS: u64 = 14;
+const BASKETS_MAX: u64 = 3_000;
+
+pub struct PastJournal {
+    store: StoreId,
+    head: Head,
+}
+
+pub fn receipt_number(number: u64) -> String {
+    format!("{}-{:06}", 1 + number % 3, 1 + number / 3)
+}
+
+impl PastJournal {
+    pub fn new(store: StoreId) -> PastJournal {
+        PastJournal {
+            store,
+            head: Head::default(),
+        }
+    }
+
+    fn write(&mut self, at: LocalTime, event: Event) -> Entry {
+        let entry = Entry::from_body(&EntryBody {
+            v: CLUSTER_VERSION,
+            store: self.store,
+            lane: LANE,
+            seq: self.head.next_seq,
+            prev: self.head.hash,
+            hlc: Hlc::default().tick(at.unix_ms),
+            fact: Fact::Register {
+                event,
+                request: None,
+            },
+        });
+        self.head = Head {
+            next_seq: entry.seq + 1,
+            hash: entry.hash(),
+        };
+        entry
+    }
+
+    fn sell(&mut self, mut receipt: Receipt, number: u64, at: LocalTime) -> Entry {
+        (receipt.id, receipt.cart.number) = (receipt_number(number).into(), number + 1);
+        (receipt.opened_at, receipt.priced_at, receipt.day) = (at, at, at.business_day());
+        receipt.cashier = EmployeeId((101 + number % 8).to_string());
+        let (cart, receipt) = (receipt.cart, Box::new(receipt));
+        self.write(at, Event::Sale(SaleEvent::Completed { cart, receipt }))
+    }
+}
+
+pub struct PastSales {
+    pub now_ms: u64,
+    pub items: Vec<Item>,
+    receipts: Vec<Receipt>,
+    one_line: Receipt,
+}
+
+impl PastSales {
+    pub fn new(data: &Dataset, args: &BenchOfficeArgs) -> anyhow::Result<PastSales> {
+        let inventory = InMemoryCatalog::new(&data.products, args.items as usize);
+        let book = compile_book(&workload::sparse_book(&data.products, 100))?;
+        let mut register = BenchRegister::open(&inventory, &book)?;
+        let mut ring_up = |lines, count: u64| {
+            let mut receipts = Vec::new();
+            for basket in workload::baskets_of_size(&data.baskets, lines, count as usize) {
+                for event in register.sell(&basket)? {
+                    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+                        receipts.push(*receipt);
+                    }
+                }
+            }
+            ensure!(!receipts.is_empty(), "there are too few baskets");
+            Ok(receipts)
+        };
+        Ok(PastSales {
+            now_ms: SystemTime::now().duration_since(UNIX_EPOCH)?.as_secs() * 1000,
+            receipts: ring_up(11, args.receipts.clamp(1, BASKETS_MAX))?,
+            one_line: ring_up(1, 1)?.pop().context("no receipt")?,
+            items: inventory
+                .items
+                .values()
+                .take(args.items as usize)
+                .cloned()
+                .collect(),
+        })
+    }
+
+    /// Returns the time at which the store had been open for `open_ms`, some days ago.
+    pub fn time(&self, days_ago: u64, open_ms: u64) -> LocalTime {
+        let unix_ms =
+            (self.now_ms / DAY_MS - days_ago) * DAY_MS + OPENS_AT_HOUR * HOUR_MS + open_ms;
+        LocalTime {
+            unix_ms,
+            offset_minutes: 0,
+        }
+    }
+
+    pub fn item_file(&self) -> Vec<u8> {
+        let mut file = "item_id,description,department,price,tax\n".to_owned();
+        for Item {
+            id,
+            description,
+            department,
+            price,
+            ..
+        } in &self.items
+        {
+            file += &format!("{id},{description},\"{department}\",{price},standard\n");
+        }
+        file.into_bytes()
+    }
+
+    /// Receives every item at 65% of its price.
+    pub fn deliveries(&self, journal: &mut PastJournal, days_ago: u64) -> Vec<Entry> {
+        let at = self.time(days_ago, 0);
+        let events = self.items.iter().map(|item| StockEvent::StockMoved {
+            item: item.id.clone(),
+            code: item.id.0.clone(),
+            operation: StockOperation::Receive { reference: None },
+            milli: 100_000,
+            before_milli: None,
+            lot: None,
+            cost: Some(UnitCost {
+                scaled: item.price.minor() * 65,
+                currency: item.price.currency(),
+            }),
+            by: "101".into(),
+            at,
+        });
+        events
+            .map(|event| journal.write(at, Event::Stock(event)))
+            .collect()
+    }
+
+    /// Writes one of `count` sales that are spread over `days` days, ending today.
+    pub fn sale(&self, journal: &mut PastJournal, number: u64, count: u64, days: u64) -> Entry {
+        let open_ms = OPEN_HOURS * HOUR_MS;
+        let elapsed_ms = days * open_ms / count * number;
+        let mut receipt = self.receipts[number as usize % self.receipts.len()].clone();
+        // The baskets cover only part of the catalog. Replacing one line makes every item sell during the year.
+        receipt.lines[0].item = self.items[number as usize * 7919 % self.items.len()]
+            .id
+            .clone();
+        journal.sell(
+            receipt,
+            number,
+            self.time(days - 1 - elapsed_ms / open_ms, elapsed_ms % open_ms),
+        )
+    }
+
+    /// Writes one sale in each hour of today and of the day a week ago. The chain's Today reads only the hourly
+    /// totals of those days, so more sales would not give it more rows to read.
+    pub fn hourly_sales(&self, journal: &mut PastJournal) -> Vec<Entry> {
+        let times = [7, 0]
+            .into_iter()
+            .flat_map(|ago| (0..OPEN_HOURS).map(move |hour| self.time(ago, hour * HOUR_MS)));
+        (0..)
+            .zip(times)
+            .map(|(number, at)| journal.sell(self.one_line.clone(), number, at))
+            .collect()
+    }
+}

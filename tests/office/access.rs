@@ -1,0 +1,128 @@
+//! Pairing, approval at a register, revocation, and the defenses of a lane's listeners.
+
+use std::net::TcpStream;
+
+use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest};
+use model::Pin;
+
+use crate::browser::{Browser, PHONE};
+use crate::common::{Lane, Store, TIMEOUT, runtime};
+use crate::harness::{approve, lane_link, office_command};
+
+async fn ask(lane: &Lane, request: BackOfficeRequest) -> BackOfficeReply {
+    let reply = lane.client.office_access(&request).await;
+    reply.expect("the lane answers")
+}
+
+fn shown_code(browser: &Browser, id: &str) -> String {
+    let code = browser.wait_until(&format!("document.getElementById('{id}')?.innerText"));
+    code.as_str().expect("a code").to_owned()
+}
+
+fn origin(link: &str) -> &str {
+    link.split_once("/sign-in").expect("a link").0
+}
+
+#[test]
+fn a_browser_is_paired_approved_and_revoked_at_another_register() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let runtime = runtime();
+    let store = runtime.block_on(Store::start(2, false));
+    runtime.block_on(store.wait_replicated());
+    let (serving, other) = (&store.lanes[0], &store.lanes[1]);
+    let links = [serving, other].map(lane_link);
+    browser.resize(PHONE);
+    browser.open(&format!("{}/devices", origin(&links[0])));
+    office_command(other, "code", &[&shown_code(&browser, "pairing-code")]);
+    browser.expect("This device");
+
+    browser.open("/lanes/add");
+    browser.eval("document.querySelector('main form').requestSubmit()");
+    let code = shown_code(&browser, "approval-code");
+    let found = runtime.block_on(ask(other, BackOfficeRequest::LookUp { code: code.clone() }));
+    let BackOfficeReply::Found {
+        request: BrowserRequest::Change { summary, .. },
+    } = found
+    else {
+        panic!("{found:?}");
+    };
+    browser.expect(&summary);
+    runtime.block_on(ask(other, BackOfficeRequest::Decline { code }));
+    browser.expect("declined at the register");
+    browser.open("/lanes/add");
+    browser.eval("document.querySelector('main form').requestSubmit()");
+    approve(&browser, other, &[]);
+    browser.wait_until("/[A-Z0-9]{4}-[A-Z0-9]{4}/.test(document.body.innerText)");
+
+    browser.expect_at(&format!("{}/devices", origin(&links[1])), "This device");
+    // The newest session is listed first. Revoking it leaves the cookie in the browser.
+    browser.click("Sign out");
+    browser.expect_at(&format!("{}/devices", origin(&links[0])), "Enter this code");
+}
+
+pub(crate) fn http_client() -> reqwest::ClientBuilder {
+    let builder = reqwest::Client::builder().no_proxy().timeout(TIMEOUT);
+    builder.redirect(reqwest::redirect::Policy::none())
+}
+
+/// Returns the first cookie that a response sets, as `name=value`.
+pub(crate) fn first_cookie(response: &reqwest::Response) -> String {
+    let header = response.headers()["set-cookie"].to_str().expect("text");
+    header.split(';').next().expect("a cookie").to_owned()
+}
+
+async fn status(request: reqwest::RequestBuilder) -> u16 {
+    request.send().await.expect("a response").status().as_u16()
+}
+
+#[test]
+fn forgeries_floods_and_former_employees_are_refused() {
+    runtime().block_on(async {
+        let store = Store::start(1, false).await;
+        let (lane, http) = (&store.lanes[0], http_client().build().unwrap());
+        let link = lane_link(lane);
+        let url = |path| format!("{}{path}", origin(&link));
+        let cookie = first_cookie(&http.get(&link).send().await.unwrap());
+        let devices = || http.get(url("/devices")).header("cookie", &cookie);
+        assert_eq!(status(devices().header("host", "rebound.test")).await, 421);
+        let sign_out = || http.post(url("/sign-out")).header("cookie", &cookie);
+        assert_eq!(status(sign_out()).await, 403);
+        assert_eq!(
+            status(sign_out().header("origin", "http://evil.test")).await,
+            403
+        );
+
+        for expected in [200, 200, 200, 200, 429] {
+            assert_eq!(status(http.get(url("/sign-in"))).await, expected);
+        }
+        for attempt in 1..=6 {
+            let reply = lane.client.confirm_office_code("1", None).await.ok();
+            assert_eq!(
+                reply,
+                (attempt <= 5).then_some(BackOfficeReply::UnknownCode)
+            );
+        }
+        assert_eq!(status(devices()).await, 200);
+
+        let colleague = demo::sample::employees().swap_remove(1);
+        let (number, pin) = (colleague.number.as_str().into(), Pin(colleague.pin));
+        lane.client
+            .deactivate_employee(&"101".into(), &number, &pin)
+            .await
+            .unwrap();
+        assert_eq!(status(devices()).await, 303);
+
+        let address = origin(&link).trim_start_matches("http://");
+        let silent = Vec::from_iter((0..200).map(|_| TcpStream::connect(address).unwrap()));
+        let newcomer = http_client().build().unwrap();
+        assert_eq!(status(newcomer.get(url("/ping"))).await, 200);
+        silent[0].set_nonblocking(true).unwrap();
+        assert_eq!(
+            silent[0].peek(&mut [0]).ok(),
+            Some(0),
+            "the oldest is evicted"
+        );
+    });
+}

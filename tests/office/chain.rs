@@ -1,0 +1,236 @@
+//! Head office's own pages: enrollment, sign-in, regions, approval and withdrawal.
+
+use std::time::{Duration, Instant};
+
+use crate::browser::Browser;
+use crate::common::{Lane, Store, TIMEOUT};
+use crate::harness::{hq_link, lane_link};
+
+const PASSWORD: &str = "correct horse battery";
+
+fn read(browser: &Browser, expression: &str) -> String {
+    browser
+        .wait_until(expression)
+        .as_str()
+        .expect("text")
+        .to_owned()
+}
+
+fn secret(browser: &Browser) -> String {
+    read(browser, "document.getElementById('secret')?.innerText")
+}
+
+fn parameter(browser: &Browser, name: &str) -> String {
+    read(
+        browser,
+        &format!("new URLSearchParams(location.search).get('{name}')"),
+    )
+}
+
+/// Returns the code that an authenticator app shows for a Base32 key.
+fn one_time_code(key: &str) -> String {
+    let digits = key
+        .chars()
+        .filter_map(|c| "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".find(c));
+    let bits =
+        Vec::from_iter(digits.flat_map(|it| [4, 3, 2, 1, 0].map(|bit| (it >> bit & 1) as u8)));
+    let bytes = bits
+        .chunks(8)
+        .map(|bits| bits.iter().fold(0, |byte, bit| byte << 1 | bit));
+    let now_ms = jiff::Timestamp::now().as_millisecond().unsigned_abs();
+    hq_http::totp_code(&Vec::from_iter(bytes), now_ms)
+}
+
+fn submit(browser: &Browser, path: &str, fields: &[(&str, &str)]) {
+    browser.open(path);
+    for (name, text) in fields {
+        browser.fill(name, text);
+    }
+    browser.click("css:main button.go");
+}
+
+fn sign_in(browser: &Browser, password: &str, code: &str) {
+    submit(
+        browser,
+        "/sign-in",
+        &[("name", "nora"), ("password", password), ("code", code)],
+    );
+}
+
+async fn expect_avocado_price(lane: &Lane, minor: i64) {
+    let started = Instant::now();
+    while lane
+        .client
+        .check_price("4046")
+        .await
+        .unwrap()
+        .unwrap()
+        .unit_price
+        .minor()
+        != minor
+    {
+        assert!(started.elapsed() < TIMEOUT, "the price is not {minor}");
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+/// Imports two prices for a store, and returns the address of the draft.
+fn draft_prices(browser: &Browser, store: &str) -> String {
+    browser.expect_at(
+        &format!("/items?q=4046&scope=store:{store}"),
+        "Avocado, small",
+    );
+    browser.open(&format!("/items/import?scope=store:{store}"));
+    browser.upload("prices.csv", b"item_id,price\n10003,9.90\n10004,1.59\n");
+    browser.click("Import these changes");
+    browser.expect("a second person approves");
+    browser.open(&format!("/publishing?scope=store:{store}"));
+    browser.click("Avocado, small");
+    browser.expect("more than 30% (1): 10003: 0.99 to 9.90");
+    format!("/publishing/draft?id={}", parameter(browser, "id"))
+}
+
+/// Checks that a regional user reaches nothing of another store, or of the chain.
+fn expect_isolation(browser: &Browser, store: &str, draft: &str) {
+    for path in [
+        "/",
+        "/scope",
+        "/stores?csv=stores",
+        "/publishing",
+        "/attention",
+        "/lanes",
+    ] {
+        let (status, page) = browser.fetch(path);
+        assert!(
+            status == 200 && !page.contains("Test store"),
+            "{path}: {page}"
+        );
+    }
+    for (path, status) in [
+        ("/?scope=chain", 403),
+        ("/?scope=region:South", 403),
+        (&format!("/items?scope=store:{store}"), 403),
+        (&format!("/stores/view?id={store}"), 404),
+        (draft, 404),
+        ("/admin", 403),
+    ] {
+        assert_eq!(browser.fetch(path).0, status, "{path}");
+    }
+    let fields = [
+        ("name", "Test store"),
+        ("region", "North"),
+        ("decision", "approve"),
+    ];
+    for (path, status) in [
+        (draft, 404),
+        (&format!("/stores/code?id={store}"), 404),
+        (&format!("/stores/revoke?id={store}"), 404),
+        (&format!("/stores/region?id={store}"), 403),
+        ("/undo?change=publication:3", 403),
+    ] {
+        assert_eq!(browser.post(path, &fields).0, status, "{path}");
+    }
+}
+
+/// Publishes a promotion to all stores, and checks that a store keeps its own.
+fn publish_promotion(browser: &Browser, lane: &Lane, stores: [&str; 2]) {
+    for store in stores {
+        browser.expect_at(
+            &format!("/promotions?scope=store:{store}"),
+            "Soup, 4 for 7.00",
+        );
+    }
+    let file = "schema = 1\n[[promotion]]\nid = \"avocados\"\nname = \"Avocado week\"\n\
+                n_for = { units = 2, price = \"1.50\" }\nitems = [\"10003\"]\n";
+    submit(browser, "/promotions/file", &[("text", file)]);
+    browser.expect("Published to 2 stores");
+    browser.open(&lane_link(lane));
+    browser.expect_at("/promotions", "Avocado week");
+    browser.expect("Soup, 4 for 7.00");
+}
+
+fn manage_programs(browser: &Browser) {
+    submit(browser, "/admin/tokens", &[("name", "erp")]);
+    let link = format!("/sign-in/link?token={}", secret(browser));
+    assert_eq!(browser.fetch(&link).0, 422, "a program cannot sign in");
+    browser.click("Done");
+    browser.click("css:td a.btn");
+    browser.expect("Remove erp?");
+    browser.click("css:main button.go");
+    browser.expect_at("/admin/audit", "token.revoke erp");
+    submit(
+        browser,
+        "/admin/alerts?kind=webhook",
+        &[("name", "chat"), ("to", "http://127.0.0.1:1/hook")],
+    );
+    assert!(secret(browser).starts_with("whsec_"));
+}
+
+#[tokio::test]
+async fn a_regional_manager_sees_one_region_and_needs_approval() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let (south, north) = (Store::start(1, true).await, Store::start(1, false).await);
+    south.wait_uploaded().await;
+    let lane = &north.lanes[0];
+    browser.open(&hq_link(&south));
+    submit(
+        &browser,
+        "/stores/new",
+        &[("name", "Harbor Road"), ("region", "North")],
+    );
+    lane.client.enroll(&secret(&browser)).await.unwrap();
+    let [north_id, south_id] = ["Harbor Road", "Test store"].map(|name| {
+        browser.open("/stores");
+        browser.click(name);
+        parameter(&browser, "id")
+    });
+    submit(&browser, &browser.url(), &[("region", "South")]);
+    browser.expect_at("/", "South 1 of 1");
+    publish_promotion(&browser, lane, [&north_id, &south_id]);
+
+    browser.open(&hq_link(&south));
+    submit(&browser, "/admin/approvals", &[("limit", "1")]);
+    let foreign_draft = draft_prices(&browser, &south_id);
+    let user = [
+        ("name", "nora"),
+        ("password", PASSWORD),
+        ("role", "manager"),
+        ("region", "North"),
+    ];
+    submit(&browser, "/admin", &user);
+    let key = secret(&browser);
+    browser.post("/sign-out", &[]);
+    browser.expect_at("/stores", "Sign in to head office");
+    for (password, code) in [
+        (PASSWORD, "12345"),
+        ("wrong password", &one_time_code(&key)),
+    ] {
+        sign_in(&browser, password, code);
+        browser.expect("password or code is wrong");
+    }
+    sign_in(&browser, PASSWORD, &one_time_code(&key));
+    browser.expect("Harbor Road");
+    expect_isolation(&browser, &south_id, &foreign_draft);
+
+    let draft = draft_prices(&browser, &north_id);
+    assert_eq!(browser.post(&draft, &[("decision", "approve")]).0, 403);
+    expect_avocado_price(lane, 99).await;
+    browser.open(&hq_link(&south));
+    submit(&browser, &draft, &[]);
+    expect_avocado_price(lane, 990).await;
+    browser.expect_at(&draft, "Harbor Road North Received");
+    browser.expect("Approved by Administrator");
+    expect_avocado_price(&south.lanes[0], 99).await;
+    browser.click("Withdraw");
+    expect_avocado_price(lane, 99).await;
+
+    manage_programs(&browser);
+    submit(
+        &browser,
+        &format!("/stores/revoke?id={north_id}"),
+        &[("name", "Harbor Road")],
+    );
+    assert_eq!(browser.fetch(&format!("/?scope=store:{north_id}")).0, 404);
+}

@@ -1,0 +1,227 @@
+//! Follows the links from the demo's two addresses, and checks every kind of page that it finds.
+//!
+//! Each page is checked in English on a light laptop screen, and in another language on a dark phone screen. It
+//! must pass axe-core's rules for WCAG 2.2 AA and must not scroll sideways. `LANEMESH_AXE` names axe-core's
+//! script. If `LANEMESH_SCREENSHOTS` names a directory, the test also saves pictures of every page there.
+
+use std::collections::{BTreeSet, VecDeque};
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use serde_json::json;
+
+use crate::browser::{Browser, LAPTOP, PHONE};
+use crate::common::{self, TIMEOUT, path_str};
+
+/// The parameters that select a different kind of page, rather than different data.
+const VIEW_PARAMETERS: [&str; 5] = ["by", "kind", "group", "do", "csv"];
+
+/// The home page, and the pages that only a form leads to.
+const STARTS: [&str; 3] = ["/", "/scan?code=16328", "/items/bulk?id=16328"];
+
+const AXE_RUN: &str = "axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
+        resultTypes: ['violations'], preload: false })
+    .then((result) => result.violations.map((it) =>
+        `${it.id}: ${it.nodes[0].html.slice(0, 150)} ${it.nodes[0].failureSummary.slice(0, 250)}`))";
+
+struct Crawler {
+    browser: Browser,
+    axe: Option<String>,
+    screenshots: Option<PathBuf>,
+    pages: BTreeSet<String>,
+    problems: Vec<String>,
+}
+
+/// Returns a name that all links to the same kind of page share, such as `store-reports-item`.
+fn page_name(host: &str, link: &str) -> String {
+    let (path, query) = link.split_once('?').unwrap_or((link, ""));
+    let mut name = format!("{host}{}", if path == "/" { "/today" } else { path });
+    for (key, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
+        if VIEW_PARAMETERS.contains(&key) {
+            name = format!("{name}/{value}");
+        }
+    }
+    name.replace('/', "-")
+}
+
+impl Crawler {
+    fn crawl(&mut self, host: &str, starts: &[&str]) {
+        let mut queue = VecDeque::from_iter(starts.iter().map(|link| link.to_string()));
+        let mut seen = BTreeSet::new();
+        while let Some(link) = queue.pop_front() {
+            let name = page_name(host, &link);
+            let is_one_store = link.contains("scope=store");
+            if !seen.insert((name.clone(), is_one_store)) {
+                continue;
+            }
+            let (status, body) = self.browser.fetch(&link);
+            if status != 200 {
+                self.problems
+                    .push(format!("{host} {link}: status {status}"));
+            } else if body.starts_with("<!DOCTYPE") {
+                let links = body
+                    .split(" href=\"")
+                    .skip(1)
+                    .filter_map(|it| it.split(['"', '#']).next());
+                let links = links.filter(|it| it.starts_with('/') && !it.starts_with("/assets/"));
+                queue.extend(links.map(|it| it.replace("&amp;", "&")));
+                // The variants of a shared page are checked at the store, so head office only has to load them.
+                let is_variant =
+                    name != page_name(host, link.split('?').next().unwrap_or_default());
+                let is_known = is_variant && self.pages.contains(&page_name("store", &link));
+                if !is_known && self.pages.insert(name.clone()) {
+                    self.check_page(&name, &link);
+                }
+            }
+        }
+    }
+
+    fn check_page(&mut self, name: &str, link: &str) {
+        let other = ["de", "fr", "es"][name.len() % 3];
+        let views = [(PHONE, other, "dark"), (LAPTOP, "en", "light")];
+        // Head office's copy of a shared page has the same layout, so one view is enough.
+        let shared = name.strip_prefix("chain").filter(|page| *page != "-today");
+        let is_copy = shared.is_some_and(|page| self.pages.contains(&format!("store{page}")));
+        for (size, language, theme) in views.into_iter().skip(is_copy.into()) {
+            self.browser.resize(size);
+            for cookie in [format!("language={language}"), format!("theme={theme}")] {
+                self.browser
+                    .eval(&format!("document.cookie = 'lanemesh-{cookie}; path=/'"));
+            }
+            self.browser.open(link);
+            assert_eq!(self.browser.eval("document.documentElement.lang"), language);
+            let mut problems: Vec<String> = Vec::new();
+            self.screenshot(&format!("{name}-{theme}"));
+            if let Some(axe) = &self.axe {
+                // Otherwise, a link counts as too small if it happens to be scrolled halfway under the bar.
+                self.browser.eval(
+                    "document.querySelector('nav.foot')?.style.setProperty('position', 'static')",
+                );
+                self.browser
+                    .call("Runtime.evaluate", json!({ "expression": axe }));
+                problems = serde_json::from_value(self.browser.eval(AXE_RUN)).unwrap();
+            }
+            if self
+                .browser
+                .eval("document.documentElement.scrollWidth > innerWidth")
+                == true
+            {
+                problems.push("the page scrolls sideways".to_owned());
+            }
+            let located = problems
+                .iter()
+                .map(|it| format!("{name} ({language}): {it}"));
+            self.problems
+                .extend(located.inspect(|it| eprintln!("{it}")));
+        }
+        self.browser.resize(PHONE);
+        self.screenshot(&format!("{name}-phone"));
+    }
+
+    fn screenshot(&self, name: &str) {
+        if let Some(dir) = &self.screenshots {
+            std::fs::create_dir_all(dir).unwrap();
+            self.browser.screenshot(&dir.join(format!("{name}.png")));
+        }
+    }
+}
+
+fn read_axe() -> Option<String> {
+    let Some(path) = std::env::var_os("LANEMESH_AXE") else {
+        assert!(std::env::var_os("CI").is_none(), "LANEMESH_AXE is not set");
+        eprintln!(
+            "skipped: the accessibility rules, because LANEMESH_AXE does not name axe.min.js"
+        );
+        return None;
+    };
+    Some(std::fs::read_to_string(path).expect("LANEMESH_AXE names a file"))
+}
+
+#[test]
+fn every_page_of_the_demo_loads_and_is_accessible() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let root = tempfile::tempdir().unwrap();
+    let dir = root.path().join("demo");
+    let mut demo = common::start(
+        &dir,
+        &[
+            "demo",
+            "--headless",
+            "--robots",
+            "0",
+            "--dir",
+            path_str(&dir),
+        ],
+    );
+    let started = Instant::now();
+    let [store, chain] = ["Store ", "Chain "].map(|label| {
+        loop {
+            let output = demo.output();
+            let mut links = output
+                .lines()
+                .filter_map(|line| Some(line.split_once(label)?.1.trim()));
+            if let Some(link) = links.find(|link| link.starts_with("http")) {
+                break link.to_owned();
+            }
+            assert!(
+                started.elapsed() < 5 * TIMEOUT && demo.exit_status().is_none(),
+                "{output}"
+            );
+            std::thread::sleep(Duration::from_millis(200));
+        }
+    });
+    let mut crawler = Crawler {
+        browser,
+        axe: read_axe(),
+        screenshots: std::env::var_os("LANEMESH_SCREENSHOTS").map(PathBuf::from),
+        pages: BTreeSet::new(),
+        problems: Vec::new(),
+    };
+    for (host, link) in [("store", store), ("chain", chain)] {
+        crawler.browser.open(&link);
+        crawler.browser.expect_at("/reports?by=item", "Coffee");
+        if host == "store" {
+            crawler.browser.open("/stock/count");
+            crawler.browser.fill("What to count", "Pantry");
+            crawler.browser.click("Start");
+            crate::stock::add_line(&crawler.browser, "16328", "12");
+        }
+        crawler.crawl(host, &STARTS);
+        crawler
+            .browser
+            .call("Network.clearBrowserCookies", json!({}));
+        crawler.crawl(host, &["/sign-in"]);
+    }
+    common::stop(&mut demo);
+    println!(
+        "checked {} pages in {:?}",
+        crawler.pages.len(),
+        started.elapsed()
+    );
+    assert!(
+        crawler.problems.is_empty(),
+        "{}",
+        crawler.problems.join("\n")
+    );
+    for page in [
+        "store-items-view",
+        "store-receipts-view",
+        "chain-stores",
+        "chain-admin",
+    ] {
+        assert!(crawler.pages.contains(page), "no link leads to {page}");
+    }
+}
+
+#[test]
+fn the_accessibility_check_finds_an_unlabeled_field() {
+    let (Some(browser), Some(axe)) = (Browser::start(), read_axe()) else {
+        return;
+    };
+    browser.eval("document.body.innerHTML = '<input>'");
+    browser.call("Runtime.evaluate", json!({ "expression": axe }));
+    let problems = browser.eval(AXE_RUN).to_string();
+    assert!(problems.contains("label: <input>"), "{problems}");
+}

@@ -1,0 +1,202 @@
+//! The Items pages of both hosts. Prices are checked at a register that does not serve the pages.
+
+use std::time::{Duration, Instant};
+
+use crate::browser::Browser;
+use crate::common::{Lane, Store, TIMEOUT, runtime};
+use crate::harness::{hq_link, lane_link};
+
+const BARCODE: &str = "4006381333931";
+const AVOCADO: &str = "/items/view?id=10003";
+
+/// Waits until a register charges `expected` for a code, or refuses it if that is `None`.
+type PriceProbe<'a> = &'a dyn Fn(&str, Option<i64>);
+
+async fn expect_price(lane: &Lane, code: &str, expected: Option<i64>) {
+    let started = Instant::now();
+    loop {
+        let check = lane
+            .client
+            .check_price(code)
+            .await
+            .expect("the lane answers");
+        let price = check.ok().map(|check| check.unit_price.minor());
+        if price == expected {
+            return;
+        }
+        assert!(
+            started.elapsed() < TIMEOUT,
+            "{code}: {price:?}, not {expected:?}"
+        );
+        tokio::time::sleep(Duration::from_millis(50)).await;
+    }
+}
+
+fn edit_prices(browser: &Browser, charges: PriceProbe<'_>) {
+    browser.expect_at("/items?q=4046", "Avocado, small");
+    browser.fill("q", "small avoc");
+    browser.wait_until("location.search.includes('avoc')");
+    browser.click("change the price of Avocado, small");
+    browser.fill("New price", "1.2x");
+    browser.press("Enter");
+    browser.expect("Enter a price above zero");
+    assert_eq!(browser.value("New price"), "1.2x");
+    browser.press("Escape");
+    browser.wait_until("document.activeElement.matches('.price-link')");
+    browser.press("Enter");
+    browser.fill("New price", "1.29");
+    browser.press("Enter");
+    charges("4046", Some(129));
+    browser.click("Undo");
+    charges("4046", Some(99));
+
+    browser.click("change the price of Avocado, small");
+    browser.fill("New price", "1.49");
+    browser.click("Pick a date");
+    let day = browser.eval("new Date(Date.now() + 5 * 864e5).toISOString().slice(0, 10)");
+    browser.fill("Start date", day.as_str().expect("a date"));
+    browser.click("Save");
+    browser.expect("will be $1.49");
+    browser.expect_at(AVOCADO, "1.49 from");
+    charges("4046", Some(99));
+    browser.click("Cancel for 1 item");
+    browser.wait_until("!document.body.innerText.includes('1.49 from')");
+    browser.expect_at(AVOCADO, "0.99 1.29");
+}
+
+fn add_and_change_in_bulk(browser: &Browser, charges: PriceProbe<'_>) {
+    browser.open("/items/departments");
+    browser.fill("Name", "Pens");
+    browser.click("Save");
+    browser.open("/items/new?code=4011");
+    for (label, text) in [
+        ("Name", "<b>Marker"),
+        ("Price", "3.49"),
+        ("Department", "Pens"),
+    ] {
+        browser.fill(label, text);
+    }
+    browser.click("Save");
+    browser.expect("already belongs to Bananas");
+    browser.fill("Barcodes", BARCODE);
+    browser.click("Save");
+    browser.expect("Saved <b>Marker");
+    charges(BARCODE, Some(349));
+
+    browser.open("/items?department=pens");
+    browser.click("Bulk change");
+    browser.fill("How much", "10");
+    browser.fill("Price ending", "99");
+    browser.click("Preview");
+    browser.expect("3.49 3.99");
+    browser.click("Change 1 item");
+    charges(BARCODE, Some(399));
+
+    browser.open("/items/tiles");
+    browser.fill("item", "<b>mark");
+    browser.click("<b>Marker");
+    browser.click("Add tile");
+    browser.expect("3.99 <b>Marker");
+
+    browser.open(&format!("/items?q=(01)0{BARCODE}(10)LOT7"));
+    browser.click("css:.item a");
+    browser.click("Archive");
+    charges(BARCODE, None);
+    browser.click("Undo");
+    charges(BARCODE, Some(399));
+}
+
+fn import_and_export(browser: &Browser, charges: PriceProbe<'_>) {
+    browser.open("/items/import");
+    browser.upload("export.csv", browser.fetch("/items/export").1.as_bytes());
+    browser.expect("Skipped rows 0");
+    browser.expect("Nothing would change");
+    browser.upload(
+        "prices.csv",
+        b"sku,shelf,min_stock\n10003,1.19,12\n10001,cheap,\n",
+    );
+    browser.fill("2. shelf", "Price");
+    browser.expect("Price: 0.99 1.19");
+    browser.expect("line 3, shelf 'cheap'");
+    browser.click("Import these changes");
+    browser.expect("0 new, 1 changed");
+    charges("4046", Some(119));
+    browser.expect_at(AVOCADO, "Minimum stock 12");
+}
+
+fn edit_while_the_price_changes(browser: &Browser, charges: PriceProbe<'_>) {
+    browser.click("Edit item");
+    browser.fill("Minimum stock", "7");
+    browser.fill("Cost", "0.50");
+    browser.post(
+        "/items/price?id=10003",
+        &[("price", "2.00"), ("_form", "other")],
+    );
+    charges("4046", Some(200));
+    browser.click("Save");
+    browser.expect("Minimum stock 7");
+    assert_eq!(browser.value("New price"), "2.00");
+}
+
+fn add_photo(browser: &Browser) {
+    browser.upload("fake.jpg", b"<script>");
+    browser.expect("This file cannot be used");
+    browser.upload(
+        "dot.gif",
+        b"GIF89a\x01\0\x01\0\x80\0\0\xff\0\0\0\0\0,\0\0\0\0\x01\0\x01\0\0\x02\x02D\x01\0;",
+    );
+    browser.click("Remove photo");
+    browser.expect("Add photo");
+    browser.click("Undo");
+    browser.expect("Change photo");
+}
+
+fn manage_items(at_head_office: bool) {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let runtime = runtime();
+    let store = runtime.block_on(Store::start(
+        if at_head_office { 1 } else { 2 },
+        at_head_office,
+    ));
+    runtime.block_on(store.wait_replicated());
+    runtime.block_on(store.wait_uploaded());
+    let register = &store.lanes[0];
+    let charges = |code: &str, price| runtime.block_on(expect_price(register, code, price));
+    browser.open(
+        &store
+            .lanes
+            .get(1)
+            .map_or_else(|| hq_link(&store), lane_link),
+    );
+    edit_prices(&browser, &charges);
+    add_and_change_in_bulk(&browser, &charges);
+    import_and_export(&browser, &charges);
+    edit_while_the_price_changes(&browser, &charges);
+    add_photo(&browser);
+    browser.open(&lane_link(register));
+    // The photo's removal may reach this register between the page and its image.
+    let started = Instant::now();
+    loop {
+        browser.expect_at(AVOCADO, "Change photo");
+        browser.wait_until("document.querySelector('.photo')?.complete !== false");
+        if browser.eval("document.querySelector('.photo')?.naturalWidth") == 256 {
+            break;
+        }
+        assert!(started.elapsed() < TIMEOUT, "the photo does not load");
+    }
+    browser.expect_at("/items?q=4046&edit=10003", "75.0%");
+    browser.fill("New price", "2.50");
+    browser.expect("80.0% was 75.0%");
+}
+
+#[test]
+fn an_owner_manages_items_in_the_store() {
+    manage_items(false);
+}
+
+#[test]
+fn an_owner_manages_items_from_head_office() {
+    manage_items(true);
+}

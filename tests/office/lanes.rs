@@ -1,0 +1,189 @@
+//! The back office outlives its lane and its own files, and manages the store's registers.
+
+use std::time::{Duration, Instant};
+
+use crate::browser::Browser;
+use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, run_lanemesh};
+use crate::harness::{approve, hq_link, lane_link};
+
+const COFFEE: &str = "16328";
+
+/// Returns the address of a lane's pages, without signing in there.
+fn origin(lane: &Lane) -> String {
+    Vec::from_iter(lane_link(lane).split('/').take(3)).join("/")
+}
+
+/// Posts the price form. The same arguments send the same copy of the form again.
+fn post_price(browser: &Browser, price: &str, date: &str) -> String {
+    let starts = if date.is_empty() { "now" } else { "date" };
+    let path = format!("/items/price?id={COFFEE}");
+    let (status, page) = browser.post(
+        &path,
+        &[("price", price), ("starts", starts), ("date", date)],
+    );
+    assert_eq!(status, 200, "{page}");
+    page
+}
+
+async fn scanned_price(lane: &Lane) -> i64 {
+    lane.scan(COFFEE).await;
+    let view = lane.client.view().await.expect("a view");
+    lane.pay_cash().await;
+    view.register.cart.expect("a cart").lines[0]
+        .unit_price
+        .minor()
+}
+
+/// Returns the id of a lane's back office process.
+fn office_pid(lane: &Lane) -> Option<std::ffi::OsString> {
+    let command = format!("office\0serve\0--\0{}\0", path_str(&lane.dir));
+    let found = std::fs::read_dir("/proc").ok()?.flatten().find(|it| {
+        let line = std::fs::read(it.path().join("cmdline"));
+        line.is_ok_and(|line| line.ends_with(command.as_bytes()))
+    });
+    Some(found?.file_name())
+}
+
+fn wait_until(description: &str, condition: impl Fn() -> bool) {
+    let started = Instant::now();
+    while !condition() {
+        assert!(started.elapsed() < TIMEOUT, "{description}");
+        std::thread::sleep(Duration::from_millis(50));
+    }
+}
+
+/// Kills a lane, and waits until its back office has exited too.
+fn kill(lane: &mut Lane) {
+    assert!(office_pid(lane).is_some());
+    lane.process.kill();
+    wait_until("the back office exits", || office_pid(lane).is_none());
+}
+
+#[tokio::test]
+async fn a_session_and_its_changes_survive_the_serving_lane() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let mut store = Store::start(2, false).await;
+    store.wait_replicated().await;
+    // The leader of two lanes is the only voter, so the other has no quorum without it.
+    let serving = store.leader_index().await;
+    let other_origin = origin(&store.lanes[1 - serving]);
+    browser.open(&lane_link(&store.lanes[serving]));
+    post_price(&browser, "11.11", "");
+    post_price(&browser, "12.22", "");
+    post_price(
+        &browser,
+        "14.44",
+        &jiff::Zoned::now()
+            .date()
+            .saturating_add(jiff::Span::new().days(9))
+            .to_string(),
+    );
+    store.wait_replicated().await;
+    kill(&mut store.lanes[serving]);
+
+    let silent = format!("Register {} has not reported since", serving + 1);
+    browser.expect_at(&format!("{other_origin}/lanes"), &silent);
+    let other = &store.lanes[1 - serving];
+    other.sign_in().await;
+    post_price(&browser, "11.11", "");
+    assert_eq!(
+        scanned_price(other).await,
+        1222,
+        "a repeated form counts once"
+    );
+    browser.expect_at("/changes", "from $12.22 to $14.44");
+    browser.click("Cancel");
+    assert!(!browser.text().contains("14.44"));
+    browser.click("css:tbody button");
+    browser.expect("from $12.22 to $11.11");
+    assert_eq!(scanned_price(other).await, 1111);
+    let page = post_price(&browser, "13.33", "");
+    assert!(
+        page.contains("other registers get it when they reconnect"),
+        "{page}"
+    );
+    assert_eq!(scanned_price(other).await, 1333);
+    browser.expect_at("/receipts", &format!("{}-000003", 2 - serving));
+
+    store.lanes[serving] = Lane::start(&store.lane_dir(serving + 1)).await;
+    store.wait_replicated().await;
+    let changes = format!("{}/changes", origin(&store.lanes[serving]));
+    browser.expect_at(&changes, "from $11.11 to $13.33");
+    assert!(!browser.text().contains("14.44"));
+    store.assert_verified();
+}
+
+#[tokio::test]
+async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let mut store = Store::start(1, true).await;
+    let dir = store.lane_dir(1);
+    let lane = &mut store.lanes[0];
+    lane.sign_in().await;
+    lane.sell(&plain_items(1)[0]).await;
+    browser.open(&lane_link(lane));
+    browser.expect_at("/receipts", "1-000001");
+
+    // The lane restarts a back office that has crashed.
+    let (reports, address) = (dir.join("reports.db"), dir.join("office-address"));
+    std::fs::remove_file(&reports).expect("the reports exist");
+    std::fs::remove_file(&address).expect("the address exists");
+    let pid = office_pid(lane).expect("a process");
+    let killed = std::process::Command::new("kill")
+        .arg("-9")
+        .arg(pid)
+        .status();
+    assert!(killed.expect("kill runs").success());
+    wait_until("the back office restarts", || address.exists());
+    // The lane learns of the new port only after the file is written.
+    let restarted = std::fs::read_to_string(&address).expect("an address");
+    wait_until("the lane links to the new port", || {
+        origin(lane) == restarted
+    });
+    browser.expect_at(&format!("{restarted}/receipts"), "1-000001");
+
+    kill(lane);
+    let _ = std::fs::remove_file(dir.join("reports.db-wal"));
+    std::fs::write(&reports, [7; 8192]).expect("the folder is writable");
+    *lane = Lane::start(&dir).await;
+    browser.expect_at(&format!("{}/receipts", origin(lane)), "1-000001");
+
+    store.wait_connected().await;
+    browser.click("Registers");
+    browser.click("Add a register");
+    browser.click("Get a join code");
+    approve(&browser, &store.lanes[0], &[]);
+    let code = browser.wait_until("document.querySelector('.big')?.innerText");
+    let (second, code) = (store.lane_dir(2), code.as_str().expect("a code"));
+    let addresses = store.lanes[0]
+        .client
+        .invite()
+        .await
+        .expect("a lane")
+        .addresses;
+    let mut join = vec![
+        "join",
+        path_str(&second),
+        "--code",
+        code,
+        "--lane-name",
+        "Garden",
+    ];
+    join.extend(addresses.iter().flat_map(|address| ["--peer", address]));
+    let joined = run_lanemesh(&join);
+    assert!(joined.status.success(), "{joined:?}");
+    browser.expect_at("/lanes", "Garden");
+    browser.open("/lanes/view?number=2");
+    browser.click("Retire register 2");
+    approve(&browser, &store.lanes[0], &[]);
+    browser.expect("This register is retired.");
+
+    let id = store.lanes[0].client.view().await.expect("a view").store;
+    store.wait_uploaded().await;
+    browser.open(&hq_link(&store));
+    browser.expect_at(&format!("/lanes?scope=store:{id}"), "Connected");
+}

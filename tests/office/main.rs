@@ -1,0 +1,19 @@
+//! Tests that use the back office in headless Chromium, against real lanes and a real head office.
+
+mod access;
+mod browser;
+mod chain;
+#[expect(dead_code, reason = "the process tests use the rest")]
+#[path = "../processes/common.rs"]
+mod common;
+mod harness;
+mod items;
+#[cfg(target_os = "linux")]
+mod lanes;
+mod offers;
+mod phones;
+mod sales;
+mod staff;
+mod stock;
+
+mod every_page;

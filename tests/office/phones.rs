@@ -1,0 +1,225 @@
+//! Phone access on an isolated network, where each lane and the phone have their own address.
+
+#![cfg(target_os = "linux")]
+
+#[expect(dead_code, reason = "the network tests use the rest")]
+#[path = "../network/lan.rs"]
+mod lan;
+
+use std::net::Ipv4Addr;
+use std::time::{Duration, Instant};
+
+use api::{BackOfficeReply, BackOfficeRequest};
+use demo::processes::LaneProcess;
+use lan::{Host, INITIAL_NETWORK, Lan};
+use reqwest::tls::TlsInfo;
+use testkit::overrides;
+use tokio::net::{TcpStream, UdpSocket};
+
+use crate::access::{first_cookie, http_client};
+use crate::common::{Store, TIMEOUT, runtime};
+
+const PORT: u16 = 8643;
+
+struct Register {
+    // Declared before `host`, so that the process is dropped before its namespace.
+    lane: LaneProcess,
+    host: Host,
+    address: Ipv4Addr,
+}
+
+impl Register {
+    async fn ask(&self, request: BackOfficeRequest) -> BackOfficeReply {
+        let reply = self.host.run(self.lane.client.office_access(&request));
+        reply.await.expect("the lane answers")
+    }
+}
+
+/// Restarts each of a store's lanes on a host of its own.
+async fn move_to(lan: &mut Lan, store: &mut Store) -> Vec<Register> {
+    store.lanes.iter_mut().for_each(|lane| lane.process.kill());
+    let mut registers = Vec::new();
+    for old in &store.lanes {
+        let (host, dir) = (lan.add_host(), old.dir.clone());
+        let mut program = host.command(env!("CARGO_BIN_EXE_lanemesh"));
+        program.env(overrides::ENV_VAR, overrides::FAST);
+        let started =
+            host.run(async move { LaneProcess::start(program, &dir, &[], TIMEOUT).await });
+        let lane = started.await.expect("the lane starts");
+        let address = host
+            .address_in(INITIAL_NETWORK)
+            .parse()
+            .expect("an address");
+        registers.push(Register {
+            lane,
+            host,
+            address,
+        });
+    }
+    for register in &registers {
+        eventually("the lanes find each other", async || {
+            let status = register
+                .host
+                .run(register.lane.client.status())
+                .await
+                .ok()?;
+            let is_whole = status.lanes.iter().all(|lane| lane.reachable);
+            (is_whole && status.mode == api::Mode::Connected).then_some(())
+        })
+        .await;
+    }
+    registers
+}
+
+async fn eventually<T>(what: &str, attempt: impl AsyncFn() -> Option<T>) -> T {
+    let started = Instant::now();
+    loop {
+        if let Some(result) = attempt().await {
+            return result;
+        }
+        assert!(started.elapsed() < TIMEOUT, "{what}");
+        tokio::time::sleep(Duration::from_millis(200)).await;
+    }
+}
+
+async fn is_open(phone: &Host, address: Ipv4Addr, port: u16) -> bool {
+    phone.run(TcpStream::connect((address, port))).await.is_ok()
+}
+
+/// Sends one multicast DNS query from `own`.
+async fn resolve(own: String, name: String) -> Option<Ipv4Addr> {
+    let mut query = vec![0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0];
+    for label in name.split('.').chain([""]) {
+        query.push(label.len() as u8);
+        query.extend(label.bytes());
+    }
+    query.extend([0, 1, 0, 1]);
+    let socket = UdpSocket::bind((own, 0)).await.expect("a socket");
+    socket
+        .send_to(&query, "224.0.0.251:5353")
+        .await
+        .expect("a route");
+    let mut answer = [0; 512];
+    let received = tokio::time::timeout(Duration::from_millis(500), socket.recv(&mut answer));
+    received.await.ok()?.ok()?;
+    // The record follows the question, and has a name, a type, a class, a lifetime and a length.
+    let address: [u8; 4] = *answer[query.len() + name.len() + 12..].first_chunk()?;
+    Some(address.into())
+}
+
+struct Fetched {
+    text: String,
+    cookie: Option<String>,
+    certificate: Option<Vec<u8>>,
+}
+
+async fn fetch(client: reqwest::ClientBuilder, url: String, cookie: String) -> Option<Fetched> {
+    let request = client.tls_info(true).build().ok()?.get(url);
+    let response = request.header("cookie", cookie).send().await.ok()?;
+    let tls = response.extensions().get::<TlsInfo>();
+    Some(Fetched {
+        certificate: tls.and_then(TlsInfo::peer_certificate).map(Vec::from),
+        cookie: response
+            .headers()
+            .get("set-cookie")
+            .map(|_| first_cookie(&response)),
+        text: response.text().await.ok()?,
+    })
+}
+
+/// Fetches a page as a user who has accepted the certificate warning.
+async fn visit(phone: &Host, url: String, cookie: &str) -> Fetched {
+    let client = || http_client().tls_danger_accept_invalid_certs(true);
+    eventually(&url, async || {
+        phone
+            .run(fetch(client(), url.clone(), cookie.to_owned()))
+            .await
+    })
+    .await
+}
+
+fn between<'a>(text: &'a str, start: &str, end: &str) -> &'a str {
+    let rest = text
+        .split_once(start)
+        .and_then(|(_, rest)| rest.split_once(end));
+    rest.unwrap_or_else(|| panic!("no {start} in {text}")).0
+}
+
+/// Returns the session cookie.
+async fn pair(phone: &Host, register: &Register) -> String {
+    let url = format!("https://{}:{PORT}/sign-in", register.address);
+    let page = visit(phone, url.clone(), "").await;
+    let code = between(&page.text, "shown=", "\"").to_owned();
+    register
+        .ask(BackOfficeRequest::Confirm {
+            code,
+            new_pin: None,
+        })
+        .await;
+    let signed_in = visit(phone, url, &page.cookie.expect("a pairing")).await;
+    signed_in.cookie.expect("a session")
+}
+
+#[test]
+fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
+    let Some(mut lan) = lan::lan() else { return };
+    runtime().block_on(async {
+        let mut store = Store::start(2, false).await;
+        let mut registers = move_to(&mut lan, &mut store).await;
+        let (phone, first) = (&lan.add_host(), &registers[0]);
+        let link = first
+            .host
+            .run(first.lane.client.office_link())
+            .await
+            .unwrap();
+        for port in [PORT, between(&link, ".1:", "/").parse().unwrap()] {
+            assert!(!is_open(phone, first.address, port).await);
+        }
+        first
+            .ask(BackOfficeRequest::SetPhoneAccess { is_on: true })
+            .await;
+        let cookie = pair(phone, first).await;
+        let site = format!("{}:{PORT}", first.address);
+        let plain = visit(phone, format!("http://{site}/devices"), &cookie).await;
+        let name = between(&plain.text, "data-store-name=\"", ":");
+        let authority = visit(
+            phone,
+            format!("https://{site}/devices/authority.crt"),
+            &cookie,
+        )
+        .await;
+        let root = reqwest::Certificate::from_pem(authority.text.as_bytes()).unwrap();
+        let open_by_name = async |address: Ipv4Addr| {
+            let client = http_client().tls_certs_only([root.clone()]);
+            let client = client.resolve(name, (address, PORT).into());
+            let url = format!("https://{name}:{PORT}/devices");
+            let page = phone.run(fetch(client, url, cookie.clone())).await?;
+            assert_eq!(page.certificate, authority.certificate);
+            page.text.contains("This device").then_some(address)
+        };
+        for register in &registers {
+            eventually("every lane serves the phone", async || {
+                open_by_name(register.address).await
+            })
+            .await;
+        }
+        let look_up = || phone.run(resolve(phone.address_in(INITIAL_NETWORK), name.to_owned()));
+        let serving = eventually("the name resolves", look_up).await;
+        registers.sort_by_key(|register| register.address != serving);
+        registers[0].host.unplug();
+        let (lost, survivor) = (Instant::now(), &registers[1]);
+        let moved = eventually("the name moves", async || {
+            open_by_name(look_up().await?).await
+        });
+        assert_eq!(moved.await, survivor.address);
+        println!("the name moved after {:?}", lost.elapsed());
+
+        // Pairing and the switch need no quorum.
+        pair(phone, survivor).await;
+        survivor
+            .ask(BackOfficeRequest::SetPhoneAccess { is_on: false })
+            .await;
+        let closed = async || (!is_open(phone, survivor.address, PORT).await).then_some(());
+        eventually("the port closes", closed).await;
+    });
+}

@@ -1,0 +1,158 @@
+//! Today, reports and receipts, at a lane and at head office.
+
+use catalog::Role;
+use devices::printer::PrinterSimulator;
+use model::{Command, ReturnCommand};
+
+use crate::browser::Browser;
+use crate::common::{Lane, Store};
+use crate::harness::{hq_link, lane_link};
+
+/// Sells three kettles and a mug on three receipts, and takes one kettle back: 64.10 in net sales.
+async fn sell(lane: &Lane) {
+    let items = "item_id,description,department,price,tax,cost,stock\n\
+                 K1,Zinc <b>Kettle</b>,Household,28.80,none,14.40,50\n\
+                 M1,Zebra Mug,Household,6.50,none,,\n";
+    let settings =
+        "[mail]\nserver = '127.0.0.1'\nport = 1\nsecurity = 'none'\nfrom = 'shop@example.com'";
+    for (kind, text) in [("items", items), ("settings", settings)] {
+        let imported = lane
+            .client
+            .import(Some(kind), text.into(), &mut |_| ())
+            .await;
+        imported.expect("a valid file");
+    }
+    lane.sign_in_as(Role::Manager).await;
+    lane.sell("K1").await;
+    lane.scan("M1").await;
+    lane.sell("K1").await;
+    lane.sell("K1").await;
+    lane.execute(Command::Return(ReturnCommand::Return {
+        receipt: "1-000001".to_owned(),
+        line: 1,
+        quantity: None,
+        reason: "Wrong size".to_owned(),
+        restock: true,
+        serial: None,
+    }))
+    .await;
+    lane.pay_cash().await;
+}
+
+/// Exports the page's first table.
+fn export(browser: &Browser) -> String {
+    let link = browser.wait_until("document.querySelector('a[href*=\"csv=\"]')?.href");
+    let (status, csv) = browser.fetch(link.as_str().expect("a link"));
+    assert_eq!(status, 200, "{csv}");
+    csv
+}
+
+/// Returns the exports, which must be the same at every host.
+fn read_reports(browser: &Browser) -> Vec<String> {
+    browser.expect_at("/receipts", "1-000004");
+    browser.click("Reports");
+    browser.expect("$64.10");
+    browser.expect("The margin leaves out $6.50");
+    browser.click("Best sellers");
+    browser.expect("Zinc <b>Kettle</b> 2 57.60");
+    let items = export(browser);
+    assert!(
+        items.contains(",2,86.40,0.00,28.80,57.60,0.00,28.80,50.0,K1"),
+        "{items}"
+    );
+    assert!(
+        items.contains("Zebra Mug,1,6.50,0.00,0.00,6.50,0.00,,,M1"),
+        "{items}"
+    );
+    browser.click("css:.date-menu summary");
+    browser.fill("From", "2025-01-10");
+    browser.fill("To", "2025-01-05");
+    browser.click("Apply");
+    browser.expect("The end cannot be before the start.");
+    assert_eq!(browser.value("To"), "2025-01-05");
+    browser.fill("To", "2025-01-15");
+    browser.click("Apply");
+    browser.expect("There are no sales in this period.");
+    browser.click("css:.date-menu summary");
+    browser.click("Last 30 days");
+    browser.click("Zebra Mug");
+    browser.click("1-000002");
+    browser.expect("35.30");
+    Vec::from_iter(["day", "hour", "cashier", "tender"].map(|by| {
+        browser.open(&format!("/reports?by={by}"));
+        browser.expect("64.10");
+        export(browser)
+    }))
+}
+
+fn search_receipts(browser: &Browser) {
+    for (query, expected) in [
+        ("q=1-3", "3"),
+        ("q=$35.30", "2"),
+        ("q=28.80", "431"),
+        ("q=Zebra", "2"),
+        ("q=marguerite", "4321"),
+        ("q=marguerite&kind=money-back", "4"),
+        ("q=nobody", ""),
+        ("lane=x", ""),
+    ] {
+        let (status, csv) = browser.fetch(&format!("/receipts?{query}&csv=receipts"));
+        let found = csv
+            .lines()
+            .filter_map(|row| row.strip_prefix("1-00000")?.get(..1));
+        assert_eq!(
+            (status, String::from_iter(found).as_str()),
+            (200, expected),
+            "{query}"
+        );
+    }
+    let (_, pdf) = browser.fetch("/receipts/view?id=1-000002&pdf=1");
+    assert!(pdf.starts_with("%PDF"), "{pdf}");
+    assert_eq!(browser.fetch("/receipts/view?id=1-000009").0, 404);
+}
+
+#[tokio::test]
+async fn an_owner_finds_the_best_sellers_and_their_receipts() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let mut store = Store::start(1, true).await;
+    sell(&store.lanes[0]).await;
+    store.wait_uploaded().await;
+    let printer = PrinterSimulator::start(0).expect("a free port");
+    store.lanes[0].stop();
+    let options = ["--printer", &printer.address().to_string()];
+    store.lanes[0] = Lane::start_with(&store.lane_dir(1), &options).await;
+    let lane = &store.lanes[0];
+
+    let [chain, own] = [hq_link(&store), lane_link(lane)].map(|link| {
+        browser.open(&link);
+        let exports = read_reports(&browser);
+        search_receipts(&browser);
+        exports
+    });
+    assert_eq!(chain, own);
+
+    // The sales may span midnight, so take the latest day from the report.
+    let day = Vec::from_iter(own[0].lines().nth(1).expect("a day").split(','));
+    browser.open(&format!("/?day={}", day[0]));
+    browser.expect(day[5].trim_start_matches('-'));
+    browser.click("css:#net-sales");
+    browser.click("1-000004");
+    browser.click("Original sale");
+    browser.click("Reprint");
+    browser.expect("The copy was sent to the printer of register 1.");
+    lane.wait_for_status("the copy is printed", |_| {
+        printer.printouts().concat().contains("1-000001")
+    })
+    .await;
+    browser.fill("Email address", "ada");
+    browser.click("Send receipt");
+    browser.wait_until("!!document.querySelector('[name=email][aria-invalid]')");
+    assert_eq!(browser.value("Email address"), "ada");
+    browser.fill("Email address", "ada@example.com");
+    browser.click("Send receipt");
+    browser.expect("The receipt will be emailed");
+    let is_queued = |status: &api::LaneStatus| status.warnings.concat().contains("waiting: 1");
+    lane.wait_for_status("the email is queued", is_queued).await;
+}

@@ -1,0 +1,95 @@
+//! The Staff pages of both hosts.
+
+use devices::printer::PrinterSimulator;
+use model::{Command, Pin, SessionCommand};
+
+use crate::browser::Browser;
+use crate::common::{Lane, Store, path_str, runtime};
+use crate::harness::{approve, hq_link, lane_link};
+
+async fn can_sign_in(lane: &Lane, employee: &str, pin: &str) -> bool {
+    let (employee, pin) = (employee.into(), Pin(pin.to_owned()));
+    let sign_in = Command::Session(SessionCommand::SignIn { employee, pin });
+    let is_accepted = lane.try_execute(sign_in).await.is_ok();
+    if is_accepted {
+        lane.execute(Command::Session(SessionCommand::SignOut))
+            .await;
+    }
+    is_accepted
+}
+
+fn add_employee(browser: &Browser, name: &str) {
+    browser.expect_at("/staff", "Nia Fairweather");
+    browser.click("Add employee");
+    browser.fill("Name", name);
+    browser.click("Save");
+}
+
+#[test]
+fn staff_changes_are_approved_at_a_register_and_audited() {
+    let Some(browser) = Browser::start() else {
+        return;
+    };
+    let (runtime, printer) = (runtime(), PrinterSimulator::start(0).expect("a free port"));
+    let mut store = runtime.block_on(Store::start(1, true));
+    store.lanes[0].stop();
+    let options = ["--printer", &printer.address().to_string()];
+    store.lanes[0] = runtime.block_on(Lane::start_with(&store.lane_dir(1), &options));
+    let lane = &store.lanes[0];
+    let signs_in = |number: &str, pin: &str| runtime.block_on(can_sign_in(lane, number, pin));
+    let pin_file = lane.dir.with_extension("new-pin");
+    std::fs::write(&pin_file, "730518").expect("the folder is writable");
+
+    let link = lane_link(lane);
+    browser.open(&link);
+    add_employee(&browser, "Ada Byron");
+    browser.expect("role Cashier: Ada Byron");
+    assert!(!browser.fetch("/staff").1.contains("Ada Byron"));
+    approve(&browser, lane, &["--new-pin-file", path_str(&pin_file)]);
+    assert_eq!(
+        browser
+            .fetch("/staff?csv=employees")
+            .1
+            .matches("Ada Byron")
+            .count(),
+        1
+    );
+    assert!(signs_in("103", "730518"));
+
+    browser.click("Ada Byron");
+    browser.click("Print new badge");
+    approve(&browser, lane, &[]);
+    browser.expect("The badge was printed");
+    let paper = printer.printouts().concat();
+    let mut numbers = paper.split(|c: char| !c.is_ascii_digit());
+    let badge = numbers
+        .find(|it| Pin((*it).to_owned()).is_badge())
+        .expect(&paper);
+    assert!(signs_in("", badge));
+    browser.click("Remove");
+    approve(&browser, lane, &[]);
+    assert!(!signs_in("103", "730518"));
+    browser.click("Undo");
+    approve(&browser, lane, &[]);
+    assert!(signs_in("103", "730518") && !signs_in("", badge));
+
+    browser.click("Permissions");
+    browser.fill("Void a line", "Manager");
+    browser.click("Save");
+    approve(&browser, lane, &[]);
+    assert_eq!(browser.value("Void a line"), "manager");
+    browser.expect_at("/staff/audit?q=VOID-line", "permissions");
+    assert!(
+        !browser
+            .fetch("/staff/audit?q=VOID-line&csv=audit-trail")
+            .1
+            .contains("103")
+    );
+
+    browser.open(&hq_link(&store));
+    browser.expect_at("/staff/audit?subject=employee", "Ada Byron Badge");
+    add_employee(&browser, "Grace Hopper");
+    browser.expect("No PIN yet");
+    browser.open(&link);
+    browser.expect_at("/staff?q=hopper", "No PIN yet");
+}
