@@ -29,8 +29,10 @@ use super::store::print_stage;
 const DENSE_MAX: usize = 100_000;
 /// The minimum number of baskets per measurement.
 const BASKETS_MIN: usize = 10;
-/// The size of the basket, in lines, in the "one more scan" measurement.
+/// The size of the basket, in lines, in the "one more scan" and "basket-wide" measurements.
 const SCAN_BASE_LINES: usize = 50;
+/// The number of stacking discounts in the "basket-wide" measurement.
+const BASKET_WIDE_DISCOUNTS: usize = 100;
 const COMPILES: usize = 10;
 
 /// The items and baskets used in the benchmark, and a description of their source.
@@ -90,9 +92,31 @@ pub fn run(args: &BenchPromotionsArgs) -> anyhow::Result<Report> {
     let tasks = baskets.iter().map(|basket| (&book, basket));
     let label = format!("one more scan on {SCAN_BASE_LINES} lines × {count}, sparse");
     rows.push(measure(label, tasks));
+    print_stage("basket-wide discounts");
+    rows.push(measure_basket_wide(&store, args.baskets)?);
     print_stage("compiling");
     let compile = compile(&store, args.promotions)?;
     Ok(report(&store, &rows, &compile))
+}
+
+/// Prices baskets with many stacking discounts, and divides the time by the number of discounts.
+fn measure_basket_wide(store: &Dataset, baskets: usize) -> anyhow::Result<Row> {
+    let baskets = workload::baskets_of_size(&store.baskets, SCAN_BASE_LINES, baskets);
+    let book = compile_book(&workload::basket_wide_book(BASKET_WIDE_DISCOUNTS))?;
+    let label =
+        format!("each of {BASKET_WIDE_DISCOUNTS} basket-wide discounts on {SCAN_BASE_LINES} lines");
+    let mut row = measure(label, baskets.iter().map(|basket| (&book, basket)));
+    let Measurement {
+        p50,
+        p99,
+        max,
+        baseline,
+        ..
+    } = &mut row.figure;
+    for micros in [p50, p99, max].into_iter().chain(baseline) {
+        *micros /= BASKET_WIDE_DISCOUNTS as f64;
+    }
+    Ok(row)
 }
 
 fn measure_sparse(

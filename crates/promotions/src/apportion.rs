@@ -23,7 +23,7 @@ pub(crate) struct Share {
 /// Splits `total` among the shares and returns each share's allocation, with larger discounts listed first.
 /// The discounts sum to `total`, unless that exceeds what the units can absorb.
 pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Vec<Allocation> {
-    let mut parts: Vec<Allocation> = vec![Allocation::new(); shares.len()];
+    let mut parts: Vec<Allocation> = shares.iter().map(|_| Allocation::new()).collect();
     let mut open: Vec<usize> = (0..shares.len())
         .filter(|at| shares[*at].count > 0 && shares[*at].headroom > 0 && shares[*at].weight > 0)
         .collect();
@@ -33,7 +33,8 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
     loop {
         let sum = total_weight(shares, &open);
         let over = |at: &usize| {
-            left * i128::from(shares[*at].weight) / sum.max(1) > i128::from(shares[*at].headroom)
+            left * i128::from(shares[*at].weight)
+                >= (i128::from(shares[*at].headroom) + 1).saturating_mul(sum)
         };
         let full = Vec::from_iter(open.extract_if(.., |at| over(at)));
         if full.is_empty() {
@@ -50,7 +51,11 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
         let mut rest = left;
         for &at in &open {
             let share = left * i128::from(shares[at].weight);
-            bases[at] = (share / sum, share % sum);
+            bases[at] = match (u64::try_from(share), u64::try_from(sum)) {
+                // Realistic prices fit in 64 bits, so avoid slow 128-bit division.
+                (Ok(share), Ok(sum)) => (i128::from(share / sum), i128::from(share % sum)),
+                _ => (share / sum, share % sum),
+            };
             rest -= bases[at].0 * i128::from(shares[at].count);
         }
         let ordered = order(shares, &open, rule, |at| bases[at].1);
@@ -89,6 +94,22 @@ fn order(
     let mut order = open.to_vec();
     match rule {
         RemainderRule::LargestRemainder => {
+            // Sorting is several times faster if the whole key fits in one word.
+            if shares.len() <= 1 << 16
+                && open.iter().all(|at| (0..1 << 46).contains(&remainder(*at)))
+            {
+                let key = |&at: &usize| {
+                    -(remainder(at) as i64) << 17
+                        | i64::from(!shares[at].rewarded) << 16
+                        | at as i64
+                };
+                let mut keys = Vec::from_iter(open.iter().map(key));
+                keys.sort_unstable();
+                return keys
+                    .into_iter()
+                    .map(|key| usize::from(key as u16))
+                    .collect();
+            }
             order.sort_unstable_by_key(|&at| (-remainder(at), !shares[at].rewarded, at));
         }
         RemainderRule::Last => order.reverse(),
@@ -140,7 +161,8 @@ fn absorb_remainder(share: &Share, parts: &mut Allocation, rest: &mut i128) {
 }
 
 fn pieces(pieces: [(i64, i64); 2]) -> Allocation {
-    pieces.into_iter().filter(|(_, count)| *count > 0).collect()
+    let [first, second] = pieces.map(|(_, count)| usize::from(count > 0));
+    Allocation::from_buf_and_len([pieces[1 - first], pieces[1]], first + second)
 }
 
 #[cfg(test)]

@@ -515,7 +515,9 @@ impl Outcome<'_> {
             let of_cell = cell.discounts.iter();
             offs.extend(of_cell.map(|(promotion, off)| (*promotion, line, off * cell.count)));
         }
-        offs.sort_unstable();
+        // The cells are in line order, so a stable sort by promotion leaves almost nothing for the full sort.
+        offs.sort_by_key(|(promotion, ..)| *promotion);
+        offs.sort_by_key(|(promotion, line, _)| (*promotion, *line));
         offs.dedup_by(|later, earlier| {
             let same = (later.0, later.1) == (earlier.0, earlier.1);
             if same {

@@ -225,6 +225,17 @@ impl Choices {
         self.distinct.push(choice);
     }
 
+    /// Lets a cell's units fill the first part of `offer`, which must come after the cell's other offers.
+    fn add_offer(&mut self, cell: usize, offer: usize) {
+        let Choice { standalone, places } = self.for_cell(cell).clone();
+        let places = places
+            .iter()
+            .copied()
+            .chain([Placement { offer, part: 0 }])
+            .collect();
+        self.set(cell, Choice { standalone, places });
+    }
+
     /// Computes the available discounts for every group of identical units. `owners` maps each offer to its
     /// index in `input.entrants`.
     fn for_all_cells(
@@ -567,8 +578,8 @@ fn combined(
 
 /// Builds the solver's offers. Also returns each offer's index in `input.entrants`.
 fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<usize>) {
-    let mut offers = Vec::new();
-    let mut owners = Vec::new();
+    let mut offers = Vec::with_capacity(input.entrants.len());
+    let mut owners = Vec::with_capacity(input.entrants.len());
     for (at, entrant) in input.entrants.iter().enumerate() {
         let shape = match &entrant.action.kind {
             ActionKind::Set { offer, .. } => Arc::clone(&offer.shape),
@@ -591,6 +602,7 @@ fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<u
         };
         offers.push(SetOffer {
             shape,
+            sets_min: None,
             sets_max: entrant.times_max,
             cap: entrant.cap_left(state),
         });

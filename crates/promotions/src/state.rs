@@ -26,7 +26,7 @@ pub(crate) struct Cell {
     pub start: i64,
     /// The minimum unit price.
     pub floor: i64,
-    /// The discounts on one unit, as (promotion index, amount).
+    /// The discounts on one unit, as (promotion index, amount), in ascending order.
     pub discounts: SmallVec<[(usize, i64); 2]>,
     /// Whether its units are pieces rather than a weight.
     pub is_piece: bool,
@@ -55,13 +55,19 @@ impl Cell {
             return;
         }
         self.now -= off;
+        if self
+            .discounts
+            .last()
+            .is_none_or(|(last, _)| *last < promotion)
+        {
+            return self.discounts.push((promotion, off));
+        }
         match self
             .discounts
-            .iter_mut()
-            .find(|(known, _)| *known == promotion)
+            .binary_search_by_key(&promotion, |(known, _)| *known)
         {
-            Some((_, sum)) => *sum += off,
-            None => self.discounts.push((promotion, off)),
+            Ok(at) => self.discounts[at].1 += off,
+            Err(at) => self.discounts.insert(at, (promotion, off)),
         }
     }
 }
@@ -211,7 +217,7 @@ impl<'b> State<'b> {
         self.classes.iter().flat_map(|class| &class.candidates)
     }
 
-    #[inline]
+    #[inline(always)]
     pub fn matches(&self, select: &CompiledSelector, cell: &Cell) -> bool {
         if select.full_price && cell.start < cell.original {
             return false;

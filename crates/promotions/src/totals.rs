@@ -195,14 +195,15 @@ pub(crate) fn apportion_over(
     let shares: Vec<Share> = state.cells.iter().zip(selected).map(share).collect();
     let cells = std::mem::take(&mut state.cells);
     state.cells.reserve(cells.len() + cells.len() / 2);
-    for (cell, parts) in cells.into_iter().zip(apportion(off, &shares, rule)) {
-        if parts.is_empty() {
-            state.cells.push(cell);
-            continue;
+    for (mut cell, parts) in cells.into_iter().zip(&apportion(off, &shares, rule)) {
+        // The last part reuses the cell, so that its earlier discounts are copied only if it is split.
+        if let Some((&(off, count), others)) = parts.split_last() {
+            for &(off, count) in others {
+                state.cells.push(cell.with_discount(promotion, off, count));
+            }
+            cell.count = count;
+            cell.apply_discount(promotion, off);
         }
-        let split = parts
-            .iter()
-            .map(|(off, count)| cell.with_discount(promotion, *off, *count));
-        state.cells.extend(split);
+        state.cells.push(cell);
     }
 }

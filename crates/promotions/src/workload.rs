@@ -121,6 +121,15 @@ pub fn sparse_book(products: &[Product], count: usize) -> String {
     random_book(&all, &[], count, 7)
 }
 
+/// Generates percentage discounts on the whole basket, all of which stack.
+pub fn basket_wide_book(count: usize) -> String {
+    let promotions = (0..count).map(|number| {
+        let rate = 1 + number % 3;
+        format!("[[promotion]]\nid = \"p{number}\"\nname = \"P {number}\"\ntotal_percent_off = {rate}\neverything = true\n")
+    });
+    "schema = 1\n".to_owned() + &promotions.collect::<String>()
+}
+
 /// Generates promotions of every kind, all of which target the categories found in `basket`.
 pub fn dense_book(
     by_id: &BTreeMap<&str, &Product>,

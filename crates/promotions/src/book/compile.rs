@@ -542,6 +542,7 @@ impl Compiler<'_> {
 fn unlimited(shape: Shape) -> SetOffer {
     SetOffer {
         shape: Arc::new(shape),
+        sets_min: None,
         sets_max: None,
         cap: None,
     }

@@ -201,7 +201,7 @@ impl CompiledSelector {
 
     /// Whether the selector matches a line with the given unit price. This is a hot path, so it is optimized
     /// for the common case of a selector with a single name.
-    #[inline]
+    #[inline(always)]
     pub fn matches(&self, line: &LineKeys, price: impl Fn() -> i64 + Copy) -> bool {
         match self.only {
             None => self.matches_slow(line, price),

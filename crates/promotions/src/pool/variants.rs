@@ -26,7 +26,7 @@ pub(crate) enum Variant {
 
 impl Entrant<'_> {
     /// Whether the units in `cell` can fill the given part of the offer.
-    #[inline]
+    #[inline(always)]
     pub(super) fn matches(
         &self,
         state: &State<'_>,

@@ -10,10 +10,13 @@
 //! the two discounts is the unit's *loss*. Moving the unassigned units with the smallest loss gives a good
 //! initial solution. The search then considers only units that could improve on that solution.
 //!
+//! A large region is first tried in a single search that enforces all minimum quantities (`repair_jointly`).
+//!
 //! A volume discount is dropped before the search if another one is better on all of its items.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Range;
 use std::sync::Arc;
 
 use super::plan::PlannedSet;
@@ -439,9 +442,17 @@ impl Pool<'_> {
         mut volumes: Vec<VolumeDiscount<'_>>,
         (work, spent): (&mut WorkBudget, u64),
     ) {
+        let count = volumes.len();
         while let Some(short) = self.first_infeasible(input, plan, &volumes) {
             let mut region = self.region(input, plan, (&volumes, short), |_| true);
             let cells = region.iter().filter(|inside| **inside).count();
+            // A joint repair replaces the whole plan, so it would undo earlier repairs.
+            if cells > REGION_CELLS_MAX
+                && volumes.len() == count
+                && self.repair_jointly(input, plan, &volumes, work)
+            {
+                return;
+            }
             let whole = cells <= REGION_CELLS_MAX || plan.proven && spent <= EASY_WORK_MAX;
             if !whole {
                 let limited = |entrant: &super::Entrant<'_>| {
@@ -492,6 +503,94 @@ impl Pool<'_> {
                 ..repair.best.plan
             };
         }
+    }
+
+    /// Repairs all volume discounts in one search, in which each is an offer with a minimum number of units.
+    /// Changes nothing and returns `false` if they cannot be modeled that way, or if the search neither finishes
+    /// nor finds a better plan.
+    fn repair_jointly(
+        &self,
+        input: &mut PoolInput<'_>,
+        plan: &mut Plan,
+        volumes: &[VolumeDiscount<'_>],
+        work: &mut WorkBudget,
+    ) -> bool {
+        let is_modeled = |volume: &VolumeDiscount<'_>| {
+            let is_exact = |&at: &usize| {
+                let (cell, reward) = (&self.state.cells[at], volume.reward());
+                let off = self.discount_for(input, (volume.entrant, reward), at);
+                cell.is_piece && off > 0 && off == reward.discount_on(cell.now)
+            };
+            volume.plain && volume.steps.len() == 1 && volume.cells.iter().all(is_exact)
+        };
+        if self.state.search != SearchStrategy::Best
+            || !plan.proven
+            || !volumes.iter().all(is_modeled)
+        {
+            return false;
+        }
+        let bound = plan.total_discount(self.state, input);
+        let initial = self.initial_solution(input, plan.clone(), volumes.to_vec());
+        let mut proven = true;
+        if initial.value < bound {
+            let found = self.solve_jointly(input, plan, volumes, initial.value..bound, work);
+            if found.total_discount(self.state, input) > initial.value {
+                *plan = found;
+                return true;
+            }
+            proven = found.proven;
+        }
+        if proven {
+            set_rewards(input, &initial.volumes);
+            *plan = initial.plan;
+        }
+        proven
+    }
+
+    /// Searches for a plan whose discount exceeds `gap.start`. `gap.end` is the discount of the `relaxed` plan.
+    fn solve_jointly(
+        &self,
+        input: &mut PoolInput<'_>,
+        relaxed: &Plan,
+        volumes: &[VolumeDiscount<'_>],
+        gap: Range<i64>,
+        work: &mut WorkBudget,
+    ) -> Plan {
+        let mut plan = relaxed.clone();
+        plan.sets.clear();
+        for volume in volumes {
+            input.rewards[volume.entrant] = Reward::Nothing;
+        }
+        let mut choices = self.choices.clone();
+        let (mut offers, mut owners) = set_offers(self.state, input);
+        for volume in volumes {
+            for (_, cell) in self.losses(input, relaxed, volume, gap.end - gap.start) {
+                plan.standalone[cell] = self.standalone_discount(input, self.choices, cell);
+                choices.add_offer(cell, offers.len());
+            }
+            let parts = vec![Part {
+                units: 1,
+                reward: volume.reward(),
+            }];
+            offers.push(SetOffer {
+                shape: Arc::new(Shape::Parts {
+                    parts,
+                    whole: Reward::Nothing,
+                }),
+                sets_min: Some(volume.needed() as u32),
+                sets_max: None,
+                cap: None,
+            });
+            owners.push(volume.entrant);
+        }
+        set_rewards(input, volumes);
+        let (mut kinds, mut members) = kinds(self.state, &choices, &plan.standalone, &offers);
+        add_tokens(input, &owners, &mut kinds, &mut members);
+        let cutoff = gap.start - plan.total_discount(self.state, input);
+        let chosen = solver::choose(kinds, &offers, SearchStrategy::Best, cutoff, work);
+        plan.proven = chosen.proven;
+        plan.add_sets(input, &chosen.sets, &owners, members);
+        plan
     }
 
     /// Finds a feasible solution without searching. Each discount with too few units either drops a step or
@@ -698,13 +797,7 @@ impl<'v> BranchAndBound<'_, 'v> {
         let with = |claim| volumes.iter().filter(move |volume| volume.claim == claim);
         for (volume, offer) in with(Claim::Enough).zip(pool.owners.len()..) {
             for &(_, cell) in &volume.candidate_cells {
-                let Choice { standalone, places } = choices.for_cell(cell).clone();
-                let places = places
-                    .iter()
-                    .copied()
-                    .chain([Placement { offer, part: 0 }])
-                    .collect();
-                choices.set(cell, Choice { standalone, places });
+                choices.add_offer(cell, offer);
             }
         }
         for volume in with(Claim::All) {
@@ -780,6 +873,7 @@ impl<'v> BranchAndBound<'_, 'v> {
                     parts,
                     whole: Reward::Nothing,
                 }),
+                sets_min: None,
                 sets_max: None,
                 cap: None,
             });

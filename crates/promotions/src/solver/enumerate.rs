@@ -75,6 +75,18 @@ impl Enumerator<'_> {
         let limit = offer
             .sets_max
             .map(|max| self.sets.add_resource(max.min(UNITS_MAX as u32)));
+        if let Some(least) = offer.sets_min {
+            // A unit with a negative gain may be needed to reach the minimum.
+            for &kind in eligible {
+                let UnitKind {
+                    value, standalone, ..
+                } = self.kinds[kind];
+                let gain = offer.total_discount(&[(value, 0)]) - standalone;
+                self.sets.add((at, limit), &[(kind, 0)], gain);
+            }
+            self.sets.add_minimum(at, least);
+            return true;
+        }
         self.units.clear();
         match &*offer.shape {
             Shape::Parts { parts, whole } => {

@@ -14,9 +14,8 @@
 //! "Cheapest unit free" sets can be filled in price order. An exchange argument shows that starting with the
 //! most expensive unit is never worse than any other order.
 //!
-//! If many offers compete, whole sets are enumerated and selected instead. `enumerate` and `set_packing`
-//! consider all sets with a positive gain. If there are too many, `instance::packing` considers only the sets
-//! that the bound does not rule out. Label setting handles the cases that remain undecided.
+//! Two methods run before any wide search: `lagrangian` if only a few offers compete, and `instance::packing`,
+//! which selects among the whole sets that the bound does not rule out.
 //!
 //! The work budget counts operations, not time. If a step has too many labels, only the most promising are
 //! kept (beam search), and the result is not proven optimal.
@@ -27,34 +26,24 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::presolve::reduce;
-use super::set_packing::{self, PackingResult};
 use super::single_offer::{self, Supply};
+use super::strategy::ENUMERATION_OFFERS_MIN;
 use super::{
-    ChosenSet, OfferComponent, Placement, Placements, SetOffer, UnitKind, WorkBudget,
-    as_n_for_price, components, enumerate, is_plain_n_for_price,
+    ChosenSet, OfferComponent, Placement, Placements, SetOffer, UnitKind, WorkBudget, components,
 };
 use super::{distinct_items, lagrangian};
 use instance::{Choice, Digest, Instance, SCALE};
 
-/// If at least this many offers compete, try enumerating all sets first.
-const ENUMERATION_OFFERS_MIN: usize = 9;
 /// If extending one label through all steps takes at most this much work, the search starts without first
 /// finding a greedy solution.
 const DIRECT_SEARCH_WORK_MAX: u64 = 300;
 /// If set packing is intractable, label setting is still tried as long as extending one label through all
 /// steps takes at most this much work.
 const FALLBACK_SEARCH_WORK_MAX: u64 = 3_000;
-/// The maximum number of times that a better incumbent is used to refine the dual prices.
-const DUAL_REFINEMENTS_MAX: usize = 3;
 /// The work limit for solving a single offer.
 const SINGLE_OFFER_WORK_MAX: u64 = 40_000;
-/// The work limit for a search in which only rounding can still improve the result.
-const ROUNDING_WORK_MAX: u64 = 50_000;
 /// The fixed setup work of a search for one offer.
 const INSTANCE_WORK: u64 = 100;
-/// The size limit (units × set size) for computing a single offer's gain with a formula. Up to this size, a
-/// search would find the same optimum.
-const CLOSED_FORM_SIZE_MAX: u64 = 2_000;
 /// The maximum number of offers that the greedy heuristic evaluates after it has chosen its first offer.
 const GREEDY_TRIES_MAX: usize = 200;
 /// The beam width for the first search, which finds an incumbent for later searches to beat.
@@ -66,8 +55,8 @@ const SINGLE_OFFER_BEAM_WIDTH: usize = 4_096;
 const BEAM_WIDTHS: [usize; 4] = [64, 512, 4_096, 16_384];
 /// The initial beam search is skipped if extending one label through all steps takes more work than this.
 const INITIAL_BEAM_WORK_MAX: u64 = 40_000;
-/// The work limit for computing the initial dual prices. The higher `DUAL_WORK_MAX` applies if set packing
-/// did not find a proven optimum.
+/// The work limit for computing the initial dual prices. The higher `DUAL_WORK_MAX` applies to the
+/// later searches.
 const INITIAL_DUAL_WORK_MAX: u64 = 15_000;
 const DUAL_WORK_MAX: u64 = 60_000;
 /// The work charged for each `Placement` (a set part that a unit can fill) when the instances are rebuilt.
@@ -81,57 +70,6 @@ const FIXING_ROUNDS_MAX: u32 = 3;
 /// `work` budget, and the greedy heuristic uses `greedy_work`. Solutions with a gain of `cutoff` or less may
 /// be ignored.
 pub(super) fn solve(
-    component: OfferComponent<'_>,
-    cutoff: i64,
-    work: &mut WorkBudget,
-    greedy_work: &mut WorkBudget,
-) -> (Vec<ChosenSet>, bool) {
-    let OfferComponent {
-        kinds,
-        offers,
-        bounds,
-        members,
-    } = component;
-    if work.remaining() == 0 {
-        return (greedy(component, greedy_work).1, false);
-    }
-    let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-    if let [only] = members {
-        let eligible = &bounds.eligible[*only];
-        let (_, sets) = distinct_items::greedy_sets(kinds, &counts, *only, offers, eligible, work);
-        if distinct_items::is_optimal_up_to_rounding(
-            kinds,
-            &counts,
-            &offers[*only],
-            eligible,
-            &sets,
-        ) {
-            let mut little = work.sub_budget(ROUNDING_WORK_MAX);
-            let found = solve_by_labels(component, &counts, cutoff, &mut little, greedy_work);
-            work.spend(little.spent());
-            return found;
-        }
-        let supply = Supply::new(kinds, &counts);
-        let found = single_offer::best(supply, *only, &offers[*only], eligible, work);
-        if let Some((_, sets)) = found {
-            return (sets, true);
-        }
-    }
-    if members.len() >= ENUMERATION_OFFERS_MIN
-        && let Some(packed) = solve_by_enumeration(component, cutoff, work)
-    {
-        if packed.proven {
-            return (packed.sets, true);
-        }
-        let greedy = greedy(component, greedy_work);
-        let better = greedy.0 > packed.gain;
-        return (if better { greedy.1 } else { packed.sets }, false);
-    }
-    solve_by_labels(component, &counts, cutoff, work, greedy_work)
-}
-
-/// The general case of `solve`, used when no faster method applies.
-fn solve_by_labels(
     component: OfferComponent<'_>,
     counts: &[u32],
     cutoff: i64,
@@ -147,8 +85,8 @@ fn solve_by_labels(
             &every
         }
     };
-    let new_instance = || Instance::new(kinds, counts, offers, members, among);
-    let (mut instance, mut labels) = (new_instance(), Labels::default());
+    let mut instance = Instance::new(kinds, counts, offers, members, among);
+    let mut labels = Labels::default();
     if instance.work_from(0) <= DIRECT_SEARCH_WORK_MAX {
         let first = beam_search(&instance, INITIAL_BEAM_WIDTH, work, 0, &mut labels);
         if !first.truncated {
@@ -172,31 +110,21 @@ fn solve_by_labels(
             return (sets, true);
         }
     }
-    for round in 0..DUAL_REFINEMENTS_MAX {
-        if round > 0 {
-            instance = new_instance();
-        }
-        let before = incumbent;
-        work.spend(instance.optimize_duals(i128::from(incumbent) * SCALE, INITIAL_DUAL_WORK_MAX));
-        let packed = instance.pack_sets(offers, incumbent, work);
-        if let Some((gain, better)) = packed.better {
-            (incumbent, sets) = (gain, better);
-        }
-        if packed.proven || packed.intractable && instance.work_from(0) > FALLBACK_SEARCH_WORK_MAX {
-            return (sets, packed.proven);
-        }
-        if instance.work_from(0) > INITIAL_BEAM_WORK_MAX {
-            break;
-        }
+    work.spend(instance.optimize_duals(i128::from(incumbent) * SCALE, INITIAL_DUAL_WORK_MAX));
+    let packed = instance.pack_sets(offers, incumbent, work);
+    if let Some((gain, better)) = packed.better {
+        (incumbent, sets) = (gain, better);
+    }
+    if packed.proven || packed.intractable && instance.work_from(0) > FALLBACK_SEARCH_WORK_MAX {
+        return (sets, packed.proven);
+    }
+    if instance.work_from(0) <= INITIAL_BEAM_WORK_MAX {
         let found = beam_search(&instance, INITIAL_BEAM_WIDTH, work, incumbent, &mut labels);
         if found.gain > incumbent {
             (incumbent, sets) = (found.gain, instance.reconstruct_sets(&found.choices));
         }
         if !found.truncated {
             return (sets, instance.is_complete());
-        }
-        if incumbent == before {
-            break;
         }
     }
     iterative_widening(&instance, component, incumbent, sets, work)
@@ -233,18 +161,6 @@ fn iterative_widening(
         }
     }
     (sets, false)
-}
-
-/// Enumerates all sets with a positive gain and solves the set packing problem. Returns `None` if there are
-/// too many sets.
-fn solve_by_enumeration(
-    component: OfferComponent<'_>,
-    cutoff: i64,
-    work: &mut WorkBudget,
-) -> Option<PackingResult> {
-    let mut sets = enumerate::sets(component, work)?;
-    sets.add_cliques();
-    set_packing::choose(&sets, cutoff, work)
 }
 
 /// Removes every placement that cannot lead to a gain above `wanted` (reduced-cost fixing), and returns the
@@ -388,12 +304,6 @@ pub(super) fn greedy(
         let next = upper_bounds
             .first()
             .map_or(0, |(Reverse(upper_bound), _)| *upper_bound);
-        let quick = n_for_price_gain(kinds, &left, &offers[offer], &bounds.eligible[offer]);
-        if let Some(gain) = quick.filter(|gain| *gain < next) {
-            work.spend(INSTANCE_WORK);
-            upper_bounds.insert((Reverse(gain), offer));
-            continue;
-        }
         let eligible = &bounds.eligible[offer];
         let supply = Supply::new(kinds, &left);
         let found = single_offer::best(supply, offer, &offers[offer], eligible, work);
@@ -449,30 +359,6 @@ fn search_single_offer(
     } else {
         heuristic
     }
-}
-
-/// Computes the gain of a small "any n for a price" offer directly. Returns `None` for other offers, or if
-/// there are too many units.
-fn n_for_price_gain(
-    kinds: &[UnitKind],
-    left: &[u32],
-    offer: &SetOffer,
-    eligible: &[usize],
-) -> Option<i64> {
-    let priced = as_n_for_price(offer).filter(|_| is_plain_n_for_price(offer))?;
-    let available: u64 = eligible.iter().map(|at| u64::from(left[*at])).sum();
-    if available.saturating_mul(u64::from(priced.units)) > CLOSED_FORM_SIZE_MAX {
-        return None;
-    }
-    let units = eligible.iter().flat_map(|at| {
-        let net = kinds[*at].value - kinds[*at].standalone;
-        std::iter::repeat_n(net, left[*at] as usize)
-    });
-    let mut units: Vec<i64> = units.collect();
-    units.sort_unstable_by_key(|net| Reverse(*net));
-    let sets = units.chunks_exact(priced.units as usize);
-    let gains = sets.map(|set| set.iter().sum::<i64>() - priced.price);
-    Some(gains.take_while(|gain| *gain > 0).sum())
 }
 
 struct SearchResult {
@@ -714,6 +600,7 @@ mod tests {
         SetOffer {
             shape: Arc::new(shape(rng)),
             sets_max: (rng.next_below(4) == 0).then(|| 1 + rng.next_below(3) as u32),
+            sets_min: None,
             cap: None,
         }
     }

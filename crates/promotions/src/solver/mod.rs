@@ -8,10 +8,8 @@
 //! - A *kind* is a `UnitKind`: a group of interchangeable units.
 //! - A *title* identifies an item in an offer that requires distinct items.
 //!
-//! Offers that share no unit are solved separately. If all competing offers are "any n for a price",
-//! `matroid` solves them. `single_offer` solves most offers that compete with no other. Everything else goes
-//! to `label_setting`, which also uses `lagrangian` and `set_packing`. Each solver is either exact or reports
-//! that its budget ran out. The budget counts steps, never time.
+//! Offers that share no unit are solved separately, and `strategy` picks a solver for each group. Each solver is
+//! either exact or reports that its budget ran out. The budget counts steps, never time.
 
 mod distinct_items;
 mod enumerate;
@@ -21,6 +19,7 @@ mod matroid;
 mod presolve;
 mod set_packing;
 mod single_offer;
+mod strategy;
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
@@ -31,6 +30,7 @@ use money::{Money, Rate, Rounding};
 pub(crate) use presolve::{drop_dominated, signature};
 
 use presolve::OfferBounds;
+use strategy::ComponentSearch;
 
 /// A list of placements, shared between many units.
 pub(crate) type Placements = Rc<[Placement]>;
@@ -129,6 +129,8 @@ pub(crate) struct Part {
 pub(crate) struct SetOffer {
     /// Shared with the book, so that it is not copied for every basket.
     pub shape: Arc<Shape>,
+    /// If present, the offer forms either no sets or at least this many. Each set must be a single unit.
+    pub sets_min: Option<u32>,
     /// The maximum number of sets.
     pub sets_max: Option<u32>,
     /// The maximum total discount over all of the offer's sets.
@@ -153,6 +155,7 @@ struct OfferComponent<'c> {
     members: &'c [usize],
 }
 
+#[derive(Default)]
 pub(crate) struct Selection {
     /// Sorted by offer.
     pub sets: Vec<ChosenSet>,
@@ -365,11 +368,8 @@ pub(crate) fn choose(
     let last = components.len().saturating_sub(1);
     for (place, members) in components.iter().enumerate() {
         let gained = || {
-            chosen
-                .sets
-                .iter()
-                .map(|set| gain_of(set, kinds, offers))
-                .sum::<i64>()
+            let sets = chosen.sets.iter();
+            sets.map(|set| gain_of(set, kinds, offers)).sum::<i64>()
         };
         let cutoff = if place == last && cutoff > 0 {
             cutoff - gained()
@@ -382,12 +382,18 @@ pub(crate) fn choose(
             bounds: &bounds,
             members,
         };
-        let (sets, proven) = if search == SearchStrategy::Greedy {
-            (label_setting::greedy(component, work).1, false)
-        } else if members.iter().all(|at| is_plain_n_for_price(&offers[*at])) {
-            solve_n_for_price(kinds, offers, members, &mut exact)
-        } else {
-            label_setting::solve(component, cutoff, &mut exact, &mut greedy_work)
+        let Selection { sets, proven } = match search {
+            SearchStrategy::Greedy => Selection {
+                sets: label_setting::greedy(component, work).1,
+                proven: false,
+            },
+            SearchStrategy::Best => ComponentSearch {
+                component,
+                cutoff,
+                work: &mut exact,
+                greedy_work: &mut greedy_work,
+            }
+            .run(),
         };
         chosen.sets.extend(sets);
         chosen.proven &= proven;

@@ -154,6 +154,9 @@ pub(super) fn reduce(kinds: &mut [UnitKind], offers: &[SetOffer]) -> Vec<i64> {
     };
     let mut best = vec![0; offers.len()];
     for (at, offer) in offers.iter().enumerate() {
+        if offer.sets_min.is_some() {
+            continue;
+        }
         let is_possible = matrix.has_every_part(at);
         let rows = matrix.rows_mut(at);
         if is_possible {
@@ -226,7 +229,7 @@ fn pack_signature(mut parts: impl ExactSizeIterator<Item = (u32, u8)>) -> Option
 /// Returns an offer's set structure and a score. Among offers with the same structure, a better offer has a
 /// higher score. Returns `None` if the offer cannot be ranked by a single number.
 pub(crate) fn signature(offer: &SetOffer) -> Option<(Signature, i64)> {
-    if offer.sets_max.is_some() || offer.cap.is_some() {
+    if offer.sets_min.or(offer.sets_max).is_some() || offer.cap.is_some() {
         return None;
     }
     match &*offer.shape {

@@ -111,12 +111,11 @@ fn distinct_item_sets_need_little_work() {
 }
 
 #[test]
-fn enough_dense_baskets_are_proven_optimal() {
+fn dense_baskets_are_proven_optimal() {
     let (products, baskets) = workload::synthetic_store();
     let (by_id, by_category) = workload::index_products(&products);
     let anonymous = Shopper::default();
-    // A larger budget would prove more baskets optimal, but make the slowest ones slower.
-    for (size, proven_min) in [(20, 9), (50, 1)] {
+    for size in [20, 50] {
         let mut proven = 0;
         for (basket, seed) in workload::baskets_of_size(&baskets, size, 10)
             .iter()
@@ -132,7 +131,35 @@ fn enough_dense_baskets_are_proven_optimal() {
                 "{size} lines, basket {seed}"
             );
         }
-        assert!(proven >= proven_min, "{size} lines: {proven} of 10");
+        assert_eq!(proven, 10, "{size} lines");
+    }
+}
+
+/// Seven pairs save $1.00 each. The volume discount on the remaining item needs one pair's units.
+#[test]
+fn a_large_basket_gives_up_a_set_only_if_the_volume_discount_saves_more() {
+    let book = book_of(&[
+        "cheapest = { of = 2 }\ndepartments = [\"pairs\"]".to_owned(),
+        "steps = [{ units = 3, percent_off = 30 }]\neverything = true".to_owned(),
+    ]);
+    for (price, expected) in [(1_000, 960), (140, 702), (130, 700)] {
+        let items = std::iter::repeat_n(("pairs", 100), 14).chain([("other", price)]);
+        let lines = items.enumerate().map(|(item, (category, price_minor))| {
+            let product = Product {
+                id: format!("i{item}"),
+                category: category.to_owned(),
+                brand: String::new(),
+                price_minor,
+            };
+            workload::line_of(&product, 1)
+        });
+        let pricing = evaluate(
+            &book,
+            &workload::basket_of(lines),
+            &Shopper::default(),
+            PRICING_TIME,
+        );
+        assert_eq!((pricing.total().minor(), pricing.proven), (expected, true));
     }
 }
 

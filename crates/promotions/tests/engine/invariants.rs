@@ -226,7 +226,12 @@ fn an_unproven_result_is_no_worse_than_greedy() {
                 ),
             }
         };
-        let promotions: Vec<String> = (0..150).map(|n| bundle(n, &mut roll)).collect();
+        let mut promotions: Vec<String> = (0..150).map(|n| bundle(n, &mut roll)).collect();
+        // A cap rules out set packing, which proves all of these baskets.
+        if seed > 3 {
+            let capped = "capped: cheapest = { of = 3 }; everything = true; cap = \"1.00\"";
+            promotions.push(capped.to_owned());
+        }
         let lines: Vec<String> = (0..12)
             .map(|item| format!("i{item} {} {}", 1 + roll(4), 150 + roll(300)))
             .collect();

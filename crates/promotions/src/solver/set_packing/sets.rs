@@ -1,16 +1,19 @@
 //! The candidate sets of a packing problem, and the resources that each one uses.
 
-use super::UNUSED;
+use std::ops::Range;
+
+use super::simplex::Constraint;
 use crate::solver::{ChosenSet, UnitKind};
 
 pub(in crate::solver) struct CandidateSets {
-    /// The capacity of each resource. The resources are the `UnitKind`s, followed by offer limits and clique
-    /// constraints.
+    /// The capacity of each resource. The resources are the `UnitKind`s, followed by offer limits.
     pub(super) counts: Vec<u32>,
     kinds: usize,
     pub(super) gains: Vec<i64>,
     /// The offer of each set, in ascending order.
-    offers: Vec<usize>,
+    pub(super) offers: Vec<usize>,
+    /// The sets of each offer that has a `SetOffer::sets_min`, and that minimum.
+    pub(super) minimums: Vec<(Range<usize>, u32)>,
     /// The (resource, set part) entries for all sets, concatenated. Each set lists its units in ascending
     /// order, followed by its other resources. The set part is meaningful only for units.
     uses: Vec<(usize, usize)>,
@@ -25,6 +28,7 @@ impl CandidateSets {
             kinds: kinds.len(),
             gains: Vec::new(),
             offers: Vec::new(),
+            minimums: Vec::new(),
             uses: Vec::new(),
             from: vec![0],
         }
@@ -68,63 +72,60 @@ impl CandidateSets {
         used.filter(move |kind| *kind < kinds)
     }
 
-    /// Adds clique constraints, which tighten the dual bound.
-    ///
-    /// Suppose that an offer's sets need `n` units, and fewer than `2n` units are eligible. Then at most one
-    /// set, across all offers, can take `n` of those units.
-    pub fn add_cliques(&mut self) {
-        let mut cliques: Vec<(Vec<usize>, usize)> = Vec::new();
-        let mut end = 0;
-        for of_offer in self.offers.chunk_by(|a, b| a == b) {
-            let sets = end..end + of_offer.len();
-            end = sets.end;
-            let size = sets.clone().map(|set| self.units(set).count()).min();
-            let size = size.unwrap_or(0);
-            let mut among: Vec<usize> = sets.flat_map(|set| self.units(set)).collect();
-            among.sort_unstable();
-            among.dedup();
-            let units: u64 = among.iter().map(|kind| u64::from(self.counts[*kind])).sum();
-            let clique = (among, size);
-            if (size as u64 + 1..2 * size as u64).contains(&units) && !cliques.contains(&clique) {
-                cliques.push(clique);
-            }
-        }
-        if cliques.is_empty() {
-            return;
-        }
-        // The cliques that each `UnitKind` belongs to.
-        let mut places: Vec<Vec<usize>> = vec![Vec::new(); self.kinds];
-        for (place, (among, _)) in cliques.iter().enumerate() {
-            among.iter().for_each(|kind| places[*kind].push(place));
-        }
-        let first = self.counts.len();
-        let (mut uses, mut from) = (Vec::with_capacity(2 * self.uses.len()), vec![0]);
-        let mut units = vec![0; cliques.len()];
-        for set in 0..self.len() {
-            uses.extend_from_slice(self.uses(set));
-            units.fill(0);
-            for &place in self.units(set).flat_map(|kind| &places[kind]) {
-                units[place] += 1;
-                if units[place] == cliques[place].1 {
-                    uses.push((first + place, 0));
-                }
-            }
-            from.push(uses.len());
-        }
-        (self.uses, self.from) = (uses, from);
-        self.counts.resize(first + cliques.len(), 1);
+    /// Requires that an offer, whose sets have all been added, forms either no sets or at least `least`.
+    pub fn add_minimum(&mut self, offer: usize, least: u32) {
+        self.minimums.push((self.of_offer(offer), least));
     }
 
-    /// Assigns consecutive numbers, starting at zero, to the resources that are in use. Their order is
-    /// preserved. Returns the mapping and the count.
-    pub(super) fn renumber(&self) -> (Vec<usize>, usize) {
-        let (mut numbers, mut used) = (vec![UNUSED; self.counts.len()], 0);
-        self.uses.iter().for_each(|(kind, _)| numbers[*kind] = 0);
-        for number in numbers.iter_mut().filter(|number| **number != UNUSED) {
-            *number = used;
-            used += 1;
+    pub(super) fn of_offer(&self, offer: usize) -> Range<usize> {
+        let before = |offer| self.offers.partition_point(|other| *other < offer);
+        before(offer)..before(offer + 1)
+    }
+
+    /// Returns a constraint for each resource that is in use.
+    pub(super) fn constraints(&self) -> Vec<Constraint> {
+        let mut sizes = vec![0; self.counts.len()];
+        self.uses.iter().for_each(|(used, _)| sizes[*used] += 1);
+        let mut all =
+            Vec::from_iter(
+                self.counts
+                    .iter()
+                    .zip(sizes)
+                    .map(|(count, size)| Constraint {
+                        terms: Vec::with_capacity(size),
+                        capacity: i64::from(*count),
+                    }),
+            );
+        for set in 0..self.len() {
+            for same in self.uses(set).chunk_by(|a, b| a.0 == b.0) {
+                all[same[0].0].terms.push((set, same.len() as i64));
+            }
         }
-        (numbers, used)
+        all.retain(|constraint| !constraint.terms.is_empty());
+        all
+    }
+
+    /// Returns an upper bound on the number of copies of a set.
+    pub(super) fn copies_max(&self, set: usize) -> u32 {
+        self.units(set)
+            .map(|kind| self.counts[kind])
+            .min()
+            .unwrap_or(0)
+    }
+
+    /// Whether none of a set's resources is used up.
+    pub(super) fn may_fit(&self, set: usize, left: &[u32]) -> bool {
+        self.uses(set).iter().all(|(used, _)| left[*used] > 0)
+    }
+
+    /// Subtracts a set's resources from `left` if they are all available, and returns whether they were.
+    pub(super) fn take(&self, set: usize, left: &mut [u32]) -> bool {
+        let mut resources = self.uses(set).chunk_by(|a, b| a.0 == b.0);
+        let fits = resources.all(|same| left[same[0].0] as usize >= same.len());
+        if fits {
+            self.uses(set).iter().for_each(|(used, _)| left[*used] -= 1);
+        }
+        fits
     }
 
     pub(super) fn to_chosen_set(&self, set: usize) -> ChosenSet {
