@@ -4,6 +4,7 @@
 
 mod address;
 mod back_office;
+mod backups;
 mod devices;
 pub mod images;
 mod items;
@@ -12,6 +13,7 @@ mod outages;
 mod query;
 mod receipts;
 mod reports;
+mod restore;
 mod setup;
 mod staff;
 mod status;
@@ -21,6 +23,9 @@ mod view;
 
 pub use address::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 pub use back_office::{BackOfficeReply, BackOfficeRequest, BackOfficeStatus, BrowserRequest};
+pub use backups::{
+    BackupDestination, BackupReply, BackupRequest, BackupStatus, DestinationStatus, RecoveryKeyText,
+};
 pub use devices::{
     AdyenSetup, DeviceCandidate, DeviceChange, DeviceKind, DeviceReply, DeviceRequest,
     DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,
@@ -37,6 +42,7 @@ pub use query::{
 };
 pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, ReportFigures, StoreSales};
+pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
 pub use setup::{NewStore, SetupFault, StoreDetails, StoreTax, is_name};
 pub use staff::{AccessNotice, EmployeeEdit, EmployeeSummary, RecoveryCode};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};

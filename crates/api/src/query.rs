@@ -121,6 +121,10 @@ pub enum Query {
     BackOffice {
         request: crate::BackOfficeRequest,
     },
+    /// Shows, changes or starts the store's backups. Requires a manager.
+    Backup {
+        request: crate::BackupRequest,
+    },
     /// Requests approval for a command. `reason` is used if the command has no reason of its own.
     AskApproval {
         command: Box<Command>,
@@ -203,6 +207,9 @@ pub enum Query {
     SaveStoreDetails(Box<crate::StoreDetails>),
     /// Removes the sample data from setup, except for what the store has edited since.
     RemoveSampleData,
+    /// Restores a store from a backup, on a register that has no store yet.
+    Restore(Box<crate::RestoreRequest>),
+    RestoreStatus,
     /// Joins an existing store, using an invitation code from one of its lanes.
     Join {
         code: String,
@@ -278,6 +285,7 @@ pub enum QueryReply {
     Redirected(String),
     Devices(crate::DeviceReply),
     BackOffice(crate::BackOfficeReply),
+    Backup(crate::BackupReply),
     ApprovalRequested(Box<ApprovalRequest>),
     Approved,
     Declined,
@@ -299,6 +307,8 @@ pub enum QueryReply {
         employee: EmployeeId,
         /// `None` if the code could not be saved.
         recovery_code: Option<crate::RecoveryCode>,
+        /// `None` if this lane has not received the key from its peers yet.
+        recovery_key: Option<crate::RecoveryKeyText>,
     },
     SetupFailed(crate::SetupFault),
     /// `None` if the machine has no time zone configured.
@@ -309,6 +319,12 @@ pub enum QueryReply {
     },
     StoreDetailsSaved,
     SampleDataRemoved,
+    Restored(Result<Box<crate::RestoreSummary>, crate::RestoreFault>),
+    RestoreStatus {
+        /// The connected drives that hold backups.
+        drives: Vec<String>,
+        percent_done: u8,
+    },
     Joined,
 }
 

@@ -123,7 +123,8 @@ pub struct LaneStatus {
     pub state_hash: String,
     /// The sequence number of this lane's latest journal entry.
     pub journal_seq: u64,
-    /// The number of this lane's journal entries that the store has not applied yet.
+    /// The number of this lane's journal entries that the store has not applied yet. It is 0 if they are all
+    /// scans of the open cart that enough peers hold, because those are applied with the receipt.
     pub unreplicated_entries: u64,
     /// The number of receipts among the unreplicated entries.
     pub unreplicated_sales: u64,

@@ -81,6 +81,13 @@ pub struct Settings {
     /// Self-checkout lanes never lock by themselves.
     #[serde(skip_serializing_if = "is_default_lock_time")]
     pub lock_after_minutes: u32,
+    /// The number of days of history that each lane keeps. Older days are deleted once head office or a backup
+    /// holds them, and are fetched again when they are needed. 0 keeps everything.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub history_days: u32,
+    /// The number of whole days, at least 1, after which entries are sealed into compressed segments.
+    #[serde(skip_serializing_if = "is_default_working_days")]
+    pub working_days: u32,
     /// The increment for rounding cash payments, in minor units. For example, use 5 if the smallest coin is 5
     /// cents. 0 disables rounding. Other tenders are never rounded.
     #[serde(skip_serializing_if = "is_rounding_disabled")]
@@ -506,6 +513,12 @@ fn is_zero<T: Default + PartialEq>(number: &T) -> bool {
     *number == T::default()
 }
 
+const WORKING_DAYS: u32 = 7;
+
+fn is_default_working_days(days: &u32) -> bool {
+    *days == WORKING_DAYS
+}
+
 const LOCK_AFTER_MINUTES: u32 = 10;
 
 fn is_default_lock_time(minutes: &u32) -> bool {
@@ -535,6 +548,8 @@ impl Default for Settings {
             return_periods: Vec::new(),
             drawer_per_cashier: false,
             lock_after_minutes: LOCK_AFTER_MINUTES,
+            history_days: 0,
+            working_days: WORKING_DAYS,
             cash_rounding_minor: 0,
             foreign_cash: Vec::new(),
             store_number: String::new(),

@@ -121,7 +121,7 @@ impl Rules<'_, '_> {
         Ok(Outcome::Admitted { node, number })
     }
 
-    fn record_departure(
+    pub(crate) fn record_departure(
         &mut self,
         mut lane: LaneRecord,
         departure: Departure,

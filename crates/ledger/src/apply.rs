@@ -83,7 +83,10 @@ impl Rules<'_, '_> {
             Proposal::Ingest { .. } if self.is_replaying()? => Ok(Outcome::Ingested {
                 next: BTreeMap::new(),
             }),
-            Proposal::Claim { .. } | Proposal::Transfer { .. } | Proposal::Admit { .. }
+            Proposal::Claim { .. }
+            | Proposal::Seal { .. }
+            | Proposal::Transfer { .. }
+            | Proposal::Admit { .. }
                 if self.is_replaying()? =>
             {
                 refused("The store is still catching up. Try again in a moment.")
@@ -111,6 +114,8 @@ impl Rules<'_, '_> {
             } => self.retire(*lane, reason, by, *now_ms),
             Proposal::BeginEpoch(cause) => self.begin_epoch(cause),
             Proposal::Enroll(enrollment) => self.enroll(enrollment),
+            Proposal::Seal { lane, end, globals } => self.seal(*lane, *end, globals),
+            Proposal::Review { original } => self.review_sealed(original),
             Proposal::EndReplay => self.end_replay(),
             Proposal::Claim {
                 lane,
@@ -289,6 +294,7 @@ impl Rules<'_, '_> {
                     | Fact::ChangeSetDue { .. }
                     | Fact::SellingResumed { .. }
                     | Fact::Rejoined { .. }
+                    | Fact::CaughtUp { .. }
                     | Fact::Salvaged { .. } => {}
                 }
                 self.apply_stock_fact(entry, body.hlc, &body.fact)?;
@@ -309,6 +315,7 @@ impl Rules<'_, '_> {
             Fact::ClockCorrected { machine_ms, now_ms } => {
                 self.report_wrong_clock(entry, *machine_ms, *now_ms)
             }
+            Fact::CaughtUp { receipts } => self.report_caught_up(entry, *receipts),
             Fact::Rejoined { epoch } => self.record_rejoin(entry, *epoch),
             Fact::SharesReturned { shares } => self.return_shares(entry.lane, shares),
             Fact::ChangePart(_)
@@ -349,7 +356,7 @@ impl Rules<'_, '_> {
                 self.replace_holds(&crate::Holder::Sale(entry.lane), &[], &open.reservations)?
             }
             Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => {
-                self.record_signature(global, signing)?
+                self.record_signature(signing)?
             }
             Event::Session(SessionEvent::PinRecovered { name, at, .. }) => {
                 self.record_pin_recovery(entry, name, *at)?

@@ -234,7 +234,7 @@ impl Rules<'_, '_> {
             .pop();
         let time = last.and_then(|(_, entry)| entry.timestamp().ok());
         let logged = LoggedChangeSet {
-            at_ms: time.unwrap_or_default().wall_ms,
+            at_ms: time.map_or_else(|| store.last_sealed_ms(), |time| Ok(time.wall_ms))?,
             author: truncate_text(author),
             changed: vec![changed],
             more: 0,

@@ -101,6 +101,15 @@ pub enum Proposal {
     },
     /// Sets or changes head office's address, after head office has accepted an enrollment code.
     Enroll(crate::StoreEnrollment),
+    /// Replaces a lane's oldest entries, up to `end`, with a [`crate::SegmentRef`].
+    Seal {
+        lane: LaneId,
+        end: crate::Head,
+        /// The entries' global sequence numbers, so that applying the seal needs no search.
+        globals: Vec<u64>,
+    },
+    /// Supplies a sealed receipt to the rules that wait for it. See [`crate::StoreView::receipts_to_review`].
+    Review { original: Entry },
 }
 
 /// The result of applying a command. A refusal is an outcome too, and is replicated like a success.

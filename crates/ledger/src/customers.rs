@@ -17,7 +17,7 @@ use serde::{Deserialize, Serialize};
 use crate::apply::Rules;
 use crate::limits::redemption_key;
 use crate::post::move_balances;
-use crate::purchases::customer_prefix;
+use crate::purchases::{SealedPurchases, customer_prefix};
 use crate::store::{decode, encode, row};
 use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, StoreView, Table, TableError, Tables};
 
@@ -206,6 +206,7 @@ impl Customers<'_> {
             redemptions,
             bought: self.take_rows(Table::Bought, id)?,
             purchases: self.take_rows(Table::Purchase, id)?,
+            sealed: self.take_rows(Table::SealedPurchases, id)?,
         })
     }
 
@@ -248,6 +249,13 @@ impl Customers<'_> {
             let key = [customer_prefix(id), item].concat();
             let before: i64 = row(self.0, Table::Bought, &key)?.unwrap_or(0);
             self.put(Table::Bought, &key, &before.saturating_add(pieces))?;
+        }
+        for (period, mut purchases) in more.sealed {
+            let key = [customer_prefix(id), period].concat();
+            purchases.extend(
+                row::<SealedPurchases>(self.0, Table::SealedPurchases, &key)?.unwrap_or_default(),
+            );
+            self.put(Table::SealedPurchases, &key, &purchases)?;
         }
         for (place, global) in more.purchases {
             let key = [customer_prefix(id), place].concat();
@@ -299,6 +307,7 @@ struct CustomerActivity {
     bought: BTreeMap<Vec<u8>, i64>,
     /// The global sequence numbers of receipts, by encoded [`crate::ReceiptPosition`].
     purchases: BTreeMap<Vec<u8>, u64>,
+    sealed: BTreeMap<Vec<u8>, SealedPurchases>,
 }
 
 impl Rules<'_, '_> {

@@ -1,6 +1,7 @@
 //! Sales by item and activity by cashier for each business day.
 //!
-//! The rows are updated as entries are applied, so a report never has to read receipts.
+//! The rows are updated as entries are applied, so a report of a recent day reads no receipts. Sealing takes
+//! a receipt out of the sales by item again, because there is almost one row for each line sold.
 
 use catalog::EmployeeId;
 use model::{BusinessDay, CashierActivity, Event, ItemSales, Line, Receipt, SaleEvent};
@@ -22,6 +23,37 @@ fn is_ranked(line: &Line) -> bool {
     !line.is_non_merchandise() && !line.is_bottle_return() && !line.detail.fee
 }
 
+/// Returns the item id and the sales of each line of a receipt that counts toward best sellers.
+pub fn sales_by_line(receipt: &Receipt) -> impl Iterator<Item = (&str, ItemSales)> {
+    receipt
+        .lines
+        .iter()
+        .filter(|line| is_ranked(line))
+        .map(|line| {
+            let total = receipt.totals.lines.iter().find(|t| t.line == line.number);
+            let sales = ItemSales {
+                description: line.description.clone(),
+                unit: line.quantity.unit(),
+                milli: match line.detail.returned {
+                    Some(_) => line.quantity.milli().saturating_neg(),
+                    None => line.quantity.milli(),
+                },
+                net_minor: total.map_or(0, |total| total.net().minor()),
+            };
+            (&*line.item.0, sales)
+        })
+}
+
+/// Returns `before` plus `sign` times `more`.
+pub fn sum_item_sales(before: Option<ItemSales>, more: ItemSales, sign: i64) -> ItemSales {
+    let (milli, net_minor) = before.map_or((0, 0), |sales| (sales.milli, sales.net_minor));
+    ItemSales {
+        milli: milli.saturating_add(more.milli.saturating_mul(sign)),
+        net_minor: net_minor.saturating_add(more.net_minor.saturating_mul(sign)),
+        ..more
+    }
+}
+
 impl Rules<'_, '_> {
     /// Adds an event to the day's rows. `signed_in` is the cashier at the event's lane.
     pub(crate) fn add_to_day_reports(
@@ -32,7 +64,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let mut cashier = signed_in;
         if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-            self.add_item_sales(receipt)?;
+            self.add_item_sales(receipt, 1)?;
             cashier = Some(&receipt.cashier);
         }
         let Some(key) = cashier.map(|cashier| key(day, &cashier.0)) else {
@@ -48,22 +80,20 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    fn add_item_sales(&mut self, receipt: &Receipt) -> Result<(), TableError> {
-        for line in receipt.lines.iter().filter(|line| is_ranked(line)) {
-            let key = key(&receipt.day, &line.item.0);
-            let before: Option<ItemSales> = row(self.tables, Table::ItemSales, &key)?;
-            let (milli, net_minor) = before.map_or((0, 0), |sales| (sales.milli, sales.net_minor));
-            let total = receipt.totals.lines.iter().find(|t| t.line == line.number);
-            let sales = ItemSales {
-                description: line.description.clone(),
-                unit: line.quantity.unit(),
-                milli: match line.detail.returned {
-                    Some(_) => milli.saturating_sub(line.quantity.milli()),
-                    None => milli.saturating_add(line.quantity.milli()),
-                },
-                net_minor: net_minor.saturating_add(total.map_or(0, |total| total.net().minor())),
-            };
-            self.put_row(Table::ItemSales, &key, &sales)?;
+    /// Adds a receipt to the sales by item, or takes it out if `sign` is -1.
+    pub(crate) fn add_item_sales(
+        &mut self,
+        receipt: &Receipt,
+        sign: i64,
+    ) -> Result<(), TableError> {
+        for (item, sales) in sales_by_line(receipt) {
+            let key = key(&receipt.day, item);
+            let sum = sum_item_sales(row(self.tables, Table::ItemSales, &key)?, sales, sign);
+            if sign < 0 && (sum.milli, sum.net_minor) == (0, 0) {
+                self.tables.set(Table::ItemSales, &key, None)?;
+            } else {
+                self.put_row(Table::ItemSales, &key, &sum)?;
+            }
         }
         Ok(())
     }

@@ -110,6 +110,8 @@ impl Rules<'_, '_> {
             if let Some(changed) = StoreView::new(self.tables).lane(author.lane)? {
                 *author = changed;
             }
+        } else {
+            self.apply_lost_decision(author, decision)?;
         }
         Ok(())
     }

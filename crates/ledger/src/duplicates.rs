@@ -5,11 +5,12 @@
 use std::collections::BTreeMap;
 
 use i18n::exception;
-use model::{DuplicateReceipt, LaneId, Receipt, ReceiptId, Tender};
+use model::{DuplicateReceipt, LaneId, Receipt, Tender};
 
 use crate::apply::Rules;
+use crate::reviews::Culprit;
 use crate::store::row;
-use crate::{Entry, ExceptionKind, StoreView, Table, TableError};
+use crate::{ExceptionKind, StoreView, Table, TableError};
 
 fn key(lane: LaneId) -> Vec<u8> {
     [b"duplicates/".as_slice(), &lane.0].concat()
@@ -55,20 +56,17 @@ impl Rules<'_, '_> {
     /// lanes in the takeover.
     pub(crate) fn report_duplicate(
         &mut self,
-        entry: &Entry,
-        (first, second): (ReceiptId, &Receipt),
+        (lane, seq): Culprit,
+        (first, second): (&Receipt, &Receipt),
         mut inherited: Vec<Tender>,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
-        let mut earlier = store
-            .sold_receipt(&first, None)?
-            .map(|sold| sold.receipt.tenders)
-            .unwrap_or_default();
+        let (mut earlier, first) = (first.tenders.clone(), first.id.clone());
         let twice = exception::FinishedTwice {
             first: &first,
             second: &second.id,
             total: second.totals.total,
-            lane: self.lane_number(entry.lane)?,
+            lane: self.lane_number(lane)?,
         };
         let (mut message, mut posted_twice) = (twice.note(), Vec::new());
         for (number, tender) in (1..).zip(&second.tenders) {
@@ -86,16 +84,16 @@ impl Rules<'_, '_> {
                 );
             }
         }
-        let mut waiting = store.pending_duplicates(entry.lane)?;
-        let (lane, seq) = (Some(entry.lane), Some(entry.seq));
-        let number = self.raise_exception(ExceptionKind::FinishedTwice, lane, seq, message)?;
+        let mut waiting = store.pending_duplicates(lane)?;
+        let number =
+            self.raise_exception(ExceptionKind::FinishedTwice, Some(lane), Some(seq), message)?;
         let duplicate = DuplicateReceipt {
             receipt: second.id.clone(),
             first,
             posted_twice,
         };
         waiting.insert(number, duplicate);
-        self.put_row(Table::Meta, &key(entry.lane), &waiting)
+        self.put_row(Table::Meta, &key(lane), &waiting)
     }
 
     /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store

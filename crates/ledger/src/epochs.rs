@@ -105,6 +105,8 @@ pub enum EpochCause {
         by: String,
         missing: BTreeSet<LaneId>,
     },
+    /// A new lane continues the store from an old copy of its state.
+    Restore(Box<crate::Restoration>),
 }
 
 /// The last time that the store continued without a lane.
@@ -200,6 +202,7 @@ impl Rules<'_, '_> {
                     }
                 }
             }
+            EpochCause::Restore(restoration) => self.begin_restoration(restoration)?,
             EpochCause::Manager { by, missing } => {
                 let decision = Decision::ContinuedWithout {
                     epoch: Epoch::of(self.index),

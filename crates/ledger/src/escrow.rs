@@ -21,8 +21,9 @@ use crate::store::{encode, row};
 use crate::{LaneRecord, Outcome, Seq, StoreView, Table, TableError};
 
 const TOTALS_KEY: &[u8] = b"reservation-totals";
-/// Stands in for the quantity sold on another store's receipt, which is not in this ledger. In thousandths.
-const BORROWED_UNITS: i64 = 1 << 32;
+/// The supply of a receipt before any return. It does not depend on the quantities sold, because the state does
+/// not know them for a receipt that is sealed or from another store.
+const RECEIPT_UNITS: i64 = 1 << 32;
 
 /// A lane's request for a share.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -199,17 +200,14 @@ impl StoreView<'_> {
     /// has not seen the latest change requests the old, larger supply, which is more than is available.
     fn refundable_units(&self, receipt: &model::ReceiptId) -> Result<i64, TableError> {
         let record = self.receipt(receipt)?.unwrap_or_default();
-        let returned = |line| record.returned_milli.get(line).copied().unwrap_or(0);
-        let left = if model::ReceiptCode::is_from_other_store(receipt) {
-            let returned = record.returned_milli.values().copied();
-            returned.fold(BORROWED_UNITS, i64::saturating_sub)
-        } else if record.entry.is_none() || record.voided_by.is_some() {
+        if !model::ReceiptCode::is_from_other_store(receipt)
+            && (record.voided_by.is_some()
+                || (record.entry.is_none() && !self.is_receipt_sealed(receipt)?))
+        {
             return Ok(0);
-        } else {
-            let lines = record.sold_milli.iter();
-            let left = lines.map(|(line, sold)| sold.saturating_sub(returned(line)).max(0));
-            left.fold(1, i64::saturating_add)
-        };
+        }
+        let returned = record.returned_milli.values().copied();
+        let left = returned.fold(RECEIPT_UNITS, i64::saturating_sub);
         let resource = LimitedResource::Refund(receipt.clone());
         let departures = self.custody(&resource)?.departures;
         let departures = failpoints::instead("receipt-kept-after-handover", 0, departures);

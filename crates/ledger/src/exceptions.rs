@@ -78,6 +78,8 @@ impl ExceptionKind {
             Self::RecordConflict => headline::RECORD_CONFLICT,
             Self::LateReceipts => headline::DAY_CLOSED_WITHOUT,
             Self::ClockWrong => headline::CLOCK_WRONG,
+            Self::Restored => headline::RESTORED,
+            Self::CaughtUp => headline::CAUGHT_UP,
         }
     }
 }

@@ -30,6 +30,7 @@ mod epochs;
 mod escrow;
 mod exceptions;
 mod fact;
+mod finished;
 mod invariants;
 mod journal_mark;
 mod lane_key;
@@ -49,7 +50,12 @@ mod quarantine;
 mod queries;
 mod receipt_list;
 mod records;
+mod restoration;
 mod returns;
+mod reviews;
+mod seal;
+mod sealed_receipts;
+mod segments;
 mod signing;
 mod stock;
 mod store;
@@ -79,6 +85,7 @@ pub use change_set::{
 pub use cluster_version::{CLUSTER_VERSION, Gate};
 pub use command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
 pub use day::event_time;
+pub use day_reports::{sales_by_line, sum_item_sales};
 pub use day_total::{DayFigures, DayTotal, DayTotals, TotalError};
 pub use decisions::{Decision, ExceptionKey};
 pub use directory::{CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, short_digest};
@@ -106,6 +113,9 @@ pub use records::{
     LaneDayRecord, LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord,
     StoreDayRecord, StoreRecord, SuspendedRecord,
 };
+pub use restoration::Restoration;
+pub use sealed_receipts::{SealedDayPart, receipts_in};
+pub use segments::SegmentRef;
 pub use signing::text_to_sign;
 pub use stock::{RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance};
 pub use stock::{

@@ -16,7 +16,7 @@ use model::{BusinessDay, PurchaseHistory, Receipt};
 
 use crate::apply::Rules;
 use crate::store::row;
-use crate::{ReceiptRecord, RedemptionRecord, StoreView, Table, TableError};
+use crate::{ReceiptRecord, RedemptionRecord, Table, TableError};
 
 /// The number of recent business days for which per-day redemption counts are retained.
 pub const REDEMPTION_DAYS_KEPT: usize = 8;
@@ -79,23 +79,17 @@ impl Rules<'_, '_> {
     /// `after` are the original receipt's record before and after the return.
     pub(crate) fn reverse_benefits(
         &mut self,
+        receipt: &Receipt,
         before: &ReceiptRecord,
         after: &ReceiptRecord,
     ) -> Result<(), TableError> {
-        let view = StoreView::new(self.tables);
-        let Some(global) = after.entry.filter(|global| *global > 0) else {
-            return Ok(());
-        };
-        let Some(receipt) = view.receipt_in_entry(global)? else {
-            return Ok(());
-        };
-        self.reverse_history(&receipt, before, after)?;
-        let mut more = released_redemptions(&receipt, &after.returned_milli);
-        for (promotion, times) in released_redemptions(&receipt, &before.returned_milli) {
+        self.reverse_history(receipt, before, after)?;
+        let mut more = released_redemptions(receipt, &after.returned_milli);
+        for (promotion, times) in released_redemptions(receipt, &before.returned_milli) {
             let sum = more.entry(promotion).or_default();
             *sum = sum.saturating_sub(times);
         }
-        self.release_redemptions(&receipt, more)
+        self.release_redemptions(receipt, more)
     }
 
     fn release_redemptions(

@@ -32,6 +32,8 @@ pub enum DepartureReason {
     Replaced { by: LaneId },
     /// The lane was admitted but never started.
     NeverStarted,
+    /// The store was restored from a backup without this lane.
+    Lost,
 }
 
 impl DepartureReason {
@@ -41,6 +43,7 @@ impl DepartureReason {
             DepartureReason::Retired => i18n::departure::RETIRED,
             DepartureReason::Replaced { .. } => i18n::departure::REPLACED,
             DepartureReason::NeverStarted => i18n::departure::NEVER_STARTED,
+            DepartureReason::Lost => i18n::departure::LOST,
         }
     }
 }

@@ -14,6 +14,8 @@ use serde::{Deserialize, Serialize};
 use crate::abandoned_cards::{request_note, transaction_note};
 use crate::apply::Rules;
 use crate::exceptions::with_amount_at_stake;
+use crate::finished::FinishedRecord;
+use crate::reviews::Review;
 use crate::store::{encode, row};
 use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Table, TableError};
 
@@ -81,18 +83,6 @@ impl HandoverRecord {
         });
         strays
     }
-}
-
-/// The first outcome recorded for a sale.
-#[derive(Serialize, Deserialize)]
-enum FinishedRecord {
-    Receipt(ReceiptId),
-    /// The sale was voided. This is recorded only for a sale that was taken over.
-    Voided,
-}
-
-fn finished_key(cart: CartId) -> Vec<u8> {
-    [&cart.lane.0[..], &cart.number.to_be_bytes()].concat()
 }
 
 /// Returns the amount actually paid. Offline card payments are excluded, because they are never charged
@@ -459,15 +449,11 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
-        match row(self.tables, Table::Finished, &finished_key(cart))? {
+        match StoreView::new(self.tables).finished_sale(cart)? {
             Some(FinishedRecord::Receipt(receipt)) => {
                 self.report_finished_and_voided(entry, &receipt)
             }
-            _ => self.put_row(
-                Table::Finished,
-                &finished_key(cart),
-                &FinishedRecord::Voided,
-            ),
+            _ => self.put_finished_sale(cart, FinishedRecord::Voided),
         }
     }
 
@@ -486,22 +472,27 @@ impl Rules<'_, '_> {
         if receipt.voids_duplicate() {
             return self.record_duplicate_void(entry.lane, receipt);
         }
-        let key = finished_key(receipt.cart);
-        match row(self.tables, Table::Finished, &key)? {
+        match StoreView::new(self.tables).finished_sale(receipt.cart)? {
             Some(FinishedRecord::Receipt(_)) => {
                 match StoreView::new(self.tables).original_of_duplicate(receipt)? {
                     Some((first, inherited)) => {
-                        self.report_duplicate(entry, (first, receipt), inherited)
+                        let (by, second) = ((entry.lane, entry.seq), Box::new(receipt.clone()));
+                        self.review(
+                            &first,
+                            Review::Duplicate {
+                                by,
+                                second,
+                                inherited,
+                            },
+                        )
                     }
                     None => Ok(()),
                 }
             }
             Some(FinishedRecord::Voided) => self.report_finished_and_voided(entry, &receipt.id),
-            None => self.put_row(
-                Table::Finished,
-                &key,
-                &FinishedRecord::Receipt(receipt.id.clone()),
-            ),
+            None => {
+                self.put_finished_sale(receipt.cart, FinishedRecord::Receipt(receipt.id.clone()))
+            }
         }
     }
 }
@@ -513,9 +504,7 @@ impl StoreView<'_> {
         &self,
         receipt: &Receipt,
     ) -> Result<Option<(ReceiptId, Vec<Tender>)>, TableError> {
-        let Some(FinishedRecord::Receipt(first)) =
-            row(self.tables, Table::Finished, &finished_key(receipt.cart))?
-        else {
+        let Some(FinishedRecord::Receipt(first)) = self.finished_sale(receipt.cart)? else {
             return Ok(None);
         };
         // Find the first takeover that took the sale away from one of these two lanes. Tenders paid before

@@ -134,6 +134,7 @@ impl Rules<'_, '_> {
             return Ok(());
         };
         self.add_to_day_total(entry, event, &dated)?;
+        self.exempt_new_balances(entry.lane, &dated.postings)?;
         self.post(&dated.postings)?;
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {

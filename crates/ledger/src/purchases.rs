@@ -1,7 +1,7 @@
 //! An index of each customer's receipts, newest first.
 //!
-//! There is one small row per receipt that has a customer. Merging a customer moves their rows, and erasing a
-//! customer deletes them.
+//! There is one small row per unsealed receipt that has a customer. Sealed receipts share rows, and take about 15
+//! bytes each. Merging a customer moves their rows, and erasing a customer deletes them.
 
 use std::cmp::Reverse;
 
@@ -9,15 +9,22 @@ use catalog::CustomerId;
 use model::{Receipt, ReceiptId};
 
 use crate::apply::Rules;
-use crate::store::decode;
+use crate::sealed_receipts::receipt_id;
+use crate::store::{decode, row};
 use crate::{StoreView, Table, TableError};
+
+/// The time that one row of [`Table::SealedPurchases`] covers.
+const SEALED_ROW_MS: u64 = 183 * 24 * 60 * 60 * 1000;
+
+/// The time, lane number and receipt number of each purchase in such a row.
+pub(crate) type SealedPurchases = Vec<(u64, u32, u64)>;
 
 /// The position of a receipt in its customer's list, which is ordered newest first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ReceiptPosition {
     /// The time the receipt was priced.
     unix_ms: Reverse<u64>,
-    id: ReceiptId,
+    pub(crate) id: ReceiptId,
 }
 
 impl ReceiptPosition {
@@ -67,9 +74,62 @@ impl Rules<'_, '_> {
         let key = ReceiptPosition::from_receipt(receipt).key(&customer);
         self.put_row(Table::Purchase, &key, &global)
     }
+
+    pub(crate) fn unindex_purchase(
+        &mut self,
+        receipt: &Receipt,
+        global: u64,
+    ) -> Result<(), TableError> {
+        let Some(customer) = self.receipt_customer(receipt)? else {
+            return Ok(());
+        };
+        let key = ReceiptPosition::from_receipt(receipt).key(&customer);
+        self.remove_pointer(Table::Purchase, &key, global)
+    }
+
+    pub(crate) fn add_sealed_purchase(
+        &mut self,
+        receipt: &Receipt,
+        (lane, number): (u32, u64),
+    ) -> Result<(), TableError> {
+        let Some(customer) = self.receipt_customer(receipt)? else {
+            return Ok(());
+        };
+        let ms = receipt.priced_at.unix_ms;
+        let key = [
+            &customer_prefix(&customer)[..],
+            &(ms / SEALED_ROW_MS).to_be_bytes(),
+        ]
+        .concat();
+        let mut purchases: SealedPurchases =
+            row(self.tables, Table::SealedPurchases, &key)?.unwrap_or_default();
+        purchases.push((ms, lane, number));
+        self.put_row(Table::SealedPurchases, &key, &purchases)
+    }
 }
 
 impl StoreView<'_> {
+    /// Returns all of a customer's sealed receipts, in no particular order.
+    pub(crate) fn sealed_purchases(
+        &self,
+        customer: &CustomerId,
+    ) -> Result<Vec<ReceiptPosition>, TableError> {
+        let (prefix, mut positions) = (customer_prefix(customer), Vec::new());
+        let mut from = prefix.clone();
+        while let Some((key, value)) = self.tables.scan(Table::SealedPurchases, &from, 1)?.pop()
+            && key.starts_with(&prefix)
+        {
+            for (ms, lane, number) in decode::<SealedPurchases>(&value)? {
+                positions.push(ReceiptPosition {
+                    unix_ms: Reverse(ms),
+                    id: receipt_id((lane, number)),
+                });
+            }
+            from = [key, vec![0]].concat();
+        }
+        Ok(positions)
+    }
+
     /// Returns up to `limit` receipts for a customer, newest first, starting after `after`. Each receipt is
     /// given as its position and global sequence number.
     pub fn purchases(

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{Customer, CustomerId, ItemId, Reference};
 use model::{
-    BusinessDay, CardTransaction, Cart, Event, FiscalEvent, LaneAtClose, LaneDayStatus, LaneId,
-    LimitedResource, OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt,
-    ReceiptCode, SaleEvent, Signature, SigningEvent, SoldReceipt, Tender,
+    BusinessDay, CardTransaction, Cart, Event, LaneAtClose, LaneDayStatus, LaneId, LimitedResource,
+    OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, ReceiptId,
+    SaleEvent, SoldReceipt, Tender,
 };
 
 use crate::{LaneRecord, ReceiptPosition, StoreView, TableError};
@@ -32,7 +32,7 @@ impl StoreView<'_> {
     }
 
     /// Looks up a receipt, including its returns, refunds and void status. `name` is the id that this store
-    /// uses for the receipt. If another store issued the receipt, `foreign` supplies its contents.
+    /// uses for the receipt. If it is sealed or another store issued it, `foreign` supplies its contents.
     pub fn sold_receipt(
         &self,
         name: &str,
@@ -46,11 +46,8 @@ impl StoreView<'_> {
         let Some(mut receipt) = found.or(foreign) else {
             return Ok(None);
         };
-        if let Some(global) = record.signed
-            && let Some(Event::Fiscal(FiscalEvent::Signing { event, .. })) = self.event(global)?
-            && let SigningEvent::Signed { link } = event
-        {
-            receipt.detail.signature = Some(Signature::Signed(link));
+        if record.signature.is_some() {
+            receipt.detail.signature = record.signature;
         }
         receipt.detail.voided_by = record.voided_by;
         for (tender, charge) in record.charged {
@@ -66,7 +63,7 @@ impl StoreView<'_> {
         }))
     }
 
-    /// Returns up to `limit` receipts for a customer, newest first, starting after the receipt `after`.
+    /// Returns up to `limit` receipt ids of a customer, newest first, starting after the receipt `after`.
     /// Includes receipts from customers who were merged into this one. Returns `None` if the customer or the
     /// receipt `after` is unknown.
     pub fn customer_receipts(
@@ -74,22 +71,34 @@ impl StoreView<'_> {
         number: &CustomerId,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Option<Vec<Receipt>>, TableError> {
-        let after = match after {
-            Some(id) => match self.sold_receipt(id, None)? {
-                Some(sold) => Some(ReceiptPosition::from_receipt(&sold.receipt)),
-                None => return Ok(None),
-            },
-            None => None,
-        };
+    ) -> Result<Option<Vec<ReceiptId>>, TableError> {
         let Some(customer) = self.resolve_customer(number)? else {
             return Ok(None);
         };
-        let mut receipts = Vec::new();
-        for (_, global) in self.purchases(&customer.id, after.as_ref(), limit)? {
-            receipts.extend(self.receipt_in_entry(global)?);
+        let mut positions = self.sealed_purchases(&customer.id)?;
+        let mut start = None;
+        if let Some(id) = after {
+            let unsealed = self
+                .sold_receipt(id, None)?
+                .map(|sold| ReceiptPosition::from_receipt(&sold.receipt));
+            start =
+                unsealed.or_else(|| positions.iter().find(|one| one.id.as_str() == id).cloned());
+            if start.is_none() {
+                return Ok(None);
+            }
         }
-        Ok(Some(receipts))
+        positions.retain(|one| Some(one) > start.as_ref());
+        let unsealed = self.purchases(&customer.id, start.as_ref(), limit)?;
+        positions.extend(unsealed.into_iter().map(|(position, _)| position));
+        positions.sort();
+        positions.dedup();
+        Ok(Some(
+            positions
+                .into_iter()
+                .take(limit)
+                .map(|one| one.id)
+                .collect(),
+        ))
     }
 
     /// Returns each lane's status and totals for a business day, in order of lane number. `is_known` tells whether all
@@ -326,6 +335,10 @@ impl sale::StoreQueries for StoreView<'_> {
     fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
         matches!(resource, LimitedResource::Refund(_))
             && self.defer_error(self.has_custody(resource)) != Some(true)
+    }
+
+    fn may_be_spent(&self, resource: &LimitedResource) -> bool {
+        self.defer_error(self.is_in_doubt(resource)).unwrap_or(true)
     }
 
     fn journal_ends(&self) -> Vec<(LaneId, u64)> {

@@ -1,13 +1,13 @@
-//! An index of all of the store's receipts, ordered by business day and time, newest first.
+//! An index of the store's unsealed receipts, ordered by business day and time, newest first.
 
 use model::{BusinessDay, Receipt};
 
 use crate::apply::Rules;
-use crate::store::decode;
+use crate::store::{decode, row};
 use crate::{StoreView, Table, TableError};
 
 /// Returns the key prefix of a day's rows. The bytes are inverted so that later days sort first.
-fn day_prefix(day: &BusinessDay) -> Vec<u8> {
+pub(crate) fn day_prefix(day: &BusinessDay) -> Vec<u8> {
     day.to_string().bytes().map(|byte| !byte).collect()
 }
 
@@ -25,6 +25,27 @@ impl Rules<'_, '_> {
         global: u64,
     ) -> Result<(), TableError> {
         self.put_row(Table::ReceiptList, &key(receipt), &global)
+    }
+
+    pub(crate) fn unlist_receipt(
+        &mut self,
+        receipt: &Receipt,
+        global: u64,
+    ) -> Result<(), TableError> {
+        self.remove_pointer(Table::ReceiptList, &key(receipt), global)
+    }
+
+    /// Removes a row of an index if it points to the entry `global`.
+    pub(crate) fn remove_pointer(
+        &mut self,
+        table: Table,
+        key: &[u8],
+        global: u64,
+    ) -> Result<(), TableError> {
+        if row(self.tables, table, key)? == Some(global) {
+            self.tables.set(table, key, None)?;
+        }
+        Ok(())
     }
 }
 

@@ -96,10 +96,8 @@ pub struct SuspendedRecord {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReceiptRecord {
     /// The global sequence number of the receipt's entry. This is `None` if a return against the receipt has
-    /// been applied but the receipt itself has not.
+    /// been applied but the receipt itself has not, and once the receipt is sealed.
     pub entry: Option<u64>,
-    /// The quantity sold per line, in thousandths.
-    pub sold_milli: BTreeMap<u32, i64>,
     /// The quantity returned per line, in thousandths.
     pub returned_milli: BTreeMap<u32, i64>,
     /// The units, amounts, points and funds that returns have taken from the receipt.
@@ -109,9 +107,9 @@ pub struct ReceiptRecord {
     /// numbered from 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub charged: BTreeMap<u32, CardTransaction>,
-    /// The global sequence number of the entry that holds the receipt's signature.
+    /// The receipt's fiscal signature, unless it is in the same segment as the receipt.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub signed: Option<u64>,
+    pub signature: Option<model::Signature>,
     /// The receipt that voided this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voided_by: Option<ReceiptId>,
@@ -119,10 +117,17 @@ pub struct ReceiptRecord {
 
 impl ReceiptRecord {
     /// Returns the lines whose returned quantity exceeds the quantity sold.
-    pub(crate) fn over_returned_lines(&self) -> BTreeSet<u32> {
-        let sold = |line: &u32| self.sold_milli.get(line).copied().unwrap_or(0);
+    pub(crate) fn over_returned_lines(&self, receipt: &model::Receipt) -> BTreeSet<u32> {
+        let sold = |number: &u32| {
+            let mut sold = receipt
+                .lines
+                .iter()
+                .filter(|line| line.detail.returned.is_none());
+            sold.find(|line| line.number == *number)
+                .map_or(0, |line| line.quantity.milli())
+        };
         let over = self.returned_milli.iter();
-        over.filter(|(line, back)| self.entry.is_some() && **back > sold(line))
+        over.filter(|(line, back)| **back > sold(line))
             .map(|(line, _)| *line)
             .collect()
     }
@@ -291,6 +296,10 @@ pub enum ExceptionKind {
     LateReceipts,
     /// A lane's system clock is wrong, so the lane uses the store's time instead.
     ClockWrong,
+    /// The store continues from a backup. Older balances need a manager's approval until this is settled.
+    Restored,
+    /// A lane started from an older copy of its data, and fetched the rest of its journal.
+    CaughtUp,
 }
 
 /// A problem that needs a manager's attention, either because no rule could resolve it or because the

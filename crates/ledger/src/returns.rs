@@ -13,6 +13,7 @@ use money::Money;
 use crate::apply::Rules;
 use crate::exceptions::with_amount_at_stake;
 use crate::purchases::customer_prefix;
+use crate::reviews::{Culprit, Review};
 use crate::store::{offline_card_key, row, unreceipted_key};
 use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Table, TableError};
 
@@ -32,14 +33,13 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let mut record = self.receipt_record(&receipt.id)?;
         // A lane must not replace a peer's receipt by reusing its number.
-        if record.entry.is_none()
-            || (receipt.id).starts_with(&format!("{}-", self.lane_number(entry.lane)?))
+        if (receipt.id).starts_with(&format!("{}-", self.lane_number(entry.lane)?))
+            || (record.entry.is_none()
+                && !StoreView::new(self.tables).is_receipt_sealed(&receipt.id)?)
         {
             record.entry = Some(global);
-            let sold = receipt.lines.iter().filter(|l| l.detail.returned.is_none());
-            record.sold_milli = sold.map(|l| (l.number, l.quantity.milli())).collect();
         }
-        let over = record.over_returned_lines();
+        let (over, by) = (record.over_returned_lines(receipt), (entry.lane, entry.seq));
         self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
         self.add_to_history(receipt)?;
         self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
@@ -50,7 +50,7 @@ impl Rules<'_, '_> {
         for line in over {
             let price = receipt.line_price(line);
             let sold_for = price.map(|amount| exception::LineSoldFor { amount }.note());
-            self.report_over_return(entry, (&receipt.id, line), sold_for)?;
+            self.report_over_return(by, (&receipt.id, line), sold_for)?;
         }
         for line in &receipt.lines {
             if let Some((of, number, milli)) = line.receipted_return() {
@@ -64,7 +64,7 @@ impl Rules<'_, '_> {
         for (key, minor) in receipt.unreceipted_refunds() {
             self.record_unreceipted_return(entry, receipt, &key, minor)?;
         }
-        self.check_funding(entry, receipt, &Portion::default(), &record)?;
+        self.check_funding(by, receipt, &Portion::default(), &record)?;
         for (of, taken) in receipt.portions_taken() {
             self.take_portion(entry, of, &taken)?;
             self.track_borrowed(of, None)?;
@@ -104,13 +104,9 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    /// Records which entry holds a receipt's signature. Training receipts are not in the ledger and are
+    /// Records a receipt's signature. Training receipts are not in the ledger and are
     /// skipped.
-    pub(crate) fn record_signature(
-        &mut self,
-        global: u64,
-        value: &SigningEvent,
-    ) -> Result<(), TableError> {
+    pub(crate) fn record_signature(&mut self, value: &SigningEvent) -> Result<(), TableError> {
         let SigningEvent::Signed { link } = value else {
             return Ok(());
         };
@@ -118,10 +114,10 @@ impl Rules<'_, '_> {
             return Ok(());
         };
         let mut record = self.receipt_record(id)?;
-        if record.entry.is_none() {
+        if record.entry.is_none() && !StoreView::new(self.tables).is_receipt_sealed(id)? {
             return Ok(());
         }
-        record.signed = Some(global);
+        record.signature = Some(model::Signature::Signed(link.clone()));
         self.put_row(Table::Receipt, id.as_bytes(), &record)
     }
 
@@ -249,14 +245,18 @@ impl Rules<'_, '_> {
         let mut record = before.clone();
         let sum = record.returned_milli.entry(line).or_default();
         *sum = sum.saturating_add(milli);
-        let over = record.over_returned_lines().contains(&line);
         self.put_row(Table::Receipt, id.as_bytes(), &record)?;
-        self.reverse_benefits(&before, &record)?;
-        if over {
-            self.report_over_return(entry, (id, line), Some(refund))
-        } else {
-            Ok(())
-        }
+        let (by, after) = ((entry.lane, entry.seq), record);
+        self.review(
+            id,
+            Review::Line {
+                by,
+                line,
+                refund,
+                before,
+                after,
+            },
+        )
     }
 
     /// Records a refund made without a receipt, adding it to the person's total for the business day.
@@ -295,27 +295,22 @@ impl Rules<'_, '_> {
         let before = record.taken.clone();
         record.taken.add(taken);
         self.put_row(Table::Receipt, id.as_bytes(), &record)?;
-        let Some(global) = record.entry else {
-            return Ok(());
-        };
-        match StoreView::new(self.tables).receipt_in_entry(global)? {
-            Some(receipt) => self.check_funding(entry, &receipt, &before, &record),
-            None => Ok(()),
-        }
+        let (by, after) = ((entry.lane, entry.seq), record);
+        self.review(id, Review::Funds { by, before, after })
     }
 
     /// Raises an exception if the returns since `before` have drawn more from one of a receipt's funds than it
     /// paid. Lanes that are disconnected can do so by returning different units.
-    fn check_funding(
+    pub(crate) fn check_funding(
         &mut self,
-        entry: &Entry,
+        (lane, seq): Culprit,
         receipt: &Receipt,
         before: &Portion,
         record: &ReceiptRecord,
     ) -> Result<(), TableError> {
         // A unit that was returned twice has its own exception, which covers the money.
         if record.taken == *before
-            || !record.over_returned_lines().is_empty()
+            || !record.over_returned_lines(receipt).is_empty()
             || failpoints::is("conflict-unnoticed")
         {
             return Ok(());
@@ -333,14 +328,20 @@ impl Rules<'_, '_> {
         let twice = exception::RefundedTwice {
             amount: Money::from_minor(minor, receipt.change.currency()),
             receipt: &receipt.id,
-            lane: self.lane_number(entry.lane)?,
+            lane: self.lane_number(lane)?,
         };
-        self.raise_for_entry(ExceptionKind::RefundedTwice, Some(entry), twice.note())
+        self.raise_exception(
+            ExceptionKind::RefundedTwice,
+            Some(lane),
+            Some(seq),
+            twice.note(),
+        )
+        .map(drop)
     }
 
-    fn report_over_return(
+    pub(crate) fn report_over_return(
         &mut self,
-        entry: &Entry,
+        (lane, seq): Culprit,
         (id, line): (&str, u32),
         amount: Option<Note>,
     ) -> Result<(), TableError> {
@@ -351,9 +352,10 @@ impl Rules<'_, '_> {
         let twice = exception::ReturnedTwice {
             line,
             receipt: id,
-            lane: self.lane_number(entry.lane)?,
+            lane: self.lane_number(lane)?,
         };
         let message = amount.into_iter().fold(twice.note(), Note::followed_by);
-        self.raise_for_entry(ExceptionKind::ReturnedTwice, Some(entry), message)
+        self.raise_exception(ExceptionKind::ReturnedTwice, Some(lane), Some(seq), message)
+            .map(drop)
     }
 }

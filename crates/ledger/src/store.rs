@@ -100,6 +100,7 @@ pub struct StoreView<'a> {
     error: RefCell<Option<TableError>>,
     /// Cached, because the tables cannot change while this view borrows them.
     settings: OnceCell<Arc<Settings>>,
+    version: OnceCell<BookVersion>,
 }
 
 /// The number of rows read per scan.
@@ -115,6 +116,7 @@ impl<'a> StoreView<'a> {
             tables,
             error: RefCell::new(None),
             settings: OnceCell::new(),
+            version: OnceCell::new(),
         }
     }
 
@@ -141,11 +143,12 @@ impl<'a> StoreView<'a> {
 
     /// Reads the settings. If they contain no store name, falls back to the name that the store was created
     /// with.
-    fn read_settings(&self) -> Result<Settings, TableError> {
-        let set: Option<Settings> = row(self.tables, Table::Settings, SETTINGS_KEY)?;
-        let mut settings = set.unwrap_or_default();
+    fn read_settings(&self) -> Result<Arc<Settings>, TableError> {
+        let stored = self.tables.get(Table::Settings, SETTINGS_KEY)?;
+        let mut settings = stored.map(decode_settings).transpose()?.unwrap_or_default();
         if settings.store_name.is_empty() {
-            settings.store_name = self.store()?.map_or(String::new(), |store| store.name);
+            Arc::make_mut(&mut settings).store_name =
+                self.store()?.map_or(String::new(), |store| store.name);
         }
         Ok(settings)
     }
@@ -364,9 +367,13 @@ impl<'a> StoreView<'a> {
 
 impl Reference for StoreView<'_> {
     fn version(&self) -> BookVersion {
-        self.defer_error(self.book_head())
-            .unwrap_or_default()
-            .version
+        if let Some(known) = self.version.get() {
+            return *known;
+        }
+        match self.defer_error(self.book_head()) {
+            Some(head) => *self.version.get_or_init(|| head.version),
+            None => BookVersion::default(),
+        }
     }
 
     fn price_at(&self, item: &Item, version: BookVersion) -> money::UnitPrice {
@@ -415,7 +422,7 @@ impl Reference for StoreView<'_> {
             return known.clone();
         }
         match self.defer_error(self.read_settings()) {
-            Some(read) => self.settings.get_or_init(|| Arc::new(read)).clone(),
+            Some(read) => self.settings.get_or_init(|| read).clone(),
             None => Arc::default(),
         }
     }
@@ -430,4 +437,17 @@ impl Reference for StoreView<'_> {
     fn recall(&self, item: &ItemId) -> Option<Recall> {
         self.look_up(Table::Recall, item.0.as_bytes())
     }
+}
+
+/// Decodes the settings. Every command and most entries read them, so the last result is memoized.
+fn decode_settings(bytes: Vec<u8>) -> Result<Arc<Settings>, TableError> {
+    thread_local! {
+        static LAST: std::cell::Cell<Option<(Vec<u8>, Arc<Settings>)>> = const { std::cell::Cell::new(None) };
+    }
+    let settings = match LAST.take() {
+        Some((known, settings)) if known == bytes => settings,
+        _ => Arc::new(decode(&bytes)?),
+    };
+    LAST.set(Some((bytes, settings.clone())));
+    Ok(settings)
 }

@@ -25,7 +25,7 @@ pub struct TableError {
 pub enum Table {
     /// Single values, such as the store record, counters and the state hash.
     Meta = 1,
-    /// Every applied journal entry, by global sequence (big-endian u64).
+    /// Every applied journal entry that is not sealed, by global sequence (big-endian u64).
     Entry = 2,
     /// Lanes by id.
     Lane = 3,
@@ -58,7 +58,8 @@ pub enum Table {
     Tally = 19,
     /// Business day state by lane.
     LaneDay = 20,
-    /// Receipts by number, with their entries and returned quantities.
+    /// Receipts by number, with their entries and returned quantities. A sealed receipt has a row only if
+    /// something happened to it later, such as a return.
     Receipt = 21,
     /// The balances of limited accounts, by [`model::Account::balance_key`].
     Credit = 22,
@@ -77,7 +78,7 @@ pub enum Table {
     Unreceipted = 28,
     /// The stock of lot-tracked items, by item id and lot.
     Lot = 29,
-    /// An index of receipts by customer, newest first.
+    /// An index of the unsealed receipts by customer, newest first.
     Purchase = 30,
     /// Offline card payments that have not been charged yet, by receipt and tender.
     OfflineCard = 31,
@@ -89,7 +90,7 @@ pub enum Table {
     OpenSale = 34,
     /// Takeovers by takeover id.
     Handover = 35,
-    /// The receipt of each sale.
+    /// The receipt of each sale. Consecutive sealed sales share a row.
     Finished = 36,
     /// Serial-numbered units.
     Serial = 37,
@@ -103,11 +104,11 @@ pub enum Table {
     RecordHistory = 51,
     /// The parts of change sets that have not taken effect yet, by lane and sequence number.
     ChangePart = 53,
-    /// Sales by business day and item.
+    /// Sales by business day and item, without those on sealed receipts.
     ItemSales = 60,
     /// Sales, refunds, voids and drawer openings by business day and cashier.
     CashierDay = 61,
-    /// An index of all receipts, newest first.
+    /// An index of the unsealed receipts, newest first.
     ReceiptList = 70,
     /// Customer numbers in the order in which their purchase history last changed, by position.
     HistoryChange = 85,
@@ -149,6 +150,16 @@ pub enum Table {
     Form = 160,
     /// The back office's change sets by form, the records that they replaced, and cancellations.
     Undo = 161,
+    /// Sealed segments, by lane and last sequence number.
+    Segment = 180,
+    /// The segments of runs of sealed receipts, by lane number and last receipt number.
+    SealedNumbers = 181,
+    /// The segments with receipts of each business day, newest first.
+    SealedDay = 182,
+    /// The numbers of each customer's sealed receipts, in one row for about half a year.
+    SealedPurchases = 183,
+    /// The reviews that wait for a sealed receipt, by its number.
+    Review = 184,
 }
 
 impl Table {
@@ -187,6 +198,9 @@ impl Table {
                 | Table::Handover
                 | Table::Transfer
                 | Table::TransferDay
+                | Table::Segment
+                | Table::SealedNumbers
+                | Table::SealedDay
                 | Table::HashAt
         )
     }

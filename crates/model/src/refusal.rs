@@ -239,6 +239,7 @@ worded! {
         ReceiptAtOtherStore { what: String },
         OtherStoreUnreachable { what: String },
         OtherStoreRiskNeeded { what: String, amount: Money },
+        RestoreRiskNeeded { what: String, amount: Money },
         NoSaleAtLane { lane: u32 },
         TakenOver { lane: u32 },
         RefusedScans { count: usize },

@@ -46,6 +46,11 @@ pub trait StoreQueries {
     /// orders, in thousandths.
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)>;
 
+    /// Whether a sale that was lost before the store was restored may have spent this resource.
+    fn may_be_spent(&self, _resource: &LimitedResource) -> bool {
+        false
+    }
+
     /// Returns the next sequence number of each journal that this lane holds.
     fn journal_ends(&self) -> Vec<(LaneId, u64)>;
 

@@ -91,6 +91,12 @@ pub enum LaneRequest {
         lane: LaneId,
         from: Seq,
     },
+    /// Requests the sealed entries of `lane` from `first_seq` up to `end`.
+    Segment {
+        lane: LaneId,
+        first_seq: Seq,
+        end: Head,
+    },
     /// Tells the peer what head office holds and whether the sender is syncing.
     HqSync(Box<HqSyncReport>),
     /// Asks the leader whether the sender, which has closed, no longer votes and can stop.
@@ -105,6 +111,8 @@ pub enum LaneRequest {
     Customers(crate::CustomerOffer),
     /// A request about back office codes or certificates, opaque here.
     OfficeAccess(ByteBuf),
+    /// A request about backups or their keys, opaque here.
+    Backups(ByteBuf),
 }
 
 /// A request that travels through other lanes, because its sender cannot reach its recipient directly.
@@ -172,12 +180,14 @@ pub enum LaneResponse {
     /// response.
     PrintJobQueued,
     Entries(Vec<Entry>),
+    Segment(crate::PackedEntries),
     /// The answer to [`LaneRequest::ReleaseVote`] or [`LaneRequest::ReclaimVote`].
     Agreed(bool),
     /// The answer to [`LaneRequest::HqSync`], with the responder's health unless it is still starting.
     HqSyncNoted(Option<LaneVitals>),
     Customers(crate::CustomerOfferReply),
     OfficeAccess(ByteBuf),
+    Backups(ByteBuf),
 }
 
 /// A print job that one lane forwards to another because its own printer cannot print it.

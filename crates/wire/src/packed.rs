@@ -75,6 +75,15 @@ impl PackedEntries {
         size.min(MESSAGE_BYTES_MAX as u64) as usize
     }
 
+    /// Wraps the output of [`PackedEntries::as_bytes`], which is checked when it is unpacked.
+    pub fn from_bytes(bytes: Vec<u8>) -> PackedEntries {
+        PackedEntries(bytes)
+    }
+
+    pub fn as_bytes(&self) -> &[u8] {
+        &self.0
+    }
+
     /// Returns the compressed size in bytes.
     pub fn len(&self) -> usize {
         self.0.len()

@@ -123,7 +123,13 @@ fn requests() -> Vec<LaneRequest> {
         LaneRequest::ReclaimVote { index: 90_000 },
         LaneRequest::Relay(Box::new(relayed())),
         LaneRequest::Vitals,
+        LaneRequest::Segment {
+            lane: LANE,
+            first_seq: 1,
+            end: ledger::Head::default(),
+        },
         LaneRequest::OfficeAccess(vec![1, 2].into()),
+        LaneRequest::Backups(vec![1, 2].into()),
     ]
 }
 
@@ -249,7 +255,9 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Entries(vec![entry()]),
         LaneResponse::HqSyncNoted(Some(vitals())),
         LaneResponse::Agreed(true),
+        LaneResponse::Segment(wire::PackedEntries::from_bytes(vec![1, 2])),
         LaneResponse::OfficeAccess(vec![1, 2].into()),
+        LaneResponse::Backups(vec![1, 2].into()),
     ];
     responses.extend(verdicts().into_iter().map(hello_response));
     responses

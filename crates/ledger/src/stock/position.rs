@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::counts::{Count, Variance};
 use super::value::{Books, Cause};
 use crate::apply::Rules;
-use crate::store::row;
+use crate::store::{decode, row};
 use crate::{Seq, StoreView, Table, TableError};
 
 const PAGE_MOVEMENTS: usize = 8;
@@ -22,6 +22,12 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const WEEK_MS: u64 = 7 * DAY_MS;
 /// The number of weeks, including the current one, over which the sales rate is averaged.
 const WEEKS_KEPT: u64 = 4;
+
+/// How long a page outlives the sealing of its movements. A count that arrives even later asks for a recount.
+const SEALED_PAGE_MS: u64 = 3 * WEEK_MS;
+/// The number of pages that each seal examines. It is several times the number that a segment's sales fill.
+const SWEPT_PAGES: usize = 400;
+const SWEEP_KEY: &[u8] = b"stock-history-sweep";
 
 /// An item, or one of its lots.
 #[derive(Clone, Copy)]
@@ -300,6 +306,21 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
+    /// Examines the next pages of all items in turn, and deletes those that ended long before `sealed_ms`.
+    pub(crate) fn prune_stock_history(&mut self, sealed_ms: u64) -> Result<(), TableError> {
+        let from: Vec<u8> = row(self.tables, Table::Meta, SWEEP_KEY)?.unwrap_or_default();
+        let pages = self.tables.scan(Table::StockHistory, &from, SWEPT_PAGES)?;
+        let cutoff_ms = sealed_ms.saturating_sub(SEALED_PAGE_MS);
+        for (key, value) in &pages {
+            let Page(movements, _) = decode(value)?;
+            if movements.iter().all(|(stamp, _)| stamp.ms < cutoff_ms) {
+                self.tables.set(Table::StockHistory, key, None)?;
+            }
+        }
+        let next = pages.get(SWEPT_PAGES - 1).map_or(&[][..], |(key, _)| key);
+        self.put_row(Table::Meta, SWEEP_KEY, &next)
+    }
+
     /// Applies a movement to its item and its lot. Returns the item's stock before and after.
     pub(super) fn move_stock(
         &mut self,

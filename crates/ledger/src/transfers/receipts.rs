@@ -6,11 +6,11 @@
 
 use std::collections::BTreeMap;
 
-use i18n::exception;
 use model::{LimitedResource, Line, Portion, ReceiptCode, ReceiptId, SoldReceipt, StoreId};
 
 use crate::apply::Rules;
-use crate::{ExceptionKind, StoreView, Table, TableError};
+use crate::reviews::Review;
+use crate::{StoreView, Table, TableError};
 
 /// Returns whether `later` is `earlier` plus further returns. Returns are never undone, so anything else is
 /// stale or forged.
@@ -112,20 +112,15 @@ impl Rules<'_, '_> {
         record.taken.add(&more);
         add_returned(&mut record.returned_milli, &more);
         self.put_row(Table::Receipt, receipt.as_bytes(), &record)?;
-        self.reverse_benefits(&before, &record)?;
-        let Some(sold) = StoreView::new(self.tables).sold_receipt(receipt, None)? else {
-            return Ok(());
-        };
-        let left = &sold.remainder;
-        let is_over = left.lines.iter().any(|line| line.milli < 0)
-            || left.funds.iter().any(|(_, minor)| *minor < 0);
-        if is_over {
-            let currency = sold.receipt.change.currency();
-            let amount = money::Money::from_minor(more.value_minor(), currency);
-            let message = exception::ReturnedInTwoStores { receipt, amount }.note();
-            self.raise_exception(ExceptionKind::ReturnedTwice, None, None, message)?;
-        }
-        Ok(())
+        let (minor, after) = (more.value_minor(), record);
+        self.review(
+            receipt,
+            Review::Elsewhere {
+                minor,
+                before,
+                after,
+            },
+        )
     }
 
     /// Updates the list of borrowed receipts after a transfer or a return. `reported` is this store's returns as

@@ -98,7 +98,7 @@ fn all_commands() -> Vec<Proposal> {
     commands
 }
 
-fn epoch_commands() -> [Proposal; 4] {
+fn epoch_commands() -> [Proposal; 6] {
     let by = || "102".to_owned();
     let missing = || [lane('b')].into();
     let mut closing = crate::epochs::store_with_decisions().closing_record();
@@ -120,6 +120,14 @@ fn epoch_commands() -> [Proposal; 4] {
             proof: Vec::new(),
         },
         Proposal::EndReplay,
+        Proposal::Seal {
+            lane: lane('a'),
+            end: ledger::Head::default(),
+            globals: vec![1, 3],
+        },
+        Proposal::Review {
+            original: crate::fixtures::Journal::for_lane('a').write(ledger::Fact::LaneClosed),
+        },
     ]
 }
 

@@ -28,6 +28,7 @@ mod reference;
 mod replicas;
 mod returns;
 mod samples;
+mod sealing;
 mod signing;
 mod stock;
 mod takeover;

@@ -105,7 +105,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["8102553d972789e4e0f5dcacdf97d7174e6e1ca49f40ceafa9315aedaf5412c1"]
+    expect!["5be826a0d29273e2c198881b2215eceb5e6d53adfaba9a0d6e65cf149cb63fc4"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 

@@ -13,7 +13,7 @@ use crate::fixtures::{
 };
 
 /// Returns a receipt for two milks on lane `a`.
-fn sold(id: &str) -> Receipt {
+pub fn sold(id: &str) -> Receipt {
     let cart = CartId {
         lane: lane('a'),
         number: 1,
@@ -25,7 +25,7 @@ fn sold(id: &str) -> Receipt {
 
 /// Returns a receipt that refunds some of the milk on receipt 1-000001. `milli` is the quantity in
 /// thousandths.
-fn return_receipt(id: &str, milli: i64, restock: bool) -> Receipt {
+pub fn return_receipt(id: &str, milli: i64, restock: bool) -> Receipt {
     let cart = CartId {
         lane: lane('b'),
         number: 1,

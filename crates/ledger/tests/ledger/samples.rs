@@ -1174,6 +1174,7 @@ pub fn facts() -> Vec<Fact> {
     facts.push(status_changed());
     let epoch = ledger::Epoch::FIRST.next(2);
     facts.push(Fact::Rejoined { epoch });
+    facts.push(Fact::CaughtUp { receipts: 2 });
     facts.push(Fact::Decided(ledger::Decision::ContinuedWithout {
         epoch,
         lanes: [crate::fixtures::lane('b')].into(),

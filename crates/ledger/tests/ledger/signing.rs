@@ -1,6 +1,6 @@
 //! Tests for the signed text and for locating a receipt's signature.
 
-use ledger::{Entry, Fact, Proposal, text_to_sign};
+use ledger::{Entry, Fact, text_to_sign};
 use model::{
     CartId, Event, FiscalEvent, SaleEvent, SessionEvent, SignatureLink, SigningEvent, TaxTotal,
 };
@@ -86,7 +86,7 @@ fn the_signed_text_describes_the_sale_and_chains_to_the_previous_code() {
 }
 
 #[test]
-fn records_which_entry_holds_a_signature() {
+fn records_the_signature_of_a_receipt() {
     let mut store = TestStore::with_lanes("a");
     let mut journal = Journal::for_lane('a');
     let entry = journal.sell(DAY, &[("milk", 1000, 199)]);
@@ -109,10 +109,16 @@ fn records_which_entry_holds_a_signature() {
         journal.write(signed(1, "1-000001")),
         journal.write(signed(2, "T1-000001")),
     ];
-    let before = store.view().entry_count().unwrap();
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest_signed(entries);
     let record = store.view().receipt("1-000001").unwrap().unwrap();
-    assert_eq!(record.signed, Some(before + 2));
+    assert!(matches!(
+        record.signature,
+        Some(model::Signature::Signed(_))
+    ));
     assert_eq!(store.view().receipt("T1-000001").unwrap(), None);
+    store.seal_all();
+    assert_eq!(store.view().receipt("1-000001").unwrap(), None);
+    let (_, sealed) = ledger::receipts_in(&journal.entries).remove(0);
+    assert_eq!(sealed.detail.signature, record.signature);
     assert_eq!(store.exceptions(), []);
 }

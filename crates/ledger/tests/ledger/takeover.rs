@@ -435,3 +435,39 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
     let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
     assert_eq!(kinds, [ExceptionKind::FinishedTwice]);
 }
+
+#[test]
+fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
+    let mut sale = Sale {
+        store: TestStore::with_lanes("abc"),
+        journals: ['a', 'b', 'c'].map(Journal::for_lane),
+    };
+    let finish = |later: u64, id: &str| {
+        let mut cart = cart(0, "").id;
+        cart.number += later;
+        let mut one = receipt(cart, DAY, &[("milk", 1000, 500)]);
+        (one.id, one.tenders, one.change) = (id.into(), tenders("x"), usd(0));
+        completed_fact(one)
+    };
+    let facts = [
+        finish(0, "1-000007"),
+        finish(1, "1-000008"),
+        Fact::LaneClosed,
+    ];
+    let entries = facts.map(|fact| sale.journals[0].write(fact));
+    let original = entries[0].clone();
+    sale.store.ingest_signed(entries.into());
+    sale.store.seal_all();
+    sale.step("b takes:x");
+    sale.store
+        .ingest_signed(vec![sale.journals[1].write(finish(0, "2-000001"))]);
+    assert_eq!(
+        sale.store.apply(&Proposal::Review { original }),
+        ledger::Outcome::Done
+    );
+    let duplicate = &sale.store.view().pending_duplicates(lane('b')).unwrap()[&1];
+    assert_eq!(
+        (duplicate.first.as_str(), &duplicate.posted_twice[..]),
+        ("1-000007", &[1][..])
+    );
+}

@@ -9,9 +9,9 @@ use ledger::{
     TentativeTables,
 };
 use model::{
-    BusinessDay, CardResponse, DrawerEvent, Event, FiscalEvent, PresentedCoupon, Receipt,
-    SaleEvent, SignatureLink, SigningEvent, StockEvent, StockOperation, Tender,
-    account_balance_key, gift_card_key, points_key, voucher_key,
+    BusinessDay, CardResponse, DrawerEvent, Event, FiscalEvent, PresentedCoupon, SaleEvent,
+    SignatureLink, SigningEvent, StockEvent, StockOperation, Tender, account_balance_key,
+    gift_card_key, points_key, voucher_key,
 };
 use proptest::prelude::*;
 use sale::StoreQueries;
@@ -195,7 +195,7 @@ fn query_results(store: &StoreView<'_>) -> String {
         record("bought", &queries.units_bought(id, &["tv".into()].into()));
         let newest = store.customer_receipts(id, None, 3).unwrap();
         let first = newest.iter().flatten().next();
-        let after = first.map(|receipt: &Receipt| receipt.id.as_str());
+        let after = first.map(|id| id.as_str());
         record("behind", &store.customer_receipts(id, after, 9).unwrap());
         record("newest", &newest);
     }

@@ -114,6 +114,7 @@ impl Allocation {
         let is_unconfirmed = check_coupon_unused(resource, ctx)
             .and_then(|()| chain::check(demand, self.risk_left(ctx), ctx))
             .map_err(|refusal| (more, refusal))?;
+        let is_in_doubt = check_restored(demand, ctx).map_err(|refusal| (more, refusal))?;
         if let Some(refusal) = stock_conflict(&demand.reservation, more, ctx) {
             ctx.reservations.risked_by.ok_or((more, refusal))?;
             self.risked.push(Demand::new(resource.clone(), more, 0));
@@ -134,8 +135,9 @@ impl Allocation {
                 let risked = self.risk_granted(part(more), ctx);
                 return risked.map_err(|refusal| (more, refusal));
             }
-            // This store has granted the resource, but another store may be spending it too.
-            self.risked.extend(is_unconfirmed.then(|| demand.clone()));
+            // This store has granted the resource, but another store or a lost sale may have spent it too.
+            self.risked
+                .extend((is_unconfirmed || is_in_doubt).then(|| demand.clone()));
             return Ok(());
         }
         let rest = part(missing);
@@ -262,6 +264,21 @@ impl Allocation {
             risk,
         })
     }
+}
+
+/// Requires a manager's approval for a resource that may have been spent after the backup from which the store
+/// was restored. Returns whether this is such a resource.
+fn check_restored(demand: &Demand, ctx: &Context<'_>) -> Result<bool, Refusal> {
+    let resource = &demand.reservation.resource;
+    let is_in_doubt = ctx.queries.may_be_spent(resource);
+    if is_in_doubt && ctx.reservations.risked_by.is_none() {
+        let settings = ctx.reference.settings();
+        return Err(Refusal::RestoreRiskNeeded {
+            what: resource.display_name().localize(settings.locale()),
+            amount: Money::from_minor(demand.worth_minor, settings.currency),
+        });
+    }
+    Ok(is_in_doubt)
 }
 
 fn check_coupon_unused(resource: &LimitedResource, ctx: &Context<'_>) -> Result<(), Refusal> {
