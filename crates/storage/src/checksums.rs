@@ -1,20 +1,8 @@
-//! Row checksums for the state and the Raft log. SQLite does not checksum its pages, so it would return a
-//! flipped bit as valid data.
+//! Row checksums for the state and the Raft log.
 //!
-//! Invariant: a corrupted row is never returned.
-//!
-//! A flipped bit can also hide a row, if it is in the row's key or in another key on the search path. A
-//! checksum alone cannot detect this, because the row is never read. Three mechanisms handle this case:
-//! - When a writer finds no row, it verifies the rows on both sides of the key, because a misdirected search
-//!   ends next to the corrupted key. This ensures that a hidden row never leads to a wrong durable change.
-//! - A reader verifies only the row at which its search ends, so that cashiers do not wait for a second
-//!   search. It may miss hidden rows until the next scrub, but it never sees corrupted data.
-//! - A running lane continuously scrubs the whole state, a few rows at a time (`StateReader::scrub`).
-//!
-//! A flipped bit in a page pointer or in a page's cell index can hide rows until SQLite's integrity check
-//! reads the whole file. That check runs on the state after each scrub pass. It also runs at startup on any
-//! file in which damage was detected. The first page of a file, which holds the header and the schema, has no
-//! checksums either.
+//! Page checksums catch damage on the disk. A row's checksum also catches damage that happened in memory before
+//! its page was written. When a writer finds no row, it verifies the rows on both sides of the key, because a
+//! search that a corrupted key has misdirected ends next to that key.
 
 use rusqlite::types::ValueRef;
 use rusqlite::{Error, Row, ffi};

@@ -7,9 +7,10 @@
 
 use std::sync::{Arc, Mutex};
 
+use ::checksums::SalvagedValue::{Bytes, Unsigned};
 use ledger::{CustomerRecord, Row, short_digest};
 use providers::SharedDisk;
-use rusqlite::{Connection, OpenFlags, OptionalExtension, Params, params};
+use rusqlite::{Connection, OptionalExtension, Params, params};
 use tokio::sync::watch;
 
 use crate::journal::lock;
@@ -48,6 +49,7 @@ const CUSTOMERS: DatabaseKind = DatabaseKind {
         CREATE TABLE note (name TEXT PRIMARY KEY, value BLOB NOT NULL) WITHOUT ROWID",
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 700,
+    has_page_checksums: true,
     cache_kib: 2048,
     verify: find_damaged_record,
 };
@@ -61,30 +63,6 @@ fn find_damaged_record(connection: &Connection) -> rusqlite::Result<Option<Strin
         }
     }
     Ok(None)
-}
-
-/// Appends a page of the records that follow the position `after` and match their digests, and advances it.
-fn read_intact(
-    connection: &Connection,
-    after: &mut i64,
-    records: &mut Vec<CustomerRecord>,
-) -> rusqlite::Result<()> {
-    let sql = "SELECT change, record, digest FROM customer WHERE change > ?1 ORDER BY change";
-    let mut statement = connection.prepare(sql)?;
-    let mut rows = statement.query([*after])?;
-    while records.len() < SALVAGE_RECORDS_MAX
-        && let Some(row) = rows.next()?
-    {
-        let change: i64 = row.get(0)?;
-        if let (Ok(bytes), Ok(digest)) = (row.get::<_, Vec<u8>>(1), row.get::<_, i64>(2))
-            && change > *after
-            && short_digest(&bytes) == digest.cast_unsigned()
-        {
-            *after = change;
-            records.extend(CustomerRecord::from_bytes(&bytes).ok());
-        }
-    }
-    Ok(())
 }
 
 fn bucket_of(id: &[u8]) -> usize {
@@ -109,37 +87,33 @@ impl CustomerDb {
     /// intact. Peers and head office then supply the rest.
     pub fn open(disk: &SharedDisk) -> Result<(CustomerDb, Option<QuarantinedFile>), StorageError> {
         let (db, quarantined) = CustomerDb::open_or_replace(disk)?;
-        if let Some(file) = quarantined.as_ref().and_then(|it| it.moved_to.as_deref())
+        if let Some(file) = &quarantined
             && let Err(error) = db.salvage(disk, file)
         {
-            tracing::warn!(%error, "failed to copy the customers from {file}");
+            tracing::warn!(%error, "failed to copy the customers from the damaged file");
         }
         Ok((db, quarantined))
     }
 
     /// Copies the intact records of a quarantined database. A store with one lane may have no other copy.
-    fn salvage(&self, disk: &SharedDisk, file: &str) -> Result<(), StorageError> {
-        let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-        let damaged = crate::database::connect(&disk.sqlite_location(file), flags);
-        let damaged = damaged.map_err(|error| self.0.database.io_error("salvage", error))?;
-        // Otherwise, SQLite refuses to read any part of a truncated file.
-        drop(damaged.pragma_update(None, "writable_schema", true));
-        let (mut after, mut skip) = (0_i64, 1_i64);
-        loop {
-            let mut records = Vec::new();
-            let read = read_intact(&damaged, &mut after, &mut records);
-            let is_last = read.is_ok() && records.len() < SALVAGE_RECORDS_MAX;
-            if !records.is_empty() {
-                skip = 1;
+    fn salvage(&self, disk: &SharedDisk, damaged: &QuarantinedFile) -> Result<(), StorageError> {
+        let [database, log] = [&damaged.moved_to, &damaged.log_moved_to].map(|file| {
+            file.as_ref()
+                .map_or(Ok(None), |file| disk.read(file))
+                .map(Option::unwrap_or_default)
+        });
+        let mut records = Vec::new();
+        ::checksums::salvage_records(database?, log?, &mut |row| {
+            // SQLite may omit the high bytes of a number.
+            if let [_, _, _, Unsigned(digest), _, _, _, Bytes(bytes)] = *row
+                && short_digest(bytes) as u32 == digest as u32
+            {
+                records.extend(CustomerRecord::from_bytes(bytes).ok());
             }
-            self.merge(records)?;
-            if is_last || after == i64::MAX {
-                return Ok(());
-            } else if read.is_err() {
-                // The extent of the damage is unknown, so the steps over it keep doubling.
-                (after, skip) = (after.saturating_add(skip), skip.saturating_mul(2));
-            }
-        }
+        });
+        records
+            .chunks(SALVAGE_RECORDS_MAX)
+            .try_for_each(|page| self.merge(page.to_vec()))
     }
 
     fn open_or_replace(

@@ -12,7 +12,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use providers::{DiskError, SharedDisk, SqliteLocation};
+use ::checksums::BROKEN_LOG_SUFFIX;
+use providers::{Disk, DiskError, SharedDisk, SqliteLocation};
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
 use tokio::sync::mpsc;
@@ -56,6 +57,8 @@ pub struct DatabaseKind {
     /// The size of the write-ahead log, in pages, at which SQLite checkpoints during a commit. 0 disables
     /// automatic checkpoints.
     pub auto_checkpoint_pages: u32,
+    /// Whether every page has a checksum. Other programs can then read the database, but not change it.
+    pub has_page_checksums: bool,
     /// The size of the writer's page cache in KiB.
     pub cache_kib: u32,
     /// Scans the database for corruption that SQLite cannot detect, and describes any that it finds. It runs
@@ -137,6 +140,17 @@ enum Status {
 }
 
 impl Status {
+    fn read(disk: &dyn Disk, file: &str) -> Result<Status, StorageError> {
+        Ok(match disk.read(&format!("{file}.status"))? {
+            None => Status::New,
+            Some(bytes) => Status::parse(&String::from_utf8_lossy(&bytes)),
+        })
+    }
+
+    fn write(&self, disk: &dyn Disk, file: &str) -> Result<(), StorageError> {
+        Ok(disk.write(&format!("{file}.status"), self.text().as_bytes())?)
+    }
+
     fn parse(text: &str) -> Status {
         match text.split_once(": ") {
             Some(("check", reason)) => Status::Check(reason.to_owned()),
@@ -211,7 +225,7 @@ impl Database {
     }
 
     fn open_or_create(&self) -> Result<(Connection, Option<QuarantinedFile>), StorageError> {
-        let status = self.status()?;
+        let status = Status::read(&*self.disk, self.file())?;
         let reason = match status {
             Status::Quarantining(reason) => reason,
             Status::New => match self.try_open(OpenFlags::SQLITE_OPEN_CREATE)? {
@@ -225,6 +239,9 @@ impl Database {
                 }
                 OpenOutcome::Damaged(reason) => reason,
             },
+            Status::Created | Status::Check(_) if self.has_lost_commits()? => {
+                "its write-ahead log is damaged".to_owned()
+            }
             Status::Created | Status::Check(_) => match self.try_open(OpenFlags::empty())? {
                 OpenOutcome::Valid(connection) => {
                     match self.check_if_suspect(&connection, &status)? {
@@ -244,6 +261,22 @@ impl Database {
         }
     }
 
+    /// Returns whether SQLite would silently drop durable commits while it recovers from a crash.
+    fn has_lost_commits(&self) -> Result<bool, StorageError> {
+        if self
+            .disk
+            .read(&format!("{}{BROKEN_LOG_SUFFIX}", self.file()))?
+            .is_some()
+        {
+            return Ok(true);
+        }
+        if !self.kind.has_page_checksums || self.kind.durability != Durability::EachCommit {
+            return Ok(false);
+        }
+        let log = self.disk.read(&format!("{}-wal", self.file()))?;
+        Ok(log.is_some_and(::checksums::has_lost_commits))
+    }
+
     /// Checks the whole file if damage was detected earlier, and returns a description of any damage found.
     fn check_if_suspect(
         &self,
@@ -260,7 +293,8 @@ impl Database {
             if verdict == "ok" {
                 (self.kind.verify)(connection)
             } else {
-                Ok(Some(verdict))
+                // The first line only names the database.
+                Ok(verdict.lines().last().map(str::to_owned))
             }
         });
         match damage {
@@ -280,14 +314,18 @@ impl Database {
 
     fn try_open(&self, create: OpenFlags) -> Result<OpenOutcome, StorageError> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX | create;
-        let found = connect(&self.location, flags).and_then(|connection| {
-            let header = |name| connection.pragma_query_value(None, name, |row| row.get(0));
-            let application_id: i64 = header("application_id")?;
-            let version: i64 = header("user_version")?;
-            let tables: i64 =
-                connection.query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get(0))?;
-            Ok((connection, application_id, version, tables))
-        });
+        let found = self
+            .kind
+            .connect(&self.location, flags)
+            .and_then(|connection| {
+                let header = |name| connection.pragma_query_value(None, name, |row| row.get(0));
+                let application_id: i64 = header("application_id")?;
+                let version: i64 = header("user_version")?;
+                let tables: i64 =
+                    connection
+                        .query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get(0))?;
+                Ok((connection, application_id, version, tables))
+            });
         let known = self.kind.schema_version;
         match found {
             Ok((connection, 0, 0, 0)) => Ok(OpenOutcome::Empty(connection)),
@@ -408,8 +446,10 @@ impl Database {
     /// Opens an additional connection, for reading or for checkpoints.
     pub fn connect(&self) -> Result<DatabaseConnection, StorageError> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-        let connection =
-            connect(&self.location, flags).map_err(|error| self.classify_error("open", &error))?;
+        let connection = self
+            .kind
+            .connect(&self.location, flags)
+            .map_err(|error| self.classify_error("open", &error))?;
         let connection = self.attach(connection);
         // Disable automatic checkpoints on this connection. They are left to the writer and the checkpointer.
         connection
@@ -509,25 +549,16 @@ impl Database {
         }
     }
 
-    fn status_file(&self) -> String {
-        format!("{}.status", self.file())
-    }
-
-    fn status(&self) -> Result<Status, StorageError> {
-        Ok(match self.disk.read(&self.status_file())? {
-            None => Status::New,
-            Some(bytes) => Status::parse(&String::from_utf8_lossy(&bytes)),
-        })
-    }
-
     fn set_status(&self, status: &Status) -> Result<(), StorageError> {
-        let text = status.text();
-        Ok(self.disk.write(&self.status_file(), text.as_bytes())?)
+        status.write(&*self.disk, self.file())
     }
 
     /// Quarantines the database file and its write-ahead log. The order of the renames does not matter. If
     /// the process crashes partway through, the status file tells the lane to finish them at the next start.
     fn quarantine(&self, reason: String) -> Result<QuarantinedFile, StorageError> {
+        if self.file() == crate::journal::JOURNAL.file {
+            crate::journal::salvage::announce_quarantine(&*self.disk)?;
+        }
         self.set_status(&Status::Quarantining(reason.clone()))?;
         let quarantine_file = |suffix: &str| {
             let file = format!("{}{suffix}", self.file());
@@ -540,22 +571,70 @@ impl Database {
             }
         };
         let moved_to = quarantine_file("")?;
-        quarantine_file("-wal")?;
+        let log_moved_to = quarantine_file("-wal")?;
         quarantine_file("-shm")?;
+        self.disk
+            .remove(&format!("{}{BROKEN_LOG_SUFFIX}", self.file()))?;
         Ok(QuarantinedFile {
             file: self.file().to_owned(),
             moved_to,
+            log_moved_to,
             reason,
         })
     }
 }
 
-/// Opens a connection with the settings common to all databases.
+/// Makes the next start check the whole of a database, and quarantine it if it is damaged.
+pub fn request_check(disk: &dyn Disk, file: &str, reason: &str) -> Result<(), StorageError> {
+    Status::Check(reason.to_owned()).write(disk, file)
+}
+
+/// Makes the next start quarantine a database. Returns the error with which this start should fail.
+pub fn request_quarantine(disk: &dyn Disk, file: &str, reason: &str) -> StorageError {
+    let written = Status::Quarantining(reason.to_owned()).write(disk, file);
+    let (file, reason) = (file.to_owned(), reason.to_owned());
+    written
+        .err()
+        .unwrap_or(StorageError::Damaged { file, reason })
+}
+
+/// Returns whether the next start will check or quarantine a database.
+pub fn is_suspect(disk: &dyn Disk, file: &str) -> bool {
+    matches!(
+        Status::read(disk, file),
+        Ok(Status::Check(_) | Status::Quarantining(_))
+    )
+}
+
+impl DatabaseKind {
+    pub(crate) fn connect(
+        &self,
+        location: &SqliteLocation,
+        flags: OpenFlags,
+    ) -> rusqlite::Result<Connection> {
+        match &location.vfs {
+            _ if self.has_page_checksums => connect(location, flags),
+            Some(vfs) => configure(Connection::open_with_flags_and_vfs(
+                &location.path,
+                flags,
+                vfs.as_str(),
+            )?),
+            None => configure(Connection::open_with_flags(&location.path, flags)?),
+        }
+    }
+}
+
+/// Opens a connection to a database that has page checksums.
 pub(crate) fn connect(location: &SqliteLocation, flags: OpenFlags) -> rusqlite::Result<Connection> {
-    let connection = match &location.vfs {
-        Some(vfs) => Connection::open_with_flags_and_vfs(&location.path, flags, vfs.as_str())?,
-        None => Connection::open_with_flags(&location.path, flags)?,
-    };
+    configure(::checksums::open(
+        &location.path,
+        flags,
+        location.vfs.as_deref(),
+    )?)
+}
+
+/// Applies the settings common to all databases.
+fn configure(connection: Connection) -> rusqlite::Result<Connection> {
     connection.busy_timeout(BUSY_TIMEOUT)?;
     connection.set_prepared_statement_cache_capacity(CACHED_STATEMENTS_MAX);
     // Avoid recompiling a cached statement when a different LIMIT is bound.

@@ -24,7 +24,7 @@ pub enum StorageError {
     /// damage is confirmed.
     #[error(
         "{file} is damaged: {reason}. None of the damaged data was used, shown or sent{}. \
-         Restart this lane: it will quarantine the file{}",
+         The next start will quarantine the file{}",
         safety_note(file),
         recovery_note(file)
     )]
@@ -50,6 +50,14 @@ pub enum StorageError {
     /// A snapshot is unreadable or does not match its recorded hash and row count.
     #[error("snapshot {file} cannot be used: {reason}")]
     BadSnapshot { file: String, reason: String },
+    /// A segment does not match its address or the journal.
+    #[error("segment {file} cannot be used: {reason}")]
+    BadSegment { file: String, reason: String },
+    /// This lane does not hold a sealed part of a journal. A running lane fetches it, so a retry may succeed.
+    #[error(
+        "{0} are not on this lane; they must be fetched from another lane, head office or a backup"
+    )]
+    SegmentMissing(crate::SegmentId),
     /// The database's worker has stopped.
     #[error("{file} is closed")]
     Closed { file: String },
@@ -89,7 +97,16 @@ pub struct QuarantinedFile {
     pub file: String,
     /// The new file name, or `None` if the file no longer existed.
     pub moved_to: Option<String>,
+    /// The same for its write-ahead log.
+    pub log_moved_to: Option<String>,
     pub reason: String,
+}
+
+impl QuarantinedFile {
+    /// See [`crate::note_repair`].
+    pub fn leave_note(&self, disk: &dyn providers::Disk) {
+        crate::note_repair(disk, &self.file, &self.to_string()[self.file.len() + 1..]);
+    }
 }
 
 impl fmt::Display for QuarantinedFile {

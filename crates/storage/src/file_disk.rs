@@ -13,6 +13,7 @@ use futures::future::BoxFuture;
 use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
 
 use crate::reserve;
+use crate::segments::{SEGMENT_SUFFIX, SEGMENTS_FOLDER};
 
 /// The file locked by the process that uses the directory.
 const LOCK_FILE: &str = "in-use.lock";
@@ -75,7 +76,16 @@ impl FileDisk {
             !file.contains(['/', '\\']),
             "{file} is not a plain file name"
         );
-        self.dir.join(file)
+        self.folder_of(file).join(file)
+    }
+
+    /// Segments have a folder of their own, because there are thousands of them.
+    fn folder_of(&self, file: &str) -> PathBuf {
+        if file.contains(SEGMENT_SUFFIX) {
+            self.dir.join(SEGMENTS_FOLDER)
+        } else {
+            self.dir.clone()
+        }
     }
 
     fn error_mapper(&self, action: &'static str, file: &str) -> impl Fn(io::Error) -> DiskError {
@@ -108,15 +118,19 @@ impl FileDisk {
         });
     }
 
-    /// Makes file creations and renames in the directory durable.
-    fn sync_dir(&self) -> io::Result<()> {
+    /// Makes file creations and renames in the folder of `file` durable.
+    fn sync_dir(&self, file: &str) -> io::Result<()> {
+        if file.contains(SEGMENT_SUFFIX) {
+            File::open(self.folder_of(file))?.sync_all()?;
+        }
         File::open(&self.dir)?.sync_all()
     }
 }
 
 fn make_private(path: &Path) -> io::Result<()> {
     let metadata = fs::symlink_metadata(path)?;
-    if metadata.is_symlink() {
+    // Even a change to the same mode updates the change time, by which a lane detects copied files.
+    if metadata.is_symlink() || metadata.permissions().mode() & 0o077 == 0 {
         return Ok(());
     }
     fs::set_permissions(
@@ -156,9 +170,21 @@ impl Disk for FileDisk {
             new.write_all(bytes)?;
             new.sync_all()
         };
-        reserve::borrow_reserve(&self.dir, write_temporary).map_err(&failed)?;
+        if file.contains(SEGMENT_SUFFIX) {
+            // The reserve is for the small files that a lane needs in order to start.
+            let created = DirBuilder::new()
+                .recursive(true)
+                .mode(0o700)
+                .create(self.folder_of(file));
+            let written = created.and_then(|()| write_temporary());
+            written
+                .inspect_err(|_| drop(fs::remove_file(&temporary)))
+                .map_err(&failed)?;
+        } else {
+            reserve::borrow_reserve(&self.dir, write_temporary).map_err(&failed)?;
+        }
         fs::rename(&temporary, self.path(file)).map_err(&failed)?;
-        self.sync_dir().map_err(&failed)
+        self.sync_dir(file).map_err(&failed)
     }
 
     fn quarantine(&self, file: &str) -> Result<String, DiskError> {
@@ -169,7 +195,7 @@ impl Disk for FileDisk {
             // rename.
             if !self.path(&name).try_exists().map_err(&failed)? {
                 fs::rename(self.path(file), self.path(&name)).map_err(&failed)?;
-                self.sync_dir().map_err(&failed)?;
+                self.sync_dir(file).map_err(&failed)?;
                 return Ok(name);
             }
         }
@@ -180,7 +206,9 @@ impl Disk for FileDisk {
 
     fn remove(&self, file: &str) -> Result<(), DiskError> {
         match fs::remove_file(self.path(file)) {
-            Ok(()) => self.sync_dir().map_err(self.error_mapper("remove", file)),
+            Ok(()) => self
+                .sync_dir(file)
+                .map_err(self.error_mapper("remove", file)),
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
             Err(error) => Err(self.error_mapper("remove", file)(error)),
         }

@@ -13,6 +13,9 @@
 //! chain has two branches. The journal keeps the branch that it received first, until it is told that the
 //! store has the other one.
 
+pub(crate) mod salvage;
+pub(crate) mod sealed;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
@@ -28,7 +31,9 @@ use tokio::sync::{mpsc, oneshot, watch};
 use crate::database::{
     self, Checkpointer, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability,
 };
-use crate::{QuarantinedFile, StorageError};
+use crate::journal_tails::JournalTails;
+use crate::{QuarantinedFile, Segments, StorageError};
+use sealed::{PageLimits, SealedFiles};
 
 /// The capacity of the queue of replica batches. When it is full, callers wait.
 const QUEUE_REQUESTS_MAX: usize = 1024;
@@ -39,12 +44,18 @@ pub(crate) const JOURNAL: DatabaseKind = DatabaseKind {
     file: "journal.db",
     application_id: 0x4c4e_4d4a, // "LNMJ" in ASCII.
     schema_version: 1,
+    // In a table `WITHOUT ROWID`, a search would read the whole of each large entry that it passes.
     schema: "CREATE TABLE entry (
         lane BLOB NOT NULL, seq INTEGER NOT NULL, bytes BLOB NOT NULL, signature BLOB,
         PRIMARY KEY (lane, seq)
+    );
+    CREATE TABLE segment (
+        lane BLOB NOT NULL, next_seq INTEGER NOT NULL, hash BLOB NOT NULL, first_seq INTEGER NOT NULL,
+        presence INTEGER NOT NULL, PRIMARY KEY (lane, next_seq)
     ) WITHOUT ROWID",
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 0,
+    has_page_checksums: true,
     cache_kib: 2048,
     verify: find_broken_chain,
 };
@@ -64,6 +75,8 @@ struct Shared {
     /// Lanes whose local replica may have forked from the store's version.
     unverified: Mutex<BTreeSet<LaneId>>,
     reader: Mutex<DatabaseConnection>,
+    tails: Mutex<JournalTails>,
+    sealed: SealedFiles,
     /// Counts durable commits.
     commits: watch::Sender<u64>,
 }
@@ -100,6 +113,8 @@ impl Journal {
             reader: Mutex::new(database.connect_reader()?),
             heads: Mutex::new(heads.clone()),
             unverified: Mutex::new(heads.keys().copied().collect()),
+            tails: Mutex::default(),
+            sealed: SealedFiles::new(Segments::new(disk.clone(), store)),
             commits: watch::Sender::new(0),
             database,
         });
@@ -168,7 +183,8 @@ impl Journal {
     /// first entry is returned even if it exceeds `bytes_max`. Blocks briefly.
     ///
     /// Each entry is verified against the hash stored in its successor, or against the chain head if it is
-    /// the last one. A mismatch returns [`StorageError::Damaged`].
+    /// the last one. A mismatch returns [`StorageError::Damaged`]. Sealed entries are read from their segment,
+    /// which fails with [`StorageError::SegmentMissing`] until this lane has fetched it.
     pub fn read(
         &self,
         lane: LaneId,
@@ -176,17 +192,32 @@ impl Journal {
         entries_max: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>, StorageError> {
-        let reader = lock(&self.shared.reader);
-        let database = &self.shared.database;
-        let found = read(&reader, lane, from, entries_max, bytes_max).and_then(|entries| {
-            let flaw = self.shared.find_damage(&reader, &entries, lane, from)?;
-            Ok((entries, flaw))
-        });
-        match found {
-            Ok((entries, None)) => Ok(entries),
-            Ok((_, Some(flaw))) => Err(database.record_damage(flaw)),
-            Err(error) => Err(database.classify_error("read", &error)),
+        let limits = PageLimits {
+            from,
+            entries_max,
+            bytes_max,
+        };
+        sealed::read_through(limits, &|limits| self.find_page(lane, limits))
+    }
+
+    /// Like [`Journal::read`], but takes the newest entries from memory, so it may not notice damage to them.
+    pub fn read_cached(
+        &self,
+        lane: LaneId,
+        from: Seq,
+        entries_max: usize,
+        bytes_max: usize,
+    ) -> Result<Vec<Entry>, StorageError> {
+        let head = self.head(lane);
+        if let Some(tail) = lock(&self.shared.tails).get(lane, from, head) {
+            let mut bytes = 0;
+            let fitting = tail.take(entries_max).take_while(|entry| {
+                bytes += entry.bytes.len();
+                bytes <= bytes_max || entry.seq == from
+            });
+            return Ok(fitting.cloned().collect());
         }
+        self.read(lane, from, entries_max, bytes_max)
     }
 
     /// Returns the first damage detected since the journal was opened.
@@ -210,18 +241,22 @@ impl Journal {
     /// Deletes another lane's entries after `keep`, provided that the lane's head is still `end`. Waits until
     /// the deletion is durable, and returns whether the entries were deleted.
     ///
-    /// Use this to discard a forked branch after its entries have been salvaged.
+    /// Use this to discard a forked branch after its entries have been salvaged. If `keep` is inside a segment, the
+    /// journal is cut back to the end of the previous one. Segment files are not deleted.
     pub async fn delete_branch(
         &self,
         lane: LaneId,
         keep: Head,
         end: Head,
     ) -> Result<bool, StorageError> {
-        self.writer
-            .lock()
-            .await
-            .delete_branch(lane, keep, end)
-            .await
+        let mut writer = self.writer.lock().await;
+        let is_sealed = keep.next_seq < self.base(lane)?.next_seq;
+        let keep = if is_sealed {
+            self.base_until(lane, keep.next_seq)?
+        } else {
+            keep
+        };
+        writer.delete_branch(lane, keep, end).await
     }
 
     /// Returns a receiver that is notified after each durable commit.
@@ -299,7 +334,7 @@ impl Shared {
 }
 
 /// Returns the head of a chain that ends with `entry`.
-fn head_after(entry: &Entry) -> Head {
+pub(crate) fn head_after(entry: &Entry) -> Head {
     Head {
         next_seq: entry.seq + 1,
         hash: entry.hash(),
@@ -312,10 +347,17 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
         connection.prepare("SELECT seq, bytes, signature, lane FROM entry ORDER BY lane, seq")?;
     let mut rows = select.query([])?;
     let mut before: Option<Entry> = None;
+    let bases = sealed::bases(connection)?;
     while let Some(row) = rows.next()? {
         let entry = entry_from_row(LaneId(row.get(3)?), row)?;
         let previous = before.take().filter(|previous| previous.lane == entry.lane);
-        let end = previous.as_ref().map_or(Head::default(), head_after);
+        let base = bases.get(&entry.lane).copied().unwrap_or_default();
+        let end = previous.as_ref().map_or(base, head_after);
+        // The rows of a lane's own journal can start inside a segment.
+        if previous.is_none() && entry.seq < base.next_seq {
+            before = Some(entry);
+            continue;
+        }
         let follows = entry
             .store_id()
             .and_then(|store| entry.check_follows(store, &end));
@@ -388,11 +430,12 @@ impl Writer {
         }
         // Update the writer's heads before awaiting, because the entries are already in the file and this
         // future may be canceled.
-        self.heads.clone_from(&heads);
+        let before = std::mem::replace(&mut self.heads, heads.clone());
         self.shared.database.wait_for_flush().await;
+        let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
+        lock(&self.shared.tails).extend(&before, entries, &heads);
         *lock(&self.shared.heads) = heads;
         self.shared.commits.send_modify(|commits| *commits += 1);
-        let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
         let shared = &self.shared;
         self.checkpointer
             .record_commit(bytes, &shared.database, &self.connection);
@@ -426,12 +469,15 @@ impl Writer {
 
     fn stage_contiguous(&self, group: &mut Group, entries: Vec<Entry>) -> NextSeqs {
         let mut wanted = BTreeMap::new();
-        for entry in entries {
+        for mut entry in entries {
             let lane = entry.lane;
             let next = group.heads.get(&lane).copied().unwrap_or_default().next_seq;
             if entry.seq == next {
                 match self.check_entry(group, &entry) {
                     Ok(head) => {
+                        entry
+                            .signature
+                            .take_if(|_| failpoints::is("signature-not-stored"));
                         group.heads.insert(lane, head);
                         group.entries.push(entry);
                     }
@@ -472,6 +518,10 @@ impl Writer {
                     "DELETE FROM entry WHERE lane = ?1 AND seq >= ?2",
                     params![&lane.0[..], keep.next_seq],
                 )
+                .and_then(|_| {
+                    let unlist = "DELETE FROM segment WHERE lane = ?1 AND next_seq > ?2";
+                    connection.execute(unlist, params![lane.0, keep.next_seq])
+                })
                 .map_err(|error| database.commit_error(&error))
         });
         if let Err(error) = forgotten {
@@ -492,7 +542,6 @@ impl Writer {
             )?;
             entries.iter().try_for_each(|entry| {
                 let signature = entry.signature.map(with_checksum);
-                let signature = signature.filter(|_| !failpoints::is("signature-not-stored"));
                 let row = params![&entry.lane.0[..], entry.seq, &entry.bytes, signature];
                 insert.execute(row).map(|_| ())
             })
@@ -509,7 +558,7 @@ pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
         connection.prepare("SELECT lane FROM entry WHERE lane > ?1 ORDER BY lane LIMIT 1")?;
     let mut last = connection
         .prepare("SELECT seq, bytes, NULL FROM entry WHERE lane = ?1 ORDER BY seq DESC LIMIT 1")?;
-    let mut heads = BTreeMap::new();
+    let mut heads = sealed::bases(connection)?;
     let mut after: Vec<u8> = Vec::new();
     while let Some(lane) = next_lane
         .query_row([&after], |row| row.get::<_, [u8; 16]>(0))

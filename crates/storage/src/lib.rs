@@ -10,6 +10,7 @@
 //!
 //! This crate does not interpret entries or state rows, depend on consensus types, or use the network.
 
+mod checked_files;
 mod checksums;
 mod customers;
 mod database;
@@ -17,27 +18,36 @@ mod error;
 mod file_disk;
 mod gaps;
 mod journal;
+mod journal_tails;
 mod offline;
 mod raft_log;
 mod reserve;
+mod scrub;
+mod segments;
 mod snapshot;
 mod state;
 mod write_retry;
 
+pub use checked_files::{read_checked, read_checked_offline, remove_checked, write_checked};
 pub use customers::{CUSTOMER_BUCKETS, CustomerDb};
 pub use database::{
     DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability,
-    open as open_database, skip_verification, transact,
+    is_suspect, open as open_database, request_check, request_quarantine, skip_verification,
+    transact,
 };
 pub use error::{QuarantinedFile, StorageError};
 pub use file_disk::FileDisk;
+pub use journal::salvage::{JOURNAL_REBUILD_FILE, JournalRemains};
+pub use journal::sealed::SegmentPresence;
 pub use journal::{Journal, sign_stored_journal};
 pub use offline::{OfflineJournal, OfflineState, ReadOnly as ReadOnlyDatabase, check_databases};
 pub use raft_log::{RaftLogDb, RaftWrite};
 pub use reserve::{borrow_reserve, fill_reserve, is_disk_full};
+pub use scrub::{PageScrub, note_repair, open_checked, take_repair_note};
+pub use segments::{SEGMENTS_FOLDER, Segment, SegmentId, Segments};
 pub use snapshot::{
-    IncomingSnapshot, RowKey, SNAPSHOT_CHUNK_BYTES, SnapshotChunk, SnapshotFile, SnapshotRows,
-    SnapshotSeal, Snapshots,
+    IncomingSnapshot, RowKey, SLOTS as SNAPSHOT_FILES, SNAPSHOT_CHUNK_BYTES, SnapshotChunk,
+    SnapshotFile, SnapshotRows, SnapshotSeal, Snapshots,
 };
 pub use state::{StateDb, StateReader, StateTransaction, StateWriter};
 pub use write_retry::WriteRetry;

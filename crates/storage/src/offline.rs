@@ -4,18 +4,20 @@
 //! running. Each database is read as a consistent snapshot.
 
 use std::collections::BTreeMap;
-use std::path::Path;
+use std::io::ErrorKind;
+use std::path::{Path, PathBuf};
 
 use ledger::{Entry, Head, Row, Seq, Table, TableError, Tables};
 use model::LaneId;
 use providers::SqliteLocation;
 use rusqlite::{Connection, OpenFlags};
 
-use crate::StorageError;
-use crate::database::{DatabaseKind, connect, is_damage};
+use crate::database::{DatabaseKind, is_damage};
+use crate::journal::sealed::{self, PageLimits, PageSource, SegmentCache};
 use crate::journal::{self, JOURNAL};
 use crate::raft_log::RAFT_LOG;
 use crate::state::{self, NeighborCheck, STATE};
+use crate::{SEGMENTS_FOLDER, Segment, SegmentId, SegmentPresence, StorageError};
 
 /// Checks every page and every row checksum in a lane's databases. Returns each file's name with its result.
 pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError>)> {
@@ -37,20 +39,40 @@ pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError
 }
 
 /// A lane's journal, opened for reading.
-pub struct OfflineJournal(ReadOnly);
+pub struct OfflineJournal {
+    database: ReadOnly,
+    segments: PathBuf,
+    cache: SegmentCache,
+}
 
 impl OfflineJournal {
     /// Opens a consistent snapshot of the journal in a lane's data directory.
     pub fn open(dir: &Path) -> Result<OfflineJournal, StorageError> {
-        ReadOnly::open(dir, &JOURNAL).map(OfflineJournal)
+        Ok(OfflineJournal {
+            database: ReadOnly::open(dir, &JOURNAL)?,
+            segments: dir.join(SEGMENTS_FOLDER),
+            cache: SegmentCache::default(),
+        })
+    }
+
+    fn query<T>(
+        &self,
+        query: impl FnOnce(&Connection) -> rusqlite::Result<T>,
+    ) -> Result<T, StorageError> {
+        query(&self.database.connection).map_err(|error| self.database.classify_error(&error))
     }
 
     /// Returns the head of every chain.
     pub fn heads(&self) -> Result<BTreeMap<LaneId, Head>, StorageError> {
-        journal::heads(&self.0.connection).map_err(|error| self.0.classify_error(&error))
+        self.query(journal::heads)
     }
 
-    /// Reads a lane's entries like `Journal::read`, but without verifying them, so the result may have gaps.
+    /// Returns the end of the sealed part of a lane's journal.
+    pub fn base(&self, lane: LaneId) -> Result<Head, StorageError> {
+        self.query(|connection| sealed::base_until(connection, lane, Seq::MAX))
+    }
+
+    /// Reads a lane's entries like `Journal::read`, but verifies only sealed ones, so the result may have gaps.
     pub fn read(
         &self,
         lane: LaneId,
@@ -58,8 +80,64 @@ impl OfflineJournal {
         entries_max: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>, StorageError> {
-        journal::read(&self.0.connection, lane, from, entries_max, bytes_max)
-            .map_err(|error| self.0.classify_error(&error))
+        let limits = PageLimits {
+            from,
+            entries_max,
+            bytes_max,
+        };
+        sealed::read_through(limits, &|left| {
+            if let Some(id) =
+                self.query(|connection| sealed::locate_pruned(connection, lane, left.from))?
+            {
+                return self
+                    .cache
+                    .get_or_load(&id, || self.read_segment_file(&id))
+                    .map(PageSource::Sealed);
+            }
+            let rows = self.query(|connection| {
+                journal::read(
+                    connection,
+                    lane,
+                    left.from,
+                    left.entries_max,
+                    left.bytes_max,
+                )
+            });
+            rows.map(PageSource::Rows)
+        })
+    }
+
+    /// Reads and verifies a segment's file.
+    pub fn read_segment_file(&self, id: &SegmentId) -> Result<Segment, StorageError> {
+        match std::fs::read(self.segments.join(id.file())) {
+            Ok(file) => Ok(Segment::from_file(*id, &file)?.0),
+            Err(error) if error.kind() == ErrorKind::NotFound => {
+                Err(StorageError::SegmentMissing(*id))
+            }
+            Err(error) => Err(id.unusable(error)),
+        }
+    }
+
+    /// Returns a segment like `Journal::segment`.
+    pub fn segment(&self, id: &SegmentId) -> Result<Option<Segment>, StorageError> {
+        let entries = match self.read_segment_file(id) {
+            Err(StorageError::SegmentMissing(_)) => {
+                self.read(id.lane, id.first_seq, id.entry_count(), usize::MAX)
+            }
+            stored => return stored.map(Some),
+        };
+        match entries {
+            Ok(entries) if !entries.is_empty() => {
+                sealed::repack(entries[0].store_id()?, id, entries)
+            }
+            Ok(_) | Err(StorageError::SegmentMissing(_)) => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Lists the segments that have this presence, by lane and position.
+    pub fn list_segments(&self, presence: SegmentPresence) -> Result<Vec<SegmentId>, StorageError> {
+        self.query(|connection| sealed::list(connection, presence, None, usize::MAX))
     }
 }
 
@@ -99,7 +177,7 @@ impl ReadOnly {
         };
         let file = location.path.display().to_string();
         let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
-        let opened = connect(&location, flags).and_then(|connection| {
+        let opened = kind.connect(&location, flags).and_then(|connection| {
             let header = |name| connection.pragma_query_value(None, name, |row| row.get(0));
             let ids: (i64, i64) = (header("application_id")?, header("user_version")?);
             // A transaction takes its snapshot at the first read, so read something immediately.

@@ -41,6 +41,7 @@ pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
         ) WITHOUT ROWID",
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 0,
+    has_page_checksums: true,
     cache_kib: 2048,
     verify: find_corrupted_row,
 };

@@ -26,7 +26,7 @@ use crate::{StateReader, StorageError};
 
 /// The snapshot files. Up to four can exist at once: the newest, an older one that is still being sent, one
 /// being built and one being received.
-const SLOTS: [&str; 4] = [
+pub const SLOTS: [&str; 4] = [
     "snapshot-0.db",
     "snapshot-1.db",
     "snapshot-2.db",
@@ -231,6 +231,51 @@ impl Snapshots {
         if newest <= Some(file.seal.applied_index) {
             *current = Some(file.clone());
         }
+        Ok(())
+    }
+
+    /// Checks the next pages of the current snapshot, and builds a new snapshot if it is damaged.
+    pub fn scrub(
+        &self,
+        progress: &mut crate::PageScrub,
+        state: &StateReader,
+    ) -> Result<(), StorageError> {
+        let Some(file) = self.current() else {
+            return Ok(());
+        };
+        match progress.step(&*self.0.disk, file.slot.file) {
+            Err(StorageError::Damaged { .. })
+                if state.applied_index()? >= file.seal.applied_index =>
+            {
+                self.build(state)?;
+                self.quarantine(&file)
+            }
+            result => result,
+        }
+    }
+
+    /// Reads the whole current snapshot. If it is damaged, there is no current snapshot afterward.
+    pub fn quarantine_if_damaged(&self) -> Result<(), StorageError> {
+        let Some(file) = self.current() else {
+            return Ok(());
+        };
+        match compute_seal(&file.connect()?) {
+            Ok(seal) if seal == file.seal => Ok(()),
+            Err(error) if !is_damage(&error) => Err(file.slot.bad_snapshot_error(error)),
+            _ => {
+                *lock(&self.0.current) = None;
+                self.quarantine(&file)
+            }
+        }
+    }
+
+    fn quarantine(&self, file: &SnapshotFile) -> Result<(), StorageError> {
+        self.0.disk.quarantine(file.slot.file)?;
+        crate::note_repair(
+            &*self.0.disk,
+            file.slot.file,
+            "was damaged, and was replaced",
+        );
         Ok(())
     }
 

@@ -21,13 +21,10 @@ use crate::database::{
 };
 use crate::gaps::Gaps;
 use crate::journal::lock;
-use crate::{QuarantinedFile, RowKey, SnapshotFile, StorageError};
+use crate::{QuarantinedFile, SnapshotFile, StorageError};
 
 /// The maximum number of idle read connections. More are opened as needed for concurrent reads.
 const IDLE_READERS_MAX: usize = 4;
-
-/// The number of rows verified per scrub step. It must be at least 2 for the scrub to make progress.
-const SCRUB_ROWS_MAX: usize = 384;
 
 /// The table number for rows that do not belong to the ledger. No [`Table`] uses it.
 pub(crate) const PRIVATE_TABLE: u8 = 0;
@@ -44,6 +41,7 @@ pub(crate) const STATE: DatabaseKind = DatabaseKind {
     ) WITHOUT ROWID",
     durability: Durability::AtCheckpoint,
     auto_checkpoint_pages: 2000,
+    has_page_checksums: true,
     cache_kib: 16 * 1024,
     verify: find_corrupted_row,
 };
@@ -474,40 +472,6 @@ fn out_of_order_error(table: u8) -> rusqlite::Error {
     checksums::corruption_error(format!("its table {table} is out of order"))
 }
 
-/// Verifies the checksums and order of up to `rows_max` rows, starting at `position`. Returns the position at
-/// which to continue, or `None` after the last row.
-///
-/// Consecutive calls overlap by one row, so that a corrupted key cannot make the search skip a row between
-/// them.
-fn scrub(
-    connection: &Connection,
-    position: Option<&RowKey>,
-    rows_max: usize,
-) -> rusqlite::Result<Option<RowKey>> {
-    let begin = match position {
-        Some((table, key)) => ScanStart::At(*table, key),
-        None => ScanStart::At(0, &[]),
-    };
-    let mut last: Option<RowKey> = None;
-    let mut left = rows_max;
-    let visit = |table: u8, key: &[u8], _: &[u8]| {
-        if last
-            .as_ref()
-            .is_some_and(|(t, k)| (*t, k.as_slice()) >= (table, key))
-        {
-            return Err(out_of_order_error(table));
-        }
-        last = Some((table, key.to_vec()));
-        left -= 1;
-        Ok(match left {
-            0 => ControlFlow::Break(()),
-            _ => ControlFlow::Continue(()),
-        })
-    };
-    walk(connection, begin, visit)?;
-    Ok(last.filter(|_| left == 0))
-}
-
 /// Passes each row after `after` to `visit`, until `visit` breaks.
 pub(crate) fn for_each_row<E: From<rusqlite::Error>>(
     connection: &Connection,
@@ -589,23 +553,6 @@ impl StateReader {
     /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         self.with_view(|view| view.applied_index())
-    }
-
-    /// Checks the next batch of rows for corruption, starting at `position`, or at the first row if it is
-    /// `None`. Returns the position at which to continue, or `None` when all rows have been checked.
-    ///
-    /// After the last row, SQLite also checks the page structure, because a corrupted page can hide rows
-    /// while all visible rows are valid. Any corruption is recorded so that the next start checks the whole
-    /// file.
-    pub fn scrub(&self, position: Option<&RowKey>) -> Result<Option<RowKey>, StorageError> {
-        let next = self.with_view(|view| {
-            scrub(view.connection, position, SCRUB_ROWS_MAX)
-                .map_err(|error| view.failed("check", &error))
-        })?;
-        if next.is_none() {
-            self.0.database.check_pages()?;
-        }
-        Ok(next)
     }
 
     /// Returns the first damage detected since the state was opened.

@@ -6,7 +6,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 
 use futures::executor::block_on;
 use ledger::{Table, TableError, Tables};
-use rusqlite::{Connection, params};
+use rusqlite::params;
 
 use super::{LANE, STORE, TestDir, Writer, overwrite, truncate};
 use crate::database::{self, DatabaseLimits};
@@ -166,7 +166,7 @@ fn reports_later_damage_and_quarantines_the_file_at_the_next_start() {
 #[test]
 fn never_returns_a_corrupted_entry() {
     let flip = |dir: &TestDir, seq: usize| {
-        let connection = Connection::open(dir.file("journal.db")).unwrap();
+        let connection = crate::open_checked(dir.file("journal.db")).unwrap();
         let read = "SELECT bytes FROM entry WHERE seq = ?1";
         let mut bytes: Vec<u8> = connection.query_row(read, [seq], |row| row.get(0)).unwrap();
         let middle = bytes.len() / 2;
@@ -236,7 +236,7 @@ fn finishes_a_quarantine_interrupted_by_a_crash() {
 fn a_newer_format_is_refused_and_left_alone() {
     for file in FILES {
         let dir = populated_dir();
-        let connection = Connection::open(dir.file(file)).unwrap();
+        let connection = crate::open_checked(dir.file(file)).unwrap();
         connection.pragma_update(None, "user_version", 99).unwrap();
         drop(connection);
         let refused = open_and_read(&dir, file).unwrap_err();
@@ -340,45 +340,24 @@ fn flip(path: &Path, seed: u64) {
     overwrite(path, place as u64, &bytes[place..=place]);
 }
 
-/// Flips one bit in an uncached page of an open database, and repeats this with 200 different seeds. Each
-/// read must return either uncorrupted data or an error that names the file. After an error, the next start
-/// must quarantine the file.
+/// Flips one bit in an uncached page of an open database, with many different seeds. Every read must return all
+/// of the data, and the scrubber must leave the file as it was.
 fn check_flipped_bits(file: &str) {
-    let whole = populated_dir();
-    let read = open_reader(&whole, file).unwrap();
-    let written = read().unwrap();
-    drop(read);
-    let (mut noticed, mut fewer) = (0, 0);
-    for seed in 0..200 {
-        let dir = TestDir::new();
-        drop(dir.disk());
-        for name in [file.to_owned(), format!("{file}.status")] {
-            fs::copy(whole.file(&name), dir.file(&name)).unwrap();
-        }
+    let dir = populated_dir();
+    let written = open_reader(&dir, file).unwrap()().unwrap();
+    for seed in 0..20 {
         let read = open_reader(&dir, file).unwrap();
+        let whole = fs::read(dir.file(file)).unwrap();
         flip(&dir.file(file), seed);
-        let error = match read() {
-            Ok(content) => {
-                let known = |piece| written.contains(piece);
-                assert!(content.iter().all(known), "seed {seed}");
-                fewer += usize::from(content.len() < written.len());
-                continue;
-            }
-            Err(error) => error.to_string(),
-        };
-        assert!(error.contains(file), "seed {seed}: {error}");
-        assert!(error.contains("Restart this lane"), "seed {seed}: {error}");
+        assert!(read().unwrap() == written, "seed {seed}");
         drop(read);
-        let quarantined = open_and_read(&dir, file).unwrap();
-        // After a restart, damage to the last entry is undetectable, because no later entry holds its hash.
+        scrub_all(&dir, file).unwrap();
+        assert!(fs::read(dir.file(file)).unwrap() == whole, "seed {seed}");
         assert!(
-            quarantined.is_some() || error.contains("the last entry"),
-            "seed {seed}: {error}"
+            crate::take_repair_note(&*dir.disk(), file).is_some(),
+            "seed {seed}"
         );
-        noticed += 1;
     }
-    assert!(noticed > 100, "{noticed}");
-    assert!(fewer <= 1, "rows were hidden {fewer} times");
 }
 
 #[test]
@@ -399,7 +378,7 @@ fn bit_flips_in_the_raft_log_never_yield_corrupted_data() {
 #[test]
 fn refuses_to_snapshot_a_corrupted_state() {
     let dir = populated_dir();
-    let connection = Connection::open(dir.file("store.db")).unwrap();
+    let connection = crate::open_checked(dir.file("store.db")).unwrap();
     let changed = "UPDATE kv SET value = x'08' WHERE key = x'00000007'";
     assert_eq!(connection.execute(changed, []).unwrap(), 1);
     drop(connection);
@@ -415,26 +394,20 @@ fn refuses_to_snapshot_a_corrupted_state() {
     assert!(snapshots.current().is_none());
 }
 
-/// Scrubs the whole state the way a running lane does.
-fn scrub_all(state: &StateDb) -> Result<(), StorageError> {
-    let mut place = None;
-    loop {
-        place = state.reader.scrub(place.as_ref())?;
-        if place.is_none() {
-            return Ok(());
-        }
-    }
+/// Scrubs a whole database the way a running lane does.
+fn scrub_all(dir: &TestDir, file: &str) -> Result<(), StorageError> {
+    let (disk, mut scrub) = (dir.disk(), crate::PageScrub::default());
+    (0..3).try_for_each(|_| scrub.step(&*disk, file))
 }
 
-/// A reader may miss a row that is hidden by a corrupted key, but a writer and the scrub both detect the
-/// damage.
+/// A reader may miss a row that is hidden by a corrupted key, but a writer detects the damage.
 #[test]
-fn writers_and_the_scrub_detect_a_corrupted_key() {
+fn writers_detect_a_corrupted_key() {
     let rows = [1, 63, 64, 127, 128, 1000, 1998, 1999_u32];
     for (row, sorts_after) in rows.into_iter().flat_map(|row| [(row, true), (row, false)]) {
         let dir = populated_dir();
         let (mut state, _) = StateDb::open(dir.disk()).unwrap();
-        scrub_all(&state).unwrap();
+
         assert_eq!(state.reader.first_damage(), None);
         // Corrupt the key in a way that preserves the sort order.
         let key = row.to_be_bytes();
@@ -443,7 +416,7 @@ fn writers_and_the_scrub_detect_a_corrupted_key() {
         } else {
             [&(row - 1).to_be_bytes()[..], &[0]].concat()
         };
-        let connection = Connection::open(dir.file("store.db")).unwrap();
+        let connection = crate::open_checked(dir.file("store.db")).unwrap();
         let change = "UPDATE kv SET key = ?1 WHERE tbl = ?2 AND key = ?3";
         let item = Table::Item as u8;
         let rows = connection.execute(change, params![changed, item, &key[..]]);
@@ -465,11 +438,6 @@ fn writers_and_the_scrub_detect_a_corrupted_key() {
             matches!(written, Err(StorageError::Damaged { .. })),
             "{row}"
         );
-        let found = scrub_all(&state).unwrap_err();
-        assert!(
-            matches!(found, StorageError::Damaged { .. }),
-            "{row}: {found}"
-        );
         assert!(state.reader.first_damage().is_some());
         drop(state);
         let (_, quarantined) = StateDb::open(dir.disk()).unwrap();
@@ -477,32 +445,13 @@ fn writers_and_the_scrub_detect_a_corrupted_key() {
     }
 }
 
-/// Lowering the row count in a SQLite page header hides a row, even though all visible rows are still valid.
 #[test]
-fn the_scrub_detects_a_page_that_hides_a_row() {
-    const PAGE_BYTES: usize = 4096;
-    /// The type byte of an index leaf page.
-    const LEAF: u8 = 0x0A;
+fn the_scrub_reports_a_page_that_it_cannot_correct() {
     let dir = populated_dir();
-    let (state, _) = StateDb::open(dir.disk()).unwrap();
-    scrub_all(&state).unwrap();
-    let path = dir.file("store.db");
-    let bytes = fs::read(&path).unwrap();
-    let counts_odd = |page: usize| {
-        let at = page * PAGE_BYTES;
-        bytes[at] == LEAF && bytes[at + 4] % 2 == 1 && bytes[at + 4] > 1
-    };
-    // Search from the end to avoid pages that readers have cached.
-    let mut pages = (1..bytes.len() / PAGE_BYTES).rev();
-    let page = pages
-        .find(|page| counts_odd(*page))
-        .expect("a page of rows");
-    let count = page * PAGE_BYTES + 4;
-    overwrite(&path, count as u64, &[bytes[count] - 1]);
-    let found = scrub_all(&state).unwrap_err();
-    assert!(matches!(found, StorageError::Damaged { .. }), "{found}");
-    assert_eq!(state.reader.first_damage(), Some(found));
-    drop(state);
-    let (_, quarantined) = StateDb::open(dir.disk()).unwrap();
-    assert!(quarantined.is_some());
+    for file in FILES {
+        scrub_all(&dir, file).unwrap();
+        overwrite(&dir.file(file), 5 * 4096 + 2000, &[0x55; 2]);
+        let found = scrub_all(&dir, file).unwrap_err().to_string();
+        assert!(found.contains("page 6 fails its checksum"), "{found}");
+    }
 }

@@ -238,7 +238,7 @@ fn signatures_are_kept_and_a_corrupted_one_is_damage() {
         [read[0].signature, read[1].signature],
         [None, entries[1].signature]
     );
-    let connection = rusqlite::Connection::open(dir.file("journal.db")).unwrap();
+    let connection = crate::open_checked(dir.file("journal.db")).unwrap();
     let corrupt = "UPDATE entry SET signature = zeroblob(68) WHERE seq = 2";
     connection.execute(corrupt, []).unwrap();
     let error = journal.read(PEER, 1, 2, usize::MAX).unwrap_err();

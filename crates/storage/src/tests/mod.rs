@@ -14,6 +14,7 @@ use crate::FileDisk;
 mod damage;
 mod journal;
 mod raft_log;
+mod segments;
 mod state;
 
 const STORE: StoreId = StoreId([1; 16]);

@@ -268,7 +268,7 @@ fn rejects_a_snapshot_that_does_not_match_its_seal() {
     assert!(incoming.append(&chunk.bytes[1..]).is_err());
     drop(incoming);
 
-    // Flips a byte of a value in the sealed file.
+    // Changes two bytes of a value in the sealed file, which is more than its checksum can correct.
     let bytes = std::fs::read(snapshot.path()).unwrap();
     let middle = bytes.len() / 2;
     let needle = 5_u64.to_be_bytes();
@@ -277,7 +277,7 @@ fn rejects_a_snapshot_that_does_not_match_its_seal() {
             .windows(8)
             .position(|w| w == needle)
             .unwrap();
-    overwrite(snapshot.path(), at as u64 + 7, &[6]);
+    overwrite(snapshot.path(), at as u64 + 6, &[6, 6]);
     let refused = state.writer.replace_with(&snapshot).unwrap_err();
     assert!(
         matches!(refused, StorageError::BadSnapshot { .. }),
