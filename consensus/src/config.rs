@@ -32,10 +32,12 @@ pub struct LogLimits {
 }
 
 impl Default for LogLimits {
+    /// A ten-line sale adds one or two entries and about 10 kB. The log therefore stays below about 50 MB, and
+    /// the state is copied once per 2,000 to 4,000 sales.
     fn default() -> LogLimits {
         LogLimits {
-            snapshot_after_entries: 20_000,
-            entries_retained: 10_000,
+            snapshot_after_entries: 4_000,
+            entries_retained: 1_000,
         }
     }
 }
@@ -96,7 +98,8 @@ impl ConsensusConfig {
 /// A node's timeouts and intervals.
 ///
 /// A follower starts an election when it stops hearing from the leader. It first waits for `election_max`,
-/// and then for a random time between `election_min` and `election_max`.
+/// and then for a random time between `election_min` and `election_max`. It skips the second wait if the
+/// leader has been punctual for the last minute.
 #[derive(Clone, Debug)]
 pub struct Timing {
     pub heartbeat: Duration,
@@ -122,8 +125,8 @@ pub struct Timing {
 }
 
 impl Default for Timing {
-    /// With these defaults, a new leader is elected within 0.7 s of the old leader's last message. No node
-    /// starts an election until it has missed three consecutive heartbeats.
+    /// With these defaults, a new leader is elected within 0.4 s of the old leader's last message, or within
+    /// 0.7 s if heartbeats have recently been late.
     ///
     /// More frequent heartbeats would not be safer. They share one stream, so a late heartbeat delays all
     /// later heartbeats. They would also cost CPU time, because heartbeats and openraft's ticks (five per

@@ -15,6 +15,7 @@ use ledger::Epoch;
 use storage::StateDb;
 
 use crate::codec::decode;
+use crate::node::lost_log::LogCondition;
 use crate::snapshots::MEMBERSHIP_KEY;
 use crate::types::StoredMembership;
 use crate::{ConsensusError, NodeId};
@@ -27,11 +28,17 @@ pub struct GateState {
     pub newest: Epoch,
     /// Whether the lane has allowed elections. See [`crate::ConsensusConfig::defer_elections`].
     pub is_allowed: bool,
+    pub log: LogCondition,
 }
 
 impl ElectionGate {
-    pub fn new(newest: Epoch, is_allowed: bool) -> ElectionGate {
-        ElectionGate(Mutex::new(GateState { newest, is_allowed }))
+    /// `position` is the highest term or log index on this node's disk.
+    pub fn new(config: &crate::ConsensusConfig, position: u64, log: LogCondition) -> ElectionGate {
+        ElectionGate(Mutex::new(GateState {
+            newest: config.newest_epoch.max(Epoch::of(position)),
+            is_allowed: !config.defer_elections,
+            log,
+        }))
     }
 
     pub fn lock(&self) -> MutexGuard<'_, GateState> {
@@ -47,7 +54,9 @@ impl ElectionGate {
 impl GateState {
     pub fn may_elect(&self, applied: u64) -> bool {
         let is_current = Epoch::of(applied) >= self.newest;
-        self.is_allowed && (is_current || failpoints::is("stale-log-starts-elections"))
+        self.is_allowed
+            && self.log == LogCondition::Intact
+            && (is_current || failpoints::is("stale-log-starts-elections"))
     }
 }
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 use providers::SharedClock;
 
 use crate::epochs::ElectionGate;
+use crate::failure_detector::FailureDetector;
 
 /// How long a node may trail the leader's reported commit index before it counts as behind. This is longer
 /// than it takes to resend a lost append.
@@ -24,6 +25,7 @@ struct ReportedCommit {
 pub struct Liveness {
     clock: SharedClock,
     pub gate: ElectionGate,
+    pub detector: FailureDetector,
     /// Whether this node is the leader and has recently heard from a quorum.
     leads_quorum: AtomicBool,
     /// When this node last heard from a leader that had a quorum. The stored time is offset by 1 ms so that
@@ -41,6 +43,7 @@ impl Liveness {
         Liveness {
             clock,
             gate,
+            detector: FailureDetector::default(),
             leads_quorum: AtomicBool::new(false),
             leader_heard_ms: AtomicU64::new(0),
             applied: AtomicU64::new(0),
@@ -141,7 +144,9 @@ mod tests {
             (99_000, None, 12, false),
         ];
         let clock = Arc::new(ManualClock::default());
-        let liveness = Liveness::new(clock.clone(), ElectionGate::new(ledger::Epoch::FIRST, true));
+        let config = crate::ConsensusConfig::new("store".into(), 1);
+        let gate = ElectionGate::new(&config, 0, crate::node::lost_log::LogCondition::Intact);
+        let liveness = Liveness::new(clock.clone(), gate);
         for &(at_ms, reported, applied, expected) in steps {
             clock.0.store(at_ms, Ordering::Relaxed);
             if let Some(committed) = reported {

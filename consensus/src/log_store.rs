@@ -153,9 +153,9 @@ impl LogStore {
         self.db.damage_record()
     }
 
-    /// Whether any entries have been purged. If so, the state cannot be rebuilt from the log alone.
-    pub fn has_purged_entries(&self) -> bool {
-        self.log().purged.is_some()
+    /// Returns the index of the last entry that was purged.
+    pub fn purged_index(&self) -> Option<u64> {
+        self.log().purged.map(|purged| purged.index())
     }
 
     fn log(&self) -> MutexGuard<'_, Log> {

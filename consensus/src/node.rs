@@ -1,5 +1,7 @@
 //! A node in the Raft group.
 
+pub mod lost_log;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError, Weak};
@@ -21,18 +23,16 @@ use tokio::sync::watch;
 use crate::autopilot_task::{Control, silent_for};
 use crate::codec::{decode, encode};
 use crate::epochs::{ElectionGate, GateState};
+use crate::failure_detector::EarlyElections;
 use crate::liveness::Liveness;
-use crate::log_store::LogStore;
 use crate::network::ConnectionFactory;
 use crate::rpc::{RaftRequest, RaftResponse, Request};
-use crate::snapshots::{APPLIED_KEY, SnapshotActor, to_openraft_snapshot};
+use crate::snapshots::{SnapshotActor, to_openraft_snapshot};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
 use crate::types::{LogId, Payload, StoredMembership, Types, Vote};
 use crate::{Applier, ConsensusConfig, Member, NodeId, Timing, Transport, autopilot_task};
 
-/// A marker file recording that the Raft log was lost and this node must never participate again.
-const LOST_FILE: &str = "raft.lost";
 /// The delay before retrying a membership change while another is in progress.
 const CHANGE_RETRY_DELAY: Duration = Duration::from_millis(50);
 /// How often to poll for a successor when transferring leadership.
@@ -42,12 +42,6 @@ const SUCCESSOR_POLL_INTERVAL: Duration = Duration::from_millis(10);
 pub enum ConsensusError {
     #[error(transparent)]
     Storage(#[from] StorageError),
-    /// A node that lost its log and vote could vote twice in one term, so it never restarts. Its lane must
-    /// rejoin the store as a new lane.
-    #[error("its Raft log and vote were lost ({reason})")]
-    LogLost { reason: String },
-    #[error("its replica of the store was lost and cannot be rebuilt from its log or a snapshot")]
-    StateLost,
     #[error("invalid consensus configuration: {reason}")]
     Config { reason: String },
     #[error("this lane already belongs to a store")]
@@ -103,6 +97,8 @@ pub struct Consensus {
 }
 
 struct Inner {
+    disk: SharedDisk,
+    damage_detector: DamageRecord,
     raft: RaftNode,
     group: String,
     me: NodeId,
@@ -114,12 +110,25 @@ struct Inner {
     status: watch::Receiver<RaftStatus>,
     applied: watch::Receiver<u64>,
     free_space: WriteRetry,
-    damage_detector: DamageRecord,
+
     stop: watch::Sender<()>,
     is_stopped: AtomicBool,
 }
 
 impl Inner {
+    /// Spawns the tasks that replace a failed leader and choose the voters.
+    fn spawn_supervisors(&self, stopping: watch::Receiver<()>) {
+        let elections = EarlyElections {
+            raft: self.raft.clone(),
+            timing: self.timing.clone(),
+            clock: self.clock.clone(),
+            liveness: self.liveness.clone(),
+            status: self.status.clone(),
+        };
+        Types::spawn(elections.run(stopping.clone()));
+        Types::spawn(self.autopilot().run(stopping));
+    }
+
     fn autopilot(&self) -> autopilot_task::Autopilot {
         autopilot_task::Autopilot {
             raft: self.raft.clone(),
@@ -181,9 +190,8 @@ impl Consensus {
         let openraft_config = config.to_openraft()?;
         let snapshots = Snapshots::open(disk.clone())?;
         let free_space = WriteRetry::new(clock.clone());
-        let mut log = open_log(&disk, &free_space, &state, &snapshots)?;
-        let newest = config.newest_epoch.max(Epoch::of(log.term()));
-        let gate = ElectionGate::new(newest, !config.defer_elections);
+        let (mut log, condition) = lost_log::open_log(&disk, &free_space, &state, &snapshots)?;
+
         let damage_detector = log.damage_detector();
         let StateDb { writer, reader } = state;
         let snapshot_actor =
@@ -197,6 +205,7 @@ impl Consensus {
             free_space.clone(),
         )?;
         crate::replay::replay_committed(config.me, &mut log, &mut machine, &free_space).await;
+        let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()), condition);
         let liveness = Arc::new(Liveness::new(clock.clone(), gate));
         let (group, me, timing) = (config.group, config.me, config.timing);
         let connections = ConnectionFactory {
@@ -224,12 +233,13 @@ impl Consensus {
             status,
             applied,
             free_space,
+            disk,
             damage_detector,
             stop,
             is_stopped: AtomicBool::new(false),
         };
         inner.update_gate(|_| ());
-        Types::spawn(inner.autopilot().run(stopping));
+        inner.spawn_supervisors(stopping);
         let inner = Arc::new(inner);
         let (weak, waiting) = (Arc::downgrade(&inner), inner.free_space.waiting());
         Types::spawn(step_down_while_disk_is_full(weak, waiting));
@@ -239,6 +249,10 @@ impl Consensus {
     /// Creates a group whose only voter is this node.
     pub fn create_group(&self, me: Member) -> BoxFuture<'_, Result<(), ConsensusError>> {
         Box::pin(async move {
+            if self.has_lost_log() && *self.inner.applied.borrow() == 0 {
+                self.inner.update_gate(|gate| gate.newest = Epoch::FIRST);
+                self.inner.finish_recovery()?;
+            }
             let members = BTreeMap::from([(self.inner.me, me)]);
             match self.inner.raft.initialize(members).await {
                 Ok(()) => Ok(()),
@@ -317,6 +331,7 @@ impl Consensus {
             let vote = Vote::new_committed(epoch.base(), 0);
             let installed = inner.raft.install_full_snapshot(vote, snapshot).await;
             installed.map_err(stopped)?;
+            inner.finish_recovery()?;
             self.enable_elections();
             Ok(())
         })
@@ -474,7 +489,10 @@ impl Consensus {
         if request.group != inner.group {
             return RaftResponse::Refused("this node belongs to a different store".to_owned());
         }
-        if request.to != inner.me {
+        if !inner.log_condition().allows(&request.ask) {
+            return refused("this node has lost its log");
+        }
+        if request.to != inner.me && !matches!(request.ask, RaftRequest::Readmit(_)) {
             return RaftResponse::Refused(format!("this is node {}", inner.me));
         }
         let position = request.ask.position();
@@ -482,8 +500,12 @@ impl Consensus {
             return RaftResponse::Refused("the store has started a newer epoch".to_owned());
         }
         inner.observe_epoch(Epoch::of(position));
+        if matches!(request.ask, RaftRequest::Vote(_)) {
+            inner.liveness.detector.record_candidate();
+        }
         let leads_quorum = request.leads_quorum;
         let response = match request.ask {
+            RaftRequest::Readmit(_) => Ok(Box::pin(self.readmit(request.from)).await),
             RaftRequest::Append(append) => inner.append(append, leads_quorum).await,
             RaftRequest::Vote(vote) => inner
                 .raft
@@ -619,7 +641,12 @@ impl Inner {
         leads_quorum: bool,
     ) -> Result<RaftResponse, RaftResponse> {
         let committed = crate::status::index_or_zero(append.leader_commit.as_ref());
+        let leader = (append.vote.leader_id.term, append.vote.leader_id.node_id);
         let response = self.raft.append_entries(append).await.map_err(refused)?;
+        let now = self.clock.monotonic_time();
+        self.liveness
+            .detector
+            .record_message(leader, now, &self.timing);
         let is_from_leader = !matches!(
             response,
             openraft::raft::AppendEntriesResponse::HigherVote(_)
@@ -707,44 +734,6 @@ pub fn to_consensus_error(error: RaftError<Types, ClientWriteError<Types>>) -> C
         RaftError::APIError(error) => ConsensusError::Other(error.to_string()),
         RaftError::Fatal(error) => stopped(error),
     }
-}
-
-/// Opens the log and verifies that this node has not lost its vote, its log or its applied state.
-fn open_log(
-    disk: &SharedDisk,
-    free_space: &WriteRetry,
-    state: &StateDb,
-    snapshots: &Snapshots,
-) -> Result<LogStore, ConsensusError> {
-    let lost = |reason: String| {
-        // Record the loss in a marker file. Otherwise, the next start would mistake the lost log for a new
-        // one.
-        disk.write(LOST_FILE, reason.as_bytes())
-            .map_err(StorageError::from)?;
-        Err(ConsensusError::LogLost { reason })
-    };
-    if let Some(reason) = disk.read(LOST_FILE).map_err(StorageError::from)? {
-        let reason = String::from_utf8_lossy(&reason).into_owned();
-        return Err(ConsensusError::LogLost { reason });
-    }
-    let (log, quarantined) = LogStore::open(disk.clone(), free_space.clone())?;
-    if let Some(quarantined) = quarantined {
-        return lost(quarantined.to_string());
-    }
-    let has_applied = state.writer.read_private(APPLIED_KEY)?.is_some();
-    if log.is_pristine() && has_applied {
-        return lost("raft.db is empty".to_owned());
-    }
-    if log.has_purged_entries() && !has_applied && snapshots.current().is_none() {
-        return Err(ConsensusError::StateLost);
-    }
-    // After a failed fsync, the log may be missing entries that were already applied. openraft then purges
-    // the log up to the applied index. The state database becomes the only record of those entries, so it
-    // must be made durable first.
-    if state.writer.applied_index()? > log.last_index() {
-        state.writer.make_durable()?;
-    }
-    Ok(log)
 }
 
 /// Transfers leadership to another node while this node's disk rejects writes. A leader that cannot write can

@@ -28,6 +28,8 @@ pub enum RaftRequest {
     Vote(VoteRequest<Types>),
     PreVote(VoteRequest<Types>),
     TransferLeader(TransferLeaderRequest<Types>),
+    /// The sender lost its log. Holds the newest epoch that it knows of.
+    Readmit(ledger::Epoch),
     SnapshotBegin(SnapshotSeal),
     SnapshotRows {
         seal: SnapshotSeal,
@@ -45,6 +47,11 @@ pub enum RaftResponse {
     Append(AppendEntriesResponse<Types>),
     Vote(VoteResponse<Types>),
     TransferLeader(TransferLeaderResponse<Types>),
+    /// The leader's term, and a log index by which the sender was removed and added again.
+    Readmitted {
+        term: u64,
+        index: u64,
+    },
     SnapshotProgress(TransferProgress),
     SnapshotInstalled(SnapshotResponse<Types>),
     /// The sender is not in this group, or this node cannot handle the request right now.
@@ -58,6 +65,7 @@ impl RaftRequest {
             RaftRequest::Append(append) => append.vote.leader_id.term,
             RaftRequest::Vote(vote) | RaftRequest::PreVote(vote) => vote.vote.leader_id.term,
             RaftRequest::TransferLeader(transfer) => transfer.from_leader().leader_id.term,
+            RaftRequest::Readmit(epoch) => epoch.base(),
             RaftRequest::SnapshotBegin(seal)
             | RaftRequest::SnapshotRows { seal, .. }
             | RaftRequest::SnapshotEnd { seal, .. } => seal.applied_index,

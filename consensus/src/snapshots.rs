@@ -91,6 +91,10 @@ impl SnapshotActor {
         }
     }
 
+    pub fn snapshots(&self) -> Snapshots {
+        self.snapshots.clone()
+    }
+
     pub fn current_snapshot(&self) -> Option<SnapshotFile> {
         self.snapshots.current()
     }

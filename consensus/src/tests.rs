@@ -140,7 +140,7 @@ async fn vote_and_log_survive_a_restart() {
     let (mut log, quarantined) =
         LogStore::open(disk(folder.path()), WriteRetry::disabled()).unwrap();
     assert_eq!(quarantined, None);
-    assert!(!log.is_pristine() && log.has_purged_entries());
+    assert!(!log.is_pristine() && log.purged_index().is_some());
     assert_eq!(log.read_vote().await.unwrap(), Some(vote));
     assert_eq!(log.read_committed().await.unwrap(), Some(log_id(5)));
     let state = log.get_log_state().await.unwrap();

@@ -364,7 +364,7 @@ async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_lost_its_log_refuses_to_start() {
+async fn a_node_that_lost_its_log_does_not_lead_or_forget_the_loss() {
     for damage in [
         |folder: &std::path::Path| fs::remove_file(folder.join("raft.db")).unwrap(),
         |folder: &std::path::Path| fs::write(folder.join("raft.db"), [7; 9000]).unwrap(),
@@ -384,11 +384,12 @@ async fn a_node_that_lost_its_log_refuses_to_start() {
         drop(store.start(1).await.map(Node::kill));
         damage(&store.data_dir(1));
         for _ in 0..2 {
-            let refused = store.start(1).await.err().unwrap();
-            assert!(
-                matches!(refused, ConsensusError::LogLost { .. }),
-                "{refused}"
-            );
+            let node = store.start(1).await.unwrap();
+            assert!(node.consensus.has_lost_log());
+            tokio::time::sleep(3 * consensus::Timing::default().election_max).await;
+            assert!(!node.consensus.watch_status().borrow().is_leader);
+            node.consensus.shutdown().await;
+            node.kill();
         }
     }
 }
