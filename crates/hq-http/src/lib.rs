@@ -4,6 +4,7 @@
 
 mod address;
 mod alerts;
+mod backups;
 mod code;
 mod link;
 mod operator;
@@ -16,6 +17,7 @@ mod totp;
 
 pub use address::{HqAddress, HqAddressError};
 pub use alerts::send_alert;
+pub use backups::HqBlobs;
 pub use code::{EnrollmentCode, EnrollmentCodeError};
 pub use link::HttpHqLink;
 pub use operator::{OperatorClient, OperatorError};

@@ -48,7 +48,16 @@ struct ErrorBody {
 impl HttpHqLink {
     /// Creates a client that signs with a lane's Ed25519 secret key. This does not open a connection.
     pub fn new(address: &HqAddress, secret_key: &[u8]) -> Result<HttpHqLink, HqLinkError> {
-        let client = address.client().map_err(unusable_address)?.build();
+        let client = address.client().map_err(unusable_address)?;
+        HttpHqLink::with_client(client, address, secret_key)
+    }
+
+    pub(crate) fn with_client(
+        client: reqwest::ClientBuilder,
+        address: &HqAddress,
+        secret_key: &[u8],
+    ) -> Result<HttpHqLink, HqLinkError> {
+        let client = client.build();
         Ok(HttpHqLink {
             client: client.map_err(|error| HqLinkError::Refused(error_chain(&error)))?,
             address: address.clone(),
@@ -312,7 +321,7 @@ async fn read_bounded(mut response: Response) -> Result<Vec<u8>, HqLinkError> {
     Ok(bytes)
 }
 
-fn problem(status: StatusCode, body: &[u8]) -> String {
+pub(crate) fn problem(status: StatusCode, body: &[u8]) -> String {
     match serde_json::from_slice::<ErrorBody>(body) {
         Ok(problem) => problem.error,
         Err(_) => {

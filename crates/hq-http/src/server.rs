@@ -5,6 +5,7 @@
 //! number of processes can share a PostgreSQL database.
 
 mod access;
+mod backups;
 mod books;
 mod caller;
 mod connections;
@@ -86,6 +87,7 @@ impl AppState {
 fn all_routes(state: &AppState) -> Routes {
     let mut routes = Routes::new(state.clone());
     access::routes(&mut routes);
+    backups::routes(&mut routes);
     customers::routes(&mut routes);
     enrollment::routes(&mut routes);
     feeds::routes(&mut routes);

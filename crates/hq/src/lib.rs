@@ -16,6 +16,7 @@
 mod access;
 mod as_hex;
 pub mod audit;
+mod backups;
 mod books;
 mod copies;
 mod customers;

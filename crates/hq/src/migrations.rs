@@ -24,6 +24,7 @@ pub const MIGRATIONS: &[&str] = &[concat!(
     include_str!("../../reports/schema.sql"),
     include_str!("../schema/reports.sql"),
     include_str!("../schema/office.sql"),
+    include_str!("../schema/backups.sql"),
 )];
 
 /// Atomically applies the migrations that the database lacks. Fails if a later release has migrated it.

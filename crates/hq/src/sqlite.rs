@@ -27,6 +27,7 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
     schema: MIGRATION_TABLE,
     durability: Durability::EachCommit,
     auto_checkpoint_pages: 4_000,
+    has_page_checksums: false,
     cache_kib: 32 * 1024,
     verify: skip_verification,
 };

@@ -133,6 +133,10 @@ impl LocalJournal<'_> {
             Some(Head::default())
         } else if next_seq >= self.head.next_seq {
             (next_seq == self.head.next_seq).then_some(self.head)
+        } else if let Some(sealed) = self.source.sealed_position(self.lane, next_seq)
+            && sealed.next_seq == next_seq
+        {
+            Some(sealed)
         } else {
             let hash = self.read(next_seq - 1, next_seq)?[0].hash();
             Some(Head { next_seq, hash })
@@ -148,7 +152,11 @@ impl LocalJournal<'_> {
         let distances = (0..u64::BITS).map(|power| (1 << power) - 1);
         let mut probes = Vec::new();
         for distance in distances.take_while(|distance| *distance < self.head.next_seq) {
-            let head = self.position(self.head.next_seq - distance)?;
+            let next_seq = self.head.next_seq - distance;
+            let head = match self.source.sealed_position(self.lane, next_seq) {
+                None => self.position(next_seq)?,
+                sealed => sealed,
+            };
             probes.extend(head.map(|head| (self.lane, head)));
         }
         Ok(probes)
@@ -350,11 +358,19 @@ impl Backlog {
             let track = self.tracks.entry(lane).or_default();
             let remote = self.remote.get(&lane).unwrap_or(&none);
             let is_own = lane == self.me;
+            // A journal that cannot be read is no problem once head office turns out to have it.
+            let mut has_news = *remote != track.remote;
             match track.refresh(LocalJournal { source, lane, head }, remote, is_own, now) {
                 Ok(()) => has_more |= track.index.end < head.next_seq,
-                Err(error) => track.skip(lane, error.to_string(), now),
+                Err(error) => {
+                    has_news = false;
+                    track.skip(lane, error.to_string(), now);
+                }
             }
-            let is_due = track.stuck.as_ref().is_some_and(|(_, until)| now >= *until);
+            let is_due = track
+                .stuck
+                .as_ref()
+                .is_some_and(|(_, until)| has_news || now >= *until);
             if is_due && !track.has_work(now, true) {
                 track.stuck = None;
             }

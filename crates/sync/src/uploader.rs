@@ -77,6 +77,11 @@ pub trait UploadSource: Send + Sync + 'static {
         entries_max: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>, CommittedStateError>;
+    /// If the entries before `next_seq` are sealed, returns the nearest end of a segment that is not after it.
+    /// Unlike a read, this is cheap and works without the segment.
+    fn sealed_position(&self, _lane: LaneId, _next_seq: Seq) -> Option<Head> {
+        None
+    }
     /// Signs those of `entries` that are this lane's own. See [`ledger::sign_entries`].
     fn sign(&self, entries: &mut [Entry]);
     /// Returns the head of a journal in the committed state, if it is known.

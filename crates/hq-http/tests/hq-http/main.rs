@@ -1,6 +1,7 @@
 //! End-to-end tests of head office with a real server, database and sockets.
 
 mod access;
+mod backups;
 mod copies;
 mod customers;
 mod enrollment;

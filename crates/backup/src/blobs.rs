@@ -1,0 +1,46 @@
+//! The interface to a backup's destination, and an implementation in memory for tests and simulations.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use crate::BackupError;
+
+/// The blobs of one vault. Names consist of lowercase letters, digits and hyphens.
+pub trait BlobStore: Send + Sync {
+    fn list(&self) -> Result<BTreeSet<String>, BackupError>;
+    /// Returns `None` if there is no such blob.
+    fn get(&self, name: &str) -> Result<Option<Vec<u8>>, BackupError>;
+    /// Atomically creates or replaces a blob, and makes it durable.
+    fn put(&self, name: &str, bytes: &[u8]) -> Result<(), BackupError>;
+    /// Durably removes a blob, if it exists.
+    fn remove(&self, name: &str) -> Result<(), BackupError>;
+}
+
+#[derive(Default)]
+pub struct MemoryBlobs(Mutex<BTreeMap<String, Vec<u8>>>);
+
+impl MemoryBlobs {
+    pub fn contents(&self) -> MutexGuard<'_, BTreeMap<String, Vec<u8>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl BlobStore for MemoryBlobs {
+    fn list(&self) -> Result<BTreeSet<String>, BackupError> {
+        Ok(self.contents().keys().cloned().collect())
+    }
+
+    fn get(&self, name: &str) -> Result<Option<Vec<u8>>, BackupError> {
+        Ok(self.contents().get(name).cloned())
+    }
+
+    fn put(&self, name: &str, bytes: &[u8]) -> Result<(), BackupError> {
+        self.contents().insert(name.to_owned(), bytes.to_vec());
+        Ok(())
+    }
+
+    fn remove(&self, name: &str) -> Result<(), BackupError> {
+        self.contents().remove(name);
+        Ok(())
+    }
+}

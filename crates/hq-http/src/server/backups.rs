@@ -1,0 +1,46 @@
+//! Routes for the stores' backups. A lane's key signs writes, and the recovery key signs reads.
+
+use axum::extract::{Path, Request, State};
+use axum::routing::{get, post};
+
+use super::signed::verify_headers;
+use super::{AppState, Cbor, Problem, Routes, SignedRequest};
+
+pub(crate) fn routes(routes: &mut Routes) {
+    routes.lane("/v1/stores/{store}/backups/{vault}/{name}", post(write));
+    routes.lane("/v1/backups", get(list));
+    routes.lane("/v1/backups/{name}", get(read));
+}
+
+async fn write(
+    State(state): State<AppState>,
+    Path((_, vault, name)): Path<(String, String, String)>,
+    signed: SignedRequest,
+) -> Result<Cbor<()>, Problem> {
+    let written = state
+        .hq
+        .write_backup_blob(signed.store, vault, name, signed.body.into());
+    Ok(Cbor(written.await?))
+}
+
+async fn list(
+    State(state): State<AppState>,
+    request: Request,
+) -> Result<Cbor<Vec<String>>, Problem> {
+    let vault = verify_headers(&request)?.peer;
+    let after = request
+        .uri()
+        .query()
+        .and_then(|query| query.strip_prefix("after="));
+    let after = after.unwrap_or_default().to_owned();
+    Ok(Cbor(state.hq.backup_blob_names(vault, after).await?))
+}
+
+async fn read(
+    State(state): State<AppState>,
+    Path(name): Path<String>,
+    request: Request,
+) -> Result<Vec<u8>, Problem> {
+    let vault = verify_headers(&request)?.peer;
+    Ok(state.hq.backup_blob(vault, name).await?)
+}
