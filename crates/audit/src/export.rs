@@ -25,7 +25,7 @@ use model::{
 use money::{Money, Quantity};
 use sale::evolve;
 use serde_json::{Value, json};
-use storage::{OfflineJournal, OfflineState};
+use storage::{OfflineJournal, OfflineState, SegmentId, StorageError};
 
 mod books;
 mod poslog;
@@ -86,7 +86,7 @@ impl ExportArgs {
     fn lane_dir(&self) -> anyhow::Result<(&Path, Identity)> {
         let dir = self.dir.as_deref();
         let dir = dir.context("--hq requires --format journal, quickbooks, xero or liabilities")?;
-        let bytes = std::fs::read(dir.join(LANE_FILE)).with_context(|| {
+        let bytes = storage::read_checked_offline(dir, LANE_FILE).with_context(|| {
             let dir = dir.display();
             format!("{dir} is not a lane's data directory (for head office, use --hq)")
         })?;
@@ -144,6 +144,7 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
         state: state.as_ref(),
         lanes: &lanes,
         numbers: &numbers,
+        day,
     };
     let mut summary = write_output(args, |out| match args.format {
         Csv => write_table(out, &entries, day.as_ref()),
@@ -462,6 +463,7 @@ struct Entries<'a> {
     state: Option<&'a OfflineState>,
     lanes: &'a [LaneId],
     numbers: &'a LaneNumbers,
+    day: Option<BusinessDay>,
 }
 
 impl Entries<'_> {
@@ -473,7 +475,17 @@ impl Entries<'_> {
         for lane in self.lanes {
             let mut next = 1;
             loop {
-                let page = self.journal.read(*lane, next, PAGE_ENTRIES, PAGE_BYTES)?;
+                let page = match self.journal.read(*lane, next, PAGE_ENTRIES, PAGE_BYTES) {
+                    Err(StorageError::SegmentMissing(id)) if self.is_before_day(&id) => {
+                        next = id.end.next_seq;
+                        continue;
+                    }
+                    Err(error @ StorageError::SegmentMissing(_)) => bail!(
+                        "{error}. Export a recent day with --day, or set history_days to 0 and wait until \
+                         `lanemesh status` shows that the lane has fetched its history"
+                    ),
+                    page => page?,
+                };
                 let Some(last) = page.last() else {
                     break;
                 };
@@ -487,6 +499,22 @@ impl Entries<'_> {
             })?;
         }
         Ok(())
+    }
+
+    /// Whether a segment ended before the day to export began, in any time zone.
+    fn is_before_day(&self, id: &SegmentId) -> bool {
+        const OFFSET_MINUTES_MAX: i32 = 14 * 60;
+        let Some((state, day)) = self.state.zip(self.day) else {
+            return false;
+        };
+        let sealed = StoreView::new(state.tables()).segments_from(id.lane, id.end.next_seq - 1, 1);
+        sealed.into_iter().flatten().any(|segment| {
+            let end = LocalTime {
+                unix_ms: segment.last_ms,
+                offset_minutes: OFFSET_MINUTES_MAX,
+            };
+            end.business_day() < day
+        })
     }
 
     /// Calls `each` for a lane's entries in the store state, from sequence number `next` on. These entries

@@ -8,7 +8,7 @@
 //! false alarms from entries written during verification. If head office has not yet received a journal's
 //! entries, verification waits for them.
 //!
-//! Memory use is one hash per entry, one id per receipt, and one page of everything else.
+//! Memory use is one hash per unsealed entry, one id per receipt, and one page of everything else.
 
 mod agreement;
 mod applied;
@@ -21,6 +21,7 @@ pub(crate) mod head_office;
 mod journals;
 mod lane_dirs;
 mod rows;
+mod sealed;
 mod seen;
 mod signatures;
 mod tally;
@@ -38,6 +39,7 @@ use findings::AuditCheck;
 pub use findings::Findings;
 use head_office::HqReader;
 use lane_dirs::LaneDataDir;
+use sealed::SealedSources;
 use union::StoreActivity;
 
 #[derive(Debug, Args)]
@@ -76,7 +78,8 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
     }
 
     let hq = hq.filter(|hq| try_head_office(&mut audit, hq, union::record_heads));
-    check_states(&mut audit, &lanes);
+    audit.seen.pin(args.heads.iter().map(|head| head.seq));
+    check_states(&mut audit, &lanes, hq.as_ref());
     check_journals(&mut audit, &lanes);
     audit.check_own_journals();
     audit.note_unreplicated();
@@ -119,7 +122,7 @@ fn try_head_office(
 /// Checks each lane's copy of the store state for internal consistency, and compares the copies with each
 /// other. All copies are opened first, so that the lanes of a running store are seen at nearly the same
 /// moment.
-fn check_states(audit: &mut Audit, lanes: &[LaneDataDir]) {
+fn check_states(audit: &mut Audit, lanes: &[LaneDataDir], hq: Option<&HqReader>) {
     let mut opened: Vec<(String, ledger::LaneId, OfflineState)> = Vec::new();
     for lane in lanes.iter().filter(|lane| lane.state_is_intact) {
         let place = lane.state_location();
@@ -132,9 +135,11 @@ fn check_states(audit: &mut Audit, lanes: &[LaneDataDir]) {
             }
         }
     }
+    let sources = SealedSources::open(lanes, hq);
+    audit.seen.pin(sources.last_seqs());
     let mut states: Vec<(StateSummary, &dyn Tables)> = Vec::new();
     for (place, holder, state) in &opened {
-        match applied::check_state(audit, place, *holder, state.tables()) {
+        match applied::check_state(audit, place, *holder, state.tables(), &sources) {
             Ok(applied) => states.push((applied, state.tables())),
             Err(error) => audit.findings.report_problem(
                 AuditCheck::AppliedEntries,

@@ -256,6 +256,25 @@ impl LaneClient {
         fetch(request.json(&serde_json::json!({ "code": code })))
     }
 
+    pub fn backup_status(&self) -> Pending<'static, api::BackupStatus> {
+        self.get("/v1/backups")
+    }
+
+    /// Starts a backup to each of the lane's destinations, without waiting for it.
+    pub fn start_backup(&self) -> Pending<'static, api::BackupStatus> {
+        fetch(self.request(Method::POST, "/v1/backups"))
+    }
+
+    pub fn backup_request(
+        &self,
+        request: &api::BackupRequest,
+    ) -> Pending<'static, api::BackupReply> {
+        fetch(
+            self.request(Method::POST, "/v1/backups/settings")
+                .json(request),
+        )
+    }
+
     /// Creates an invitation for a new lane to join the store.
     pub fn invite(&self) -> Pending<'static, Invitation> {
         fetch(self.request(Method::POST, "/v1/invitations"))

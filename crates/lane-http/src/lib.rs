@@ -5,10 +5,12 @@
 mod client;
 mod employees;
 pub mod import;
+mod metrics;
 pub mod pins;
 mod server;
 mod unknown_names;
 
 pub use client::{ClientError, Invitation, LaneClient};
 pub use lane::Authorization;
+pub use metrics::serve_metrics;
 pub use server::{bind, serve};

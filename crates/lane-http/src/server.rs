@@ -7,6 +7,7 @@
 
 mod access;
 mod approvals;
+mod backups;
 mod customers;
 mod day;
 mod description;
@@ -28,6 +29,7 @@ use std::time::Duration;
 use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
 };
+use axum::Json;
 use axum::body::{Body, Bytes};
 use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::handler::Handler;
@@ -36,7 +38,6 @@ use axum::middleware::{self, Next};
 use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{self, MethodRouter};
-use axum::{Json, Router};
 use catalog::{CodeRules, ImportKind, Item, ItemCode, Locale, Permission, Reference, ScannedCode};
 use futures::future::BoxFuture;
 use futures::{Stream, StreamExt};
@@ -176,6 +177,7 @@ fn routes() -> Vec<Route> {
         store_routes(),
         access::routes(),
         approvals::routes(),
+        backups::routes(),
         customers::routes(),
         day::routes(),
         employees::routes(),
@@ -292,11 +294,14 @@ pub fn serve(
     let local = Arc::new(ServerState { lane, token });
     let routes = routes()
         .into_iter()
-        .fold(Router::new(), |router, route| {
-            tracing::debug!(route.method, route.path, "registered a local API route");
-            let limit = DefaultBodyLimit::max(route.body_bytes_max);
-            router.route(route.path, route.handler.layer(limit))
-        })
+        .fold(
+            crate::metrics::router(local.lane.clone()),
+            |router, route| {
+                tracing::debug!(route.method, route.path, "registered a local API route");
+                let limit = DefaultBodyLimit::max(route.body_bytes_max);
+                router.route(route.path, route.handler.layer(limit))
+            },
+        )
         .layer(middleware::from_fn_with_state(local.clone(), authorize))
         .route(DESCRIPTION_PATH, routing::get(openapi))
         .with_state(local);

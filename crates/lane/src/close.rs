@@ -59,8 +59,12 @@ impl Lane {
                 core.address_book.save();
                 self.hand_over_to_head_office(exit).await;
             }
+            crate::backups::finish(core).await;
             shared.tasks.abort_all();
             shared.mirror.close();
+            if shared.register.state.has_changed().is_err() {
+                crate::repair::journal::record_end(core);
+            }
         })
     }
 

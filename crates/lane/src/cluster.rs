@@ -28,6 +28,7 @@ use wire::Hello;
 use crate::peripherals::print::PrintHandle;
 use crate::register::RegisterHandle;
 use crate::register::approvals::Approvals;
+use crate::repair::raft_log::found_again_if_needed;
 use crate::replication::fork_rescue;
 use crate::replication::hybrid_clock::HybridClock;
 use crate::replication::journal_mirror::JournalMirror;
@@ -60,13 +61,8 @@ pub struct Participant {
 pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, LaneError> {
     let providers = &parts.providers;
     let (clock, network, disk) = (&providers.clock, &providers.network, &providers.disk);
-    let DataDir {
-        mut identity,
-        journal,
-        state: db,
-        time,
-        ..
-    } = folder;
+    let (mut identity, journal) = (folder.identity, folder.journal);
+    let (db, time) = (folder.state, folder.time);
     let state = db.reader();
     let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
     let incarnation = new_incarnation(providers.random.as_ref());
@@ -86,6 +82,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let defer_elections = config.defer_elections;
     let consensus = start_consensus(parts, config, db, &router, &hybrid_clock).await?;
     let proposer = Proposer::new(consensus.clone(), router.clone(), parts, &identity);
+    found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
     finish_setup(&mut identity, parts, &consensus, &proposer).await?;
     let customers = crate::customers::Directory::open(disk)?;
     let sources = (journal.clone(), state.clone(), customers.db.clone());
@@ -99,6 +96,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         journal,
         key: parts.key.clone(),
         known_peers: Arc::default(),
+        repairs: Arc::new(crate::repair::RepairLog::open(disk)),
         state,
         tentative,
         customers,
@@ -117,6 +115,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         stock_lookups: crate::stock::StockLookups::default(),
         hq_reports: watch::Sender::default(),
         health: Arc::default(),
+        backups: crate::backups::BackupService::open(parts),
         office_access: Arc::default(),
     };
     core.refresh_head_office();
@@ -190,13 +189,7 @@ async fn start_consensus(
         }),
         Arc::new(RaftTransport(router.clone())),
     );
-    started.await.map_err(|error| match error {
-        lost @ (ConsensusError::LogLost { .. } | ConsensusError::StateLost) => {
-            let reason = lost.to_string();
-            LaneError::Damaged { reason }
-        }
-        other => LaneError::Consensus(other),
-    })
+    Ok(started.await?)
 }
 
 fn consensus_config(

@@ -28,8 +28,6 @@ const SCRUB_INTERVAL: Duration = Duration::from_secs(1);
 
 pub struct Directory {
     pub db: CustomerDb,
-    /// A human-readable note, if a damaged database was quarantined at startup.
-    pub damage: Option<String>,
     disk: SharedDisk,
     /// Notified when the directory has changes that no peer can have yet.
     news: Notify,
@@ -40,9 +38,9 @@ pub struct Directory {
 impl Directory {
     pub fn open(disk: &SharedDisk) -> Result<Arc<Directory>, StorageError> {
         let (db, quarantined) = CustomerDb::open(disk)?;
+        quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
         Ok(Arc::new(Directory {
             db,
-            damage: quarantined.map(|note| note.to_string()),
             disk: disk.clone(),
             news: Notify::new(),
             shared: watch::Sender::new(None),

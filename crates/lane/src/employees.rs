@@ -187,7 +187,13 @@ impl Lane {
             return Err(self.refusal_problem(Refusal::WrongRecoveryCode));
         }
         let view = self.shared.view.borrow().clone();
-        let document = devices::recovery_code_document(&code.0, &view.store_name, view.language);
+        let key = self.recovery_key().map(|key| key.0);
+        let document = devices::recovery_code_document(
+            &code.0,
+            key.as_deref(),
+            &view.store_name,
+            view.language,
+        );
         self.print_secret(document).await?;
         Ok(QueryReply::Printing)
     }

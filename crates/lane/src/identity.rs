@@ -41,7 +41,9 @@ pub enum IdentityError {
 
 impl Identity {
     pub fn read(disk: &SharedDisk) -> Result<Identity, IdentityError> {
-        Identity::parse(disk.read(LANE_FILE)?.ok_or(IdentityError::NoLane)?)
+        Identity::parse(
+            storage::read_checked(disk.as_ref(), LANE_FILE)?.ok_or(IdentityError::NoLane)?,
+        )
     }
 
     /// Parses the contents of [`LANE_FILE`].
@@ -60,6 +62,10 @@ impl Identity {
 
     pub fn write(&self, disk: &SharedDisk) -> Result<(), IdentityError> {
         let text = toml::to_string(self).map_err(|e| IdentityError::Unreadable(e.to_string()))?;
-        Ok(disk.write(LANE_FILE, text.as_bytes())?)
+        Ok(storage::write_checked(
+            disk.as_ref(),
+            LANE_FILE,
+            text.as_bytes(),
+        )?)
     }
 }

@@ -6,6 +6,7 @@
 mod access;
 mod access_changes;
 mod audit_trail;
+mod backups;
 mod clock;
 mod close;
 mod cluster;
@@ -14,10 +15,12 @@ mod edits;
 mod employees;
 mod guesses;
 mod head_office;
+mod history;
 mod identity;
 mod idle_lock;
 mod item_edits;
 pub mod messages;
+mod metrics;
 pub mod office;
 mod opening_balances;
 mod outages;
@@ -26,10 +29,12 @@ mod peripherals;
 mod queries;
 mod receipt_search;
 mod register;
+mod repair;
 mod replication;
 mod replies;
 mod report_queries;
 mod reports;
+mod restore;
 mod sample_data;
 mod start;
 mod status;
@@ -56,6 +61,10 @@ use storage::{Journal, StateReader, StorageError};
 use tokio::sync::{broadcast, watch};
 
 pub use access::Authorization;
+pub use backups::{
+    BackupMedia, BackupRecords, add_backup_destination, back_up_stopped_lane, create_recovery_key,
+    prepare_backup_destination,
+};
 pub use cluster::heartbeat::MembershipFault;
 pub use cluster::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MINUTES};
 pub use cluster::join::{JoinDeps, JoinError, join, reset_for_rejoin};
@@ -77,9 +86,14 @@ pub use queries::LaneQueries;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
 pub use register::{LaneEvent, PinCheck, PinHash, RegisterError};
+pub use repair::is_repair_pending;
 pub use replication::signed_entries::sign_before_rejoin;
 pub use replies::LookupError;
 pub use reports::XReport;
+pub use restore::{
+    RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore, mark_copied,
+    restore_store,
+};
 pub use start::LaneDeps;
 pub use store_day::{LaneDayData, StoreDay};
 pub use store_details::validate_new_store;
@@ -126,6 +140,17 @@ pub enum LaneError {
     )]
     Damaged { reason: String },
     #[error(
+        "journal.db is incomplete, and the missing entries may be on a lane that cannot be reached. \
+         Switch on the other registers: this lane keeps trying. If they are lost, run \
+         `lanemesh join DIR --again --code CODE` here, or restore the store from a backup"
+    )]
+    AwaitingJournal,
+    #[error(
+        "store.db and its snapshot are both damaged, and the store has no other lane. Its sales are \
+         kept, and `lanemesh export` can read them. Run `lanemesh restore` with a new directory"
+    )]
+    StateLost,
+    #[error(
         "this lane runs an older release than its store: it supports version {supports}, \
          but the store uses version {store}. Nothing was changed. Install the same release \
          as on the other lanes and start it again; its sales are kept"
@@ -161,6 +186,7 @@ struct Core {
     hybrid_clock: Arc<HybridClock>,
     rpc: Arc<RpcClient>,
     router: Arc<cluster::relay::Router>,
+    repairs: Arc<repair::RepairLog>,
     custody: Arc<cluster::custody::Custody>,
     hq: Arc<head_office::enrollment::HqSlot>,
     hq_connector: Arc<dyn HqConnector>,
@@ -173,6 +199,7 @@ struct Core {
     hq_reports: watch::Sender<sync::PeerSyncReports>,
     health: Arc<head_office::health::HealthCollector>,
     stock_lookups: stock::StockLookups,
+    backups: Arc<backups::BackupService>,
     office_access: Arc<office::access::OfficeAccess>,
 }
 
@@ -199,6 +226,7 @@ struct Shared {
     recovery_turn: tokio::sync::Mutex<()>,
     /// Held while a form of the back office is carried out, so that a double click counts once.
     form_turn: tokio::sync::Mutex<()>,
+    metrics: metrics::CommandMetrics,
     peripherals: Peripherals,
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
@@ -241,7 +269,17 @@ impl Lane {
     }
 
     /// Executes a register command. Returns once the command is durable or has been refused.
-    pub async fn execute(&self, mut request: CommandRequest) -> CommandResult {
+    pub async fn execute(&self, request: CommandRequest) -> CommandResult {
+        use model::{Command::Item, ItemCommand::Scan};
+        let now = || self.shared.core.clock.monotonic_time();
+        let scanned_at = matches!(request.command, Item(Scan { .. })).then(now);
+        let result = self.screen_and_execute(request).await;
+        let scan_time = scanned_at.map(|at| now().saturating_sub(at));
+        self.shared.metrics.record(&result, scan_time);
+        result
+    }
+
+    async fn screen_and_execute(&self, mut request: CommandRequest) -> CommandResult {
         self.shared.idle_lock.record_activity();
         if failpoints::is("sale-waits-for-quorum") {
             let mut view = self.view();
@@ -471,11 +509,14 @@ impl Lane {
             .flush_signal
             .flush(seq.min(shared.core.journal.head(lane).next_seq - 1));
         let mut agreed = shared.committed_seq.clone();
-        let mut status = shared.core.consensus.watch_status();
+        let mut applied = shared.core.consensus.watch_applied_index();
         let reached = async {
             loop {
-                agreed.mark_unchanged();
-                status.mark_unchanged();
+                let reported = *agreed.borrow_and_update();
+                if reported >= seq {
+                    return Ok(reported);
+                }
+                applied.mark_unchanged();
                 let committed = self.committed_seq()?;
                 if committed >= seq {
                     return Ok(committed);
@@ -483,7 +524,7 @@ impl Lane {
                 let changed = tokio::select! {
                     biased;
                     changed = agreed.changed() => changed,
-                    changed = status.changed() => changed,
+                    changed = applied.changed() => changed,
                 };
                 if changed.is_err() {
                     return Ok(committed);

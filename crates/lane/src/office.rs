@@ -31,6 +31,8 @@ pub enum OfficeRequest {
     Receipts(receipts::ReceiptCall),
     /// Returns the number and [`wire::LaneVitals`] of each lane that responds.
     Vitals,
+    /// Returns an [`api::BackupStatus`].
+    Backups,
 }
 
 /// The reason why the lane did not carry out a request.
@@ -126,6 +128,7 @@ impl Lane {
             OfficeRequest::Changes(call) => changes::handle(self, &caller()?, call).await,
             OfficeRequest::Customers(call) => customers::handle(self, &caller()?, call).await,
             OfficeRequest::Staff(call) => staff::handle(self, &caller()?, call).await,
+            OfficeRequest::Backups => caller().and_then(|_| reply(&self.backup_status()?)),
             OfficeRequest::Vitals => lanes::vitals(self, &caller()?).await,
             OfficeRequest::Receipts(call) => receipts::handle(self, &caller()?, call).await,
             OfficeRequest::Attention(call) => attention::handle(self, &caller()?, call).await,

@@ -195,7 +195,14 @@ fn is_switched_off(core: &Core, peer: LaneId) -> Result<bool, LaneError> {
 
 /// Logs a refusal if it was caused by an outage. Resource names show only the last digits of a card or code.
 pub fn log_refusal(refusal: &Refusal) {
-    let (what, reason) = match refusal {
+    if let Some((what, reason)) = outage_reason(refusal) {
+        tracing::warn!("refused {what}: {reason}");
+    }
+}
+
+/// Returns what was refused and why, if an outage was the cause.
+pub fn outage_reason(refusal: &Refusal) -> Option<(&str, &'static str)> {
+    Some(match refusal {
         Refusal::Offline { what } => (&**what, "the settings forbid it while offline"),
         Refusal::RiskNeeded { what, .. } => (&**what, "it needs a manager while offline"),
         Refusal::RiskLimit { what, .. } => (&**what, "it exceeds the offline risk limit"),
@@ -205,9 +212,8 @@ pub fn log_refusal(refusal: &Refusal) {
         }
         Refusal::CouponUnconfirmed { .. } => ("a coupon", "head office did not confirm it"),
         Refusal::HeadOfficeUnreachable { .. } => ("a return", "head office is unreachable"),
-        _ => return,
-    };
-    tracing::warn!("refused {what}: {reason}");
+        _ => return None,
+    })
 }
 
 /// A record's Unix time in milliseconds, its summary and its change.

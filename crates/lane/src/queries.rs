@@ -1,6 +1,7 @@
 //! Provides the store-wide data that the register reads while it processes a command. This includes the
 //! tentative state, the set of reachable lanes, and head office's data about other stores.
 
+use std::cell::Cell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -22,6 +23,8 @@ pub struct LaneQueries<'a> {
     pub store: StoreView<'a>,
     tables: &'a LaneTables<'a>,
     sources: Arc<NeedSources>,
+    /// A sealed receipt that was asked for, but whose segment is not on this lane.
+    pub(crate) unavailable_receipt: Cell<Option<model::ReceiptId>>,
 }
 
 impl<'a> LaneQueries<'a> {
@@ -30,6 +33,7 @@ impl<'a> LaneQueries<'a> {
             store: StoreView::new(tables),
             tables,
             sources: sources.clone(),
+            unavailable_receipt: Cell::default(),
         }
     }
 
@@ -37,6 +41,26 @@ impl<'a> LaneQueries<'a> {
     /// not applied yet.
     pub fn is_behind(&self) -> bool {
         self.tables.is_behind()
+    }
+
+    /// Looks up a receipt in the state, in this lane's segments, and finally in head office's response.
+    fn sold_receipt(
+        &self,
+        name: &str,
+        remote: Option<model::Receipt>,
+    ) -> Result<Option<SoldReceipt>, TableError> {
+        let Some(segment) = self.store.segment_of_receipt(name)? else {
+            return self.store.sold_receipt(name, remote);
+        };
+        let sealed = self
+            .sources
+            .sealed_receipts
+            .read(&self.sources.core.journal, &segment, name);
+        let sold = self.store.sold_receipt(name, sealed.or(remote))?;
+        if sold.is_none() {
+            self.unavailable_receipt.set(Some(name.into()));
+        }
+        Ok(sold)
     }
 
     /// Counts the receipts for `day` that the store has not applied yet.
@@ -76,6 +100,10 @@ impl StoreQueries for LaneQueries<'_> {
 
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
         self.store.reserved_by_orders(item)
+    }
+
+    fn may_be_spent(&self, resource: &LimitedResource) -> bool {
+        self.store.may_be_spent(resource)
     }
 
     fn journal_ends(&self) -> Vec<(LaneId, u64)> {
@@ -128,7 +156,7 @@ impl StoreQueries for LaneQueries<'_> {
     fn receipt(&self, name: &str) -> Option<SoldReceipt> {
         let remote = self.sources.hq_receipts.get(name);
         let remote_receipt = remote.as_ref().map(|remote| remote.receipt.clone());
-        let sold = self.store.sold_receipt(name, remote_receipt);
+        let sold = self.sold_receipt(name, remote_receipt);
         let mut sold = self.store.defer_error(sold).flatten()?;
         if let Some(remote) = remote {
             let added = self.store.add_reported_returns(&mut sold, &remote.returns);

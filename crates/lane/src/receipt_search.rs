@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use api::{LaneProblem, ListedReceipt, QueryReply, ReceiptList, ReceiptSearch};
 use catalog::{CustomerField, CustomerId, Locale, Reference, Role};
 use ledger::{StoreView, TableError};
+use model::Receipt;
 
 use crate::Lane;
 use crate::replies::unavailable;
@@ -23,7 +24,21 @@ impl Lane {
     ) -> Result<QueryReply, LaneProblem> {
         self.require_role(Role::Cashier)?;
         let locale = self.locale();
-        let found = self.query(|queries| find(&queries.store, search, locale));
+        let core = &self.shared.core;
+        let after = match &search.after {
+            Some(id) => core.any_receipt(id).await.map_err(unavailable)?,
+            None => None,
+        };
+        let limit = if search.text.trim().is_empty() {
+            MATCHES_MAX + 1
+        } else {
+            EXAMINED_MAX
+        };
+        let receipts = core
+            .list_receipts(search.day, after.as_ref(), limit)
+            .await
+            .map_err(unavailable)?;
+        let found = self.query(|queries| find(&queries.store, search, (&receipts, limit), locale));
         let (list, customers) = found.map_err(unavailable)?;
         // Finding receipts by a customer's name reveals what that customer bought.
         self.audit_customer_access(Vec::from_iter(customers))
@@ -36,21 +51,12 @@ impl Lane {
 fn find(
     store: &StoreView<'_>,
     search: &ReceiptSearch,
+    (receipts, limit): (&[Receipt], usize),
     locale: Locale,
 ) -> Result<(ReceiptList, BTreeSet<CustomerId>), TableError> {
-    let after = match &search.after {
-        Some(id) => store.sold_receipt(id, None)?.map(|sold| sold.receipt),
-        None => None,
-    };
-    let limit = if search.text.trim().is_empty() {
-        MATCHES_MAX + 1
-    } else {
-        EXAMINED_MAX
-    };
-    let receipts = store.recent_receipts(search.day.as_ref(), after.as_ref(), limit)?;
     let (mut list, mut customers) = (ReceiptList::default(), BTreeSet::new());
     let mut examined = 0;
-    for receipt in &receipts {
+    for receipt in receipts {
         if list.receipts.len() == MATCHES_MAX {
             break;
         }

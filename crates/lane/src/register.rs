@@ -44,7 +44,7 @@ use crate::cluster::heartbeat::MembershipFault;
 use crate::outages::OutageLog;
 use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
-use crate::replication::flush_signal::FlushSignal;
+use crate::replication::flush_signal::{FlushSignal, is_deferrable};
 use crate::replication::journal_mirror::ReplicaWatch;
 use crate::store_time::StoreTime;
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
@@ -133,8 +133,8 @@ pub async fn start(
         .read(|tables| StoreView::new(tables).lane(lane))??;
     let applied_next = applied.map_or(1, |record| record.head.next_seq);
     let (receipts_out, receipts) = mpsc::unbounded_channel();
-    let (mut task, last_event_ms) = RegisterTask::rebuild(parts, receipts_out)?;
-    let unapplied = task.receipts_from(applied_next)?;
+    let (mut task, last_event_ms) = RegisterTask::rebuild(parts, receipts_out).await?;
+    let unapplied = task.receipts_from(applied_next).await?;
     let started = Fact::LaneStarted {
         name: task.parts.core.identity.lane_name.clone(),
         release: release.to_owned(),
@@ -606,6 +606,9 @@ impl RegisterTask {
 
     fn seal_fact(&mut self, fact: Fact) -> Entry {
         let now = &mut self.current;
+        if !is_deferrable(&fact) {
+            self.parts.flush_signal.mark_due(now.head.next_seq);
+        }
         let mut hlc = self.parts.core.hybrid_clock.next_timestamp();
         if failpoints::is("timestamp-follows-the-clock") {
             hlc.wall_ms = self.parts.core.time.machine().wall_ms();

@@ -15,23 +15,24 @@ use tokio::sync::watch;
 use crate::Core;
 use crate::register::RegisterHandle;
 use crate::start::Tasks;
-use flush_signal::FlushSignal;
 use fork_rescue::ForkRescue;
 use ingestor::Ingestor;
+use journal_mirror::JournalMirror;
 
 /// Starts the tasks that submit journal entries to the store's Raft log. They submit this lane's entries, as
 /// well as any that other lanes have failed to submit. Returns a channel that reports this lane's last
 /// committed sequence number.
 pub fn start(
     core: &Core,
-    flush_signal: &FlushSignal,
+    mirror: &JournalMirror,
     register: &RegisterHandle,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Seq> {
     let (committed_seq, committed_seen) = watch::channel(0);
     let offers = || Ingestor {
         core: core.clone(),
-        flush_signal: flush_signal.clone(),
+        flush_signal: register.flush_signal.clone(),
+        replicas: mirror.progress(),
         committed_seq: committed_seq.clone(),
     };
     tasks.spawn(offers().offer_own_entries(core.journal.subscribe()));
@@ -42,5 +43,6 @@ pub fn start(
     };
     tasks.spawn(fork_rescue_task.run());
     tasks.spawn(absent_lanes::report(core.clone()));
+    crate::history::start(core, tasks);
     committed_seen
 }

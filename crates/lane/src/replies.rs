@@ -152,6 +152,7 @@ impl Lane {
             Query::UnknownCodes => self.unknown_codes()?,
             Query::StockList { list } => QueryReply::StockList(self.stock_list(list).await?),
             Query::BackOffice { request } => self.back_office_query(request).await?,
+            Query::Backup { request } => self.backup_query(request).await?,
             Query::Invite => self.invitation().await?,
             Query::Enroll { code } => {
                 let manager = self.require_role(Role::Manager)?.employee;
@@ -298,7 +299,12 @@ impl Lane {
         let page = page.map_err(unavailable)?;
         let page =
             page.ok_or_else(|| LookupError::NotFound(self.localized_problem(missing::CUSTOMER)))?;
-        Ok(page.into_iter().map(PurchaseSummary::from).collect())
+        let mut purchases = Vec::new();
+        for id in page {
+            let receipt = self.shared.core.any_receipt(&id).await;
+            purchases.extend(receipt.map_err(unavailable)?.map(PurchaseSummary::from));
+        }
+        Ok(purchases)
     }
 
     /// Fetches a customer's latest purchases in other stores from head office, newest first, on behalf of the

@@ -1,7 +1,7 @@
 //! Answers the window's queries for reports and for the end of day.
 //!
 //! Reports read totals that the ledger keeps up to date, never receipts, so their cost does not grow with the
-//! number of sales.
+//! number of sales. Only the best sellers of a sealed day are computed from its segments.
 
 use std::cmp::Reverse;
 
@@ -122,6 +122,12 @@ impl Lane {
 
     async fn best_sellers(&self, day: BusinessDay) -> Result<Vec<ItemSales>, LaneError> {
         let (mut best, mut after) = (Vec::<ItemSales>::new(), None::<String>);
+        let mut sealed = self.shared.core.sealed_item_sales(day).await?;
+        let mut rank = |more: Vec<ItemSales>| {
+            best.extend(more.into_iter().filter(|sales| sales.milli > 0));
+            best.sort_by_key(|sales| Reverse(sales.net_minor));
+            best.truncate(BEST_SELLERS_MAX);
+        };
         for _ in 0..ITEM_PAGES_MAX {
             let page = self.read_tentative(|tables| {
                 StoreView::new(tables).item_sales(&day, after.as_deref(), ITEM_PAGE_SIZE)
@@ -130,12 +136,13 @@ impl Lane {
                 break;
             };
             after = Some(last.clone());
-            let page = page.into_iter().map(|(_, sales)| sales);
-            best.extend(page.filter(|sales| sales.milli > 0));
-            best.sort_by_key(|sales| Reverse(sales.net_minor));
-            best.truncate(BEST_SELLERS_MAX);
+            let sums = page
+                .into_iter()
+                .map(|(id, sales)| ledger::sum_item_sales(sealed.remove(&id), sales, 1));
+            rank(sums.collect());
             tokio::task::yield_now().await;
         }
+        rank(sealed.into_values().collect());
         Ok(best)
     }
 

@@ -11,7 +11,7 @@ use consensus::LogLimits;
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use providers::{AbortHandle, Discovery, Providers};
-use storage::{Journal, QuarantinedFile, StateDb, StateReader};
+use storage::{Journal, StateDb, StateReader};
 use tokio::sync::watch;
 
 use crate::clock::{LaneClock, last_event_time_ms};
@@ -37,6 +37,7 @@ use crate::register::{self, PinCheck, RegisterDeps};
 use crate::replication::flush_signal::FlushSignal;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::replication::{self, fork_rescue};
+use crate::restore::catch_up;
 use crate::status::{self, StatusDeps};
 use crate::warnings;
 use crate::{Core, Identity, Lane, LaneError, LaneTimeouts, Shared};
@@ -65,6 +66,8 @@ pub struct LaneDeps {
     pub scale: Option<Arc<dyn Scale>>,
     /// The device that signs the lane's receipts, if the law requires one.
     pub signer: Option<Arc<dyn Signer>>,
+    /// The places that the lane can back up to. Without them, it neither makes backups nor warns about them.
+    pub backups: Option<Arc<dyn crate::BackupMedia>>,
 }
 
 /// The background tasks that run until the lane closes. Clones share the list.
@@ -106,27 +109,28 @@ pub struct DataDir {
     pub journal: Journal,
     pub state: StateDb,
     pub time: Arc<LaneClock>,
-    /// A human-readable note, if a corrupt state database was quarantined.
-    damage: Option<String>,
 }
 
 impl DataDir {
-    fn open(parts: &LaneDeps) -> Result<DataDir, LaneError> {
+    pub async fn open(parts: &LaneDeps) -> Result<DataDir, LaneError> {
         let disk = &parts.providers.disk;
         let identity = Identity::read(disk)?;
-        let (journal, damaged) = Journal::open(disk.clone(), identity.store)?;
+        let (journal, _) = Journal::open(disk.clone(), identity.store)?;
         let (state, state_damaged) = StateDb::open(disk.clone())?;
+        state_damaged.inspect(|quarantined| quarantined.leave_note(&**disk));
         let reader = state.reader();
-        refuse_lost_journal(&identity, &journal, damaged, &reader)?;
         refuse_older_release(parts.supports, &reader)?;
-        let last_ms = last_event_time_ms(&journal, identity.lane)?;
-        Ok(DataDir {
-            time: LaneClock::new(parts.providers.clock.clone(), last_ms),
+        let mut dir = DataDir {
+            time: LaneClock::new(parts.providers.clock.clone(), Default::default()),
             identity,
             journal,
             state,
-            damage: state_damaged.map(|note| note.to_string()),
-        })
+        };
+        Box::pin(crate::repair::journal::rebuild_if_needed(parts, &mut dir)).await?;
+        refuse_lost_journal(&dir.identity, &dir.journal, &reader)?;
+        let last_ms = last_event_time_ms(&dir.journal, dir.identity.lane)?;
+        dir.time = LaneClock::new(parts.providers.clock.clone(), last_ms);
+        Ok(dir)
     }
 }
 
@@ -137,14 +141,13 @@ impl Lane {
     }
 
     async fn open_and_spawn(mut parts: LaneDeps) -> Result<Lane, LaneError> {
-        let mut dir = DataDir::open(&parts)?;
-        let damage = dir.damage.take();
+        let (dir, fault) = Box::pin(catch_up::open_directory(&parts)).await?;
         parts.providers.clock = dir.time.clone();
         let participant = cluster::connect(&parts, dir).await?;
         let core = participant.core.clone();
         let flush_signal = FlushSignal::new(core.clock.clone());
         let mirror = JournalMirror::new(&core, flush_signal.clone());
-        let (closing, fault) = (watch::Sender::new(false), watch::Sender::new(None));
+        let (closing, fault) = (watch::Sender::new(false), watch::Sender::new(fault));
         let outages = OutageLog::new(&core);
         let register_parts = RegisterDeps {
             outages: outages.clone(),
@@ -160,6 +163,7 @@ impl Lane {
         };
         let started = register::start(register_parts, &parts.release, parts.supports).await?;
         let (register, mut tasks) = (started.handle.clone(), Tasks::default());
+        catch_up::report(&core, &register).await;
         let approvals = start_register_tasks(&core, &register, &mut tasks);
         let peripherals = peripherals::start(&core, &parts, &register, &mirror, &mut tasks);
         let cluster_deps = ClusterDeps {
@@ -170,11 +174,10 @@ impl Lane {
             fault: fault.clone(),
         };
         start_cluster(participant, &parts, &started, cluster_deps, &mut tasks);
-        let committed_seq = replication::start(&core, &flush_signal, &register, &mut tasks);
+        let committed_seq = replication::start(&core, &mirror, &register, &mut tasks);
         let hq_sync = head_office::start(&core, &parts, &register, fault.subscribe(), &mut tasks);
-        let damage = damage.or_else(|| core.customers.damage.clone());
-        let was_damaged = damage.is_some();
-        let warnings = warnings::start(&core, &parts, damage, &peripherals, &mut tasks);
+        crate::backups::start(&core, &fault, &mut tasks);
+        let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);
         crate::clock::wait_for_witnesses(&core).await;
         let idle_lock = IdleLock::start(register.clone(), started.last_event_ms, &mut tasks).await;
         let reports = (hq_sync.clone(), warnings, fault.subscribe());
@@ -188,6 +191,7 @@ impl Lane {
             items: ItemSearch::default(),
             idle_lock,
             pin_hasher: parts.pin_hash,
+            metrics: crate::metrics::CommandMetrics::new(),
             form_turn: tokio::sync::Mutex::default(),
             recovery_turn: Default::default(),
             approvals,
@@ -203,12 +207,12 @@ impl Lane {
             fault,
             tasks,
         });
-        head_office::health::connect(&shared, parts.release, was_damaged);
+        head_office::health::connect(&shared, parts.release);
         Ok(Lane { shared })
     }
 }
 
-/// Starts the tasks that submit inputs to the register.
+/// Starts the tasks that submit inputs to the register, and those that repair its files.
 fn start_register_tasks(
     core: &Core,
     register: &register::RegisterHandle,
@@ -222,6 +226,7 @@ fn start_register_tasks(
     tasks.spawn(crate::clock::report(core.clone(), register.clone()));
     tasks.spawn(crate::edits::start_scheduled(register.clone()));
     crate::customers::start(core, register, tasks);
+    crate::repair::start(core, tasks);
     approvals
 }
 
@@ -275,6 +280,7 @@ fn start_view(
         register: started_register.handle.state,
         raft: core.consensus.watch_status(),
         mirror_progress: mirror.progress(),
+        due: started_register.handle.flush_signal.watch_due(),
         hq: HqStatusBuilder::new(hq_sync, core.journal.clone()),
         receipts: started_register.receipts,
         unapplied: started_register.unapplied,
@@ -291,13 +297,9 @@ fn start_view(
 fn refuse_lost_journal(
     identity: &Identity,
     journal: &Journal,
-    damaged: Option<QuarantinedFile>,
+
     state: &StateReader,
 ) -> Result<(), LaneError> {
-    if let Some(note) = damaged {
-        let reason = note.to_string();
-        return Err(LaneError::Damaged { reason });
-    }
     let applied = state.read(|tables| StoreView::new(tables).lane(identity.lane))??;
     let applied_next = applied.as_ref().map_or(1, |record| record.head.next_seq);
     let held_next = journal.head(identity.lane).next_seq;
@@ -340,6 +342,7 @@ fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {
         core: core.clone(),
         chain: ChainReservations::new(core.clone(), reservations.clone()),
         reservations,
+        sealed_receipts: Arc::default(),
         hq_receipts: HqReceiptCache::new(store, core.hq.clone(), core.clock.clone()),
         devices: AttachedDevices::new(parts),
     })

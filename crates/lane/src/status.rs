@@ -16,6 +16,7 @@ use crate::Identity;
 use crate::cluster::heartbeat::MembershipFault;
 use crate::head_office::status::HqStatusBuilder;
 use crate::register::{ReceiptMark, RegisterState};
+use crate::replication::journal_mirror::has_majority_of_copies;
 use crate::store_time::StoreTime;
 use crate::tentative::TentativeReader;
 use crate::tentative::pending_changes::PendingChanges;
@@ -39,6 +40,8 @@ pub struct StatusDeps {
     pub register: watch::Receiver<Arc<RegisterState>>,
     pub raft: watch::Receiver<RaftStatus>,
     pub mirror_progress: watch::Receiver<BTreeMap<LaneId, Seq>>,
+    /// The newest entry that is not deferred.
+    pub due: watch::Receiver<Seq>,
     pub hq: HqStatusBuilder,
     pub receipts: mpsc::UnboundedReceiver<ReceiptMark>,
     pub unapplied: Vec<ReceiptMark>,
@@ -174,6 +177,7 @@ impl ViewBuilder {
         let is_new = |changed: Result<bool, watch::error::RecvError>| changed.unwrap_or(false);
         self.applied.is_none()
             || !parts.receipts.is_empty()
+            || is_new(parts.due.has_changed())
             || is_new(parts.warnings.has_changed())
             || is_new(parts.printer.has_changed())
             || is_new(parts.terminal.has_changed())
@@ -347,7 +351,7 @@ impl ViewBuilder {
             committed_index: raft.committed,
             state_hash: applied.state_hash.clone(),
             journal_seq: register.seq,
-            unreplicated_entries: (register.seq + 1).saturating_sub(applied_next),
+            unreplicated_entries: self.count_unreplicated(applied_next..register.seq + 1, &raft),
             unreplicated_sales: self.unreplicated.len() as u64,
             receipts: register.register.receipts,
             book_version: applied.book_version,
@@ -363,6 +367,22 @@ impl ViewBuilder {
             printer,
             waiting_for: custody.waiting_for,
             warnings,
+        }
+    }
+
+    /// Counts the `unapplied` entries, unless all of them are deferred and safely replicated.
+    fn count_unreplicated(&mut self, unapplied: std::ops::Range<Seq>, raft: &RaftStatus) -> u64 {
+        let is_safe = *self.parts.due.borrow_and_update() < unapplied.start
+            && raft.has_quorum
+            && has_majority_of_copies(
+                &self.parts.mirror_progress,
+                raft.voters.len(),
+                unapplied.end,
+            );
+        if is_safe {
+            0
+        } else {
+            unapplied.end.saturating_sub(unapplied.start)
         }
     }
 

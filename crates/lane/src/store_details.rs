@@ -76,6 +76,7 @@ impl Lane {
         Ok(QueryReply::SetUp {
             employee: OWNER_ID.into(),
             recovery_code: recovery_code.map(RecoveryCode),
+            recovery_key: self.recovery_key(),
         })
     }
 

@@ -12,6 +12,7 @@
 //! everything the store has committed. The lane cannot overspend as a result, because only the store grants
 //! limited resources.
 
+mod cart_edits;
 pub mod pending_changes;
 
 use std::cell::OnceCell;
@@ -29,6 +30,7 @@ use storage::{CustomerDb, Journal, StateReader, StorageError};
 use tokio::sync::watch;
 
 use crate::LaneError;
+use crate::replication::flush_signal::DEFERRED_ENTRIES_MAX;
 use pending_changes::{PendingChanges, PendingChangesCell};
 
 /// The maximum number of pending entries in the overlay, enough for about 70,000 sales. Further entries wait
@@ -58,6 +60,7 @@ struct Shared {
     /// The current overlay. It is copied on write, so a reader keeps its snapshot even if another reader
     /// applies more entries.
     overlay: Mutex<Arc<Overlay>>,
+    cart_edits: Mutex<cart_edits::CartEdits>,
     changes: PendingChangesCell,
     /// Held while the pending changes are refreshed, so that a large import is not applied by two threads at
     /// once. Readers never take it.
@@ -92,6 +95,7 @@ impl TentativeReader {
             customers,
             overlay: Mutex::new(Arc::new(overlay)),
             changes: PendingChangesCell::default(),
+            cart_edits: Mutex::default(),
             refreshing: Mutex::default(),
             _open: open,
         }));
@@ -159,7 +163,7 @@ impl Shared {
         let mut overlay = self.overlay();
         if overlay.is_stale(applied_index) {
             let fresh = Overlay::empty(applied_index, applied)?;
-            let is_quick = pending(journal, &fresh.state, |_| true) <= INLINE_ENTRIES_MAX;
+            let is_quick = pending(journal, &fresh.state, |_| true) <= inline_limit(journal);
             // The old overlay is unusable if it predates this lane's admission, because this lane's entries
             // cannot be applied to it.
             // It is also unusable in a new epoch, whose state may lack entries that the overlay builds on.
@@ -172,7 +176,7 @@ impl Shared {
             Arc::make_mut(&mut overlay).apply_pending(journal, applied, own)?;
         }
         let replicas = pending(journal, &overlay.state, |lane| lane != own);
-        if (1..=INLINE_ENTRIES_MAX).contains(&replicas) {
+        if (1..=inline_limit(journal)).contains(&replicas) {
             Arc::make_mut(&mut overlay).apply_replicas(journal, applied, own);
         }
         Ok(overlay.clone())
@@ -183,13 +187,26 @@ impl Shared {
         if self.overlay().is_cheap_to_rebuild(&self.journal) {
             return Ok(());
         }
-        let is_behind = self.read(|tables| tables.overlay().map(|_| tables.is_behind()))??;
+        let is_behind = self.read(|tables| {
+            if tables.has_only_cart_edits()? {
+                // They are few enough for a reader to apply, and most readers do not need them.
+                *self.overlay() = Arc::new(Overlay::empty(tables.applied_index, tables.applied)?);
+                return Ok(false);
+            }
+            tables.overlay().map(|_| tables.is_behind())
+        })??;
         if is_behind {
             let overlay = Overlay::build(self.lane, &self.journal, &self.state)?;
             *self.overlay() = Arc::new(overlay);
         }
         Ok(())
     }
+}
+
+/// Returns [`INLINE_ENTRIES_MAX`] plus room for the peers' open carts, which are pending in a healthy store.
+fn inline_limit(journal: &Journal) -> u64 {
+    let peers = journal.heads().len().saturating_sub(1) as u64;
+    INLINE_ENTRIES_MAX + peers * DEFERRED_ENTRIES_MAX
 }
 
 /// Counts the journal entries that are not in the overlay yet. `counts` selects the lanes to include.
@@ -220,7 +237,7 @@ impl Overlay {
     fn is_cheap_to_rebuild(&self, journal: &Journal) -> bool {
         let entries = self.state.entry_count() + pending(journal, &self.state, |_| true);
         // If replicas were skipped, their number is unknown.
-        entries <= INLINE_ENTRIES_MAX && !self.is_missing_replicas
+        entries <= inline_limit(journal) && !self.is_missing_replicas
     }
 
     /// Builds an overlay from the current committed state and every pending entry.
@@ -247,7 +264,11 @@ impl Overlay {
             && self.state.entry_count() < OVERLAY_ENTRIES_MAX
         {
             let count = usize::try_from(PAGE_ENTRIES.min(end - next)).expect("a page at most");
-            let entries = journal.read(lane, next, count, PAGE_BYTES);
+            let entries = journal.read_cached(lane, next, count, PAGE_BYTES);
+            if let Err(storage::StorageError::SegmentMissing(_)) = entries {
+                // The state is catching up with entries that the store has sealed.
+                break;
+            }
             let entries = entries.map_err(|error| unreadable(&error))?;
             if entries.is_empty() {
                 break;
@@ -326,6 +347,25 @@ impl LaneTables<'_> {
         Ok(self.overlay.get_or_init(|| overlay))
     }
 
+    /// Whether `table` is one that scans read, and no pending entry changes it.
+    fn can_skip_overlay(&self, table: Table) -> Result<bool, TableError> {
+        if !matches!(table, Table::StoreDay | Table::Redemptions | Table::History)
+            || self.overlay.get().is_some()
+        {
+            return Ok(false);
+        }
+        self.has_only_cart_edits()
+    }
+
+    fn has_only_cart_edits(&self) -> Result<bool, TableError> {
+        let mut edits = self
+            .reader
+            .cart_edits
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        edits.are_all_that_is_pending(&self.reader.journal, self.applied_index, self.applied)
+    }
+
     fn tentative<T>(
         &self,
         query: impl FnOnce(&TentativeTables<'_>) -> Result<T, TableError>,
@@ -342,7 +382,7 @@ impl LaneTables<'_> {
         };
         let (journal, own) = (&self.reader.journal, self.reader.lane);
         overlay.is_stale(self.applied_index)
-            || pending(journal, &overlay.state, |lane| lane != own) > INLINE_ENTRIES_MAX
+            || pending(journal, &overlay.state, |lane| lane != own) > inline_limit(journal)
     }
 
     /// Counts the receipts that the store has not applied yet. `counts` selects the lanes and days to
@@ -360,7 +400,7 @@ impl Tables for LaneTables<'_> {
         if table == Table::Customer {
             let first = self.scan(table, key, 1)?.pop();
             Ok(first.and_then(|(id, record)| (id == key).then_some(record)))
-        } else if table.is_committed_only() {
+        } else if table.is_committed_only() || self.can_skip_overlay(table)? {
             self.applied.get(table, key)
         } else if table.is_reference() {
             self.book()?.get(self.applied, table, key)

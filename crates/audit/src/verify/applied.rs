@@ -9,11 +9,14 @@ use ledger::{
     Table, TableError, Tables, compute_hash, recent_hashes, stored_hash,
 };
 
+use storage::SegmentId;
+
 use super::audit::{Audit, STATE_REMEDY, format_entry_range};
 use super::books::mismatched_balances;
 use super::chain::{Chain, ChainFault};
 use super::findings::AuditCheck;
 use super::rows::Rows;
+use super::sealed::SealedSources;
 use super::tally::{EntryTally, TallyEffect, mismatched_totals};
 
 /// The number of entries to read at a time.
@@ -34,6 +37,7 @@ pub fn check_state(
     location: &str,
     holder: LaneId,
     tables: &dyn Tables,
+    sources: &SealedSources<'_>,
 ) -> Result<StateSummary, TableError> {
     let hashes = recent_hashes(tables)?;
     let view = StoreView::new(tables);
@@ -75,7 +79,10 @@ pub fn check_state(
         tally: EntryTally::in_currency(view.fixed_currency()?),
         last: 0,
         gaps: false,
+        sealed: BTreeMap::new(),
+        is_partial: false,
     };
+    state_check.check_segments(&view, &lanes, sources)?;
     state_check.check_entries(tables, &view)?;
     state_check.check_heads(&view, &lanes)?;
     state_check.check_totals(&view)?;
@@ -98,6 +105,10 @@ struct StateCheck<'a> {
     /// Whether any applied entries are missing. If so, problems that the missing entries would explain are
     /// not reported separately.
     gaps: bool,
+    /// The first unsealed entry of each lane that has segments.
+    sealed: BTreeMap<LaneId, u64>,
+    /// Whether some segments are not available, so that sums over the whole history cannot be checked.
+    is_partial: bool,
 }
 
 impl StateCheck<'_> {
@@ -108,7 +119,58 @@ impl StateCheck<'_> {
             .report_problem(check, self.location, message);
     }
 
-    /// Checks every applied entry, in the store's global order.
+    /// Checks the entries of every sealed segment, one segment at a time.
+    fn check_segments(
+        &mut self,
+        view: &StoreView<'_>,
+        lanes: &[LaneRecord],
+        sources: &SealedSources<'_>,
+    ) -> Result<(), TableError> {
+        let (store, mut absent) = (self.audit.store, Vec::new());
+        for lane in lanes.iter().map(|record| record.lane) {
+            let ids = Vec::from_iter(
+                view.segments_from(lane, 1, usize::MAX)?
+                    .iter()
+                    .map(SegmentId::from),
+            );
+            if let Some(last) = ids.last() {
+                self.sealed.insert(lane, last.end.next_seq);
+                self.audit.seen.mark_sealed(lane, last.end.next_seq - 1);
+            }
+            for id in ids {
+                if let Some(entries) = sources.entries(store, &id) {
+                    entries.iter().for_each(|entry| self.count_entry(entry));
+                    self.audit
+                        .findings
+                        .record_checked(AuditCheck::AppliedEntries, entries.len() as u64);
+                } else {
+                    self.chains
+                        .entry(lane)
+                        .or_insert_with(|| Chain::new(store))
+                        .skip_segment(id.end);
+                    absent.push(id);
+                }
+            }
+        }
+        self.is_partial = !absent.is_empty();
+        let (findings, location, count) = (&mut self.audit.findings, self.location, absent.len());
+        if let Some(id) = absent.iter().find(|id| !sources.is_dropped(id)) {
+            let message = format!(
+                "{count} sealed segments, such as {id}, are in none of the places that were checked, so \
+                 totals were not recomputed. Add the other lanes' data directories or --hq, or wait \
+                 until `lanemesh status` shows that the lane has fetched them."
+            );
+            findings.report_problem(AuditCheck::AppliedEntries, location, message);
+        } else if self.is_partial {
+            findings.add_note(format!(
+                "{location}: {count} segments are older than history_days, so totals were not \
+                 recomputed. To check them, add --hq, or set history_days to 0."
+            ));
+        }
+        Ok(())
+    }
+
+    /// Checks every unsealed entry, in the store's global order.
     fn check_entries(
         &mut self,
         tables: &dyn Tables,
@@ -177,6 +239,10 @@ impl StateCheck<'_> {
     }
 
     fn report_gap(&mut self, from: u64, to: u64) {
+        // Seals leave gaps in the store's order. Any other gap still breaks a lane's chain.
+        if !self.sealed.is_empty() {
+            return;
+        }
         self.gaps = true;
         let message = format!(
             "{} in the store's order: missing, although later entries were applied.",
@@ -187,6 +253,16 @@ impl StateCheck<'_> {
 
     fn check_entry(&mut self, global: u64, entry: &Entry) {
         self.advance_to(global);
+        if self
+            .sealed
+            .get(&entry.lane)
+            .is_none_or(|first| entry.seq >= *first)
+        {
+            self.count_entry(entry);
+        }
+    }
+
+    fn count_entry(&mut self, entry: &Entry) {
         let store = self.audit.store;
         let chain = self.chains.entry(entry.lane);
         let chain = chain.or_insert_with(|| Chain::new(store));
@@ -257,6 +333,9 @@ impl StateCheck<'_> {
     }
 
     fn check_totals(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
+        if self.is_partial {
+            return Ok(());
+        }
         let stored = view.daily_totals()?;
         let stored = stored
             .into_iter()
@@ -305,7 +384,7 @@ impl StateCheck<'_> {
     fn check_books(&mut self, view: &StoreView<'_>) -> Result<(), TableError> {
         let mut problems = view.check_invariants()?;
         // Missing or uncountable entries explain a difference, and are reported separately.
-        if !self.gaps && self.tally.uncountable.is_empty() {
+        if !self.gaps && !self.is_partial && self.tally.uncountable.is_empty() {
             problems.extend(mismatched_balances(view, &self.tally.totals)?);
         }
         for message in problems {
@@ -351,7 +430,7 @@ impl StateCheck<'_> {
     }
 
     fn check_item_stock(&mut self, item: &ItemId, stored_milli: i64, counted_milli: i64) {
-        if stored_milli != counted_milli {
+        if stored_milli != counted_milli && !self.is_partial {
             let message = format!(
                 "Item {item}: the stored movements add up to {stored_milli}, but the journals to \
                  {counted_milli} (in thousandths of its unit)."

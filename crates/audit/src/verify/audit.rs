@@ -16,8 +16,8 @@ pub const JOURNAL_REMEDY: &str = "Stop this lane, keep its data directory, and r
 pub const STATE_REMEDY: &str = "Stop this lane, move its store.db elsewhere and start it again to rebuild the state. If \
  the problem recurs, keep the data directory and report it.";
 /// The advice for a head office database that is inconsistent with the journals.
-pub const HEAD_OFFICE_REMEDY: &str =
-    "Stop head office, rename its hq.db and start it again. The stores will resend everything.";
+pub const HEAD_OFFICE_REMEDY: &str = "Stop head office, rename its hq.db and start it again. The stores will resend everything, \
+     unless they use history_days: then restore head office from its backup instead.";
 
 /// The state of a verification.
 pub struct Audit {

@@ -81,9 +81,11 @@ impl BookCheck {
         let kinds = [ExceptionKind::ReturnedTwice, ExceptionKind::RefundedTwice];
         exceptions.retain(|exception| kinds.contains(&exception.kind));
         let reported = Vec::from_iter(exceptions.iter().map(|one| one.message.to_string()));
+        // The store checks a return of a sealed receipt shortly after it has recorded it.
+        let unreviewed = view.receipts_to_review(usize::MAX)?;
         for (id, (left, is_seen)) in self.funds {
             let is_reported = || reported.iter().any(|text| text.contains(id.as_str()));
-            if is_seen && left.is_overdrawn() && !is_reported() {
+            if is_seen && left.is_overdrawn() && !is_reported() && !unreviewed.contains(&id) {
                 problems.push(format!(
                     "A tender of receipt {id} was refunded more than it paid, and no exception says so."
                 ));

@@ -116,6 +116,11 @@ impl Chain {
         Some(ChainFault::Missing { from, to })
     }
 
+    /// Continues after a segment that is not available.
+    pub fn skip_segment(&mut self, end: Head) {
+        (self.head, self.linked) = (end, true);
+    }
+
     /// Whether the chain ends at the given head.
     pub fn ends_at(&self, next_seq: Seq, hash: EntryHash) -> bool {
         self.head == Head { next_seq, hash }

@@ -1,7 +1,7 @@
 //! Verifies every hash chain in a journal, starting from its first entry.
 
 use ledger::LaneId;
-use storage::{OfflineJournal, StorageError};
+use storage::{OfflineJournal, SegmentId, SegmentPresence, StorageError};
 
 use super::audit::Audit;
 use super::chain::Chain;
@@ -34,9 +34,10 @@ pub fn check_journal(
     own: LaneId,
     journal: &OfflineJournal,
 ) -> Result<(), StorageError> {
+    let absent = absent_segments(audit, location, journal)?;
     let mut own_last = 0;
     for lane in journal.heads()?.into_keys() {
-        let last = chain(audit, location, (lane, own), journal)?;
+        let last = chain(audit, location, (lane, own), journal, &absent)?;
         if lane == own {
             own_last = last;
         }
@@ -45,18 +46,59 @@ pub fn check_journal(
     Ok(())
 }
 
+/// Checks the file of every segment, and returns the segments that cannot be read from this journal.
+fn absent_segments(
+    audit: &mut Audit,
+    location: &str,
+    journal: &OfflineJournal,
+) -> Result<Vec<SegmentId>, StorageError> {
+    let mut absent = journal.list_segments(SegmentPresence::Missing)?;
+    if !absent.is_empty() {
+        audit.findings.add_note(format!(
+            "{location}: {} segments have not been fetched yet.",
+            absent.len()
+        ));
+    }
+    absent.extend(journal.list_segments(SegmentPresence::Dropped)?);
+    for id in journal.list_segments(SegmentPresence::Held)? {
+        if let Err(error) = journal.read_segment_file(&id) {
+            let message = format!(
+                "A sealed part of the journal is lost or damaged: {error}. While the lane runs, it \
+                 replaces the file from another copy."
+            );
+            audit
+                .findings
+                .report_problem(AuditCheck::Files, location, message);
+            absent.push(id);
+        }
+    }
+    Ok(absent)
+}
+
 fn chain(
     audit: &mut Audit,
     location: &str,
     (lane, own): (LaneId, LaneId),
     journal: &OfflineJournal,
+    absent: &[SegmentId],
 ) -> Result<u64, StorageError> {
     let mut chain = Chain::new(audit.store);
     let applied = audit.last_applied_seq(lane);
     let mut signatures = SignatureAudit::default();
-    let mut read = 0;
+    let (mut read, mut is_whole) = (0, true);
     loop {
-        let page = journal.read(lane, chain.head().next_seq, PAGE_ENTRIES, PAGE_BYTES)?;
+        let from = chain.head().next_seq;
+        let page = match journal.read(lane, from, PAGE_ENTRIES, PAGE_BYTES) {
+            Ok(page) => page,
+            Err(error) => {
+                let holds_it = |id: &&SegmentId| {
+                    id.lane == lane && (id.first_seq..id.end.next_seq).contains(&from)
+                };
+                chain.skip_segment(absent.iter().find(holds_it).ok_or(error)?.end);
+                is_whole = false;
+                continue;
+            }
+        };
         if page.is_empty() {
             break;
         }
@@ -65,7 +107,7 @@ fn chain(
             for broken in chain.verify_next(entry) {
                 audit.report_chain_fault(AuditCheck::Chains, location, lane, &broken);
             }
-            if let Some(message) = signatures.verify_next(entry) {
+            if is_whole && let Some(message) = signatures.verify_next(entry) {
                 let message = format!("{}: {message}", audit.lane_name(lane));
                 audit
                     .findings
@@ -84,7 +126,10 @@ fn chain(
             .findings
             .record_checked(AuditCheck::Signatures, checked);
     }
-    if lane == own && signatures.pending_count() > 0 {
+    if !is_whole {
+        let name = audit.lane_name(lane);
+        audit.findings.add_note(format!("{location} lacks segments of {name}, so any fiscal signatures after them were not checked."));
+    } else if lane == own && signatures.pending_count() > 0 {
         let (name, due) = (audit.lane_name(lane), signatures.pending_count());
         let note = format!("{name}: {due} receipts and voided sales are waiting to be signed.");
         audit.findings.add_note(note);

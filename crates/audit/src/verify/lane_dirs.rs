@@ -82,10 +82,11 @@ pub fn select_store(
 
 fn identity(dir: &Path) -> Result<Identity, String> {
     let path = dir.join(LANE_FILE);
-    let bytes = std::fs::read(&path).map_err(|error| match error.kind() {
-        std::io::ErrorKind::NotFound => "This is not a lane's data directory.".into(),
-        _ => format!("{} cannot be read: {error}.", path.display()),
-    })?;
+    let bytes =
+        storage::read_checked_offline(dir, LANE_FILE).map_err(|error| match error.kind() {
+            std::io::ErrorKind::NotFound => "This is not a lane's data directory.".into(),
+            _ => format!("{} cannot be read: {error}.", path.display()),
+        })?;
     Identity::parse(bytes).map_err(|error| format!("{error}."))
 }
 

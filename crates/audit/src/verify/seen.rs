@@ -1,16 +1,20 @@
 //! Remembers the hash of each entry when it is first seen, and records any database whose copy differs.
+//!
+//! Sealed entries are only sampled. Each hash covers all earlier entries, so copies that differ are still found.
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::{BTreeMap, BTreeSet, btree_map};
 
 use ledger::{Entry, EntryHash, LaneId, Seq};
 
 /// The maximum number of differing entries to report individually.
 const DIFFERENCES_MAX: usize = 1_000;
 
+/// The distance between the sealed entries whose hashes are remembered.
+const SAMPLE_INTERVAL: Seq = 1_000;
+
 struct SeenEntry {
     hash: EntryHash,
     location: u16,
-    is_sale: bool,
 }
 
 /// An entry whose copies differ between databases.
@@ -28,26 +32,48 @@ pub struct SeenEntries {
     lanes: BTreeMap<LaneId, BTreeMap<Seq, SeenEntry>>,
     differences: BTreeMap<(LaneId, Seq), Difference>,
     compared: u64,
+    sales: BTreeMap<LaneId, BTreeSet<Seq>>,
+    /// The last sealed entry of each lane.
+    sealed: BTreeMap<LaneId, Seq>,
+    pinned: BTreeSet<Seq>,
 }
 
 impl SeenEntries {
+    /// Remembers the entries with these sequence numbers even if they are sealed.
+    pub fn pin(&mut self, seqs: impl Iterator<Item = Seq>) {
+        self.pinned.extend(seqs);
+    }
+
+    /// Records that a lane's entries are sealed up to `last`.
+    pub fn mark_sealed(&mut self, lane: LaneId, last: Seq) {
+        self.pinned.insert(last);
+        self.sealed.insert(lane, last);
+    }
+
     /// Records that the database at `location` holds an entry.
     pub fn record(&mut self, location: &str, entry: &Entry, is_sale: bool) {
+        if is_sale {
+            self.sales.entry(entry.lane).or_default().insert(entry.seq);
+        }
+        if self
+            .sealed
+            .get(&entry.lane)
+            .is_some_and(|last| entry.seq < *last)
+            && !entry.seq.is_multiple_of(SAMPLE_INTERVAL)
+            && !self.pinned.contains(&entry.seq)
+        {
+            return;
+        }
         let location = self.intern_location(location);
         let hash = entry.hash();
         let held = match self.lanes.entry(entry.lane).or_default().entry(entry.seq) {
             btree_map::Entry::Vacant(new) => {
-                new.insert(SeenEntry {
-                    hash,
-                    location,
-                    is_sale,
-                });
+                new.insert(SeenEntry { hash, location });
                 return;
             }
             btree_map::Entry::Occupied(held) => held.into_mut(),
         };
         self.compared += 1;
-        held.is_sale |= is_sale;
         if held.hash == hash {
             return;
         }
@@ -95,14 +121,11 @@ impl SeenEntries {
 
     /// Returns the number of entries seen after `seq`, and how many of them are sales.
     pub fn count_after(&self, lane: LaneId, seq: Seq) -> (u64, u64) {
-        let Some(entries) = self.lanes.get(&lane) else {
-            return (0, 0);
-        };
-        entries
-            .range(seq.saturating_add(1)..)
-            .fold((0, 0), |(entries, sales), (_, held)| {
-                (entries + 1, sales + u64::from(held.is_sale))
-            })
+        let sales = self
+            .sales
+            .get(&lane)
+            .map_or(0, |sales| sales.range(seq.saturating_add(1)..).count());
+        (self.last_seq(lane).saturating_sub(seq), sales as u64)
     }
 
     /// Returns the number of entries that were compared with a copy in another database.

@@ -28,6 +28,7 @@ fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
         | Fact::LaneClosed
         | Fact::Decided(_)
         | Fact::Rejoined { .. }
+        | Fact::CaughtUp { .. }
         | Fact::StatusChanged { .. }
         | Fact::SharesReturned { .. }
         | Fact::ClockCorrected { .. }

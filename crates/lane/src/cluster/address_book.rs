@@ -40,7 +40,9 @@ impl AddressBook {
             disk,
             network,
         };
-        let saved = contacts.disk.read(CONTACTS_FILE).ok().flatten();
+        let saved = storage::read_checked(contacts.disk.as_ref(), CONTACTS_FILE)
+            .ok()
+            .flatten();
         let saved = saved.and_then(|bytes| serde_json::from_slice::<Vec<LaneContact>>(&bytes).ok());
         for contact in saved.unwrap_or_default() {
             let peer = PeerId(contact.peer);
@@ -153,7 +155,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 
 fn write(disk: &SharedDisk, contacts: &[LaneContact]) {
     let bytes = serde_json::to_vec_pretty(contacts).unwrap_or_default();
-    if let Err(error) = disk.write(CONTACTS_FILE, &bytes) {
+    if let Err(error) = storage::write_checked(disk.as_ref(), CONTACTS_FILE, &bytes) {
         tracing::warn!(%error, "failed to save peer addresses");
     }
 }

@@ -17,7 +17,10 @@ pub async fn create_store(
 ) -> Result<(), LaneError> {
     let me = local_member(identity, network);
     let peer = me.peer.clone();
-    consensus.create_group(me).await?;
+    match consensus.create_group(me).await {
+        Err(ConsensusError::AlreadyCreated) => {}
+        created => created?,
+    }
     let command = Proposal::CreateStore {
         store: identity.store,
         name: identity.store_name.clone(),

@@ -54,7 +54,7 @@ pub struct CustodyStatus {
 }
 
 pub struct Custody {
-    disk: SharedDisk,
+    pub disk: SharedDisk,
     promises: Mutex<Promises>,
     /// The applied index and the report of each peer that answered the last hello.
     peers: Mutex<BTreeMap<PeerId, (u64, ClusterReport)>>,
@@ -73,7 +73,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 impl Custody {
     /// Reads the lane's promises. If they are unreadable, the lane assumes that it made all of them.
     pub fn open(disk: SharedDisk, applied: u64) -> Result<Arc<Custody>, DiskError> {
-        let promises = match disk.read(CUSTODY_FILE)? {
+        let promises = match storage::read_checked(disk.as_ref(), CUSTODY_FILE)? {
             None => Promises::default(),
             Some(bytes) => serde_json::from_slice(&bytes).unwrap_or(Promises::assume_all(applied)),
         };
@@ -100,7 +100,7 @@ impl Custody {
         }
         if changed != *promises {
             let bytes = serde_json::to_vec(&changed).expect("plain data always encodes");
-            if let Err(error) = self.disk.write(CUSTODY_FILE, &bytes) {
+            if let Err(error) = storage::write_checked(self.disk.as_ref(), CUSTODY_FILE, &bytes) {
                 tracing::debug!(%error, "failed to record who holds the vote");
                 return false;
             }
@@ -109,7 +109,7 @@ impl Custody {
         true
     }
 
-    fn take_vote_back(&self) {
+    pub fn take_vote_back(&self) {
         if self.promise(Promises::take_back) {
             tracing::info!("took the store's vote back");
             self.status
@@ -130,6 +130,25 @@ impl Custody {
             }
             None => peers.remove(peer),
         };
+    }
+
+    /// Starts over in the first epoch. Only a lane that never had a peer may do this.
+    pub fn forget_promises(&self) -> Result<(), DiskError> {
+        *lock(&self.promises) = Promises::default();
+        storage::remove_checked(self.disk.as_ref(), CUSTODY_FILE)
+    }
+
+    /// Whether `peer` answered the last hello.
+    pub fn has_answered(&self, peer: &PeerId) -> bool {
+        lock(&self.peers).contains_key(peer)
+    }
+
+    pub fn peers_with_quorum(&self) -> Vec<PeerId> {
+        let peers = lock(&self.peers);
+        let working = peers
+            .iter()
+            .filter(|(_, (_, report))| report.voters.is_none());
+        working.map(|(peer, _)| peer.clone()).collect()
     }
 
     /// Waits until this lane may lead the store as its only voter.
@@ -153,6 +172,7 @@ impl Core {
     pub(crate) fn can_lead_alone(&self, raft: &RaftStatus) -> bool {
         raft.voters.iter().eq([&raft.me])
             && raft.failed.is_none()
+            && !self.consensus.has_lost_log()
             && Epoch::of(raft.applied) >= self.consensus.newest_epoch()
             && !self.custody.status.borrow().is_vote_unconfirmed
     }

@@ -33,7 +33,9 @@ const FILES_TO_ARCHIVE: [&str; 9] = [
 ];
 /// Marker files that are deleted when a lane rejoins. Otherwise the new lane would report the quarantined
 /// files as missing.
-const FILES_TO_DELETE: [&str; 5] = [
+const FILES_TO_DELETE: [&str; 7] = [
+    storage::JOURNAL_REBUILD_FILE,
+    crate::repair::journal::END_FILE,
     crate::cluster::custody::CUSTODY_FILE,
     "raft.db.status",
     "store.db.status",
@@ -228,7 +230,7 @@ pub fn reset_for_rejoin(disk: &SharedDisk) -> Result<(), DiskError> {
     };
     for file in FILES_TO_ARCHIVE {
         archive(file)?;
-        for suffix in ["-wal", "-shm"] {
+        for suffix in ["-wal", "-shm", "-broken", ".copy"] {
             disk.remove(&format!("{file}{suffix}"))?;
         }
     }

@@ -17,6 +17,9 @@ use crate::start::LaneDeps;
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The delay between attempts, unless a new leader becomes known sooner.
 const RETRY_DELAY: Duration = Duration::from_millis(50);
+/// The first delay under a new leader, which refuses proposals until a quorum has acknowledged it. The delay
+/// doubles until it reaches [`RETRY_DELAY`].
+const NEW_LEADER_DELAY: Duration = Duration::from_millis(3);
 
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum ProposeFailure {
@@ -73,6 +76,7 @@ impl Proposer {
         let deadline = self.clock.monotonic_time() + limit;
         let payload = self.sign(command);
         let mut status = self.consensus.watch_status();
+        let mut delay = RETRY_DELAY;
         loop {
             let tried = status.borrow().leader.clone();
             match self.attempt(&payload).await {
@@ -87,8 +91,8 @@ impl Proposer {
             let elected = status.wait_for(|now| now.leader.is_some() && now.leader != tried);
             tokio::select! {
                 biased;
-                true = async { elected.await.is_ok() } => {}
-                () = self.clock.sleep(RETRY_DELAY) => {}
+                true = async { elected.await.is_ok() } => delay = NEW_LEADER_DELAY,
+                () = self.clock.sleep(delay) => delay = RETRY_DELAY.min(2 * delay),
             }
         }
     }

@@ -34,6 +34,7 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
         EpochCause::Handover(_) => {
             tracing::info!("starting epoch {epoch} with the vote from head office")
         }
+        EpochCause::Restore(_) => tracing::warn!("starting epoch {epoch} from a backup"),
         EpochCause::Manager { by, .. } => {
             tracing::warn!("starting epoch {epoch} as decided by {by}")
         }

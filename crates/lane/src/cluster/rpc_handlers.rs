@@ -187,6 +187,12 @@ impl RequestHandler for RpcHandlers {
             (_, LaneRequest::WhichIncarnation { lane }) => {
                 LaneResponse::Incarnation(self.core.incarnations.live_incarnation(lane))
             }
+            // A lane checks its own journal before it writes the entry that introduces its process.
+            (_, LaneRequest::Entries { lane, from })
+                if caller.is_none() && self.is_lane_of(&peer, lane) =>
+            {
+                self.entries(lane, from)
+            }
             (class, lane_request) => {
                 let Some(caller) = caller else {
                     return refused("the caller must identify itself first");
@@ -233,6 +239,18 @@ impl RpcHandlers {
             }
             LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
             LaneRequest::Entries { lane, from } => self.entries(lane, from),
+            LaneRequest::Segment {
+                lane,
+                first_seq,
+                end,
+            } => {
+                let id = storage::SegmentId {
+                    lane,
+                    first_seq,
+                    end,
+                };
+                Box::pin(self.core.serve_segment(id)).await
+            }
             LaneRequest::HqSync(report) => {
                 let report = (self.core.clock.monotonic_time(), *report);
                 self.core
@@ -268,6 +286,7 @@ impl RpcHandlers {
             LaneRequest::OfficeAccess(call) => {
                 crate::office::access::answer_peer(&self.core, &call).unwrap_or_else(refused)
             }
+            LaneRequest::Backups(call) => Box::pin(self.backups(lane, &call)).await,
             LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
             LaneRequest::ReclaimVote { index } => {
                 let newest = self.core.consensus.newest_epoch();
@@ -280,6 +299,11 @@ impl RpcHandlers {
                 refused("this request is not allowed on this stream")
             }
         }
+    }
+
+    async fn backups(&self, from: LaneId, call: &[u8]) -> LaneResponse {
+        let answer = crate::backups::peers::answer(&self.core, from, call);
+        answer.await.unwrap_or_else(refused)
     }
 
     /// Forwards a relayed request, or handles it if this lane is its recipient.
@@ -368,6 +392,10 @@ impl RpcHandlers {
                 Err(error) => tracing::warn!(%error, "lane {} is running twice", lane.short()),
             }
         });
+    }
+
+    fn is_lane_of(&self, peer: &PeerId, lane: LaneId) -> bool {
+        matches!(self.records.get(lane), Ok(Some(record)) if record.peer == peer.0)
     }
 
     fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {

@@ -55,14 +55,18 @@ pub async fn copy_applied(
     lanes.retain(|lane| {
         lane.lane != core.identity.lane && held(lane.lane) < lane.head.next_seq && select(lane)
     });
+    // The state no longer has sealed entries. Such a replica first catches up from the segments.
+    let behind = lanes.len();
+    lanes.retain(|lane| {
+        core.sealed_from(lane.lane, held(lane.lane), 1)
+            .is_ok_and(|ids| ids.is_empty())
+    });
     if lanes.is_empty() {
-        return Ok(true);
+        return Ok(behind == 0);
     }
-    let read = |after: u64, count: u64| {
-        let page = core
-            .state
-            .read(|tables| StoreView::new(tables).entries_after(after, count as usize))??;
-        Ok::<_, LaneError>(page.into_iter().map(|(_, entry)| entry))
+    let read = |after: u64| {
+        core.state
+            .read(|tables| StoreView::new(tables).entries_after(after, PAGE_ENTRIES as usize))
     };
     // Applied entries are stored in global order, so search backward for each lane's first missing entry.
     let end = core
@@ -74,10 +78,17 @@ pub async fn copy_applied(
         .collect();
     let mut after = end;
     while after > 0 && !wanted.is_empty() {
-        let count = after.min(PAGE_ENTRIES);
-        after -= count;
-        for entry in read(after, count)? {
+        after = after.saturating_sub(PAGE_ENTRIES);
+        let page = read(after)??;
+        for (_, entry) in &page {
             wanted.retain(|lane, seq| *lane != entry.lane || *seq < entry.seq);
+        }
+        // Few entries are left before a gap that seals have made.
+        if page
+            .first()
+            .is_none_or(|(global, _)| *global > after + PAGE_ENTRIES)
+        {
+            after = 0;
         }
         core.clock.sleep(PAGE_PAUSE).await;
     }
@@ -88,15 +99,17 @@ pub async fn copy_applied(
             lanes.iter().any(|lane| lane.lane == entry.lane) && entry.seq >= held(entry.lane)
         };
         let mut entries = unsigned;
-        entries.extend(read(after, PAGE_ENTRIES)?.filter(is_wanted));
+        let page = read(after)??;
+        after = page.last().map_or(end, |(global, _)| *global);
+        entries.extend(page.into_iter().map(|(_, entry)| entry).filter(is_wanted));
         unsigned = take_unsigned_tails(&mut entries);
         core.store_replicas(entries).await?;
-        after += PAGE_ENTRIES;
         core.clock.sleep(PAGE_PAUSE).await;
     }
-    Ok(lanes
-        .iter()
-        .all(|lane| held(lane.lane) >= lane.head.next_seq))
+    Ok(lanes.len() == behind
+        && lanes
+            .iter()
+            .all(|lane| held(lane.lane) >= lane.head.next_seq))
 }
 
 /// While this lane is syncing, downloads the entries of former and missing lanes that only head office

@@ -24,8 +24,6 @@ struct VitalsSources {
     view: watch::Receiver<Arc<LaneView>>,
     signer_fault: watch::Receiver<Option<String>>,
     membership_fault: watch::Receiver<Option<MembershipFault>>,
-    /// Whether a corrupt database was quarantined at startup.
-    was_damaged: bool,
 }
 
 #[derive(Default)]
@@ -47,13 +45,12 @@ impl HealthCollector {
 }
 
 /// Starts reporting the health of a lane that has finished starting.
-pub fn connect(shared: &Shared, release: String, was_damaged: bool) {
+pub fn connect(shared: &Shared, release: String) {
     shared.core.health.sources.get_or_init(|| VitalsSources {
         release,
         view: shared.view.clone(),
         signer_fault: shared.peripherals.signatures.fault.clone(),
         membership_fault: shared.fault.subscribe(),
-        was_damaged,
     });
 }
 
@@ -64,11 +61,8 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
     let is_stopped = matches!(view.status.mode, Mode::Stopped { .. });
     // A member stops selling only if it cannot write to its journal.
     let is_disk_failing = (is_stopped && sources.membership_fault.borrow().is_none())
-        || sources.was_damaged
-        || core.journal.first_damage().is_some()
-        || core.state.first_damage().is_some()
-        || core.customers.db.first_damage().is_some()
-        || core.consensus.first_corruption().is_some();
+        || core.repairs.recent(core.clock.wall_ms()).is_some()
+        || core.unrepaired_damage().is_some();
     let printer = view.status.printer.as_ref();
     let faults = [
         (LaneFault::Stopped, is_stopped),

@@ -69,7 +69,9 @@ pub fn lane_records(core: &Core) -> Vec<LaneRecord> {
 }
 
 pub fn saved_heads(core: &Core) -> HqJournals {
-    let bytes = core.disk.read(HEADS_FILE).ok().flatten();
+    let bytes = storage::read_checked(core.disk.as_ref(), HEADS_FILE)
+        .ok()
+        .flatten();
     bytes
         .and_then(|bytes| wire::decode(&bytes).ok())
         .unwrap_or_default()
@@ -95,6 +97,12 @@ impl UploadSource for LocalJournals {
     ) -> Result<Vec<Entry>, CommittedStateError> {
         let entries = self.core.journal.read(lane, from, entries_max, bytes_max);
         entries.map_err(|error| CommittedStateError(error.to_string()))
+    }
+
+    fn sealed_position(&self, lane: LaneId, next_seq: Seq) -> Option<Head> {
+        let journal = &self.core.journal;
+        let is_sealed = next_seq <= journal.base(lane).ok()?.next_seq;
+        is_sealed.then(|| journal.base_until(lane, next_seq).ok())?
     }
 
     fn sign(&self, entries: &mut [Entry]) {
@@ -145,7 +153,7 @@ impl UploadSource for LocalJournals {
 
     fn save(&self, journals: &HqJournals) {
         let bytes = wire::encode(journals).unwrap_or_default();
-        if let Err(error) = self.core.disk.write(HEADS_FILE, &bytes) {
+        if let Err(error) = storage::write_checked(self.core.disk.as_ref(), HEADS_FILE, &bytes) {
             tracing::debug!(%error, "failed to save head office's heads");
         }
     }

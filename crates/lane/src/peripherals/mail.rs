@@ -88,7 +88,7 @@ pub struct MailQueue {
 
 impl MailQueue {
     pub(crate) fn open(core: Core) -> Result<Arc<MailQueue>, DiskError> {
-        let index = core.disk.read(INDEX_FILE)?;
+        let index = storage::read_checked(core.disk.as_ref(), INDEX_FILE)?;
         let ids: Vec<String> = match index.map(|bytes| serde_json::from_slice(&bytes)) {
             Some(Ok(ids)) => ids,
             Some(Err(_)) => {
@@ -112,7 +112,7 @@ impl MailQueue {
 
     fn write(&self, file: &str, value: &impl Serialize) -> Result<(), DiskError> {
         let bytes = serde_json::to_vec(value).expect("plain data always encodes");
-        self.core.disk.write(file, &bytes)
+        storage::write_checked(self.core.disk.as_ref(), file, &bytes)
     }
 
     fn add(&self, email: Email) -> Result<(), DiskError> {
@@ -130,7 +130,7 @@ impl MailQueue {
     fn remove(&self, id: &str) -> Result<(), DiskError> {
         let mut waiting = self.waiting();
         waiting.remove(id);
-        self.core.disk.remove(&file_name(id))?;
+        storage::remove_checked(self.core.disk.as_ref(), &file_name(id))?;
         self.write(INDEX_FILE, &Vec::from_iter(waiting.keys()))
     }
 
@@ -176,7 +176,9 @@ impl MailQueue {
         loop {
             let ids: Vec<String> = self.waiting().keys().cloned().collect();
             for id in ids {
-                let bytes = self.core.disk.read(&file_name(&id)).ok().flatten();
+                let bytes = storage::read_checked(self.core.disk.as_ref(), &file_name(&id))
+                    .ok()
+                    .flatten();
                 let email = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok());
                 let record = email.and_then(|email| customers.get(&email.customer?.0).ok()?);
                 if record.is_some_and(|record| record.is_erased()) {

@@ -32,8 +32,8 @@ use crate::replication::journal_mirror::ReplicaWatch;
 use crate::{Core, Lane, LaneError, await_optional};
 use documents::{Layout, attachment_document, receipt_style, waits_for_signature};
 pub use documents::{receipt_document, report_names, z_report_document};
-pub use queue::PrintJobInfo;
 use queue::{JobOrigin, PrintQueue, QueueFull};
+pub use queue::{PrintJobInfo, QUEUE_FILE};
 
 pub use redirect::{PrintRedirector, RedirectError, RedirectedJobs};
 
@@ -720,6 +720,8 @@ impl Lane {
         &self,
         text: &str,
     ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let sealed = &self.shared.register.sources.sealed_receipts;
+        sealed.load(&self.shared.core, text).await?;
         let found = self.find_receipt_now(text)?;
         if !Signatures::is_pending(&found.0.receipt) {
             return Ok(found);

@@ -6,7 +6,8 @@ use api::LaneProblem;
 use catalog::{Reference, Settings};
 use ledger::{Head, StoreView, TableError, contain_panic};
 use model::{
-    CardEvent, Event, FiscalEvent, LimitedResource, LocalTime, Refusal, SessionEvent, SigningEvent,
+    CardEvent, CartEvent, Event, FiscalEvent, LimitedResource, LocalTime, Refusal, SaleEvent,
+    SessionEvent, SigningEvent,
 };
 use sale::{Context, DecideError, Need, price_cart};
 
@@ -120,7 +121,7 @@ impl RegisterTask {
             keyed_hash: &|text| keyed_hash(&parts.hash_key, text),
             pin_matches: parts.pin_check.as_ref(),
         };
-        let decision = input.decide(register, &context);
+        let decision = unless_receipt_unavailable(input.decide(register, &context), queries);
         store
             .check_read_errors()
             .map_err(|e| unreadable_problem(&e))?;
@@ -198,6 +199,31 @@ impl RegisterTask {
             newest_total,
         }))
     }
+}
+
+/// Asks the cashier to try again if a sealed receipt is still being fetched. Without it, a refund cannot be
+/// compared with earlier returns. The sale can still be edited, suspended or voided.
+fn unless_receipt_unavailable(
+    decision: Result<Vec<Event>, DecideError>,
+    queries: &LaneQueries<'_>,
+) -> Result<Vec<Event>, DecideError> {
+    let Some(receipt) = queries.unavailable_receipt.take() else {
+        return decision;
+    };
+    let is_payment = |event: &Event| {
+        matches!(
+            event,
+            Event::Cart(CartEvent::TenderStarted { .. }) | Event::Sale(SaleEvent::Completed { .. })
+        )
+    };
+    match &decision {
+        Ok(events) if events.iter().any(is_payment) => {}
+        Err(DecideError::Refused(Refusal::UnknownReceipt { .. })) => {}
+        _ => return decision,
+    }
+    let name = LimitedResource::Refund(receipt).display_name();
+    let what = name.localize(queries.store.settings().locale());
+    Err(DecideError::Refused(Refusal::NotConfirmed { what }))
 }
 
 /// Replaces a refusal that may be wrong, because the lane is still applying its peers' entries.

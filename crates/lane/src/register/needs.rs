@@ -7,13 +7,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::{BoxFuture, join_all, join4};
+use futures::future::{BoxFuture, join_all, join5};
 use money::Quantity;
 use sale::{Lookups, Need};
 
 use crate::Core;
 use crate::head_office::chain_reservations::ChainReservations;
 use crate::head_office::hq_receipts::HqReceiptCache;
+use crate::history::receipts::SealedReceiptCache;
 use crate::peripherals::attached::AttachedDevices;
 use crate::register::reservations::ReservationClient;
 use crate::replication::absent_lanes;
@@ -35,6 +36,7 @@ pub struct NeedSources {
     pub reservations: ReservationClient,
     pub chain: Arc<ChainReservations>,
     pub hq_receipts: Arc<HqReceiptCache>,
+    pub sealed_receipts: Arc<SealedReceiptCache>,
     pub devices: AttachedDevices,
 }
 
@@ -66,16 +68,24 @@ impl NeedSources {
             WAIT_BUDGET
         };
         let weight = self.weight(needs.contains(&Need::Weight));
-        let (weight, ..) = join4(
+        let (weight, ..) = join5(
             weight,
             join_all(chain_fetches),
-            self.hq_receipts.fetch(receipts),
+            join_all(receipts.iter().map(|code| self.load_sealed(code.clone()))),
+            self.hq_receipts.fetch(receipts.clone()),
             self.reservations.fetch(reservations, *wait_budget, lookups),
         )
         .await;
         *wait_budget =
             wait_budget.saturating_sub((self.core.clock.monotonic_time() - began).min(charged_max));
         lookups.record_fetched(needs, weight);
+    }
+
+    /// Waits briefly for a sealed receipt that is not on this lane. If it is late, the next attempt finds it.
+    async fn load_sealed(&self, code: String) {
+        let (core, cache) = (self.core.clone(), self.sealed_receipts.clone());
+        let load = providers::spawn(async move { cache.load(&core, &code).await });
+        providers::timeout(self.core.clock.as_ref(), EXTERNAL_WAIT_MAX, load).await;
     }
 
     async fn weight(&self, is_needed: bool) -> Option<Quantity> {

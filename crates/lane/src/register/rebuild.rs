@@ -11,8 +11,6 @@ use super::{ReceiptMark, RegisterDeps, RegisterError, RegisterTask, WorkingState
 use crate::register::books::BookCache;
 use crate::store_time::StoreTime;
 
-/// The number of journal entries between checkpoints.
-const CHECKPOINT_INTERVAL: Seq = 2000;
 /// The number of entries read at once during a rebuild.
 const REPLAY_PAGE_ENTRIES: usize = 2000;
 const REPLAY_PAGE_BYTES: usize = 8 * 1024 * 1024;
@@ -31,7 +29,7 @@ struct Checkpoint {
 impl RegisterTask {
     /// Rebuilds the register by replaying its journal. Also returns the wall-clock time of its last event, or
     /// 0 if that was too long ago to be replayed.
-    pub(super) fn rebuild(
+    pub(super) async fn rebuild(
         parts: RegisterDeps,
         receipts: mpsc::UnboundedSender<ReceiptMark>,
     ) -> Result<(RegisterTask, u64), RegisterError> {
@@ -79,7 +77,8 @@ impl RegisterTask {
             {
                 task.responses.insert_event(id, entry.seq, event);
             }
-        })?;
+        })
+        .await?;
         let store = task.parts.core.tentative.clone();
         let priced = store.read(|tables| {
             let snapshot = task.store_snapshot(tables);
@@ -111,18 +110,34 @@ impl RegisterTask {
 
     /// Reads this lane's journal, starting at sequence number `from`. The fact of an invalid or unreadable
     /// entry is passed as `None`.
-    fn replay(
+    async fn replay(
         &mut self,
         mut from: Seq,
         mut each: impl FnMut(&mut RegisterTask, &Entry, Option<Fact>),
     ) -> Result<(), RegisterError> {
         let lane = self.parts.core.identity.lane;
         loop {
-            let page =
-                self.parts
-                    .core
-                    .journal
-                    .read(lane, from, REPLAY_PAGE_ENTRIES, REPLAY_PAGE_BYTES)?;
+            let core = &self.parts.core;
+            let page = match core
+                .journal
+                .read(lane, from, REPLAY_PAGE_ENTRIES, REPLAY_PAGE_BYTES)
+            {
+                // Only a replay without a checkpoint reaches this far back.
+                Err(missing @ storage::StorageError::SegmentMissing(id)) => {
+                    tracing::info!("fetching {id} to rebuild the register");
+                    let segment = Box::pin(core.obtain_segment(id))
+                        .await
+                        .map_err(|_| missing)?;
+                    Vec::from_iter(
+                        segment
+                            .entries()
+                            .iter()
+                            .filter(|entry| entry.seq >= from)
+                            .cloned(),
+                    )
+                }
+                page => page?,
+            };
             let Some(last) = page.last() else {
                 return Ok(());
             };
@@ -143,7 +158,8 @@ impl RegisterTask {
 
     /// Returns the checkpoint, if one exists and belongs to this journal.
     fn read_checkpoint(&self) -> Result<Option<Checkpoint>, RegisterError> {
-        let Some(bytes) = self.parts.core.disk.read(CHECKPOINT_FILE)? else {
+        let Some(bytes) = storage::read_checked(self.parts.core.disk.as_ref(), CHECKPOINT_FILE)?
+        else {
             return Ok(None);
         };
         // A bad checkpoint can be ignored, because the journal has all the data.
@@ -159,18 +175,26 @@ impl RegisterTask {
         Ok((checkpoint.format == 1 && fits).then_some(checkpoint))
     }
 
-    pub(super) fn receipts_from(&mut self, from: Seq) -> Result<Vec<ReceiptMark>, RegisterError> {
+    pub(super) async fn receipts_from(
+        &mut self,
+        from: Seq,
+    ) -> Result<Vec<ReceiptMark>, RegisterError> {
+        // Sealed entries were applied, even if this lane's state has yet to catch up with them.
+        let core = &self.parts.core;
+        let from = from.max(core.journal.base(core.identity.lane)?.next_seq);
         let mut marks = Vec::new();
         self.replay(from, |_, entry, fact| {
             marks.extend(fact.and_then(|fact| receipt_mark(entry.seq, &fact)));
-        })?;
+        })
+        .await?;
         Ok(marks)
     }
 
     /// Writes a checkpoint if one is due. This happens only between sales, so that no cashier waits for it.
     pub(super) fn checkpoint_if_due(&mut self) {
         let seq = self.current.head.next_seq - 1;
-        if self.current.register.cart.is_some() || seq < self.checkpointed + CHECKPOINT_INTERVAL {
+        let due = self.checkpointed + self.parts.core.timeouts.checkpoint_entries;
+        if self.current.register.cart.is_some() || seq < due {
             return;
         }
         let checkpoint = Checkpoint {
@@ -182,7 +206,9 @@ impl RegisterTask {
         let bytes = cbor4ii::serde::to_vec(Vec::new(), &checkpoint);
         let bytes = bytes.expect("plain data always encodes");
         self.checkpointed = seq;
-        if let Err(error) = self.parts.core.disk.write(CHECKPOINT_FILE, &bytes) {
+        if let Err(error) =
+            storage::write_checked(self.parts.core.disk.as_ref(), CHECKPOINT_FILE, &bytes)
+        {
             tracing::warn!(%error, "the register's checkpoint was not written");
         }
     }

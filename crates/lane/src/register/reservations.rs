@@ -305,9 +305,13 @@ impl ReservationClient {
             if is_applied {
                 wallet.forget_returned();
             }
+            let stray = store.next_stray_charge(lane)?;
+            if stray.is_some() {
+                register.flush_signal.mark_due(state.seq);
+            }
             Ok::<_, TableError>((
                 taken_over_by.flatten().is_some(),
-                store.next_stray_charge(lane)?.filter(|_| is_applied),
+                stray.filter(|_| is_applied),
                 wallet.shares_to_return(&store, lane, self.now_ms())?,
                 wallet.start_top_ups(&store, self.now_ms())?,
             ))

@@ -1,9 +1,10 @@
-//! Controls when journal entries are sent to other lanes. Receipts are offered to the store's log
-//! immediately, and everything else is batched for up to 50 ms.
+//! Controls when journal entries are sent to other lanes, and offered to the store's log.
 //!
-//! Batching does not delay the cashier: a scan is already durable on its own lane, and it is sent long before
-//! the next item is scanned. Without batching, every scan would cost one commit on each peer and one entry in
-//! the store's log.
+//! - Receipts, and entries that a caller is waiting for, are offered immediately.
+//! - Scans and other edits of an open cart are *deferred*: they are offered with the next entry of another
+//!   kind, which is normally the receipt. The cart survives its lane all the same, because the peers hold
+//!   replicas, and a takeover commits them.
+//! - Everything else is batched for up to 50 ms.
 //!
 //! Replication to peers is batched for 10 ms unless a caller is waiting for a replica
 //! ([`FlushSignal::replicate_now`]). Receipts do not skip this delay, because committing a receipt already
@@ -12,7 +13,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::Seq;
+use ledger::{Fact, Seq};
+use model::{CartEvent, Event, SaleEvent};
 use providers::SharedClock;
 use tokio::sync::watch;
 
@@ -24,10 +26,40 @@ const REPLICA_BATCH_DELAY: Duration = Duration::from_millis(10);
 /// Flush without waiting once this many entries are pending.
 const PENDING_MAX: Seq = 64;
 
+/// The limits on how long and how many entries are deferred. A claim must have room to carry them along.
+pub const DEFERRAL_MAX: Duration = Duration::from_secs(30);
+pub const DEFERRED_ENTRIES_MAX: Seq = 32;
+
+/// Whether a fact only edits an open cart, in a way that involves no money, reservation or earlier receipt.
+pub fn is_deferrable(fact: &Fact) -> bool {
+    let Fact::Register { event, .. } = fact else {
+        return false;
+    };
+    match event {
+        Event::Cart(CartEvent::LineAdded { line, .. }) => line.receipted_return().is_none(),
+        Event::Sale(SaleEvent::CartOpened { .. })
+        | Event::Cart(
+            CartEvent::QuantityChanged { .. }
+            | CartEvent::PriceOverridden { .. }
+            | CartEvent::LineVoided { .. }
+            | CartEvent::NoteAdded { .. }
+            | CartEvent::AgeConfirmed { .. }
+            | CartEvent::CustomerSet { .. }
+            | CartEvent::CouponAdded { .. }
+            | CartEvent::DiscountApplied { .. }
+            | CartEvent::ScanRefused { .. }
+            | CartEvent::TenderStarted { .. },
+        ) => true,
+        _ => false,
+    }
+}
+
 /// Marks entries in this lane's journal as urgent, so that the sender tasks skip the batching delay.
 #[derive(Clone)]
 pub struct FlushSignal {
     clock: SharedClock,
+    /// The highest sequence number that must not be deferred.
+    due: Arc<watch::Sender<Seq>>,
     urgent: Arc<watch::Sender<Seq>>,
     /// The highest sequence number that a caller is waiting to have replicated.
     awaited: Arc<watch::Sender<Seq>>,
@@ -37,6 +69,7 @@ impl FlushSignal {
     pub fn new(clock: SharedClock) -> FlushSignal {
         FlushSignal {
             clock,
+            due: Arc::new(watch::Sender::new(0)),
             urgent: Arc::new(watch::Sender::new(0)),
             awaited: Arc::new(watch::Sender::new(0)),
         }
@@ -45,6 +78,17 @@ impl FlushSignal {
     /// Requests that entries up to `seq` be offered to the store immediately.
     pub fn flush(&self, seq: Seq) {
         raise(&self.urgent, seq);
+        self.mark_due(seq);
+    }
+
+    /// Ends the deferral of the entries up to `seq`.
+    pub fn mark_due(&self, seq: Seq) {
+        raise(&self.due, seq);
+    }
+
+    /// Subscribes to the highest sequence number that must not be deferred.
+    pub fn watch_due(&self) -> watch::Receiver<Seq> {
+        self.due.subscribe()
     }
 
     /// Requests that entries up to `seq` be replicated immediately.

@@ -15,11 +15,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, Seq, StoreView, TableError};
+use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, StoreView, TableError};
 use storage::{Journal, StateReader, StorageError};
 
-use crate::Core;
 use crate::register::RegisterHandle;
+use crate::{Core, LaneError};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of applied entries read at once.
@@ -36,8 +36,12 @@ enum BranchError {
     Storage(#[from] StorageError),
     #[error(transparent)]
     Table(#[from] TableError),
+    #[error(transparent)]
+    Lane(#[from] LaneError),
     #[error("entry {0:?} is too large to salvage; it is left in place")]
     TooLarge(Box<Entry>),
+    #[error("a new epoch replaced the state during the comparison")]
+    StateReplaced,
     #[error("this lane is closing")]
     Closing,
 }
@@ -59,8 +63,8 @@ pub struct ForkRescue {
 /// `applied`, the head that the store has applied. Returns `false` if the journal does not reach `applied`
 /// yet.
 pub fn has_diverged(journal: &Journal, lane: LaneId, applied: Head) -> Result<bool, StorageError> {
-    let held = last_before(journal, lane, applied)?;
-    Ok(held.is_some_and(|entry| entry.hash() != applied.hash))
+    let held = journal.hash_before(lane, applied.next_seq)?;
+    Ok(held.is_some_and(|hash| hash != applied.hash))
 }
 
 /// Whether the store has applied entries for `lane` that the lane's own `journal` never contained.
@@ -70,8 +74,11 @@ pub fn has_foreign_entries(
     applied: Head,
 ) -> Result<bool, StorageError> {
     // Read from the file, because an entry is written there before the journal's head advances.
-    let held = last_before(journal, lane, applied)?;
-    Ok(applied.next_seq > 1 && held.is_none_or(|entry| entry.hash() != applied.hash))
+    match journal.hash_before(lane, applied.next_seq) {
+        // The state is catching up with entries that the store has sealed.
+        Err(StorageError::SegmentMissing(_)) => Ok(false),
+        held => Ok(applied.next_seq > 1 && held? != Some(applied.hash)),
+    }
 }
 
 /// Returns the last entry before `end`, if the journal holds it.
@@ -79,7 +86,7 @@ fn last_before(journal: &Journal, lane: LaneId, end: Head) -> Result<Option<Entr
     let Some(last) = end.next_seq.checked_sub(1).filter(|last| *last > 0) else {
         return Ok(None);
     };
-    Ok(journal.read(lane, last, 1, 1)?.pop())
+    Ok(journal.read_cached(lane, last, 1, 1)?.pop())
 }
 
 /// Returns a function that detects a forked journal. The function compares an incarnation's starting head
@@ -107,50 +114,86 @@ fn starts_on_fork(
     let Some(applied) = applied.map(|record| record.head) else {
         return Ok(false);
     };
-    if applied.next_seq < started.next_seq {
+    if applied.next_seq < started.next_seq || started.next_seq <= 1 {
         return Ok(false);
     }
     // If the local replica matches the store, a single lookup is enough.
-    let is_held = journal.head(lane).next_seq >= applied.next_seq;
-    if is_held && !has_diverged(journal, lane, applied)? {
-        return Ok(has_diverged(journal, lane, started)?);
+    let sealed = state
+        .read(|tables| StoreView::new(tables).segments_from(lane, started.next_seq - 1, 1))??
+        .pop();
+    let proof = sealed.as_ref().map_or(applied, |segment| segment.end);
+    if journal.hash_before(lane, proof.next_seq)? == Some(proof.hash) {
+        return match has_diverged(journal, lane, started) {
+            // The process itself notices a fork that is this old, as soon as it has the store's state.
+            Err(StorageError::SegmentMissing(_)) => Ok(false),
+            diverged => Ok(diverged?),
+        };
     }
-    let mut before: Seq = state.read(|tables| StoreView::new(tables).entry_count())?? + 1;
-    while before > 1 {
-        let page = page_before(state, before)?;
-        let mut of_lane = page.iter().filter(|(_, entry)| entry.lane == lane);
-        let found = of_lane.find(|(_, entry)| entry.seq + 1 == started.next_seq);
-        if let Some((_, entry)) = found {
-            return Ok(entry.hash() != started.hash);
-        }
-        before = page.first().map_or(1, |(global, _)| *global);
+    if sealed.is_some() {
+        return Ok(false);
     }
-    Ok(false)
+    let found = find_applied(state, lane, &|head| Ok(head.next_seq == started.next_seq))?;
+    Ok(found.is_some_and(|head| head != started))
 }
 
-/// Returns the page of applied entries that ends just before global sequence number `before`. The entries are
-/// in order.
-fn page_before(state: &StateReader, before: Seq) -> Result<Vec<(Seq, Entry)>, BranchError> {
-    let after = before.saturating_sub(PAGE_ENTRIES + 1);
-    let count = usize::try_from(before - after - 1).unwrap_or(usize::MAX);
-    Ok(state.read(|tables| StoreView::new(tables).entries_after(after, count))??)
+/// Returns the newest position in a lane's applied, unsealed entries that satisfies `is_wanted`.
+fn find_applied(
+    state: &StateReader,
+    lane: LaneId,
+    is_wanted: &dyn Fn(Head) -> Result<bool, StorageError>,
+) -> Result<Option<Head>, BranchError> {
+    let read = |after| {
+        state.read(|tables| StoreView::new(tables).entries_after(after, PAGE_ENTRIES as usize))
+    };
+    // Search backward in ranges of doubling size, which cross the gaps that seals have made in a few steps.
+    let mut until = state.read(|tables| StoreView::new(tables).entry_count())??;
+    let mut size = PAGE_ENTRIES;
+    while until > 0 {
+        let start = until.saturating_sub(size);
+        let (mut after, mut heads) = (start, Vec::new());
+        while after < until {
+            let page = read(after)??;
+            after = page.last().map_or(until, |(global, _)| *global);
+            let own = page
+                .iter()
+                .filter(|(global, entry)| *global <= until && entry.lane == lane);
+            heads.extend(own.map(|(_, entry)| head_after(entry)));
+        }
+        for head in heads.into_iter().rev() {
+            if is_wanted(head)? {
+                return Ok(Some(head));
+            }
+        }
+        (until, size) = (start, size.saturating_mul(2));
+    }
+    Ok(None)
+}
+
+fn head_after(entry: &Entry) -> Head {
+    Head {
+        next_seq: entry.seq + 1,
+        hash: entry.hash(),
+    }
 }
 
 impl ForkRescue {
     /// Periodically checks the replicas of other lanes for forks. Runs until the lane closes.
     pub async fn run(self) {
-        let mut settled = BTreeMap::new();
+        let (mut settled, mut undecided) = (BTreeMap::new(), BTreeMap::new());
         loop {
             self.core.clock.sleep(POLL_INTERVAL).await;
+            let index = *self.core.consensus.watch_applied_index().borrow();
             let doubted = self.core.journal.unverified_lanes();
             for (lane, end) in self.core.journal.heads() {
-                let is_settled = settled.get(&lane) == Some(&end) && !doubted.contains(&lane);
+                let is_unchanged = undecided.get(&lane) == Some(&(end, index));
+                let is_settled =
+                    (is_unchanged || settled.get(&lane) == Some(&end)) && !doubted.contains(&lane);
                 if lane == self.core.identity.lane || is_settled {
                     continue;
                 }
                 match self.check_replica(lane, end).await {
                     Ok(ReplicaStatus::Matches) => drop(settled.insert(lane, end)),
-                    Ok(ReplicaStatus::Undecided) => {}
+                    Ok(ReplicaStatus::Undecided) => drop(undecided.insert(lane, (end, index))),
                     Err(error) => {
                         tracing::warn!(lane = %lane.short(), %error, "failed to salvage a forked branch");
                     }
@@ -181,7 +224,7 @@ impl ForkRescue {
         if !may_differ {
             return Ok(ReplicaStatus::Undecided);
         }
-        let common = self.common_prefix(lane, end)?;
+        let common = self.common_prefix(lane, end).await?;
         if common == end {
             self.core.journal.mark_verified(lane);
             return Ok(ReplicaStatus::Undecided);
@@ -210,25 +253,32 @@ impl ForkRescue {
     }
 
     /// Returns the position up to which the replica matches the store. The result is never past `end`.
-    fn common_prefix(&self, lane: LaneId, end: Head) -> Result<Head, BranchError> {
-        let mut before: Seq = self
-            .core
+    async fn common_prefix(&self, lane: LaneId, end: Head) -> Result<Head, BranchError> {
+        let core = &self.core;
+        let is_common = |head: Head| {
+            Ok(head.next_seq <= end.next_seq && !has_diverged(&core.journal, lane, head)?)
+        };
+        if core.sealed_from(lane, end.next_seq - 1, 1)?.is_empty()
+            && let Some(head) = find_applied(&core.state, lane, &is_common)?
+        {
+            return Ok(head);
+        }
+        let sealed = core
             .state
-            .read(|tables| StoreView::new(tables).entry_count())??
-            + 1;
-        while before > 1 {
-            let page = page_before(&self.core.state, before)?;
-            let of_lane = page.iter().rev().map(|(_, entry)| entry);
-            for entry in of_lane.filter(|e| e.lane == lane && e.seq < end.next_seq) {
-                let head = Head {
-                    next_seq: entry.seq + 1,
-                    hash: entry.hash(),
-                };
-                if !has_diverged(&self.core.journal, lane, head)? {
-                    return Ok(head);
+            .read(|tables| StoreView::new(tables).sealed_head(lane))??;
+        let mut last = end.next_seq.min(sealed.next_seq) - 1;
+        while last > 0 {
+            let id = core.sealed_from(lane, last, 1)?.pop();
+            let id = id.ok_or(BranchError::StateReplaced)?;
+            if is_common(id.end)? {
+                return Ok(id.end);
+            }
+            for entry in core.obtain_segment(id).await?.entries().iter().rev() {
+                if is_common(head_after(entry))? {
+                    return Ok(head_after(entry));
                 }
             }
-            before = page.first().map_or(1, |(global, _)| *global);
+            last = id.first_seq - 1;
         }
         Ok(Head::default())
     }

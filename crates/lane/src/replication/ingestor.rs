@@ -1,6 +1,6 @@
 //! Offers journal entries to the store's log, which means proposing them for commit. This lane's own entries
-//! are offered immediately. Replicas of another lane's entries are offered once that lane seems unable to
-//! offer them itself.
+//! are offered as [`super::flush_signal`] describes. Replicas of another lane's entries are offered once that
+//! lane seems unable to offer them itself.
 //!
 //! The ledger accepts only the next expected entry from each lane, so it is harmless for several lanes to
 //! offer the same entry.
@@ -17,7 +17,10 @@ use wire::{LaneRequest, LaneResponse};
 use crate::Core;
 use crate::cluster::propose::ProposeFailure;
 use crate::replication::batch::BatchSizer;
-use crate::replication::flush_signal::FlushSignal;
+use crate::replication::flush_signal::{
+    DEFERRAL_MAX, DEFERRED_ENTRIES_MAX, FlushSignal, is_deferrable,
+};
+use crate::replication::journal_mirror::{MirrorProgress, has_majority_of_copies};
 
 /// The maximum number of entries in one offer.
 const OFFER_ENTRIES_MAX: usize = 500;
@@ -27,6 +30,10 @@ const OFFER_TIMEOUT: Duration = Duration::from_secs(5);
 const RETRY_DELAY: Duration = Duration::from_millis(250);
 /// How long a connected peer's entries may stay unapplied before other lanes offer them.
 const PEER_GRACE_PERIOD: Duration = Duration::from_secs(3);
+/// How often a lane checks that its peers have acknowledged its deferred entries.
+const REPLICA_CHECK_INTERVAL: Duration = Duration::from_millis(250);
+/// Deferred entries are offered once the cart has been left alone for this long.
+const IDLE_CART_DELAY: Duration = Duration::from_secs(8);
 /// How long a lane may take to report its journal heads.
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often replicas are checked for overdue entries. Every `FULL_CHECK_ROUNDS` rounds, the check runs even
@@ -37,6 +44,7 @@ const FULL_CHECK_ROUNDS: u64 = 5;
 pub struct Ingestor {
     pub core: Core,
     pub flush_signal: FlushSignal,
+    pub replicas: MirrorProgress,
     /// This lane's last committed sequence number, as reported by the leader. It is updated before this lane
     /// applies the entries itself.
     pub committed_seq: watch::Sender<Seq>,
@@ -46,6 +54,15 @@ pub struct Ingestor {
 struct AppliedLane {
     head: Head,
     peer: PeerId,
+}
+
+/// A peer's entries that this lane holds and the store has not applied.
+struct WaitingReplicas {
+    from: Seq,
+    /// The entries before this one are reflected in `deadline`.
+    examined: Seq,
+    /// The time by which the peer should have committed the first entry itself.
+    deadline: Duration,
 }
 
 impl Ingestor {
@@ -73,6 +90,9 @@ impl Ingestor {
                 if !is_open {
                     return;
                 }
+                continue;
+            }
+            if self.defer(next, end, &mut commits).await {
                 continue;
             }
             self.flush_signal.wait_to_offer(next, end).await;
@@ -115,6 +135,46 @@ impl Ingestor {
         }
     }
 
+    /// Waits for as long as the entries from `next` on can be deferred, and returns whether it had to wait.
+    async fn defer(&self, next: Seq, mut end: Seq, commits: &mut watch::Receiver<u64>) -> bool {
+        let (core, mut due) = (&self.core, self.flush_signal.watch_due());
+        if *due.borrow() >= next {
+            return false;
+        }
+        let mut edited_at = core.clock.monotonic_time();
+        let deadline = edited_at + DEFERRAL_MAX;
+        let epoch = core.consensus.newest_epoch();
+        let (mut check, mut expected) = (core.clock.sleep(REPLICA_CHECK_INTERVAL), end);
+        while end - next < DEFERRED_ENTRIES_MAX {
+            tokio::select! {
+                biased;
+                _ = due.wait_for(|due| *due >= next) => return true,
+                () = &mut check => {
+                    let now = core.clock.monotonic_time();
+                    if end != expected {
+                        edited_at = now;
+                    }
+                    if !self.is_safe_to_defer(expected)
+                        || now >= deadline.min(edited_at + IDLE_CART_DELAY)
+                        || core.consensus.newest_epoch() != epoch
+                    {
+                        break;
+                    }
+                    (check, expected) = (core.clock.sleep(REPLICA_CHECK_INTERVAL), end);
+                }
+                Ok(()) = commits.changed() => end = core.journal.head(core.identity.lane).next_seq,
+            }
+        }
+        self.flush_signal.flush(end - 1);
+        true
+    }
+
+    /// Whether the entries before `end` are on as many disks as a commit would put them on.
+    fn is_safe_to_defer(&self, end: Seq) -> bool {
+        let voters = self.core.consensus.watch_status().borrow().voters.len();
+        has_majority_of_copies(&self.replicas, voters, end)
+    }
+
     fn applied_next(&self) -> Seq {
         let applied = self.applied_lanes();
         applied
@@ -124,7 +184,7 @@ impl Ingestor {
 
     /// Offers replicas of other lanes' entries that have been unapplied for too long.
     pub async fn offer_overdue_replicas(self) {
-        let mut waiting_since: BTreeMap<LaneId, (Seq, Duration)> = BTreeMap::new();
+        let mut waiting_since = BTreeMap::new();
         let mut batch = BatchSizer::new();
         let mut held = BTreeMap::new();
         for round in 0_u64.. {
@@ -158,7 +218,7 @@ impl Ingestor {
     fn overdue_lanes(
         &self,
         now: Duration,
-        waiting_since: &mut BTreeMap<LaneId, (Seq, Duration)>,
+        waiting_since: &mut BTreeMap<LaneId, WaitingReplicas>,
     ) -> Vec<(LaneId, Seq)> {
         let held = self.core.journal.heads();
         let connected = self.core.network.connected_peers();
@@ -171,16 +231,37 @@ impl Ingestor {
                 waiting_since.remove(&lane);
                 continue;
             }
-            let since = waiting_since.entry(lane).or_insert((next, now));
-            if since.0 != next {
-                *since = (next, now);
-            }
-            if !connected.contains(&applied.peer) || now.saturating_sub(since.1) > PEER_GRACE_PERIOD
+            let known = waiting_since.remove(&lane).filter(|it| it.from == next);
+            let waiting = waiting_since
+                .entry(lane)
+                .or_insert(known.unwrap_or(WaitingReplicas {
+                    from: next,
+                    examined: next,
+                    deadline: now + DEFERRAL_MAX + PEER_GRACE_PERIOD,
+                }));
+            let end = held[&lane].next_seq;
+            let examined = std::mem::replace(&mut waiting.examined, end);
+            if end - next >= DEFERRED_ENTRIES_MAX
+                || self.core.incarnations.live_incarnation(lane).is_none()
+                || (examined < end && !self.are_deferrable(lane, examined))
             {
+                waiting.deadline = waiting.deadline.min(now + PEER_GRACE_PERIOD);
+            }
+            if !connected.contains(&applied.peer) || now > waiting.deadline {
                 overdue.push((lane, next));
             }
         }
         overdue
+    }
+
+    /// Whether `lane` may be deferring all of its entries from `from` on.
+    fn are_deferrable(&self, lane: LaneId, from: Seq) -> bool {
+        let entries =
+            self.core
+                .journal
+                .read_cached(lane, from, DEFERRED_ENTRIES_MAX as usize, usize::MAX);
+        let can_wait = |entry: &Entry| entry.decode().is_ok_and(|body| is_deferrable(&body.fact));
+        entries.is_ok_and(|entries| entries.iter().all(can_wait))
     }
 
     /// Returns whether this lane may offer entries on behalf of `lane`, starting at sequence number `from`.

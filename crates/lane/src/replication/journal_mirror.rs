@@ -29,6 +29,16 @@ const RETRY_DELAY: Duration = Duration::from_millis(500);
 /// missing.
 pub type MirrorProgress = watch::Receiver<BTreeMap<LaneId, Seq>>;
 
+/// Whether this lane's entries before `end` are on as many disks as there are in a majority of `voters`.
+pub fn has_majority_of_copies(progress: &MirrorProgress, voters: usize, end: Seq) -> bool {
+    progress
+        .borrow()
+        .values()
+        .filter(|next| **next >= end)
+        .count()
+        >= voters / 2
+}
+
 /// The maximum time that any caller waits for a replica.
 const REPLICA_TIMEOUT: Duration = Duration::from_millis(100);
 
@@ -169,10 +179,19 @@ impl JournalMirror {
                 commits.changed().await.map_err(|e| text(&e))?;
                 continue;
             }
+            // A peer that lacks sealed entries normally skips ahead to the end of the segments by itself.
+            if end - next > BATCH_ENTRIES_MAX as u64
+                && self
+                    .journal
+                    .base(self.lane)
+                    .is_ok_and(|base| next < base.next_seq)
+            {
+                self.clock.sleep(RETRY_DELAY).await;
+            }
             self.flush_signal.wait_to_replicate(next, end).await;
             let mut entries = self
                 .journal
-                .read(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())
+                .read_cached(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())
                 .map_err(|e| text(&e))?;
             sign_entries(self.store, self.lane, self.key.as_ref(), &mut entries);
             let request = LaneRequest::Replicate { entries };

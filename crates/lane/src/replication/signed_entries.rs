@@ -34,7 +34,7 @@ impl Core {
             Ok(0) => Ok(Vec::new()),
             left => {
                 let count = left.map_or(entries_max, |left| left.min(entries_max));
-                self.journal.read(lane, from, count, bytes_max)
+                self.journal.read_cached(lane, from, count, bytes_max)
             }
         };
         let mut page = read(from, bytes_max)?;

@@ -145,7 +145,9 @@ fn search(
         if head.next_seq >= end.next_seq {
             return Ok(*head == end);
         }
-        let next = journal.read(lane.lane, head.next_seq, 1, PAGE_BYTES)?.pop();
+        let next = journal
+            .read_cached(lane.lane, head.next_seq, 1, PAGE_BYTES)?
+            .pop();
         let follows = |entry: Entry| entry.check_follows(entry.store_id()?, head);
         Ok::<_, StorageError>(next.is_some_and(|entry| follows(entry).is_ok()))
     };
@@ -167,7 +169,7 @@ fn search(
     range.from = from;
     range.found.retain(|entry| entry.seq >= from);
     while range.end.next_seq < end.next_seq {
-        let page = journal.read(lane.lane, range.end.next_seq, PAGE_ENTRIES, PAGE_BYTES)?;
+        let page = journal.read_cached(lane.lane, range.end.next_seq, PAGE_ENTRIES, PAGE_BYTES)?;
         // Entries at or after the head are not durable yet.
         let page = Vec::from_iter(
             page.into_iter()

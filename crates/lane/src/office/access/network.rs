@@ -34,7 +34,7 @@ pub struct PhoneAccessPlan {
 }
 
 pub(super) fn stored(core: &Core) -> Option<String> {
-    String::from_utf8(core.disk.read(CERTIFICATES_FILE).ok()??).ok()
+    String::from_utf8(storage::read_checked(core.disk.as_ref(), CERTIFICATES_FILE).ok()??).ok()
 }
 
 fn credential(secret: &str) -> Credential {
@@ -120,7 +120,7 @@ impl Lane {
 
     fn store_certificates(&self, text: &str) -> Result<(), LaneProblem> {
         let disk = &self.shared.core.disk;
-        disk.write(CERTIFICATES_FILE, text.as_bytes())
+        storage::write_checked(disk.as_ref(), CERTIFICATES_FILE, text.as_bytes())
             .map_err(unavailable)
     }
 

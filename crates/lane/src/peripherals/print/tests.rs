@@ -250,7 +250,7 @@ fn the_queue_is_bounded() {
 fn a_file_from_a_newer_release_is_quarantined() {
     let folder = folder();
     let check = |bytes: &[u8]| {
-        disk(&folder).write("print-queue.json", bytes).unwrap();
+        storage::write_checked(&*disk(&folder), "print-queue.json", bytes).unwrap();
         let queue = PrintQueue::open(disk(&folder), Some(3));
         assert!(queue.is_empty());
         drop(queue);
@@ -260,7 +260,8 @@ fn a_file_from_a_newer_release_is_quarantined() {
     let files = folder.path().read_dir().unwrap();
     let aside = files.filter(|file| {
         let name = file.as_ref().unwrap().file_name();
-        name.to_string_lossy().starts_with("print-queue.json.")
+        name.to_string_lossy()
+            .starts_with("print-queue.json.damaged")
     });
     assert_eq!(aside.count(), 2);
 }

@@ -1,0 +1,259 @@
+//! Backups of the store: their destinations, the recovery key and a manager's requests.
+//!
+//! Every lane holds the whole store, so any lane can back it up. Each lane has its own destinations, and needs no
+//! quorum to use them. Lanes exchange the recovery key and their results directly, because the journals reach head
+//! office, which must not be able to decrypt a backup.
+
+mod job;
+pub(crate) mod peers;
+mod records;
+mod schedule;
+mod stopped;
+
+use std::sync::Arc;
+
+use api::{
+    BackupDestination, BackupReply, BackupRequest, BackupStatus, LaneProblem, QueryReply,
+    RecoveryKeyText,
+};
+use backup::{BackupError, BlobStore, MemoryBlobs, RecoveryKey};
+use catalog::Role;
+use ledger::{StoreEnrollment, StoreView};
+use providers::SharedDisk;
+use tokio::sync::oneshot;
+
+use crate::replies::unavailable;
+use crate::{Core, Lane};
+pub use job::SECRET_FILES;
+pub use records::{BackupRecords, add_backup_destination, create_recovery_key};
+pub(crate) use schedule::{BackupService, finish, start};
+pub use stopped::back_up_stopped_lane;
+
+/// The places that a lane can back up to. All methods but [`BackupMedia::drives`] block.
+pub trait BackupMedia: Send + Sync + 'static {
+    /// Returns the paths of the drives that are plugged in.
+    fn drives(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Checks a folder that a person has chosen, and makes it ready for backups.
+    fn prepare(&self, _folder: &str) -> Result<(), BackupError> {
+        Ok(())
+    }
+
+    /// Lowers the priority of the calling worker.
+    fn yield_to_sales(&self) {}
+
+    fn open(
+        &self,
+        destination: &BackupDestination,
+        key: &RecoveryKey,
+        hq: Option<&StoreEnrollment>,
+    ) -> Result<Arc<dyn BlobStore>, BackupError>;
+}
+
+/// One vault in memory, whatever the destination.
+impl BackupMedia for Arc<MemoryBlobs> {
+    fn open(
+        &self,
+        _: &BackupDestination,
+        _: &RecoveryKey,
+        _: Option<&StoreEnrollment>,
+    ) -> Result<Arc<dyn BlobStore>, BackupError> {
+        Ok(self.clone())
+    }
+}
+
+async fn on_worker<T: Send + 'static>(
+    disk: &SharedDisk,
+    work: impl Future<Output = Result<T, BackupError>> + Send + 'static,
+) -> Result<T, BackupError> {
+    let (reply, result) = oneshot::channel();
+    disk.spawn_worker(
+        "backup",
+        Box::pin(async move { drop(reply.send(work.await)) }),
+    );
+    result.await.map_err(BackupError::failed)?
+}
+
+/// Changes the records durably, and only then in memory.
+async fn update(core: &Core, change: impl FnOnce(&mut BackupRecords)) -> Result<(), BackupError> {
+    let turn = core.backups.saving.clone().lock_owned().await;
+    let old = core.backups.records();
+    let mut new = old.clone();
+    change(&mut new);
+    if new == old {
+        return Ok(());
+    }
+    let (disk, records) = (core.disk.clone(), core.backups.records.clone());
+    on_worker(&core.disk, async move {
+        new.save(&disk, &old)?;
+        records.send_replace(new);
+        drop(turn);
+        Ok(())
+    })
+    .await
+}
+
+fn status(core: &Core) -> Result<BackupStatus, LaneProblem> {
+    // Read the progress first, so that a finished backup is never reported without its result.
+    let percent_done = core.backups.percent_done();
+    let (records, now_ms) = (core.backups.records(), core.clock.wall_ms());
+    let status = core
+        .tentative
+        .read(|tables| records.status(&StoreView::new(tables), &core.identity, now_ms));
+    Ok(BackupStatus {
+        percent_done,
+        ..status.map_err(unavailable)?.map_err(unavailable)?
+    })
+}
+
+/// Returns a warning if the store has gone three days without a backup.
+pub(crate) fn warning(core: &Core) -> Option<String> {
+    if core.backups.media.is_none()
+        || !core
+            .backups
+            .records
+            .borrow()
+            .is_overdue(core.clock.wall_ms())
+    {
+        return None;
+    }
+    let locale = core.locale();
+    Some(match status(core).ok()?.last {
+        Some(last) => i18n::backup::Overdue {
+            since: locale.format_date(last.business_day()),
+        }
+        .localize(locale),
+        None => i18n::backup::NEVER.localize(locale).to_owned(),
+    })
+}
+
+impl Lane {
+    pub fn backup_status(&self) -> Result<BackupStatus, LaneProblem> {
+        let core = &self.shared.core;
+        let drives = core
+            .backups
+            .media
+            .iter()
+            .flat_map(|media| media.drives())
+            .collect();
+        Ok(BackupStatus {
+            drives,
+            ..status(core)?
+        })
+    }
+
+    /// Starts a backup to each of this lane's destinations. It also reads everything that they already hold.
+    pub fn start_backup(&self) -> Result<BackupStatus, LaneProblem> {
+        self.shared.core.backups.request();
+        self.backup_status()
+    }
+
+    /// Like [`Lane::start_backup`], but waits for the result.
+    pub async fn back_up(&self) -> Result<BackupStatus, LaneProblem> {
+        self.shared.core.backups.request();
+        self.shared.core.backups.idle().await;
+        self.backup_status()
+    }
+
+    pub(crate) fn recovery_key(&self) -> Option<RecoveryKeyText> {
+        self.shared
+            .core
+            .backups
+            .records()
+            .key()
+            .map(|key| RecoveryKeyText(key.reveal()))
+    }
+
+    pub(crate) async fn backup_query(
+        &self,
+        request: BackupRequest,
+    ) -> Result<QueryReply, LaneProblem> {
+        let manager = self.require_role(Role::Manager)?.employee;
+        Box::pin(self.backup_request(&manager.0, request))
+            .await
+            .map(QueryReply::Backup)
+    }
+
+    /// Handles an authorized manager's request. No program's token is sufficient, because a backup and its key
+    /// disclose the whole store.
+    pub async fn backup_request(
+        &self,
+        author: &str,
+        request: BackupRequest,
+    ) -> Result<BackupReply, LaneProblem> {
+        self.refuse_program(author)?;
+        let core = &self.shared.core;
+        let failed =
+            |error| LaneProblem::unavailable(records::Trouble::from(error).localize(self.locale()));
+        let audit = |what: &str, action| self.journal_change(author, what.to_owned(), action);
+        match &request {
+            BackupRequest::Status => {}
+            BackupRequest::Start => core.backups.request(),
+            BackupRequest::Add { destination } => {
+                self.prepare_destination(destination)
+                    .await
+                    .map_err(failed)?;
+                audit("backup destination", "added").await?;
+                update(core, |records| records.add(destination))
+                    .await
+                    .map_err(failed)?;
+                core.backups.request();
+            }
+            BackupRequest::Remove { destination } => {
+                audit("backup destination", "removed").await?;
+                update(core, |records| records.remove(destination))
+                    .await
+                    .map_err(failed)?;
+            }
+            BackupRequest::ShowKey => audit("recovery key", "shown").await?,
+            BackupRequest::ReplaceKey => {
+                audit("recovery key", "replaced").await?;
+                let (random, now_ms) =
+                    (self.shared.providers.random.as_ref(), core.clock.wall_ms());
+                update(core, |records| records.replace_key(random, now_ms))
+                    .await
+                    .map_err(failed)?;
+                core.backups.request();
+            }
+        }
+        if matches!(request, BackupRequest::ShowKey | BackupRequest::ReplaceKey) {
+            let key = self.recovery_key().map(BackupReply::Key);
+            return key.ok_or_else(|| self.localized_problem(i18n::backup::NO_KEY));
+        }
+        self.backup_status().map(BackupReply::Status)
+    }
+
+    async fn prepare_destination(
+        &self,
+        destination: &BackupDestination,
+    ) -> Result<(), BackupError> {
+        let core = &self.shared.core;
+        let media = core
+            .backups
+            .media
+            .clone()
+            .ok_or_else(|| BackupError::failed("this lane makes no backups"))?;
+        let (destination, hq) = (destination.clone(), core.hq.enrollment());
+        on_worker(&core.disk, async move {
+            prepare_backup_destination(media.as_ref(), &destination, hq.as_ref())
+        })
+        .await
+    }
+}
+
+/// Checks a destination before it is added.
+pub fn prepare_backup_destination(
+    media: &dyn BackupMedia,
+    destination: &BackupDestination,
+    hq: Option<&StoreEnrollment>,
+) -> Result<(), BackupError> {
+    match destination {
+        BackupDestination::Folder(path) => media.prepare(path),
+        BackupDestination::HeadOffice if hq.is_some() => Ok(()),
+        BackupDestination::HeadOffice => Err(BackupError::failed(
+            "the store has no head office: run `lanemesh enroll` first",
+        )),
+    }
+}

@@ -1,0 +1,236 @@
+//! Reads receipts from segments, for returns, reprints, searches and reports.
+//!
+//! A segment supplies only a receipt's contents. Its returns always come from the state, so a cached receipt
+//! is never out of date.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use ledger::{Entry, Proposal, SealedDayPart, SegmentRef, StoreView, TableError, receipts_in};
+use model::{BusinessDay, ItemSales, Receipt, ReceiptCode};
+use storage::{Journal, SegmentId};
+
+use crate::{Core, LaneError};
+
+const CACHED_RECEIPTS_MAX: usize = 32;
+const REVIEWS_MAX: usize = 256;
+const REVIEW_INTERVAL: Duration = Duration::from_millis(500);
+/// The timeout of a review, and the pause after one that failed.
+const REVIEW_TIMEOUT: Duration = Duration::from_secs(5);
+
+/// Finds a receipt and its entry. Only the entries that mention its id are decoded.
+fn find_receipt(entries: &[Entry], id: &str) -> Option<(Entry, Receipt)> {
+    let mentions = |entry: &&Entry| {
+        entry
+            .bytes
+            .windows(id.len())
+            .any(|text| text[0] == id.as_bytes()[0] && text == id.as_bytes())
+    };
+    let mut entries = Vec::from_iter(entries.iter().filter(mentions).cloned());
+    let (at, receipt) = receipts_in(&entries)
+        .into_iter()
+        .rfind(|(_, one)| one.id.as_str() == id)?;
+    Some((entries.swap_remove(at), receipt))
+}
+
+/// The sealed receipts that were used last. A return reads its receipt for every command.
+#[derive(Default)]
+pub struct SealedReceiptCache(Mutex<VecDeque<Receipt>>);
+
+impl SealedReceiptCache {
+    fn receipts(&self) -> MutexGuard<'_, VecDeque<Receipt>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn get(&self, id: &str) -> Option<Receipt> {
+        self.receipts()
+            .iter()
+            .find(|one| one.id.as_str() == id)
+            .cloned()
+    }
+
+    fn insert(&self, receipt: Receipt) {
+        let mut receipts = self.receipts();
+        receipts.push_front(receipt);
+        receipts.truncate(CACHED_RECEIPTS_MAX);
+    }
+
+    /// Reads a receipt from this lane's disk. If the segment is not there, the journal asks for it.
+    pub fn read(&self, journal: &Journal, segment: &SegmentRef, id: &str) -> Option<Receipt> {
+        if let Some(cached) = self.get(id) {
+            return Some(cached);
+        }
+        let (count, mut entries) = (SegmentId::from(segment).entry_count(), Vec::new());
+        while entries.len() < count {
+            let from = segment.first_seq + entries.len() as u64;
+            let page = journal.read(
+                segment.lane,
+                from,
+                count - entries.len(),
+                wire::MESSAGE_BYTES_MAX,
+            );
+            entries.extend(page.ok().filter(|page| !page.is_empty())?);
+        }
+        // The replica could be a clone's.
+        entries
+            .last()
+            .filter(|last| last.hash() == segment.end.hash)?;
+        let (_, receipt) = find_receipt(&entries, id)?;
+        self.insert(receipt.clone());
+        Some(receipt)
+    }
+
+    /// Caches the receipt with this number or barcode if it is sealed, fetching its segment if necessary.
+    pub async fn load(&self, core: &Core, code: &str) -> Result<(), LaneError> {
+        let id = ReceiptCode::to_local_id(code, core.identity.store);
+        if self.get(&id).is_none()
+            && let Some((_, receipt)) = Box::pin(core.sealed_receipt(&id)).await?
+        {
+            self.insert(receipt);
+        }
+        Ok(())
+    }
+}
+
+/// Orders receipts from oldest to newest.
+fn position(receipt: &Receipt) -> (BusinessDay, u64, &str) {
+    (receipt.day, receipt.priced_at.unix_ms, &receipt.id)
+}
+
+impl Core {
+    fn read_sealed<T>(
+        &self,
+        query: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> Result<T, LaneError> {
+        Ok(self.state.read(|tables| query(&StoreView::new(tables)))??)
+    }
+
+    async fn sealed_receipt(&self, id: &str) -> Result<Option<(Entry, Receipt)>, LaneError> {
+        let Some(segment) = self.read_sealed(|store| store.segment_of_receipt(id))? else {
+            return Ok(None);
+        };
+        let (segment, id) = (self.obtain_segment((&segment).into()).await?, id.to_owned());
+        self.on_history_worker(|_| async move { Ok(find_receipt(segment.entries(), &id)) })
+            .await
+    }
+
+    /// Returns one of this store's receipts, whether or not it is sealed.
+    pub(crate) async fn any_receipt(&self, id: &str) -> Result<Option<Receipt>, LaneError> {
+        match self
+            .tentative
+            .read(|tables| StoreView::new(tables).sold_receipt(id, None))??
+        {
+            Some(sold) => Ok(Some(sold.receipt)),
+            None => Ok(Box::pin(self.sealed_receipt(id))
+                .await?
+                .map(|(_, receipt)| receipt)),
+        }
+    }
+
+    async fn receipts_of_part(&self, part: SealedDayPart) -> Result<Vec<Receipt>, LaneError> {
+        let segment = Box::pin(self.obtain_segment((&part.segment).into())).await?;
+        self.on_history_worker(|core| async move {
+            let mut receipts = BTreeMap::new();
+            for (_, receipt) in receipts_in(segment.entries()) {
+                let indexed = core.read_sealed(|store| store.segment_of_receipt(&receipt.id))?;
+                if receipt.day == part.day && indexed.as_ref() == Some(&part.segment) {
+                    receipts.insert(receipt.id.clone(), receipt);
+                }
+            }
+            Ok(receipts.into_values().collect())
+        })
+        .await
+    }
+
+    /// Like [`StoreView::recent_receipts`], but includes sealed receipts. It reads only the segments that can
+    /// contribute to the page.
+    pub(crate) async fn list_receipts(
+        &self,
+        day: Option<BusinessDay>,
+        after: Option<&Receipt>,
+        limit: usize,
+    ) -> Result<Vec<Receipt>, LaneError> {
+        let mut page = self
+            .tentative
+            .read(|tables| StoreView::new(tables).recent_receipts(day.as_ref(), after, limit))??;
+        let (until, mut previous) = (day.or(after.map(|after| after.day)), None);
+        while let Some(part) =
+            self.read_sealed(|store| store.next_sealed_part(until.as_ref(), previous.as_ref()))?
+        {
+            let time = |receipt: &Receipt| (receipt.day, receipt.priced_at.unix_ms);
+            let last = page.last().filter(|_| page.len() == limit);
+            if day.is_some_and(|day| day != part.day)
+                || last.is_some_and(|last| time(last) > (part.day, part.newest_ms))
+            {
+                break;
+            }
+            if after.is_none_or(|after| (part.day, part.oldest_ms) <= time(after)) {
+                let mut more = self.receipts_of_part(part.clone()).await?;
+                more.retain(|one| after.is_none_or(|after| position(one) < position(after)));
+                page.append(&mut more);
+                page.sort_by(|one, other| Reverse(position(one)).cmp(&Reverse(position(other))));
+                // A receipt may have been sealed since the page was read.
+                page.dedup_by(|one, other| one.id == other.id);
+                page.truncate(limit);
+            }
+            previous = Some(part);
+        }
+        Ok(page)
+    }
+
+    /// Returns the sales by item id that [`StoreView::item_sales`] lacks because their receipts are sealed.
+    pub(crate) async fn sealed_item_sales(
+        &self,
+        day: BusinessDay,
+    ) -> Result<BTreeMap<String, ItemSales>, LaneError> {
+        let (mut sums, mut previous) = (BTreeMap::new(), None);
+        while let Some(part) = self
+            .read_sealed(|store| store.next_sealed_part(Some(&day), previous.as_ref()))?
+            .filter(|part| part.day == day)
+        {
+            for receipt in self.receipts_of_part(part.clone()).await? {
+                for (item, sales) in ledger::sales_by_line(&receipt) {
+                    let sum = ledger::sum_item_sales(sums.remove(item), sales, 1);
+                    sums.insert(item.to_owned(), sum);
+                }
+            }
+            previous = Some(part);
+        }
+        Ok(sums)
+    }
+
+    /// Proposes the review of a sealed receipt, and returns whether the store carried it out.
+    async fn propose_review(&self, id: &str) -> bool {
+        let Ok(Some((original, _))) = self.sealed_receipt(id).await else {
+            return false;
+        };
+        let outcome = self
+            .proposer
+            .propose(&Proposal::Review { original }, REVIEW_TIMEOUT)
+            .await;
+        matches!(outcome, Ok(ledger::Outcome::Done))
+    }
+}
+
+/// Supplies the sealed receipts that the store's rules are waiting for, while this lane is the leader.
+pub async fn supply_reviews(core: Core) {
+    let mut applied = core.consensus.watch_applied_index();
+    loop {
+        core.clock.sleep(REVIEW_INTERVAL).await;
+        applied.mark_unchanged();
+        let waiting = core
+            .read_sealed(|store| store.receipts_to_review(REVIEWS_MAX))
+            .unwrap_or_default();
+        let mut has_failed = false;
+        for id in &waiting {
+            has_failed |= core.raft_status().is_leader && !Box::pin(core.propose_review(id)).await;
+        }
+        if has_failed {
+            core.clock.sleep(REVIEW_TIMEOUT).await;
+        } else if waiting.is_empty() && applied.changed().await.is_err() {
+            return;
+        }
+    }
+}

@@ -1,0 +1,174 @@
+//! Obtains a segment from this lane's disk, a peer, head office or a backup. No source is trusted: each copy
+//! is verified against the segment's address.
+
+use std::time::Duration;
+
+use ledger::{Entry, StoreView};
+use providers::{PeerId, StreamClass, timeout};
+use storage::{Segment, SegmentId, SegmentPresence, StorageError};
+use wire::{LaneRequest, LaneResponse, PackedEntries};
+
+use crate::{Core, LaneError};
+
+const PEER_TIMEOUT: Duration = Duration::from_secs(15);
+const HQ_PAGE_TIMEOUT: Duration = Duration::from_secs(60);
+
+impl Core {
+    /// Returns a segment from the nearest place that has it, and keeps it if the journal lists it. Fails with
+    /// [`StorageError::SegmentMissing`] if no copy is reachable.
+    pub(crate) async fn obtain_segment(&self, id: SegmentId) -> Result<Segment, LaneError> {
+        let stored = self
+            .on_history_worker(|core| async move { Ok(core.journal.segment_files().get(&id)?) });
+        let stored = stored.await.ok().flatten();
+        let presence = self.journal.segment_presence(&id)?;
+        let segment = match stored {
+            Some(segment) if presence == Some(SegmentPresence::Held) => return Ok(segment),
+            Some(segment) => segment,
+            None => Box::pin(self.find_segment(id))
+                .await
+                .ok_or(StorageError::SegmentMissing(id))?,
+        };
+        // A full disk must not prevent a return.
+        if presence.is_some()
+            && let Err(error) = self.keep_segment(segment.clone()).await
+        {
+            tracing::debug!(%error, "failed to store {id}");
+        }
+        Ok(segment)
+    }
+
+    /// Answers a peer's [`LaneRequest::Segment`] from this lane's disk.
+    pub(crate) async fn serve_segment(&self, id: SegmentId) -> LaneResponse {
+        match self.local_segment(id).await {
+            Some(segment) => {
+                LaneResponse::Segment(PackedEntries::from_bytes(segment.bytes().to_vec()))
+            }
+            None => LaneResponse::Refused {
+                reason: StorageError::SegmentMissing(id).to_string(),
+            },
+        }
+    }
+
+    async fn find_segment(&self, id: SegmentId) -> Option<Segment> {
+        if let Some(segment) = self.local_segment(id).await {
+            return Some(segment);
+        }
+        // The leader is asked last, because every commit goes through it.
+        let mut lanes = self.lanes().ok()?;
+        let leader = self.raft_status().leader.map(|leader| leader.lane);
+        lanes.retain(|lane| lane.lane != self.identity.lane && self.can_reach(lane));
+        lanes.sort_by_key(|lane| Some(lane.lane) == leader);
+        for lane in lanes {
+            let request = LaneRequest::Segment {
+                lane: id.lane,
+                first_seq: id.first_seq,
+                end: id.end,
+            };
+            let peer = PeerId(lane.peer);
+            if let Ok(LaneResponse::Segment(packed)) = self
+                .router
+                .call(&peer, StreamClass::Snapshot, request, PEER_TIMEOUT)
+                .await
+                && let Some(segment) = self.verify_segment(id, packed.as_bytes().to_vec()).await
+            {
+                return Some(segment);
+            }
+        }
+        match self.hq_segment(id).await {
+            Some(segment) => Some(segment),
+            None => self.backed_up_segment(id).await,
+        }
+    }
+
+    /// Makes a segment's entries end with a signature, so that they can be forwarded without later ones.
+    fn sign_segment(&self, id: SegmentId, entries: &mut [Entry]) {
+        self.sign_own_entries(entries);
+        let listed = self
+            .state
+            .read(|tables| StoreView::new(tables).segments_from(id.lane, id.first_seq, 1));
+        if let Ok(Ok(listed)) = listed
+            && let Some(sealed) = listed.first().filter(|sealed| sealed.end == id.end)
+            && let Some(last) = entries.last_mut()
+        {
+            last.signature = last.signature.or(sealed.signature);
+        }
+    }
+
+    async fn local_segment(&self, id: SegmentId) -> Option<Segment> {
+        let found = self.on_history_worker(|core| async move {
+            Ok(core
+                .journal
+                .segment_signed_with(&id, &|entries| core.sign_segment(id, entries))?)
+        });
+        found
+            .await
+            .inspect_err(|error| tracing::warn!(%error, "failed to read {id}"))
+            .ok()?
+    }
+
+    /// Returns a page of head office's copy of a journal, or `None` if it has no entry `from` or is unreachable.
+    pub(super) async fn hq_page(
+        &self,
+        lane: ledger::LaneId,
+        from: ledger::Seq,
+    ) -> Option<Vec<Entry>> {
+        let link = self.hq.link()?;
+        let request = link.fetch_entries(self.identity.store, lane, from);
+        let page = timeout(self.clock.as_ref(), HQ_PAGE_TIMEOUT, request).await?;
+        page.ok().filter(|page| !page.is_empty())
+    }
+
+    async fn hq_segment(&self, id: SegmentId) -> Option<Segment> {
+        let mut entries = Vec::new();
+        while entries.len() < id.entry_count() {
+            entries.extend(
+                self.hq_page(id.lane, id.first_seq + entries.len() as u64)
+                    .await?,
+            );
+        }
+        entries.truncate(id.entry_count());
+        let packed = self.on_history_worker(|core| async move {
+            core.sign_segment(id, &mut entries);
+            Ok(Segment::pack(core.identity.store, entries)?)
+        });
+        self.verify_segment(id, packed.await.ok()?.bytes().to_vec())
+            .await
+    }
+
+    pub(super) async fn backed_up_segment(&self, id: SegmentId) -> Option<Segment> {
+        self.verify_segment(id, self.segment_from_backup(id).await?)
+            .await
+    }
+
+    /// Verifies a copy of a segment, including its signatures, which the address does not cover.
+    async fn verify_segment(&self, id: SegmentId, bytes: Vec<u8>) -> Option<Segment> {
+        let verified = self.on_history_worker(|core| async move {
+            let store = core.identity.store;
+            let segment = Segment::from_bytes(store, id, bytes)?;
+            let author = core
+                .state
+                .read(|tables| StoreView::new(tables).lane(id.lane))??;
+            let signed = || {
+                segment
+                    .entries()
+                    .iter()
+                    .filter(|entry| entry.signature.is_some())
+            };
+            if author.is_some_and(|author| {
+                !signed().all(|entry| entry.is_signed_by(store, &author.peer, core.key.as_ref()))
+            }) {
+                let reason = "it has an invalid signature".to_owned();
+                return Err(StorageError::BadSegment {
+                    file: id.file(),
+                    reason,
+                }
+                .into());
+            }
+            Ok(segment)
+        });
+        verified
+            .await
+            .inspect_err(|error| tracing::warn!(%error, "ignoring a copy of {id}"))
+            .ok()
+    }
+}

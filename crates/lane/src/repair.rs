@@ -1,0 +1,147 @@
+//! Repairs damaged files without a person, and reports the repairs afterward.
+//!
+//! `storage` corrects a damaged byte or small file as it reads it. A database with worse damage makes the lane
+//! ask for a restart, which quarantines the file. The lane then rebuilds it and keeps its number.
+
+pub mod journal;
+pub mod raft_log;
+mod scrub;
+
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use providers::{SharedDisk, timeout};
+use serde::{Deserialize, Serialize};
+use storage::{StorageError, read_checked, write_checked};
+
+use crate::start::Tasks;
+use crate::{Core, Lane, LaneError};
+
+const REPAIRS_FILE: &str = "repairs.json";
+const REPAIRS_KEPT: usize = 20;
+/// How long a repair is shown as a warning.
+const SHOWN_FOR_MS: u64 = 12 * 60 * 60 * 1000;
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How long a restart waits for the current sale to end. The cart survives it either way.
+const SALE_TIMEOUT: Duration = Duration::from_secs(10);
+/// The most restarts in one window. If restarting does not help, the lane sells as well as it can in between.
+const RESTARTS_MAX: usize = 5;
+const RESTART_WINDOW_MS: u64 = 10 * 60 * 1000;
+
+#[derive(Default, Serialize, Deserialize)]
+struct History {
+    /// The time and description of each repair, newest first.
+    repairs: Vec<(u64, String)>,
+    restarts_ms: Vec<u64>,
+}
+
+/// The lane's recent repairs, and the damage that the scrubber has found.
+pub struct RepairLog {
+    disk: SharedDisk,
+    history: Mutex<History>,
+    found: Mutex<Option<StorageError>>,
+}
+
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+impl RepairLog {
+    pub fn open(disk: &SharedDisk) -> RepairLog {
+        let bytes = read_checked(&**disk, REPAIRS_FILE).ok().flatten();
+        let history = serde_json::from_slice(&bytes.unwrap_or_default());
+        RepairLog {
+            disk: disk.clone(),
+            history: Mutex::new(history.unwrap_or_default()),
+            found: Mutex::default(),
+        }
+    }
+
+    fn save(&self, history: &History) {
+        let bytes = serde_json::to_vec(history).expect("plain data always encodes");
+        if let Err(error) = write_checked(&*self.disk, REPAIRS_FILE, &bytes) {
+            tracing::warn!(%error, "failed to save the list of repairs");
+        }
+    }
+
+    pub fn record(&self, now_ms: u64, description: String) {
+        tracing::warn!("repaired: {description}");
+        let mut history = lock(&self.history);
+        history
+            .repairs
+            .retain(|(_, earlier)| *earlier != description);
+        history.repairs.insert(0, (now_ms, description));
+        history.repairs.truncate(REPAIRS_KEPT);
+        self.save(&history);
+    }
+
+    /// Describes the recent repairs, if there were any.
+    pub fn recent(&self, now_ms: u64) -> Option<String> {
+        let history = lock(&self.history);
+        let recent =
+            (history.repairs.iter()).filter(|(at_ms, _)| at_ms.abs_diff(now_ms) < SHOWN_FOR_MS);
+        let recent: Vec<&str> = recent.map(|(_, text)| text.as_str()).collect();
+        (!recent.is_empty()).then(|| recent.join(". "))
+    }
+
+    fn claim_restart(&self, now_ms: u64) -> bool {
+        let mut history = lock(&self.history);
+        (history.restarts_ms).retain(|at_ms| at_ms.abs_diff(now_ms) < RESTART_WINDOW_MS);
+        let is_allowed = history.restarts_ms.len() < RESTARTS_MAX;
+        if is_allowed {
+            history.restarts_ms.push(now_ms);
+            self.save(&history);
+        }
+        is_allowed
+    }
+}
+
+impl Core {
+    /// Returns damage that only a restart can repair.
+    pub(crate) fn unrepaired_damage(&self) -> Option<StorageError> {
+        (self.journal.first_damage())
+            .or_else(|| self.state.first_damage())
+            .or_else(|| self.customers.db.first_damage())
+            .or_else(|| self.consensus.first_corruption())
+            .or_else(|| lock(&self.repairs.found).clone())
+    }
+}
+
+/// Starts the repair tasks.
+pub fn start(core: &Core, tasks: &mut Tasks) {
+    scrub::collect_notes(core);
+    tasks.spawn(scrub::run(core.clone()));
+    if core.consensus.has_lost_log() {
+        tasks.spawn(raft_log::recover(core.clone()));
+    }
+}
+
+/// Whether a lane that failed to start has found damage that its next start can repair.
+pub fn is_repair_pending(disk: &SharedDisk, error: &LaneError) -> bool {
+    match error {
+        LaneError::AwaitingJournal => true,
+        LaneError::Damaged { .. } | LaneError::Outdated { .. } => false,
+        _ => (scrub::DATABASES.iter()).any(|file| storage::is_suspect(&**disk, file)),
+    }
+}
+
+impl Lane {
+    /// Completes with the reason once the lane has to be closed and started again to repair a database.
+    pub fn restart_needed(&self) -> BoxFuture<'_, String> {
+        Box::pin(async move {
+            let core = &self.shared.core;
+            loop {
+                core.clock.sleep(POLL_INTERVAL).await;
+                if let Some(damage) = core.unrepaired_damage()
+                    && core.repairs.claim_restart(core.clock.wall_ms())
+                {
+                    let mut register = self.shared.register.state.clone();
+                    let is_idle = register.wait_for(|state| state.register.cart.is_none());
+                    drop(timeout(core.clock.as_ref(), SALE_TIMEOUT, is_idle).await);
+                    return damage.to_string();
+                }
+            }
+        })
+    }
+}

@@ -1,0 +1,416 @@
+//! Detects at startup that the data directory is an older copy, before the lane writes anything.
+//!
+//! The lane asks head office and its peers for entries beyond the end of its own journal. If there are any, it
+//! appends them, distrusts its Raft log, and continues with the next receipt number. The wait is short, because
+//! a lane must sell without them. If nobody answers:
+//!
+//! - The only lane of a store with a head office continues as a new lane, provided that its directory is known to
+//!   be a copy. It reuses no number, and the old lane's entries are downloaded later.
+//! - Any other lane starts as usual. If it was behind, its journal forks: see [`crate::replication::fork_rescue`].
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt;
+use futures::stream::FuturesUnordered;
+use ledger::{Entry, Epoch, EpochCause, Fact, LaneId, Seq, StoreView, authenticate_entries};
+use providers::{DiskError, PeerId, SharedDisk, StreamClass, timeout};
+use storage::{Journal, read_checked, remove_checked, write_checked};
+use sync::HqLink;
+use wire::{LaneRequest, LaneResponse};
+
+use super::founding::{self, Founder};
+use crate::cluster::address_book::AddressBook;
+use crate::cluster::custody::Custody;
+use crate::cluster::rpc_client::RpcClient;
+use crate::register::RegisterHandle;
+use crate::start::{DataDir, LaneDeps};
+use crate::{Core, Identity, LaneError, MembershipFault};
+
+/// Marks a directory that was copied and has not been checked since.
+const COPIED_FILE: &str = "copied";
+/// Holds the sequence number of the first recovered entry, until the recovery has been journaled.
+const BEHIND_FILE: &str = "behind";
+/// How long a copied directory waits for answers.
+const COPY_TIMEOUT: Duration = Duration::from_secs(4);
+/// How long the other sources get once one has answered, unless there is a reason for suspicion.
+const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(100);
+const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
+const PAGE_TRIES_MAX: usize = 3;
+const RETRY_DELAY: Duration = Duration::from_millis(250);
+/// How long a peer may take to notice that this lane's previous process has died.
+const ORIGINAL_TIMEOUT: Duration = Duration::from_secs(6);
+
+/// Records that the directory may lack the end of its journal, so that the next start checks it thoroughly.
+pub fn mark_copied(disk: &SharedDisk) -> Result<(), DiskError> {
+    disk.write(COPIED_FILE, &[])
+}
+
+enum Source {
+    HeadOffice(Arc<dyn HqLink>),
+    Peer(PeerId),
+}
+
+#[derive(PartialEq)]
+enum Verdict {
+    UpToDate,
+    /// Nobody answered, or a download was cut short.
+    Unknown,
+    /// The journal is behind, and the lane is running elsewhere.
+    OriginalIsRunning,
+}
+
+struct JournalCheck<'a> {
+    parts: &'a LaneDeps,
+    identity: &'a Identity,
+    journal: &'a Journal,
+    rpc: Arc<RpcClient>,
+}
+
+/// Opens the data directory and brings it up to date. Also returns a fault if this process must not sell.
+pub async fn open_directory(
+    parts: &LaneDeps,
+) -> Result<(DataDir, Option<MembershipFault>), LaneError> {
+    let providers = &parts.providers;
+    let disk = &providers.disk;
+    let mut dir = DataDir::open(parts).await?;
+    super::discard_unfinished_restore(disk)?;
+    let mut verdict = Verdict::UpToDate;
+    if successor(parts, &dir)?.is_none() && !parts.timeouts.journal_check.is_zero() {
+        let sources = sources(parts, &dir)?;
+        let rpc = RpcClient::new(providers.network.clone(), providers.clock.clone());
+        let check = JournalCheck {
+            parts,
+            identity: &dir.identity,
+            journal: &dir.journal,
+            rpc,
+        };
+        verdict = check.run(&sources).await?;
+        if verdict == Verdict::Unknown
+            && matches!(sources[..], [Source::HeadOffice(_)])
+            && disk.read(COPIED_FILE)?.is_some()
+        {
+            // Nothing records the numbers that other copies of this directory took, so pick one at random.
+            let offset = u32::from(providers.random.next_id()[0]) % 81;
+            appoint_successor(parts, &mut dir, offset / 9 * 10 + offset % 9 + 1)?;
+        }
+    }
+    if disk.read(COPIED_FILE)?.is_some() {
+        // The lane knows that it is behind, and its download was cut short.
+        if verdict == Verdict::Unknown
+            && disk.read(BEHIND_FILE)?.is_some()
+            && successor(parts, &dir)?.is_none()
+        {
+            return Err(LaneError::AwaitingJournal);
+        }
+        disk.remove(COPIED_FILE)?;
+    }
+    if let Some(identity) = successor(parts, &dir)? {
+        tracing::warn!(
+            "this directory is a copy and head office cannot be reached: continuing as lane {}",
+            identity.number
+        );
+        drop(dir);
+        crate::sign_before_rejoin(disk, parts.key.as_ref())?;
+        remove_checked(disk.as_ref(), BEHIND_FILE)?;
+        founding::adopt_identity(disk, &providers.clock, &identity).await?;
+        dir = DataDir::open(parts).await?;
+    }
+    Ok((
+        dir,
+        (verdict == Verdict::OriginalIsRunning).then_some(MembershipFault::Forked),
+    ))
+}
+
+/// Appends the entries of this lane that its peers and head office hold. Returns whether all of them answered.
+pub async fn download_own_journal(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
+    let (sources, providers) = (sources(parts, dir)?, &parts.providers);
+    let check = JournalCheck {
+        parts,
+        identity: &dir.identity,
+        journal: &dir.journal,
+        rpc: RpcClient::new(providers.network.clone(), providers.clock.clone()),
+    };
+    let mut have_all_answered = true;
+    for source in &sources {
+        have_all_answered &= check.download(source).await?;
+    }
+    Ok(have_all_answered)
+}
+
+/// Makes this start continue under a new lane number. Returns `false` unless this is the store's only lane.
+pub fn continue_as_new_lane(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
+    let has_peers = sources(parts, dir)?
+        .iter()
+        .any(|source| matches!(source, Source::Peer(_)));
+    if !has_peers && successor(parts, dir)?.is_none() {
+        appoint_successor(parts, dir, 0)?;
+        dir.state.writer.make_durable()?;
+    }
+    Ok(successor(parts, dir)?.is_some())
+}
+
+fn sources(parts: &LaneDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
+    let (network, state) = (&parts.providers.network, &dir.state.reader);
+    let mut peers = AddressBook::open(parts.providers.disk.clone(), network.clone()).members();
+    peers.remove(&network.local_peer());
+    network.set_members(peers.clone());
+    let enrollment = state
+        .read(|tables| StoreView::new(tables).enrollment())??
+        .max(dir.identity.hq.clone());
+    let link = enrollment.and_then(|hq| parts.hq.connect(&hq.address).ok());
+    Ok(peers
+        .into_iter()
+        .map(Source::Peer)
+        .chain(link.map(Source::HeadOffice))
+        .collect())
+}
+
+/// Replaces the store's only lane with a new one that has the same key, which head office therefore accepts.
+fn appoint_successor(
+    parts: &LaneDeps,
+    dir: &mut DataDir,
+    number_offset: u32,
+) -> Result<(), LaneError> {
+    let known_lanes = dir
+        .state
+        .reader
+        .read(|tables| StoreView::new(tables).lanes())??;
+    let members = known_lanes.iter().filter(|lane| lane.is_member());
+    if !members.map(|lane| lane.lane).eq([dir.identity.lane]) {
+        return Ok(());
+    }
+    let now_ms = parts.providers.clock.wall_ms();
+    let copied_ms = founding::last_entry_ms(&dir.journal, dir.identity.lane).unwrap_or(now_ms);
+    let founder = Founder {
+        lane: LaneId(parts.providers.random.next_id()),
+        name: dir.identity.lane_name.clone(),
+        peer: parts.providers.network.local_peer().0,
+        last_number: 0,
+        number_offset,
+        last_epoch: Epoch::of(dir.state.writer.applied_index()?),
+        known_lanes,
+        copied_at: founding::local_time(&dir.state, copied_ms),
+        now_ms,
+    };
+    founder.take_over(&mut dir.state).map(drop)
+}
+
+/// Returns the lane that was appointed to succeed this directory's lane, perhaps just before a crash.
+fn successor(parts: &LaneDeps, dir: &DataDir) -> Result<Option<Identity>, LaneError> {
+    let cause = dir
+        .state
+        .reader
+        .read(|tables| StoreView::new(tables).replay_in_progress())??;
+    let (Some(EpochCause::Restore(restoration)), old) = (cause, &dir.identity) else {
+        return Ok(None);
+    };
+    let founder = restoration.founder;
+    let is_due = founder.lane != old.lane && founder.peer == parts.providers.network.local_peer().0;
+    Ok(is_due.then(|| founding::identity(old.store, &old.store_name, founder, old.hq.clone())))
+}
+
+impl JournalCheck<'_> {
+    async fn run(&self, sources: &[Source]) -> Result<Verdict, LaneError> {
+        let disk = &self.parts.providers.disk;
+        let Some(ahead) = self
+            .find_ahead(sources, disk.read(COPIED_FILE)?.is_some())
+            .await
+        else {
+            return Ok(Verdict::Unknown);
+        };
+        if ahead.is_empty() {
+            return Ok(Verdict::UpToDate);
+        }
+        if self.is_original_running(&ahead).await {
+            return Ok(Verdict::OriginalIsRunning);
+        }
+        let from = self.journal.head(self.identity.lane).next_seq;
+        tracing::warn!("this directory is an older copy: fetching its journal from entry {from}");
+        // Once the entries are back, nothing else shows that the lane has forgotten its votes.
+        mark_copied(disk)?;
+        consensus::distrust_log(disk)?;
+        // The old queue would print every recovered receipt again.
+        remove_checked(disk.as_ref(), crate::peripherals::print::QUEUE_FILE)?;
+        Custody::open(disk.clone(), 0)?.take_vote_back();
+        if disk.read(BEHIND_FILE)?.is_none() {
+            write_checked(disk.as_ref(), BEHIND_FILE, &from.to_be_bytes())?;
+        }
+        let mut verdict = Verdict::UpToDate;
+        for source in ahead {
+            if !self.download(source).await? {
+                verdict = Verdict::Unknown;
+            }
+        }
+        Ok(verdict)
+    }
+
+    /// Returns the sources that hold more of this lane's journal, or `None` if no source answers.
+    async fn find_ahead<'s>(
+        &self,
+        sources: &'s [Source],
+        is_copy: bool,
+    ) -> Option<Vec<&'s Source>> {
+        let clock = self.parts.providers.clock.as_ref();
+        let began = clock.monotonic_time();
+        let mut deadline = began
+            + if is_copy {
+                COPY_TIMEOUT
+            } else {
+                self.parts.timeouts.journal_check
+            };
+        let mut answers = FuturesUnordered::new();
+        for source in sources {
+            answers.push(async move {
+                (
+                    source,
+                    self.next_page(source, if is_copy { PAGE_TRIES_MAX } else { 1 })
+                        .await,
+                )
+            });
+        }
+        let mut found = None;
+        while let Some(Some((source, page))) = timeout(
+            clock,
+            deadline.saturating_sub(clock.monotonic_time()),
+            answers.next(),
+        )
+        .await
+        {
+            let Some(page) = page else { continue };
+            let ahead = found.get_or_insert_with(Vec::new);
+            if !page.is_empty() {
+                ahead.push(source);
+                deadline = deadline.max(began + COPY_TIMEOUT);
+            } else if ahead.is_empty() && !is_copy && matches!(source, Source::Peer(_)) {
+                deadline = deadline.min(clock.monotonic_time() + STRAGGLER_TIMEOUT);
+            }
+        }
+        found
+    }
+
+    /// Returns the entries that continue the journal and that this lane signed, or `None` without an answer.
+    async fn next_page(&self, source: &Source, tries: usize) -> Option<Vec<Entry>> {
+        let Identity { store, lane, .. } = *self.identity;
+        let (head, providers) = (self.journal.head(lane), &self.parts.providers);
+        let mut page = self.fetch(source, head.next_seq).await;
+        for _ in 1..tries {
+            if page.is_none() {
+                providers.clock.sleep(RETRY_DELAY).await;
+                page = self.fetch(source, head.next_seq).await;
+            }
+        }
+        let me = providers.network.local_peer().0;
+        let is_own = |entry: &Entry| {
+            entry.lane == lane && entry.is_signed_by(store, &me, self.parts.key.as_ref())
+        };
+        let entries = authenticate_entries(page?, is_own).authentic.into_iter();
+        let following = entries.scan(head, |head, entry| {
+            *head = entry.check_follows(store, head).ok()?;
+            Some(entry)
+        });
+        Some(following.collect())
+    }
+
+    async fn fetch(&self, source: &Source, from: Seq) -> Option<Vec<Entry>> {
+        let Identity { store, lane, .. } = *self.identity;
+        match source {
+            Source::Peer(peer) => match self
+                .rpc
+                .call(
+                    peer,
+                    StreamClass::Replication,
+                    LaneRequest::Entries { lane, from },
+                    PAGE_TIMEOUT,
+                )
+                .await
+            {
+                Ok(LaneResponse::Entries(entries)) => Some(entries),
+                _ => None,
+            },
+            Source::HeadOffice(link) => {
+                let response = timeout(
+                    self.parts.providers.clock.as_ref(),
+                    PAGE_TIMEOUT,
+                    link.fetch_entries(store, lane, from),
+                )
+                .await?;
+                response.ok()
+            }
+        }
+    }
+
+    /// Returns whether the source's copy of the journal was read to its end.
+    async fn download(&self, source: &Source) -> Result<bool, LaneError> {
+        while let Some(page) = self.next_page(source, PAGE_TRIES_MAX).await {
+            if page.is_empty() {
+                return Ok(true);
+            }
+            self.journal.append(page).await?;
+        }
+        Ok(false)
+    }
+
+    /// Whether a peer keeps hearing from another process of this lane.
+    async fn is_original_running(&self, sources: &[&Source]) -> bool {
+        let clock = &self.parts.providers.clock;
+        let deadline = clock.monotonic_time() + ORIGINAL_TIMEOUT;
+        for source in sources {
+            let request = || LaneRequest::WhichIncarnation {
+                lane: self.identity.lane,
+            };
+            while let Source::Peer(peer) = source
+                && let Ok(LaneResponse::Incarnation(Some(_))) = self
+                    .rpc
+                    .call(peer, StreamClass::Control, request(), COPY_TIMEOUT)
+                    .await
+            {
+                if clock.monotonic_time() >= deadline {
+                    return true;
+                }
+                clock.sleep(RETRY_DELAY).await;
+            }
+        }
+        false
+    }
+}
+
+/// Journals a recovery that has not been reported yet, so that the store raises an exception.
+pub async fn report(core: &Core, register: &RegisterHandle) {
+    let reported = async {
+        let marker = read_checked(core.disk.as_ref(), BEHIND_FILE)?;
+        let Some(mut from) = marker
+            .and_then(|bytes| bytes.try_into().ok())
+            .map(Seq::from_be_bytes)
+        else {
+            return Ok(());
+        };
+        let mut receipts = 0;
+        loop {
+            let page = core.journal.read(
+                core.identity.lane,
+                from,
+                super::PAGE_ENTRIES,
+                wire::MESSAGE_BYTES_MAX,
+            )?;
+            let Some(last) = page.last() else { break };
+            from = last.seq + 1;
+            receipts += page
+                .iter()
+                .flat_map(Entry::body)
+                .filter(|body| super::is_receipt(&body.fact))
+                .count() as u64;
+        }
+        if let Some(written) = register
+            .write_facts(vec![Fact::CaughtUp { receipts }])
+            .await
+        {
+            written?;
+            remove_checked(core.disk.as_ref(), BEHIND_FILE)?;
+        }
+        Ok::<_, LaneError>(())
+    };
+    if let Err(error) = reported.await {
+        tracing::warn!(%error, "failed to report that this directory was an older copy");
+    }
+}

@@ -1,0 +1,76 @@
+//! Detects that the only pending entries are edits of open carts, which is the normal state of a connected store.
+//!
+//! Such entries change none of the tables that a scan reads, so the scan can skip the overlay. It would
+//! otherwise reapply every lane's open cart after each commit.
+
+use std::collections::BTreeMap;
+
+use ledger::{Head, LaneId, StoreView, TableError, Tables};
+use storage::Journal;
+
+use crate::replication::flush_signal::{DEFERRED_ENTRIES_MAX, is_deferrable};
+
+#[derive(Default)]
+pub struct CartEdits {
+    applied_index: u64,
+    lanes: BTreeMap<LaneId, EditRun>,
+}
+
+/// The entries between two heads of a journal, which are all cart edits.
+struct EditRun {
+    applied: Head,
+    end: Head,
+}
+
+impl CartEdits {
+    /// Returns `true` only if every entry that `journal` holds beyond `applied` is a cart edit.
+    pub fn are_all_that_is_pending(
+        &mut self,
+        journal: &Journal,
+        applied_index: u64,
+        applied: &dyn Tables,
+    ) -> Result<bool, TableError> {
+        if self.applied_index != applied_index {
+            let records = StoreView::new(applied).lanes()?;
+            let mut before = std::mem::take(&mut self.lanes);
+            for record in records {
+                let known = before
+                    .remove(&record.lane)
+                    .filter(|run| run.applied == record.head);
+                let empty = EditRun {
+                    applied: record.head,
+                    end: record.head,
+                };
+                self.lanes.insert(record.lane, known.unwrap_or(empty));
+            }
+            self.applied_index = applied_index;
+        }
+        Ok(self
+            .lanes
+            .iter_mut()
+            .all(|(lane, run)| run.extend(journal, *lane)))
+    }
+}
+
+impl EditRun {
+    /// Extends the run as far as possible, and returns whether it covers the lane's pending entries.
+    fn extend(&mut self, journal: &Journal, lane: LaneId) -> bool {
+        let head = journal.head(lane);
+        if head.next_seq > self.applied.next_seq + DEFERRED_ENTRIES_MAX {
+            return false;
+        }
+        while self.end.next_seq < head.next_seq {
+            let next = journal.read_cached(lane, self.end.next_seq, 1, 1);
+            let edit = next.unwrap_or_default().pop().filter(|entry| {
+                let body = entry.decode();
+                body.is_ok_and(|body| body.prev == self.end.hash && is_deferrable(&body.fact))
+            });
+            let Some(edit) = edit else { return false };
+            self.end = Head {
+                next_seq: edit.seq + 1,
+                hash: edit.hash(),
+            };
+        }
+        self.end == head || head.next_seq <= self.applied.next_seq
+    }
+}
