@@ -1,7 +1,7 @@
 //! Feeds the journals that the lane holds into `reports.db`.
 //!
-//! Committed entries are read in the store's order, which includes the journals of lanes that were retired
-//! before this one joined. The uncommitted end of each journal follows. The file's cursors are the only
+//! Sealed entries come first, then the other committed entries in the store's order, and finally the
+//! uncommitted end of each journal. The file's cursors are the only
 //! durable position, so a file that was lost or emptied is rebuilt by the same steps.
 
 use std::collections::BTreeMap;
@@ -10,7 +10,7 @@ use std::sync::Mutex;
 use std::time::Duration;
 
 use api::LaneView;
-use ledger::{Entry, Head, LaneId, LaneRecord, StoreView};
+use ledger::{Entry, Head, LaneId, LaneRecord, Seq, StoreView};
 use office::{Cx, OfficeResult, t};
 use reports::{ReportCursor, ReportFile};
 
@@ -21,12 +21,20 @@ const REPORTS_FILE: &str = "reports.db";
 const BATCH_ENTRIES: usize = 2000;
 /// A page catches up by itself, so this only keeps its share of the work small.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How long to wait for the lane to fetch a segment.
+const SEGMENT_DELAY: Duration = Duration::from_millis(250);
 const RETRY_DELAY: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Copy)]
 enum Backlog {
     Empty,
-    Working { percent: u64 },
+    Working {
+        percent: u64,
+    },
+    /// The lane does not have the next segment yet.
+    Waiting {
+        percent: u64,
+    },
     Failed,
 }
 
@@ -81,6 +89,22 @@ impl Follower {
         self.file.cursors().map_err(internal)
     }
 
+    /// Returns the oldest sealed entry that the reports lack.
+    fn next_sealed(
+        &self,
+        store: &StoreView<'_>,
+        lanes: &[LaneRecord],
+    ) -> OfficeResult<Option<(LaneId, Seq)>> {
+        let (cursors, mut behind) = (self.cursors()?, Vec::new());
+        for LaneRecord { lane, .. } in lanes {
+            let ReportCursor { head, at_ms } = cursors.get(lane).copied().unwrap_or_default();
+            if head.next_seq < store.sealed_head(*lane).map_err(internal)?.next_seq {
+                behind.push((at_ms, (*lane, head.next_seq)));
+            }
+        }
+        Ok(behind.into_iter().min().map(|(_, position)| position))
+    }
+
     /// Counts the committed entries that the reports lack. Empties the reports if they followed a branch of
     /// a journal that the store has rejected.
     fn lacking(&self, lanes: &[LaneRecord]) -> OfficeResult<u64> {
@@ -112,6 +136,7 @@ impl LaneOffice {
                 }
                 // The pause lets a page that is waiting for the lock take its turn.
                 Backlog::Working { .. } => std::thread::sleep(Duration::from_millis(2)),
+                Backlog::Waiting { .. } => std::thread::sleep(SEGMENT_DELAY),
                 Backlog::Failed => std::thread::sleep(RETRY_DELAY),
             }
         }
@@ -129,7 +154,9 @@ impl LaneOffice {
         self.refresh_reports();
         match *lock(&self.follower.backlog) {
             Backlog::Empty => None,
-            Backlog::Working { percent } => Some(t!(cx, "lanes-rebuilding", percent = percent)),
+            Backlog::Working { percent } | Backlog::Waiting { percent } => {
+                Some(t!(cx, "lanes-rebuilding", percent = percent))
+            }
             Backlog::Failed => Some(t!(cx, "lanes-reports-stuck")),
         }
     }
@@ -151,12 +178,29 @@ impl LaneOffice {
             .map_err(from_fault)?;
         let lanes = StoreView::new(&tables).lanes().map_err(internal)?;
         let count = StoreView::new(&tables).entry_count().map_err(internal)?;
-        let working = |lacking: u64| Backlog::Working {
-            percent: count.saturating_sub(lacking) * 100 / count.max(1),
+        let percent = |lacking: u64| count.saturating_sub(lacking) * 100 / count.max(1);
+        let working = |lacking| Backlog::Working {
+            percent: percent(lacking),
         };
         let lacking = self.follower.lacking(&lanes)?;
         if lacking > BATCH_ENTRIES as u64 {
             *lock(&self.follower.backlog) = working(lacking);
+        }
+        if lacking > 0
+            && let Some((lane, from)) = self
+                .follower
+                .next_sealed(&StoreView::new(&tables), &lanes)?
+        {
+            drop(tables);
+            *walk = LogWalk::default();
+            let entries = self.entries(lane, from, BATCH_ENTRIES).unwrap_or_default();
+            if entries.is_empty() {
+                return Ok(Backlog::Waiting {
+                    percent: percent(lacking),
+                });
+            }
+            self.follower.file.apply(&entries).map_err(internal)?;
+            return Ok(working(lacking));
         }
         let read = |after| StoreView::new(&tables).entries_after(after, BATCH_ENTRIES);
         let batch = (lacking > 0).then(|| read(walk.next(count, lacking)));

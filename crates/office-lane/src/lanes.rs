@@ -51,6 +51,10 @@ fn availability(lane: &api::PeerStatus) -> LaneAvailability {
 }
 
 impl LanesHost for LaneOffice {
+    fn backups(&self, cx: &Cx) -> OfficeResult<Option<api::BackupStatus>> {
+        self.call(cx, OfficeRequest::Backups).map(Some)
+    }
+
     fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
         let vitals: Vec<(u32, LaneVitals)> = self.call(cx, OfficeRequest::Vitals)?;
         let (mut vitals, view) = (BTreeMap::from_iter(vitals), self.view()?);

@@ -144,7 +144,11 @@ impl LaneOffice {
         while all.len() < limit {
             let limit = limit - all.len();
             let page = self.link.ask(&Message::Entries { lane, from, limit });
-            let page: Vec<Entry> = page.map_err(from_fault)?;
+            let page: Vec<Entry> = match page {
+                // The next segment may be on its way. The following call reports the error if it persists.
+                Err(_) if !all.is_empty() => break,
+                page => page.map_err(from_fault)?,
+            };
             let Some(last) = page.last() else { break };
             from = last.seq + 1;
             all.extend(page);

@@ -2,6 +2,7 @@
 
 pub mod accounting;
 pub mod attention;
+mod backups;
 pub mod customers;
 pub mod items;
 pub mod lanes;

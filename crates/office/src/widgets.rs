@@ -61,6 +61,21 @@ pub fn missing(cx: &Cx, first: BusinessDay, last: BusinessDay) -> OfficeResult<M
     Ok(html! { @for reason in reasons { (notice(Tint::Warn, &reason)) } })
 }
 
+/// Renders a notice if a list of one item's sales from `first` onward lacks its oldest rows.
+pub(crate) fn pruned_lines(cx: &Cx, first: BusinessDay) -> OfficeResult<Markup> {
+    let kept = match cx.site.scope {
+        reports::ReportScope::Store(store) if !cx.site.is_head_office => {
+            cx.report(|db| reports::first_kept_day(db, store))?
+        }
+        _ => None,
+    };
+    Ok(
+        html! { @if let Some(day) = kept.filter(|day| *day > first) {
+            .pad { (notice(Tint::Info, &t!(cx, "receipts-pruned", day = cx.date(day)))) }
+        } },
+    )
+}
+
 /// Renders a card with a heading, and `aside` to its right. The body has no padding, which suits tables and
 /// lists. Wrap anything else in `.pad`.
 pub fn card(title: &str, aside: Markup, body: Markup) -> Markup {

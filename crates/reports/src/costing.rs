@@ -198,7 +198,13 @@ pub(crate) fn save(
         } else {
             (0, None)
         };
+        let mut stored_on_hand = state.0;
         for (movement, is_stored) in movements {
+            if *is_stored {
+                // A gap between two stored movements is the quantity of the lines that were pruned.
+                let pruned = movement.before().0.wrapping_sub(stored_on_hand);
+                (state.0, stored_on_hand) = (state.0.wrapping_add(pruned), movement.on_hand);
+            }
             if !*is_stored || movement.before() != state {
                 // A new movement has no cost yet, so nothing is taken back.
                 movement.post(-1, rollup);

@@ -11,7 +11,7 @@ use rusqlite::{Connection, ErrorCode};
 
 use crate::db::{Result, insert};
 use crate::value::SqlValue;
-use crate::{ReportBatch, ReportCursor, ReportDb, ReportError, SCHEMA, params, sqlite};
+use crate::{ReportBatch, ReportCursor, ReportDb, ReportError, SCHEMA, params, pruning, sqlite};
 
 /// Raise this when the same entries give different rows. Head office then needs a migration that empties the tables.
 const DERIVATION_VERSION: u32 = 1;
@@ -65,7 +65,8 @@ impl ReportFile {
             db.run("UPDATE store SET name = $1", vec![params![name]])?;
             Ok(db.run("PRAGMA user_version", vec![params![]])? == [params![file.version()]])
         });
-        if !is_current.unwrap_or(false) {
+        let marker = format!("{}{}", path.display(), checksums::BROKEN_LOG_SUFFIX);
+        if !is_current.unwrap_or(false) || Path::new(&marker).exists() {
             file.clear()?;
         }
         Ok(file)
@@ -93,7 +94,7 @@ impl ReportFile {
     }
 
     fn connect(&self) -> Result<Connection> {
-        let connection = self.check(Connection::open(&self.path))?;
+        let connection = self.check(checksums::open(&self.path, Default::default(), None))?;
         self.check(connection.execute_batch(SETTINGS))?;
         connection.set_prepared_statement_cache_capacity(64);
         Ok(connection)
@@ -119,7 +120,7 @@ impl ReportFile {
         let _exclusive = self.in_use.write().unwrap_or_else(PoisonError::into_inner);
         self.is_damaged.store(true, Ordering::Relaxed);
         lock(&self.idle).clear();
-        for suffix in ["", "-wal", "-shm"] {
+        for suffix in ["", "-wal", "-shm", checksums::BROKEN_LOG_SUFFIX] {
             let mut path = self.path.clone().into_os_string();
             path.push(suffix);
             if let Err(error) = std::fs::remove_file(&path)
@@ -158,7 +159,14 @@ impl ReportFile {
     pub fn apply(&self, entries: &[Entry]) -> Result<()> {
         let batch = ReportBatch::new(self.store, entries.to_vec());
         let _writing = lock(&self.writing);
-        self.transact("BEGIN IMMEDIATE", |db| batch.apply(db).map(drop))
+        self.transact("BEGIN IMMEDIATE", |db| {
+            let before = pruning::first_kept_day(db, self.store)?;
+            batch.apply(db)?;
+            match pruning::first_kept_day(db, self.store)? {
+                Some(day) if Some(day) > before => pruning::delete_lines(db, self.store, day),
+                _ => Ok(()),
+            }
+        })
     }
 
     /// Runs `query` on a snapshot.

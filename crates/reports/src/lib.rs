@@ -4,7 +4,8 @@
 //! Invariants:
 //!
 //! - A store's rows are a function of its journals. They do not depend on how the entries were batched or
-//!   interleaved, so they can always be rebuilt, and head office's equal the store's own.
+//!   interleaved, so they can always be rebuilt, and head office's equal the store's own. The exception is
+//!   that a lane deletes receipt lines after [`LINE_DAYS`].
 //! - Amounts are copied from receipts, and amounts in different currencies are never added.
 //! - Every key begins with the store, so that Citus can distribute the tables.
 //! - Like the journals, the tables identify customers only by number. Erasing a customer changes nothing here.
@@ -17,6 +18,7 @@ mod derive;
 mod file;
 mod origin;
 mod projection;
+mod pruning;
 mod query;
 mod rollup;
 pub mod sqlite;
@@ -27,6 +29,7 @@ pub use balances::{BalanceMovement, balance_movements};
 pub use db::{ReportDb, ReportError};
 pub use file::ReportFile;
 pub use projection::{ReportBatch, clear, cursors, table_names};
+pub use pruning::{LINE_DAYS, first_kept_day};
 pub use query::lists::{audit_trail, cash_counts, day_closes, receipts, stock_movements};
 pub use query::outages::outages;
 pub use query::store_names;

@@ -19,6 +19,11 @@ const CARDS_MAX: usize = 2;
 pub trait LanesHost {
     /// Returns the store's lanes by number, or nothing if the scope is not a single store.
     fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>>;
+
+    /// Returns the state of the store's backups, if this host knows it.
+    fn backups(&self, _cx: &Cx) -> OfficeResult<Option<api::BackupStatus>> {
+        Ok(None)
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -113,6 +118,7 @@ fn page(cx: &Cx) -> PageResult {
         } @else {
             (notice(Tint::Info, &t!(cx, "lanes-choose-store")))
         }
+        (super::backups::section(cx)?)
         (card(&t!(cx, "lanes-outages"), html! {}, html! { .pad { (periods) } (outage_table(cx, first)?) }))
     };
     cx.page(&t!(cx, "nav-lanes"), actions, body)

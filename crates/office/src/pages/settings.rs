@@ -79,7 +79,7 @@ const GROUPS: [Group; 11] = [
         icon: Icon::Lock,
         texts: ["settings-security", "settings-security-about"],
         names: "lock_after_minutes drawer_per_cashier custom_amount_max_minor voucher_limit_minor \
-                bottle_return_limit_minor self_checkout_lanes",
+                bottle_return_limit_minor self_checkout_lanes working_days history_days",
     },
     Group {
         key: "offline",
@@ -173,7 +173,8 @@ fn defaults(currency: money::Currency) -> Value {
     let mut all = json!({
         "time_zone": base.time_zone, "receipt_footer": base.receipt_footer, "language": base.language,
         "embedded_codes": base.embedded_codes, "day_starts_at_hour": 0, "print_redirect_after_s": 0,
-        "lock_after_minutes": base.lock_after_minutes, "points": base.points,
+        "lock_after_minutes": base.lock_after_minutes, "points": base.points, "history_days": 0,
+        "working_days": base.working_days,
         "mail": { "port": 0, "security": base.mail.security },
         "tax_rounding": base.tax_rounding, "tax_rounding_mode": base.tax_rounding_mode,
         "past_best_before": base.past_best_before, "partial_returns": base.partial_returns,

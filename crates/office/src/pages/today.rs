@@ -29,6 +29,7 @@ pub fn page(cx: &Cx) -> PageResult {
     let is_today = day == cx.site.today;
     let body = html! {
         (widgets::missing(cx, day, day)?)
+        @if is_today { (super::backups::warning(cx)?) }
         .two.today {
             .stack { (sales_card(cx, day)?) .later { (best_sellers(cx, day)?) } }
             .stack {

@@ -57,6 +57,36 @@ fn a_damaged_or_outdated_file_is_rebuilt() {
     check(|_| {}, 3);
     check(|bytes| bytes[..100].fill(7), 0);
     check(|bytes| bytes[5 * 4096..7 * 4096].fill(7), 0);
-    // This byte is part of `user_version`.
-    check(|bytes| bytes[63] ^= 1, 0);
+    // The page's checksum corrects a single byte.
+    check(|bytes| bytes[63] ^= 1, 3);
+
+    // The file's version covers the store's id as well as the schema.
+    let TempReports { file, dir } = TempReports::of(&shop.entries);
+    drop(file);
+    let (path, other) = (dir.path().join("reports.db"), model::StoreId([77; 16]));
+    drop(ReportFile::open(&path, other, "Shop").unwrap());
+    let file = ReportFile::open(&path, STORE, "Shop").unwrap();
+    assert!(file.cursors().unwrap().is_empty());
+}
+
+#[test]
+fn pruning_old_lines_keeps_totals_and_stock() {
+    let mut shop = Shop::new();
+    shop.run(0, 103, "stock receive roll x 500 at 0.40 D-1");
+    shop.run(1, 103, "stock receive roll x 100 at 0.40 D-2");
+    for _ in 0..435 {
+        shop.lane.now.unix_ms += 86_400_000;
+        shop.run(0, 101, "scan roll / cash");
+    }
+    let reports = TempReports::of(&shop.journals[0].entries);
+    // This delivery is older than the pruned lines.
+    reports.file.apply(&shop.journals[1].entries).unwrap();
+
+    let (roll, all) = ("roll".into(), reports::RowRange::ALL);
+    let moved =
+        reports.query(|db, days| reports::stock_movements(db, days, Some(&roll), None, all));
+    assert_eq!(moved.len(), 2 + 1 + 405);
+    assert_eq!(moved[0].on_hand_milli, (600 - 435) * 1000);
+    let total = reports.query(|db, days| reports::sales_total(db, days, money::Currency::USD));
+    assert_eq!((total.receipts, total.cost.minor()), (435, 435 * 40));
 }

@@ -44,6 +44,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let ReportFilter { first, last, .. } = ReportFilter::all_time(&cx.site.scope);
     let span = recent.unwrap_or(DaySpan { first, last }).or_entered(cx);
     let (meanings, is_vague) = meanings(cx, &records)?;
+    let is_by_item = meanings.iter().any(|it| it.item.is_some());
     let hits = find(cx, &span.filter(cx), meanings)?;
     let kinds = [
         ("", "receipts-all"),
@@ -69,6 +70,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             .toolbar { (form::search(cx, &t!(cx, "receipts-search"), &keep(&["from", "to", "kind"]))) }
             #results {
                 .toolbar { (form::filters(cx, &keep(&["q"]), fields)) (active_filters(cx, &records)) }
+                @if is_by_item { (widgets::pruned_lines(cx, span.first)?) }
                 @if is_vague { .pad { (widgets::notice(Tint::Info, &t!(cx, "receipts-vague"))) } }
                 (table(cx, &hits)?)
             }

@@ -98,6 +98,8 @@ const LABELS: &[&str] = &[
     "setting-drawer-per-cashier",
     "setting-quantity-reasons",
     "setting-self-checkout-lanes",
+    "setting-working-days",
+    "setting-history-days",
     "setting-custom-amount-max-minor",
     "setting-voucher-limit-minor",
     "setting-bottle-return-limit-minor",

@@ -73,6 +73,7 @@ pub(super) fn movements(cx: &Cx) -> PageResult {
         section.card {
             @if let Some(item) = &item {
                 .head { h2 { (item_name(&records, item)) } a href=(cx.url("/scan", &[("code", &item.0)])) { (t!(cx, "stock-open-item")) } }
+                (widgets::pruned_lines(cx, first)?)
             }
             .toolbar { (form::filters(cx, &["item"], fields)) }
             (movement_table(cx, &records, &rows, &stores))
