@@ -144,6 +144,7 @@ pub enum Action {
     StoreDetails,
     Invite,
     Enroll,
+    Backup,
     BackOffice,
     ImportItems,
     /// Continues without the lanes that the store is waiting for. It is offered only during that wait.
@@ -358,7 +359,8 @@ impl CommandInfo {
 #[rustfmt::skip]
 pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Submit, "action-submit", Icon::CornerDownLeft).key(Key::Enter).everywhere().help_id("action-submit-help")
-        .sends(&["scan", "sell", "record-refused-scan", "set-up", "machine-time-zone", "join", "sign-in", "confirm-age", "confirm-birth-date", "coupon"]),
+        .sends(&["scan", "sell", "record-refused-scan", "set-up", "machine-time-zone", "join", "restore", "restore-status",
+            "sign-in", "confirm-age", "confirm-birth-date", "coupon"]),
     row(Action::Help, "action-help", Icon::CircleQuestionMark).function_key(1).everywhere().in_menus(&[Menu::Display]),
     row(Action::Find, "action-find", Icon::Search).function_key(2).help_id("action-find-help").sends(&["items", "tiles"]),
     row(Action::Quantity, "action-quantity", Icon::Hash).function_key(3).help_id("action-quantity-help").in_menus(&[Menu::Line]).sends(&["set-quantity"]),
@@ -448,6 +450,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::ArrangeTiles, "action-arrange-tiles", Icon::LayoutGrid).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-tiles"]),
     row(Action::PaymentTypes, "action-payment-types", Icon::Wallet).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-payment-types"]),
     row(Action::Enroll, "head-office", Icon::Building2).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["enroll"]),
+    row(Action::Backup, "action-backup", Icon::HardDrive).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["backup"]),
     row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).requires(Role::Supervisor)
         .sends(&["begin-training", "end-training"]),
     row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).in_menus(&[Menu::Manager]).requires(Role::Manager)

@@ -2,6 +2,7 @@
 
 pub mod add_register;
 pub(crate) mod back_office;
+pub(crate) mod backup;
 pub(crate) mod custom_amount;
 pub(crate) mod customers;
 pub(crate) mod devices;
@@ -25,6 +26,7 @@ pub(crate) mod register_forms;
 pub(crate) mod registers;
 mod report_tables;
 pub mod reports;
+mod restore;
 pub mod setup;
 pub(crate) mod stock;
 pub mod store_details;

@@ -5,6 +5,7 @@
 #![allow(dead_code)]
 
 pub mod back_office;
+mod backup;
 pub mod devices;
 pub mod items;
 mod reports;
@@ -766,6 +767,7 @@ impl FakeLaneState {
             | Query::RecoverPin { .. } => self.run_staff_query(query).map_err(refused),
             Query::Devices { request } => self.handle_device_request(request),
             Query::BackOffice { request } => Ok(back_office::reply(request)),
+            Query::Backup { request } => Ok(backup::reply(request)),
             Query::Enroll { .. } => Ok(QueryReply::Enrolled),
             Query::Invite => Ok(QueryReply::Invited {
                 code: setup::JOIN_CODE.to_owned(),
@@ -777,6 +779,8 @@ impl FakeLaneState {
             query @ (Query::SetUp(_)
             | Query::Join { .. }
             | Query::MachineTimeZone
+            | Query::Restore(_)
+            | Query::RestoreStatus
             | Query::StoreDetails
             | Query::SaveStoreDetails(_)
             | Query::RemoveSampleData) => Ok(self.setup_reply(query)),

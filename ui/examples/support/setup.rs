@@ -33,6 +33,7 @@ impl FakeLaneState {
                 QueryReply::SetUp {
                     employee: "401".into(),
                     recovery_code: Some(RecoveryCode("K7QF-2M9X-PD4T-8WZ1".to_owned())),
+                    recovery_key: Some(super::backup::key()),
                 }
             }
             Query::Join { code, .. } if code == JOIN_CODE => {
@@ -43,6 +44,11 @@ impl FakeLaneState {
             Query::SaveStoreDetails(details) => match details.validate() {
                 Ok(()) => QueryReply::StoreDetailsSaved,
                 Err(fault) => QueryReply::SetupFailed(fault),
+            },
+            Query::Restore(_) => QueryReply::Restored(Err(api::RestoreFault::NotFound)),
+            Query::RestoreStatus => QueryReply::RestoreStatus {
+                drives: vec!["/media/KINGSTON".to_owned()],
+                percent_done: 0,
             },
             Query::RemoveSampleData => QueryReply::SampleDataRemoved,
             _ => QueryReply::StoreDetails {

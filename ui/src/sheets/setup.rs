@@ -23,6 +23,7 @@ const NEXT: &str = "next";
 const BACK: &str = "back";
 const NEW_STORE: &str = "new-store";
 const JOIN_STORE: &str = "join-store";
+const RESTORE_STORE: &str = "restore-store";
 const DEVICES: &str = "devices";
 const PRINT: &str = "print";
 const CALIBRATE: &str = "calibrate";
@@ -70,6 +71,7 @@ pub struct SetupSheet {
     machine_time_zone: Option<String>,
     is_waiting: bool,
     recovery_code: Option<RecoveryCode>,
+    recovery_key: Option<api::RecoveryKeyText>,
 }
 
 fn country(values: &FieldValues) -> Option<Country> {
@@ -97,6 +99,7 @@ impl SetupSheet {
             machine_time_zone: None,
             is_waiting: false,
             recovery_code: None,
+            recovery_key: None,
         }
     }
 
@@ -215,6 +218,7 @@ impl SetupSheet {
             NEXT | NEW_STORE => self.go_forward(cx),
             BACK => self.step = self.previous_step().unwrap_or(self.step),
             JOIN_STORE => self.go_to(Step::Join, cx),
+            RESTORE_STORE => cx.open(super::restore::RestoreSheet::default()),
             CALIBRATE => cx.perform(Action::Calibrate),
             DEVICES => cx.perform(Action::Devices),
             PRINT => {
@@ -245,8 +249,10 @@ impl SetupSheet {
             QueryReply::SetUp {
                 employee,
                 recovery_code,
+                recovery_key,
             } => {
                 self.recovery_code = recovery_code;
+                self.recovery_key = recovery_key;
                 self.sign_in_owner(employee, cx);
             }
             QueryReply::Joined => {

@@ -17,6 +17,7 @@ use crate::message::Effect;
 use crate::panel::{ItemPurpose, ListKind, Panel};
 use crate::sheets::add_register::AddRegisterSheet;
 use crate::sheets::back_office::BackOfficeSheet;
+use crate::sheets::backup::BackupSheet;
 use crate::sheets::devices::DevicesSheet;
 use crate::sheets::enrollment::EnrollmentSheet;
 use crate::sheets::exceptions::ExceptionsSheet;
@@ -62,6 +63,7 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Employees => open_employees(model),
         Action::Status => open_registers(model),
         Action::Devices => open_as_manager(model, action, DevicesSheet::default()),
+        Action::Backup => open_as_manager(model, action, BackupSheet::default()),
         Action::Enroll => open_as_manager(model, action, EnrollmentSheet::default()),
         Action::Invite => open_as_manager(model, action, AddRegisterSheet::default()),
         Action::StoreDetails => open_as_manager(model, action, StoreDetailsSheet::default()),

@@ -397,6 +397,7 @@ fn react_to_refusal(
             command,
             Refusal::RiskNeeded { .. }
             | Refusal::OtherStoreRiskNeeded { .. }
+            | Refusal::RestoreRiskNeeded { .. }
             | Refusal::SerialSold { .. }
             | Refusal::ReservedForOrder { .. },
         ) => {

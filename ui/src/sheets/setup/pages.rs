@@ -6,8 +6,8 @@ use lucide_icons::Icon;
 use money::Unit;
 
 use super::{
-    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, PRINT, SetupSheet, Step,
-    TAX_INCLUDED, country, rate_count,
+    BACK, CALIBRATE, DEVICES, ItemSource, JOIN_STORE, NEW_STORE, NEXT, PRINT, RESTORE_STORE,
+    SetupSheet, Step, TAX_INCLUDED, country, rate_count,
 };
 use crate::sheet::{FieldValues, Figure, Page, PageBlock, SheetButton, SheetField, Tone};
 use crate::sheets::employees::new_pin_fields;
@@ -93,9 +93,17 @@ fn welcome(sheet: &SetupSheet, model: &Model) -> Page {
         "join-title",
         "join-detail",
     );
+    let restore = tile(
+        model,
+        RESTORE_STORE,
+        Icon::ArchiveRestore,
+        "restore-title",
+        "restore-detail",
+    );
     let tiles = [create.primary()]
         .into_iter()
-        .chain(sheet.can_join.then_some(join));
+        .chain(sheet.can_join.then_some(join))
+        .chain(sheet.can_join.then_some(restore));
     Page::new(model.localize("setup-welcome"))
         .block(PageBlock::hero(
             Icon::Store,
@@ -245,11 +253,15 @@ fn devices(model: &Model) -> Page {
 
 fn recovery_code(sheet: &SetupSheet, model: &Model) -> Page {
     let page = Page::new(model.localize("setup-recovery-title"));
+    let key = sheet.recovery_key.iter();
+    let key = key.flat_map(|key| crate::sheets::backup::key_blocks(model, key));
     let Some(code) = &sheet.recovery_code else {
-        return page.block(PageBlock::note(
-            model.localize("setup-recovery-missing"),
-            Tone::Warning,
-        ));
+        return page
+            .block(PageBlock::note(
+                model.localize("setup-recovery-missing"),
+                Tone::Warning,
+            ))
+            .blocks(key);
     };
     let mut page = page
         .block(PageBlock::text(model.localize("setup-recovery-purpose")))
@@ -257,7 +269,8 @@ fn recovery_code(sheet: &SetupSheet, model: &Model) -> Page {
         .block(PageBlock::note(
             model.localize("setup-recovery-keep"),
             Tone::Warning,
-        ));
+        ))
+        .blocks(key);
     if model.view.as_ref().is_some_and(|view| view.has_printer()) {
         let print = SheetButton::new(PRINT, model.localize("setup-recovery-print"));
         page = page.button(print.icon(Icon::Printer));

@@ -235,6 +235,7 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
         "!Enroll 401 <Enter> 4444 <Enter> [code=hq1-code] [connect]",
     ),
     ("back-office", "!BackOffice"),
+    ("backup", "!Backup 401 <Enter> 4444 <Enter>"),
     ("invite", "!Invite 401 <Enter> 4444 <Enter>"),
     ("devices", "!Devices 401 <Enter> 4444 <Enter>"),
     (
@@ -253,6 +254,8 @@ const QUERY_SCRIPTS: &[(&str, &str)] = &[
     ("machine-time-zone", ""),
     ("set-up", super::setup::CREATE_STORE),
     ("join", "[join-store] [code=4F7K] [next]"),
+    ("restore-status", "[restore-store]"),
+    ("restore", "[restore-store] [key=4F7K] [restore]"),
     ("activity", "@later <F9>"),
 ];
 
@@ -276,7 +279,10 @@ fn every_command_and_query_is_reachable() {
         // Sign in with a role that is allowed to run the command. The approval scripts need a cashier,
         // because a higher role would not need approval.
         let needs_cashier = matches!(*name, "approved" | "ask-approval");
-        let is_setup = matches!(*name, "machine-time-zone" | "set-up" | "join");
+        let is_setup = matches!(
+            *name,
+            "machine-time-zone" | "set-up" | "join" | "restore" | "restore-status"
+        );
         let mut checkout = if is_setup {
             TestCheckout::before_setup()
         } else if needs_cashier {

@@ -48,7 +48,7 @@ const SITUATIONS: &[&[&str]] = &[
 
 /// The longest sequence of inputs that may be needed to reach an action.
 const STEPS_MAX: usize = 3;
-const MENU_ENTRIES_MAX: usize = 16;
+const MENU_ENTRIES_MAX: usize = 20;
 
 /// Actions that move the selection or the caret. A touch goes to its target directly.
 const KEYBOARD_NAVIGATION: &[Action] = &[

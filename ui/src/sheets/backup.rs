@@ -1,0 +1,267 @@
+//! Shows the store's last backup, chooses this register's destinations, and shows the recovery key.
+
+use api::{
+    BackupDestination, BackupReply, BackupRequest, BackupStatus, Query, QueryReply, RecoveryKeyText,
+};
+use lucide_icons::Icon;
+
+use crate::sheet::{
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    SheetField, TableCell, TableColumn, TableRow, Tone,
+};
+use crate::state::Model;
+use crate::texts::localize_with_args;
+
+const BACK: &str = "back";
+const START: &str = "start";
+const SHOW_KEY: &str = "show-key";
+const ASK_NEW_KEY: &str = "ask-new-key";
+const NEW_KEY: &str = "new-key";
+const ASK_FOLDER: &str = "ask-folder";
+const FOLDER: &str = "folder";
+const ADD_FOLDER: &str = "add-folder";
+const HEAD_OFFICE: &str = "head-office";
+/// The prefixes of the ids that name a destination.
+const ADD: &str = "add:";
+const REMOVE: &str = "remove:";
+const STATUS: &str = "status";
+const CHANGE: &str = "change";
+/// How often the status is read, so that progress and newly plugged-in drives appear.
+const REFRESH_MS: u64 = 1_000;
+
+#[derive(Clone, Default)]
+enum Step {
+    #[default]
+    Overview,
+    Folder,
+    Key(Option<RecoveryKeyText>),
+    ConfirmNewKey,
+}
+
+#[derive(Clone, Default)]
+pub struct BackupSheet {
+    status: Option<BackupStatus>,
+    step: Step,
+}
+
+fn button(model: &Model, id: impl Into<String>, label: &'static str) -> SheetButton {
+    SheetButton::new(id, model.localize(label))
+}
+
+fn destination(name: &str) -> BackupDestination {
+    match name {
+        HEAD_OFFICE => BackupDestination::HeadOffice,
+        path => BackupDestination::Folder(path.to_owned()),
+    }
+}
+
+fn headline(model: &Model, status: &BackupStatus) -> PageBlock {
+    let locale = model.locale();
+    let (id, value, tone) = match (status.percent_done, status.last) {
+        (Some(percent), _) => (
+            "backup-running",
+            locale.format_percent(format!("{percent}%")),
+            Tone::Info,
+        ),
+        (None, Some(last)) if status.is_overdue => (
+            "backup-overdue",
+            locale.format_date_time(last),
+            Tone::Warning,
+        ),
+        (None, Some(last)) => ("backup-last", locale.format_date_time(last), Tone::Good),
+        (None, None) => return PageBlock::note(model.localize("backup-none"), Tone::Warning),
+    };
+    PageBlock::note(localize_with_args(locale, id, &[("value", &value)]), tone)
+}
+
+fn destination_table(model: &Model, status: &BackupStatus) -> PageTable {
+    let rows = status.destinations.iter().map(|row| {
+        let last = row.last.map_or("–".to_owned(), |last| {
+            model.locale().format_date_time(last)
+        });
+        let remove = button(
+            model,
+            format!("{REMOVE}{}", row.destination.name(HEAD_OFFICE)),
+            "backup-remove",
+        );
+        TableRow::new()
+            .cell(TableCell::with_detail(
+                row.destination.name(model.localize("head-office")),
+                &row.lane_name,
+            ))
+            .cell(last)
+            .cell(if row.this_lane {
+                remove.into()
+            } else {
+                TableCell::from("")
+            })
+    });
+    let columns = [
+        TableColumn::left(model.localize("backup-destination"), 3.0),
+        TableColumn::left(model.localize("backup-last-column"), 2.0),
+        TableColumn::right("", 1.3),
+    ];
+    PageTable::new(columns).rows(rows)
+}
+
+/// Returns a button for each destination that this register could add.
+fn choices(model: &Model, status: &BackupStatus) -> Vec<SheetButton> {
+    let is_new = |name: &str| {
+        !status
+            .destinations
+            .iter()
+            .any(|it| it.this_lane && it.destination == destination(name))
+    };
+    let drive = |path: &str| button(model, format!("{ADD}{path}"), "backup-drive").icon(Icon::Usb);
+    let mut choices = Vec::from_iter(
+        status
+            .drives
+            .iter()
+            .filter(|path| is_new(path))
+            .map(|path| drive(path).detail(path)),
+    );
+    if choices.is_empty() {
+        choices.push(
+            drive("")
+                .detail(model.localize("backup-plug-in"))
+                .enabled(false),
+        );
+    }
+    choices.push(button(model, ASK_FOLDER, "backup-folder").icon(Icon::Folder));
+    if model
+        .view
+        .as_ref()
+        .is_some_and(|view| view.status.hq.configured)
+        && is_new(HEAD_OFFICE)
+    {
+        choices.push(
+            button(model, format!("{ADD}{HEAD_OFFICE}"), "head-office").icon(Icon::Building2),
+        );
+    }
+    choices
+}
+
+fn overview(model: &Model, status: &BackupStatus) -> Page {
+    let problems = status.destinations.iter().filter_map(|row| {
+        let name = row.destination.name(model.localize("head-office"));
+        Some(PageBlock::note(
+            format!("{name} · {}", i18n::without_details(row.problem.as_ref()?)),
+            Tone::Warning,
+        ))
+    });
+    let can_start =
+        status.percent_done.is_none() && status.destinations.iter().any(|it| it.this_lane);
+    Page::new(model.localize("action-backup"))
+        .subtitle(model.localize("backup-subtitle"))
+        .block(headline(model, status))
+        .blocks(problems)
+        .blocks((!status.destinations.is_empty()).then(|| destination_table(model, status)))
+        .block(PageBlock::heading(model.localize("backup-add")))
+        .block(PageBlock::Tiles(choices(model, status)))
+        .button(button(model, SHOW_KEY, "backup-key").icon(Icon::KeyRound))
+        .button(
+            button(model, START, "backup-start")
+                .primary()
+                .enabled(can_start),
+        )
+}
+
+/// Returns the blocks that show the recovery key and explain it.
+pub(super) fn key_blocks(model: &Model, key: &RecoveryKeyText) -> [PageBlock; 2] {
+    [
+        PageBlock::text(i18n::backup::KEY_INSTRUCTIONS.localize(model.locale())),
+        PageBlock::Code(key.0.clone()),
+    ]
+}
+
+impl BackupSheet {
+    fn press(&mut self, id: &str, values: &FieldValues) -> Option<BackupRequest> {
+        if let Some(name) = id.strip_prefix(ADD) {
+            return Some(BackupRequest::Add {
+                destination: destination(name),
+            });
+        }
+        if let Some(name) = id.strip_prefix(REMOVE) {
+            return Some(BackupRequest::Remove {
+                destination: destination(name),
+            });
+        }
+        match id {
+            START => return Some(BackupRequest::Start),
+            NEW_KEY => return Some(BackupRequest::ReplaceKey),
+            ADD_FOLDER => {
+                return Some(BackupRequest::Add {
+                    destination: BackupDestination::Folder(values.text(FOLDER).to_owned()),
+                });
+            }
+            // The page opens even if the key is lost, so that it can be replaced.
+            SHOW_KEY => self.step = Step::Key(None),
+            ASK_FOLDER => self.step = Step::Folder,
+            ASK_NEW_KEY => self.step = Step::ConfirmNewKey,
+            _ => self.step = Step::Overview,
+        }
+        (id == SHOW_KEY).then_some(BackupRequest::ShowKey)
+    }
+}
+
+impl Sheet for BackupSheet {
+    fn page(&self, model: &Model, _: &FieldValues) -> Page {
+        let text = |id| model.localize(id);
+        match (&self.step, &self.status) {
+            (Step::Overview, None) => Page::new(text("action-backup")),
+            (Step::Overview, Some(status)) => overview(model, status),
+            (Step::Folder, _) => Page::new(text("backup-add"))
+                .back(BACK)
+                .block(
+                    SheetField::text(FOLDER, text("backup-folder"))
+                        .hint(text("backup-folder-hint"))
+                        .required()
+                        .submits(ADD_FOLDER),
+                )
+                .button(button(model, ADD_FOLDER, "backup-start").primary()),
+            (Step::Key(key), _) => Page::new(text("backup-key"))
+                .back(BACK)
+                .blocks(key.iter().flat_map(|key| key_blocks(model, key)))
+                .button(button(model, ASK_NEW_KEY, "backup-new-key"))
+                .button(button(model, "done", "invite-done").primary()),
+            (Step::ConfirmNewKey, _) => Page::new(text("backup-key"))
+                .back(BACK)
+                .block(PageBlock::hero(
+                    Icon::KeyRound,
+                    Tone::Warning,
+                    text("backup-new-key"),
+                    text("backup-new-key-hint"),
+                ))
+                .button(button(model, NEW_KEY, "backup-new-key").danger()),
+        }
+    }
+
+    fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
+        match event {
+            SheetEvent::Opened | SheetEvent::Timer => cx.query(
+                STATUS,
+                Query::Backup {
+                    request: BackupRequest::Status,
+                },
+            ),
+            SheetEvent::Pressed(id) => {
+                cx.set_unsaved(false);
+                if let Some(request) = self.press(id, cx.values()) {
+                    cx.request(CHANGE, Query::Backup { request });
+                }
+            }
+            SheetEvent::Reply(_, QueryReply::Backup(BackupReply::Key(key))) => {
+                self.step = Step::Key(Some(key))
+            }
+            SheetEvent::Reply(tag, QueryReply::Backup(BackupReply::Status(status))) => {
+                self.status = Some(status);
+                cx.set_timer(REFRESH_MS);
+                if tag == CHANGE {
+                    self.step = Step::Overview;
+                    cx.clear_banner();
+                }
+            }
+            _ => {}
+        }
+    }
+}
