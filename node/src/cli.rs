@@ -116,6 +116,10 @@ enum Command {
     Terminal(TerminalArgs),
     /// Run a simulated scale.
     Scale(ScaleArgs),
+    /// Back up the store, or list or check its backups.
+    Backup(commands::backup::StoreBackupArgs),
+    /// Restore a store that has lost every lane from a backup.
+    Restore(commands::restore::StoreRestoreArgs),
     /// Verify that no data was lost, duplicated or altered, using hash chains, state hashes and head office.
     Verify(VerifyArgs),
     /// Export journals, receipts, accounting entries or liabilities.
@@ -164,6 +168,8 @@ pub fn run() -> ExitCode {
         Command::Printer(args) => commands::printer::run(&args),
         Command::Terminal(args) => commands::terminal::run(&args, json),
         Command::Scale(args) => commands::scale::run(&args),
+        Command::Backup(args) => commands::backup::run(&args),
+        Command::Restore(args) => commands::restore::run(args),
         Command::Verify(args) => commands::verify::run(&args),
         Command::Export(args) => commands::export::run(&args),
         Command::Price(args) => commands::promotions::price(&args),

@@ -88,6 +88,7 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
 /// Prepares the data directory for a new lane.
 fn prepare_data_dir(args: &JoinArgs) -> anyhow::Result<()> {
     let disk: SharedDisk = Arc::new(FileDisk::new(&args.dir)?);
+    lane::discard_unfinished_restore(&disk)?;
     if disk.read(LANE_FILE)?.is_none() {
         return Ok(());
     }

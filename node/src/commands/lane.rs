@@ -7,8 +7,8 @@ use clap::Args;
 use serde_json::json;
 
 use crate::production::{
-    LaneOptions, RunningLane, log_to_files, restart_on_panic, restart_process, start_lane,
-    stop_restarting,
+    LaneOptions, RunningLane, StartError, log_to_files, restart_on_panic, restart_process,
+    start_lane, stop_restarting,
 };
 use crate::report::Report;
 
@@ -72,22 +72,32 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
             eprintln!("error: {reason}");
             restart_process(&reason);
         }
+        if let Err(error @ StartError::Repairable(_)) = &started {
+            eprintln!("error: {error}");
+            restart_process(&error.to_string());
+        }
         let started =
             started.with_context(|| format!("cannot start the lane in {}", args.dir.display()))?;
         announce(&started, json);
         running = Some(started);
     }
-    runtime.block_on(async {
+    let damage = runtime.block_on(async {
         let server = WindowServer::start(args, running).await;
         let office =
             async { super::office::supervise(server.started_lane().await, &args.dir).await };
-        tokio::select! {
+        let damaged = async { server.started_lane().await.restart_needed().await };
+        let damage = tokio::select! {
             biased;
-            () = super::shutdown_requested() => {}
-            () = office => {}
-        }
+            () = super::shutdown_requested() => None,
+            () = office => None,
+            damage = damaged => Some(damage),
+        };
         server.close().await;
+        damage
     });
+    if let Some(damage) = damage {
+        restart_process(&damage);
+    }
     stop_restarting();
     Ok(Report::success("Closed.", json!({ "ok": true })))
 }

@@ -1,6 +1,7 @@
 //! One module per `lanemesh` subcommand.
 
 pub mod access;
+pub mod backup;
 pub mod demo;
 pub mod employee;
 pub mod enroll;
@@ -17,6 +18,7 @@ pub mod pin;
 pub mod printer;
 pub mod promotions;
 pub mod recover;
+pub mod restore;
 pub mod retire;
 pub mod scale;
 pub mod schema;

@@ -1,5 +1,6 @@
 //! `lanemesh status`: shows a lane's status.
 
+mod disk_use;
 mod encryption;
 
 use std::path::Path;
@@ -12,10 +13,16 @@ use serde_json::json;
 use crate::report::Report;
 
 pub fn run(dir: &Path) -> anyhow::Result<Report> {
-    let view = super::runtime()?.block_on(async { LaneClient::from_dir(dir)?.view().await })?;
+    let (view, backup) = super::runtime()?.block_on(async {
+        let client = LaneClient::from_dir(dir)?;
+        // A lane that cannot read its state must still show the rest of its status.
+        anyhow::Ok((client.view().await?, client.backup_status().await.ok()))
+    })?;
     let is_encrypted = encryption::is_encrypted(dir);
+    let disk_use = disk_use::DataDirUse::measure(dir).ok();
     let json = json!({
         "ok": true,
+        "storage": disk_use,
         "disk_encrypted": is_encrypted,
         "store": view.store,
         "store_name": view.store_name,
@@ -23,8 +30,11 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
         "lane_number": view.lane_number,
         "lane_name": view.lane_name,
         "status": view.status,
+        "backup": backup,
     });
     let mut text = describe(&view);
+    text.extend(backup.map(|it| format!("\n{}", super::backup::describe_status(&it))));
+    text.extend(disk_use.map(|disk_use| format!("\n{disk_use}")));
     if is_encrypted == Some(false) {
         text.push_str(
             "\nnote: The data directory is not on a LUKS-encrypted disk. Anyone who takes this machine can \

@@ -50,6 +50,11 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
         parsed.context("no store was created")?;
     }
     let mut identity = create(&dir, name, lane_name)?;
+    let records = lane::BackupRecords::read(&|file| storage::read_checked_offline(&dir, file).ok());
+    let key = records
+        .key()
+        .context("cannot read the new recovery key")?
+        .reveal();
     if let Some(code) = &hq_code {
         // Keep the store after a failure. Head office may have accepted the code, and then only this store
         // can use it again.
@@ -64,11 +69,12 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
     let enrolled = identity.hq.as_ref().map(StoreEnrollment::url);
     let note = enrolled.map(|url| format!("\nIt is enrolled with head office at {url}"));
     let text = format!(
-        "Created the store '{}' ({}). Its first lane is in {}.{}\nStart it with: lanemesh lane {}",
+        "Created the store '{}' ({}). Its first lane is in {}.{}\n{}\nStart it with: lanemesh lane {}",
         identity.store_name,
         identity.store.short(),
         dir.display(),
         note.unwrap_or_default(),
+        super::backup::describe_key(&key),
         dir.display(),
     );
     let json = json!({
@@ -77,6 +83,7 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
         "store_name": identity.store_name,
         "lane": identity.lane,
         "hq": enrolled,
+        "recovery_key": key,
     });
     Ok(Report::success(text, json))
 }
@@ -86,6 +93,7 @@ pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Ide
     super::reject_card_data(&name)?;
     super::reject_card_data(&lane_name)?;
     let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
+    lane::discard_unfinished_restore(&disk)?;
     if disk.read(LANE_FILE)?.is_some() {
         bail!(
             "{} already contains a lane: choose another directory",
@@ -103,6 +111,7 @@ pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Ide
         hq: None,
         founding: true,
     };
+    lane::create_recovery_key(&disk, &SystemRandom)?;
     identity.write(&disk)?;
     Ok(identity)
 }

@@ -1,7 +1,7 @@
 //! Binds a lane's data directory to its location, so that a file-by-file copy of it refuses to start.
 //!
 //! Two processes with the same key and journal would act as one lane with two conflicting histories. To
-//! detect a copy, the lane records the identity of the file `lane.key`: its inode number and creation time.
+//! detect a copy, the lane records the identity of an empty file: its inode number and creation time.
 //! Copying creates a new file, whereas moving the directory within its file system does not. Device numbers
 //! are ignored, because some machines reassign them on every boot.
 //!
@@ -18,9 +18,10 @@ use clap::Args;
 use providers::{DiskError, SharedDisk};
 use serde::{Deserialize, Serialize};
 
-use super::KEY_FILE;
+/// An empty file that is never rewritten, not even by a repair.
+const ANCHOR_FILE: &str = "place.anchor";
 
-/// The file that records the identity of the lane's key file when the directory was bound.
+/// The file that records the identity of the anchor file when the directory was bound.
 pub const BINDING_FILE: &str = "place.json";
 
 /// Specifies whether a data directory is expected to be in its original location.
@@ -59,7 +60,8 @@ pub enum DirBindingError {
          run as the same lane. Nothing was changed. If the lane was moved here and the old \
          directory will never be started again, add --moved once. To make this machine a new \
          lane, run `lanemesh invite` on one of the store's lanes, then run `lanemesh join` \
-         here with another directory"
+         here with another directory. An older copy catches up from head office or another lane. \
+         Without either it would reuse receipt numbers, so use `lanemesh restore` instead"
     )]
     Copied,
 }
@@ -73,6 +75,8 @@ struct FileIdentity {
     inode: Option<u64>,
     /// The creation time in milliseconds since the Unix epoch, if the file system records it.
     created_ms: Option<u64>,
+    /// The time of the inode's last change. It shows that a copy may have been written over the directory.
+    changed: Option<(i64, i64)>,
 }
 
 impl FileIdentity {
@@ -82,6 +86,7 @@ impl FileIdentity {
         FileIdentity {
             format: 1,
             inode: inode(metadata),
+            changed: change_time(metadata),
             created_ms: created.and_then(|since| u64::try_from(since.as_millis()).ok()),
         }
     }
@@ -100,6 +105,17 @@ impl FileIdentity {
 }
 
 #[cfg(unix)]
+fn change_time(metadata: &Metadata) -> Option<(i64, i64)> {
+    use std::os::unix::fs::MetadataExt;
+    Some((metadata.ctime(), metadata.ctime_nsec()))
+}
+
+#[cfg(not(unix))]
+fn change_time(_metadata: &Metadata) -> Option<(i64, i64)> {
+    None
+}
+
+#[cfg(unix)]
 fn inode(metadata: &Metadata) -> Option<u64> {
     Some(std::os::unix::fs::MetadataExt::ino(metadata))
 }
@@ -109,17 +125,19 @@ fn inode(_metadata: &Metadata) -> Option<u64> {
     None
 }
 
-/// Checks that `dir` is in its original location, and binds it if it is not bound yet. The key file must
-/// exist.
+/// Checks that `dir` is in its original location, and binds it if it is not bound yet.
 pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), DirBindingError> {
+    if disk.read(ANCHOR_FILE)?.is_none() {
+        disk.write(ANCHOR_FILE, &[])?;
+    }
     let failed = |source| DiskError {
         action: "stat",
-        file: KEY_FILE.to_owned(),
+        file: ANCHOR_FILE.to_owned(),
         source,
     };
-    let metadata = std::fs::metadata(dir.join(KEY_FILE)).map_err(failed)?;
+    let metadata = std::fs::metadata(dir.join(ANCHOR_FILE)).map_err(failed)?;
     let found = FileIdentity::from_metadata(&metadata);
-    let bound = disk.read(BINDING_FILE)?;
+    let bound = storage::read_checked(disk.as_ref(), BINDING_FILE)?;
     // A binding file that cannot be parsed is no evidence of a copy, so it is overwritten.
     let bound = bound.and_then(|bytes| serde_json::from_slice::<FileIdentity>(&bytes).ok());
     match bound {
@@ -127,10 +145,13 @@ pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), D
             return Err(DirBindingError::Copied);
         }
         Some(bound) if bound == found => return Ok(()),
+        Some(bound) if bound.changed != found.changed || bound.is_different_file(found) => {
+            lane::mark_copied(disk)?
+        }
         _ => {}
     }
     let mark = serde_json::to_vec(&found).unwrap_or_default();
-    Ok(disk.write(BINDING_FILE, &mark)?)
+    Ok(storage::write_checked(disk.as_ref(), BINDING_FILE, &mark)?)
 }
 
 #[cfg(test)]
@@ -145,6 +166,7 @@ mod tests {
             format: 1,
             inode,
             created_ms,
+            changed: None,
         };
         let check = |bound, found, expected| {
             assert_eq!(
@@ -169,9 +191,6 @@ mod tests {
         let open = |name: &str, dir_check| {
             let dir = root.path().join(name);
             let disk: SharedDisk = Arc::new(FileDisk::new(&dir).unwrap());
-            if disk.read(KEY_FILE).unwrap().is_none() {
-                disk.write(KEY_FILE, b"key").unwrap();
-            }
             check(&dir, &disk, dir_check)
         };
         let path = |name: &str| root.path().join(name);
@@ -182,7 +201,7 @@ mod tests {
         // File timestamps come from a clock that ticks only every few milliseconds.
         std::thread::sleep(std::time::Duration::from_millis(30));
         std::fs::create_dir(path("copy")).unwrap();
-        for file in [KEY_FILE, BINDING_FILE] {
+        for file in [ANCHOR_FILE, BINDING_FILE] {
             std::fs::copy(path("renamed").join(file), path("copy").join(file)).unwrap();
         }
         let refused = open("copy", DirCheck::Original).unwrap_err();

@@ -31,7 +31,9 @@ struct MailLogin {
 impl SmtpMailer {
     /// Returns the stored password if it was entered for this server and user.
     pub fn password(&self, server: &MailServer) -> Option<String> {
-        let login: MailLogin = serde_json::from_slice(&self.0.read(LOGIN_FILE).ok()??).ok()?;
+        let login: MailLogin =
+            serde_json::from_slice(&storage::read_checked(self.0.as_ref(), LOGIN_FILE).ok()??)
+                .ok()?;
         let is_encrypted = server.security != MailSecurity::None;
         (is_encrypted && login.server == server.server && login.user == server.user)
             .then_some(login.password)
@@ -44,11 +46,11 @@ impl SmtpMailer {
             password,
         };
         let bytes = serde_json::to_vec(&login).expect("plain data always encodes");
-        self.0.write(LOGIN_FILE, &bytes)
+        storage::write_checked(self.0.as_ref(), LOGIN_FILE, &bytes)
     }
 
     pub fn forget_password(&self) -> Result<(), DiskError> {
-        self.0.remove(LOGIN_FILE)
+        storage::remove_checked(self.0.as_ref(), LOGIN_FILE)
     }
 
     fn transport(&self, server: &MailServer) -> Result<SmtpTransport, MailError> {

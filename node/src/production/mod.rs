@@ -3,6 +3,7 @@
 //! This is the only module in the crate that refers to tokio's clock, the system RNG, libp2p, SQLite files
 //! and mDNS.
 
+mod backup_media;
 mod device_manager;
 mod dir_binding;
 mod discovery;
@@ -38,6 +39,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 
+pub use backup_media::{SystemBackupMedia, mounted_drives};
 pub use device_manager::DeviceManager;
 pub use dir_binding::{BINDING_FILE, DirBindingError, DirCheck, MovedArg};
 pub use discovery::CombinedDiscovery;
@@ -144,6 +146,9 @@ pub enum StartError {
     Mesh(#[from] MeshError),
     #[error(transparent)]
     Lane(#[from] LaneError),
+    /// The lane found damage that its next start will repair.
+    #[error(transparent)]
+    Repairable(LaneError),
     #[error("'{0}' is not a lane's address: write it as `lanemesh invite` prints it")]
     NotAnAddress(String),
     #[error(
@@ -202,22 +207,22 @@ impl LaneEnvironment {
 
 /// Reads the lane's key, creating it if necessary.
 pub fn open_key(disk: &SharedDisk) -> Result<LaneKey, StartError> {
-    if let Some(bytes) = disk.read(KEY_FILE)? {
+    if let Some(bytes) = storage::read_checked(disk.as_ref(), KEY_FILE)? {
         return Ok(LaneKey::from_bytes(&bytes)?);
     }
     let key = LaneKey::generate(&SystemRandom);
-    disk.write(KEY_FILE, &key.to_bytes())?;
+    storage::write_checked(disk.as_ref(), KEY_FILE, &key.to_bytes())?;
     Ok(key)
 }
 
 /// Returns a lane's mesh key in the form that signs its journal.
-fn signing_key(key: &LaneKey) -> ledger::Ed25519LaneKey {
+pub fn signing_key(key: &LaneKey) -> ledger::Ed25519LaneKey {
     ledger::Ed25519LaneKey::from_secret(&key.to_bytes()).expect("a mesh key is an Ed25519 key")
 }
 
 /// Signs the journal of a lane that is about to rejoin with a new key, unless its key is lost.
 pub fn sign_old_journal(disk: &SharedDisk) -> Result<(), LaneError> {
-    let stored = disk.read(KEY_FILE)?;
+    let stored = storage::read_checked(disk.as_ref(), KEY_FILE)?;
     match stored.and_then(|secret| ledger::Ed25519LaneKey::from_secret(&secret)) {
         Some(key) => Ok(lane::sign_before_rejoin(disk, &key)?),
         None => Ok(()),
@@ -252,7 +257,7 @@ async fn start_mesh(
     if let Some(port) = options.port {
         return Ok(Mesh::start(key.clone(), config(port)).await?);
     }
-    let last = disk.read(PORT_FILE)?;
+    let last = storage::read_checked(disk.as_ref(), PORT_FILE)?;
     let last = last.and_then(|bytes| String::from_utf8(bytes).ok()?.trim().parse().ok());
     let mesh = match Mesh::start(key.clone(), config(last.unwrap_or(0))).await {
         Err(MeshError::PortInUse { .. } | MeshError::Listen { .. }) if last.is_some() => {
@@ -262,7 +267,7 @@ async fn start_mesh(
         started => started?,
     };
     if last != Some(mesh.port()) {
-        disk.write(PORT_FILE, mesh.port().to_string().as_bytes())?;
+        storage::write_checked(disk.as_ref(), PORT_FILE, mesh.port().to_string().as_bytes())?;
     }
     Ok(mesh)
 }
@@ -283,6 +288,9 @@ pub struct LaneOptions {
     /// The port of the local API [default: any free port].
     #[arg(long)]
     pub api_port: Option<u16>,
+    /// Serve Prometheus metrics at this address, such as 0.0.0.0:9464. Anyone who can reach it can read them.
+    #[arg(long, value_name = "ADDRESS:PORT")]
+    pub metrics: Option<std::net::SocketAddr>,
     /// The name and address of the lane's nexo card terminal, such as POI-1@192.168.1.20:10000.
     #[arg(long, value_name = "NAME@ADDRESS:PORT")]
     pub terminal: Option<TerminalAddress>,
@@ -367,15 +375,24 @@ async fn start_lane_with(
         printer: initial.printer,
         mailer: Some(Arc::new(mail::SmtpMailer(disk.clone()))),
         scale: initial.scale,
+        backups: Some(Arc::new(SystemBackupMedia {
+            dir: dir.to_owned(),
+            store: identity.store,
+            lane_key: open_key(&disk)?,
+            runtime: Handle::current(),
+        })),
         signer,
     })
-    .await?;
+    .await
+    .map_err(|error| classify_start_error(&disk, error))?;
 
     let token = api_token(&disk)?;
     let api_url = format!("http://{address}");
     let serving = lane_http::serve(listener, lane.clone(), token);
+    let metrics = (options.metrics).map(|address| lane_http::serve_metrics(address, lane.clone()));
     let api = tokio::spawn(async move {
-        if let Err(error) = serving.await {
+        if let (Err(error), _) = tokio::join!(serving, futures::future::OptionFuture::from(metrics))
+        {
             tracing::error!(%error, "the local API stopped");
         }
     })
@@ -394,6 +411,14 @@ async fn start_lane_with(
         mesh: env.mesh,
         api,
     })
+}
+
+fn classify_start_error(disk: &SharedDisk, error: LaneError) -> StartError {
+    if lane::is_repair_pending(disk, &error) {
+        StartError::Repairable(error)
+    } else {
+        StartError::Lane(error)
+    }
 }
 
 impl RunningLane {
@@ -417,12 +442,12 @@ pub async fn wait_until_released(dir: &Path) {
 }
 
 fn api_token(disk: &SharedDisk) -> Result<String, DiskError> {
-    if let Some(bytes) = disk.read(TOKEN_FILE)?
+    if let Some(bytes) = storage::read_checked(disk.as_ref(), TOKEN_FILE)?
         && let Ok(token) = String::from_utf8(bytes)
     {
         return Ok(token.trim().to_owned());
     }
     let token = hex::encode([SystemRandom.next_id(), SystemRandom.next_id()].concat());
-    disk.write(TOKEN_FILE, token.as_bytes())?;
+    storage::write_checked(disk.as_ref(), TOKEN_FILE, token.as_bytes())?;
     Ok(token)
 }

@@ -16,7 +16,7 @@ impl KeyFileSigner {
     /// Reads the key, or generates one if there is none. An invalid key file is quarantined. Earlier
     /// signatures remain verifiable with the public key in the journal.
     pub fn open(disk: &SharedDisk, random: &dyn Random) -> Result<KeyFileSigner, DiskError> {
-        let stored = disk.read(KEY_FILE)?;
+        let stored = storage::read_checked(disk.as_ref(), KEY_FILE)?;
         let exists = stored.is_some();
         if let Some(secret) = stored.and_then(|bytes| bytes.try_into().ok()) {
             return Ok(KeyFileSigner(SoftwareSigner::new(&secret)));
@@ -30,7 +30,7 @@ impl KeyFileSigner {
         }
         let mut secret = [0; SoftwareSigner::SECRET_KEY_LEN];
         random.fill(&mut secret);
-        disk.write(KEY_FILE, &secret)?;
+        storage::write_checked(disk.as_ref(), KEY_FILE, &secret)?;
         Ok(KeyFileSigner(SoftwareSigner::new(&secret)))
     }
 }

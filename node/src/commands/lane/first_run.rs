@@ -1,6 +1,11 @@
 //! First-time setup, for when the data directory has no lane yet or the store has no employees.
 
-use api::{FirstRun, NewStore, QueryReply, SetupFault};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU8, Ordering};
+
+use api::{
+    FirstRun, NewStore, QueryReply, RestoreFault, RestoreRequest, RestoreSummary, SetupFault,
+};
 use catalog::Language;
 use jiff::tz::TimeZone;
 use lane::{InvitationCode, JoinError, LANE_FILE, Lane};
@@ -9,7 +14,7 @@ use ledger::{LaneRecord, StoreView};
 
 use super::LaneArgs;
 use crate::commands::join::{JoinArgs, join_store};
-use crate::commands::store;
+use crate::commands::{restore, store};
 use crate::production::{RunningLane, start_lane};
 
 /// The time to spend searching for a store's other lanes, in seconds.
@@ -84,7 +89,32 @@ pub async fn set_up_store(lane: &Lane, new: NewStore) -> Result<QueryReply, Setu
     lane.set_up_store(new, pin_hash).await
 }
 
-async fn start(args: &LaneArgs) -> Result<RunningLane, SetupFault> {
+pub fn drives_with_backups() -> Vec<String> {
+    let drives = crate::production::mounted_drives().into_iter();
+    let drives = drives.filter(|drive| drive.join(backup::BACKUP_FOLDER).is_dir());
+    drives.map(|drive| drive.display().to_string()).collect()
+}
+
+/// Restores a store from a backup, and keeps `percent_done` up to date.
+pub async fn restore_lane(
+    args: &LaneArgs,
+    request: RestoreRequest,
+    percent_done: Arc<AtomicU8>,
+) -> Result<RestoreSummary, RestoreFault> {
+    let progress = Box::new(move |percent| percent_done.store(percent, Ordering::Relaxed));
+    progress(0);
+    let dir = args.dir.clone();
+    let restored = tokio::task::spawn_blocking(move || restore::restore(&dir, request, progress));
+    restored
+        .await
+        .or(Err(RestoreFault::NotSaved))?
+        .map_err(|error| {
+            tracing::warn!("cannot restore a store: {error:#}");
+            restore::fault(&error)
+        })
+}
+
+pub async fn start(args: &LaneArgs) -> Result<RunningLane, SetupFault> {
     let started = start_lane(&args.dir, &args.options).await;
     started.map_err(|error| not_saved(error.into()))
 }

@@ -3,7 +3,7 @@
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
 use api::{CommandResult, LaneProblem, NewStore, Query, QueryReply, SetupFault, Update};
@@ -32,6 +32,7 @@ struct Host {
     /// Set once a window has submitted first-time setup. The reply to that request tells the window that
     /// setup is finished, so no `FirstRunFinished` update is needed.
     setup_requested: AtomicBool,
+    restore_percent: Arc<AtomicU8>,
     lane: watch::Sender<Option<Lane>>,
     /// Locked while a lane is being created, so that it is created only once.
     running: Mutex<Option<RunningLane>>,
@@ -44,6 +45,7 @@ impl WindowServer {
         let host = Arc::new(Host {
             args: args.clone(),
             setup_requested: AtomicBool::new(false),
+            restore_percent: Arc::default(),
             lane: watch::Sender::new(running.as_ref().map(|running| running.lane.clone())),
             running: Mutex::new(running),
         });
@@ -240,6 +242,13 @@ impl Host {
                     .await;
                 Ok(joined.map_or_else(QueryReply::SetupFailed, |_| QueryReply::Joined))
             }
+            Query::Restore(request) => Ok(QueryReply::Restored(
+                self.restore(*request).await.map(Box::new),
+            )),
+            Query::RestoreStatus => Ok(QueryReply::RestoreStatus {
+                drives: first_run::drives_with_backups(),
+                percent_done: self.restore_percent.load(Ordering::Relaxed),
+            }),
             Query::ItemFiles | Query::ImportItems { .. } => {
                 super::item_import::handle_query(&self.lane()?, &self.args.dir, query).await
             }
@@ -275,6 +284,22 @@ impl Host {
             Some(_) => first_run::set_up_store(&lane, new).await,
             None => Ok(QueryReply::Joined),
         }
+    }
+
+    async fn restore(
+        &self,
+        request: api::RestoreRequest,
+    ) -> Result<api::RestoreSummary, api::RestoreFault> {
+        let mut running = self.running.lock().await;
+        let summary =
+            first_run::restore_lane(&self.args, request, self.restore_percent.clone()).await?;
+        crate::production::wait_until_released(&self.args.dir).await;
+        let started = self
+            .ensure_lane(&mut running, first_run::start(&self.args))
+            .await;
+        started
+            .and(Ok(summary))
+            .or(Err(api::RestoreFault::NotSaved))
     }
 
     /// Returns the lane, after running `start` if there is none yet.

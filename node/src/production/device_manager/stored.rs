@@ -45,7 +45,7 @@ impl StoredDevices {
     /// Reads the file. A corrupt file is quarantined, so that the lane starts and a manager can set the devices
     /// up again.
     pub fn read(disk: &SharedDisk) -> Result<StoredDevices, DiskError> {
-        let Some(bytes) = disk.read(FILE_NAME)? else {
+        let Some(bytes) = storage::read_checked(disk.as_ref(), FILE_NAME)? else {
             return Ok(StoredDevices::default());
         };
         serde_json::from_slice(&bytes).or_else(|_| {
@@ -57,7 +57,7 @@ impl StoredDevices {
 
     pub fn write(&self, disk: &SharedDisk) -> Result<(), DiskError> {
         let bytes = serde_json::to_vec_pretty(self).expect("plain data always encodes");
-        disk.write(FILE_NAME, &bytes)
+        storage::write_checked(disk.as_ref(), FILE_NAME, &bytes)
     }
 
     pub fn validate(&self, kind: DeviceKind) -> Result<(), Text> {
