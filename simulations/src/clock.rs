@@ -15,8 +15,13 @@ use futures::future::BoxFuture;
 use providers::Clock;
 use tokio::time::Instant;
 
-/// The true wall-clock time at which every simulation starts: 2026-11-27 09:00 UTC.
+/// The true wall-clock time at which the built-in store starts: 2026-11-27 09:00 UTC.
 pub const START_UNIX_MS: u64 = 1_795_770_000_000;
+
+/// Returns the true time at which this thread's simulation starts. A real store starts at its opening time.
+pub fn start_unix_ms() -> u64 {
+    crate::own_store::current().map_or(START_UNIX_MS, |own| own.start_unix_ms)
+}
 
 pub struct SimClock {
     started_at: Instant,
@@ -152,7 +157,8 @@ impl SimClock {
 impl Clock for SimClock {
     fn wall_ms(&self) -> u64 {
         let true_ms = i64::try_from(self.started_at.elapsed().as_millis()).unwrap_or(i64::MAX);
-        START_UNIX_MS.saturating_add_signed(true_ms.saturating_add(self.wall().current_offset_ms()))
+        start_unix_ms()
+            .saturating_add_signed(true_ms.saturating_add(self.wall().current_offset_ms()))
     }
 
     fn monotonic_time(&self) -> Duration {

@@ -188,10 +188,19 @@ pub struct CostIncident {
     pub message: String,
 }
 
+/// An exception in the words that a manager reads, and when the store raised it.
+#[derive(Clone, Debug, Serialize)]
+pub struct TimelineException {
+    pub at_ms: u64,
+    pub kind: String,
+    pub message: String,
+}
+
 /// The moments at which the cost was incurred, for the timeline page.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct CostMarks {
     pub incidents: Vec<CostIncident>,
+    pub exceptions: Vec<TimelineException>,
     /// For each sale, when it was completed and when head office was first seen to hold it.
     pub uploads: Vec<(u64, Option<u64>)>,
 }
@@ -247,6 +256,20 @@ impl CostLog {
         let inner = &mut *self.lock();
         inner.awaited.push((place, inner.marks.uploads.len()));
         inner.marks.uploads.push((at_ms, None));
+    }
+
+    /// Returns the totals so far, for the live view.
+    pub fn running_totals(&self) -> serde_json::Value {
+        let inner = self.lock();
+        let incidents = &inner.marks.incidents;
+        let approvals = incidents.iter().filter(|it| it.is_approval).count();
+        serde_json::json!({
+            "sales": inner.marks.uploads.len(),
+            "not_at_hq": inner.awaited.len(),
+            "refusals": incidents.len() - approvals,
+            "approvals": approvals,
+            "risked": Cents(inner.risked.values().sum()).to_string(),
+        })
     }
 
     pub fn marks(&self) -> CostMarks {
@@ -320,16 +343,19 @@ impl Store {
     /// while the lanes are still running.
     pub fn judge_cost(&self) -> OutageCost {
         self.poll_hq_lag();
-        let inner = self.cost.lock();
+        let mut inner = self.cost.lock();
+        inner.marks.exceptions = self.list_exceptions();
         let mut cost = OutageCost {
             requests: inner.requests,
             risked_minor: inner.risked.values().sum(),
             risk_losses_minor: self.accounts.risk_losses_minor(),
-            exceptions: self.exceptions_by_kind(),
             hq_lag: HqLag::from_uploads(&inner.marks.uploads),
             wan_bytes_sent: self.office.line.bytes_sent(),
             ..OutageCost::default()
         };
+        for exception in &inner.marks.exceptions {
+            *cost.exceptions.entry(exception.kind.clone()).or_default() += 1;
+        }
         for incident in &inner.marks.incidents {
             if incident.is_approval {
                 cost.approvals += 1;
@@ -344,20 +370,22 @@ impl Store {
         cost
     }
 
-    /// Counts the exceptions at the first lane that can read its state. The final checks report the others.
-    fn exceptions_by_kind(&self) -> BTreeMap<String, u64> {
+    /// Lists the exceptions at the first lane that can read its state. The final checks report the others.
+    fn list_exceptions(&self) -> Vec<TimelineException> {
         let listed = self.running_lanes().into_iter().find_map(|(_, process)| {
             let lane = process.lane;
             lane.read_committed(|tables| StoreView::new(tables).exception_list())
                 .ok()
         });
-        let mut counts = BTreeMap::new();
-        for exception in listed.into_iter().flatten() {
+        Vec::from_iter(listed.into_iter().flatten().map(|exception| {
             let kind = serde_json::json!(exception.kind);
-            let kind = kind.as_str().unwrap_or("other").to_owned();
-            *counts.entry(kind).or_default() += 1;
-        }
-        counts
+            let raised_ms = self.timeline.applied_ms(exception.index);
+            TimelineException {
+                at_ms: raised_ms.unwrap_or(self.timeline.elapsed_ms()),
+                kind: kind.as_str().unwrap_or("other").to_owned(),
+                message: exception.message.to_string(),
+            }
+        }))
     }
 }
 

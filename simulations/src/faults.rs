@@ -63,6 +63,9 @@ pub fn spawn_faults(
 ) -> Vec<JoinHandle<()>> {
     let (scenario, mut faults) = (&store.scenario, Vec::new());
     for (number, spec) in scenario.faults.iter().enumerate() {
+        if spec.manual {
+            continue;
+        }
         let driver = FaultDriver {
             store: store.clone(),
             number,
@@ -85,7 +88,10 @@ impl FaultDriver {
     pub async fn run(mut self) {
         let mut next = Instant::now() + self.random_duration(self.first_ms);
         while next < self.until {
-            sleep_until(next).await;
+            self.store.steering.until_halted(sleep_until(next)).await;
+            if self.store.steering.is_halted() {
+                return;
+            }
             let duration = self.random_duration(self.duration_ms);
             let end = (next + duration).min(self.until);
             self.inject(duration, end).await;
@@ -143,6 +149,7 @@ impl FaultDriver {
             FaultKind::HqSlow => self.slow_down_hq(end).await,
             FaultKind::DiskErrors => self.inject_disk_errors(end).await,
             FaultKind::DiskFull => self.fill_disk(end).await,
+            FaultKind::BadSector => self.inject_bad_sector().await,
             FaultKind::BitRot => self.inject_bit_rot(end).await,
             FaultKind::SlowLink
             | FaultKind::JitteryLink

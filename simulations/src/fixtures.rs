@@ -11,10 +11,10 @@ use model::{Command, ItemCommand, ReturnCommand};
 use money::{Currency, Money, Rate, Unit};
 
 use crate::money_trail::Eligibility;
+use crate::own_store;
 use crate::random::SimRng;
 use crate::scenario::Scenario;
 
-const CURRENCY: Currency = Currency::USD;
 /// The PIN of every employee. The simulated PIN check compares plain text.
 pub const PIN: &str = "2468";
 pub const CASHIER_IDS: [&str; 2] = ["101", "102"];
@@ -49,7 +49,7 @@ const UNIT_ITEMS: [(&str, i64, &str); 10] = [
     ("CARD", 499, "included"),
 ];
 
-pub const ITEMS_MAX: usize = 100;
+pub const ITEMS_MAX: usize = 1_000_000;
 /// The item with a bottle deposit, and the deposit in cents.
 const DEPOSIT: (&str, i64) = ("COLA", 10);
 /// The price per kilogram of the weighed item, in cents.
@@ -115,27 +115,57 @@ impl StoreRules {
     }
 }
 
+fn currency() -> Currency {
+    own_store::current().map_or(Currency::USD, |own| own.settings.currency)
+}
+
+pub fn credit_limit_minor() -> i64 {
+    let own = own_store::current().and_then(|own| own.settings.account_limit_minor);
+    own.unwrap_or(CREDIT_LIMIT_MINOR)
+}
+
+pub fn limited_offers() -> &'static [LimitedOffer] {
+    match own_store::current() {
+        Some(own) if own.promotions.is_some() => own.limited_offers,
+        _ => &LIMITED_OFFERS,
+    }
+}
+
 pub fn has_account(customer: &CustomerId) -> bool {
     CUSTOMER_IDS.contains(&customer.0.as_str())
 }
 
 /// Returns whether an item is ordinary merchandise, as opposed to a gift card or account payment.
 pub fn is_merchandise(item: &str) -> bool {
-    item == WEIGHED_ITEM || UNIT_ITEMS.iter().any(|(id, ..)| *id == item)
+    item == WEIGHED_ITEM
+        || UNIT_ITEMS.iter().any(|(id, ..)| *id == item)
+        || own_store::current().is_some_and(|own| own.items.contains_key(item))
 }
 
 /// Returns an item's tax rate in millionths, and whether the price includes the tax.
 pub fn tax_rate_millionths(item: &str) -> (i64, bool) {
     let piece = UNIT_ITEMS.iter().find(|(id, ..)| *id == item);
-    match piece.map(|(_, _, tax)| *tax) {
-        Some("standard") => (82_500, false),
-        Some("included") => (50_000, true),
+    let own = own_store::current();
+    let own_item = own.as_ref().and_then(|own| own.items.get(item));
+    let built_in = piece.map_or("none", |(_, _, tax)| *tax);
+    let tax = own_item.map_or(built_in, |item| item.tax.0.as_str());
+    if let Some(tax) = own.as_ref().and_then(|own| own.taxes.get(tax)) {
+        return (tax.rate.millionths(), tax.included);
+    }
+    match tax {
+        "standard" => (82_500, false),
+        "included" => (50_000, true),
         _ => (0, false),
     }
 }
 
 /// Returns an item's bottle deposit per unit, in cents.
 pub fn deposit_minor(item: &str) -> i64 {
+    if let Some(own) = own_store::current()
+        && let Some(item) = own.items.get(item)
+    {
+        return item.deposit.map_or(0, Money::minor);
+    }
     if item == DEPOSIT.0 { DEPOSIT.1 } else { 0 }
 }
 
@@ -216,6 +246,17 @@ pub const LIMITED_OFFERS: [LimitedOffer; 3] = [
 ];
 
 impl LimitedOffer {
+    /// Describes a limit in a store's own promotions file, which already defines the items and the price.
+    pub fn of_own_store(promotion: &'static str, times: u32, is_store_wide: bool) -> LimitedOffer {
+        LimitedOffer {
+            promotion,
+            item: "",
+            price: "",
+            times,
+            is_store_wide,
+        }
+    }
+
     fn to_toml(&self) -> String {
         let LimitedOffer {
             promotion,
@@ -244,6 +285,13 @@ fn promotions(scenario: &Scenario) -> String {
     if scenario.limited_promotions {
         file.extend(LIMITED_OFFERS.iter().map(LimitedOffer::to_toml));
     }
+    if let Some(own) = scenario
+        .own_store
+        .as_ref()
+        .and_then(|own| own.promotions.as_ref())
+    {
+        file.clone_from(own);
+    }
     if scenario.all_tenders {
         file.push_str(COUPONS);
     }
@@ -261,10 +309,10 @@ pub fn item(id: &str, cents: i64, tax: &str) -> Item {
         } else {
             Unit::Each
         },
-        price: Money::from_minor(cents, CURRENCY),
+        price: Money::from_minor(cents, currency()),
         tax: tax.into(),
         age_min: (id == RESTRICTED_ITEM).then_some(AGE_MIN),
-        deposit: (id == DEPOSIT.0).then(|| Money::from_minor(DEPOSIT.1, CURRENCY)),
+        deposit: (id == DEPOSIT.0).then(|| Money::from_minor(DEPOSIT.1, currency())),
         codes: Vec::<ItemCode>::new(),
         selling: Default::default(),
         archived: false,
@@ -295,7 +343,7 @@ fn employee(id: &str, name: &str, role: Role) -> Record {
 
 /// Returns the store settings. Supervisors may void abandoned sales.
 fn settings(scenario: &Scenario) -> Settings {
-    Settings {
+    let built_in = Settings {
         offline: Box::new(scenario.offline_policy.to_settings()),
         // With this rule, no publication is held back for a manager.
         conflicts: BTreeMap::from([(RecordKind::Prices, ConflictRule::HeadOffice)]),
@@ -305,6 +353,14 @@ fn settings(scenario: &Scenario) -> Settings {
         lock_after_minutes: 0,
         account_limit_minor: scenario.all_tenders.then_some(CREDIT_LIMIT_MINOR),
         ..Settings::default()
+    };
+    match &scenario.own_store {
+        Some(own) => Settings {
+            conflicts: built_in.conflicts,
+            lock_after_minutes: built_in.lock_after_minutes,
+            ..own.settings.clone()
+        },
+        None => built_in,
     }
 }
 
@@ -352,6 +408,14 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
     records.push(Record::Promotions(promotions(scenario)));
     records.push(gift_card());
     records.extend(CUSTOMER_IDS.map(customer));
+    if let Some(own) = &scenario.own_store {
+        records.retain(|record| match record {
+            Record::Tax(tax) => !own.taxes.contains_key(tax.id.0.as_str()),
+            Record::Item(item) => !own.items.contains_key(item.id.0.as_str()),
+            _ => true,
+        });
+        records.extend_from_slice(&own.records);
+    }
     records
 }
 
@@ -375,8 +439,13 @@ pub fn random_prices(rng: &mut SimRng, number: usize) -> (Vec<Record>, BTreeMap<
 
 /// Returns an item priced in a currency that the store cannot use.
 pub fn foreign_currency_item() -> Record {
+    let foreign = if currency() == Currency::EUR {
+        Currency::USD
+    } else {
+        Currency::EUR
+    };
     Record::Item(Item {
-        price: Money::from_minor(700, Currency::EUR),
+        price: Money::from_minor(700, foreign),
         ..item("FOREIGN", 700, "none")
     })
 }
@@ -384,6 +453,9 @@ pub fn foreign_currency_item() -> Record {
 /// Picks a random code to scan and a quantity. The quantity is `None` for a single unit. The weighed item is
 /// never picked if `pieces` is more than one.
 pub fn pick_scan(rng: &mut SimRng, pieces: Option<u32>) -> (String, Option<String>) {
+    if let Some(scan) = own_store::current().and_then(|own| own.pick_scan(rng, pieces)) {
+        return scan;
+    }
     match (rng.between(1, 20), pieces) {
         (1, _) => (UNKNOWN_CODE.to_owned(), None),
         (2 | 3, None | Some(1)) => {
@@ -437,7 +509,7 @@ mod tests {
     fn the_promotions_compile_and_every_tax_exists() {
         for scenario in scenario::load_built_in().unwrap() {
             let file = PromotionFile::parse(&promotions(&scenario)).unwrap();
-            let book = CompiledBook::compile(&file, CURRENCY).unwrap();
+            let book = CompiledBook::compile(&file, currency()).unwrap();
             assert_eq!(book.has_cross_basket_limits(), scenario.limited_promotions);
             let taxes = initial_records(&scenario)
                 .iter()

@@ -481,6 +481,11 @@ impl SimHqLink {
 
     /// Sends a message one way over the WAN and returns whether it arrived.
     async fn transmit(&self, direction: WanDirection, bytes: usize) -> bool {
+        let ends = match direction {
+            WanDirection::ToHeadOffice => [Some(self.end.location()), None],
+            WanDirection::ToStore => [None, Some(self.end.location())],
+        };
+        crate::live::record_message(ends, &direction, bytes);
         let (delay_ms, lost) = {
             let mut inner = self.office.lock();
             let wan = inner.wan;

@@ -44,7 +44,7 @@ struct Results {
 /// Runs the histories and returns whether all passed.
 pub fn run_histories(args: &HistoriesArgs, json: bool) -> anyhow::Result<bool> {
     if let Some(name) = &args.inject {
-        crate::mutant_runner::inject_by_name(name)?;
+        crate::mutant_runner::find_mutant(name)?.inject()?;
     }
     if args.verbose {
         print!("{}", Histories::default().transcript(args.seed));

@@ -49,6 +49,9 @@ impl OpeningHours {
         let first_morning = Instant::now();
         let trading = Duration::from_millis(self.store.scenario.duration.0);
         for day in 1..=self.spec.days {
+            if self.store.steering.is_halted() {
+                break;
+            }
             self.store
                 .timeline
                 .record_event("store", format!("day {day} begins"));

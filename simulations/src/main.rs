@@ -1,5 +1,7 @@
 //! The simulator's command line.
 
+mod bit_flips;
+mod explore;
 mod failover;
 mod history_runner;
 mod mutant_runner;
@@ -14,7 +16,7 @@ use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
 use simulations::reduced::Contest;
-use simulations::scenario::{Cents, Scenario, ScenarioSize};
+use simulations::scenario::{Cents, Scenario};
 use simulations::{
     JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, mutants, picture, scenario, shrink,
     simulate, sweep,
@@ -58,17 +60,16 @@ enum Command {
         #[arg(long)]
         seed: u64,
         #[command(flatten)]
-        size: ScenarioSize,
+        variation: explore::ScenarioVariation,
         /// Print the timeline and the lanes' logs (see RUST_LOG), even if nothing failed.
         #[arg(long)]
         verbose: bool,
         /// Write the timeline to this file as a self-contained HTML page.
         #[arg(long)]
         timeline: Option<PathBuf>,
-        /// Inject the named bug before running (see `mutants`).
-        #[arg(long)]
-        inject: Option<String>,
     },
+    #[command(flatten)]
+    Explore(explore::ExploreCommand),
     /// Reduce a failing run to the faults needed to reproduce it, and save the result as a scenario.
     Shrink {
         #[arg(long)]
@@ -76,7 +77,7 @@ enum Command {
         #[arg(long)]
         seed: u64,
         #[command(flatten)]
-        size: ScenarioSize,
+        variation: explore::ScenarioVariation,
         /// The file to write the reduced scenario to.
         #[arg(long, default_value = "shrunk.toml")]
         out: PathBuf,
@@ -105,6 +106,15 @@ enum Command {
         /// Print a Markdown table that includes a description of each bug.
         #[arg(long, conflicts_with = "json")]
         markdown: bool,
+    },
+    /// Flip random bits in random files of working stores, and check every guarantee.
+    BitFlips {
+        /// The minimum number of bits to flip.
+        #[arg(long, default_value_t = 10_000)]
+        flips: usize,
+        /// The first seed.
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
     },
     /// Measure failover time after the leader is killed. Fails if the 99th percentile exceeds one second.
     Failover {
@@ -148,7 +158,7 @@ enum Command {
         #[arg(long, default_value = "20", value_parser = seeds)]
         seeds: (u64, u64),
         #[command(flatten)]
-        size: ScenarioSize,
+        variation: explore::ScenarioVariation,
         /// Stop starting new simulations after this long, such as 90s or 10min.
         #[arg(long, value_parser = parse_duration_arg)]
         within: Option<Duration>,
@@ -219,34 +229,24 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         Command::Run {
             scenario,
             seed,
-            size,
+            variation,
             verbose,
             timeline,
-            inject,
-        } => inject
-            .map_or(Ok(()), |name| mutant_runner::inject_by_name(&name))
-            .and_then(|()| {
-                run(
-                    &one_scenario(&scenario)?.resized(size),
-                    seed,
-                    verbose,
-                    timeline.as_deref(),
-                    json,
-                )
-            }),
+        } => run(
+            &variation.load(&scenario)?,
+            seed,
+            verbose,
+            timeline.as_deref(),
+            json,
+        ),
+        Command::Explore(command) => command.run(json),
         Command::Shrink {
             scenario,
             seed,
-            size,
+            variation,
             out,
             runs,
-        } => shrink(
-            one_scenario(&scenario)?.resized(size),
-            seed,
-            &out,
-            runs,
-            json,
-        ),
+        } => shrink(variation.load(&scenario)?, seed, &out, runs, json),
         Command::Mutants {
             mut only,
             quick,
@@ -270,27 +270,32 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         }
         Command::Histories(args) => history_runner::run_histories(&args, json),
         Command::Uploads { runs, seed } => run_uploads(seed..seed.saturating_add(runs), json),
+        Command::BitFlips { flips, seed } => bit_flips::run_campaign(flips, seed, json),
         Command::Failover { trials, seed } => failover::measure_failover(trials, seed, json),
         Command::Sweep {
             scenario,
             seeds,
-            size,
+            variation,
             within,
             keep_going,
             twice,
             jobs,
         } => {
             let machine = available_parallelism().map_or(1, usize::from);
-            let plan = scenario::load_by_name(&scenario).map(|scenarios| Sweep {
-                scenarios: Vec::from_iter(scenarios.into_iter().map(|one| one.resized(size))),
+            // The state of an injected bug is shared by the whole process.
+            let jobs = variation
+                .inject
+                .as_ref()
+                .map_or(jobs.unwrap_or(machine), |_| 1);
+            let plan = Sweep {
+                scenarios: variation.load_all(&scenario)?,
                 seeds,
                 within,
                 keep_going,
-                jobs: jobs.unwrap_or(machine),
+                jobs,
                 twice,
-            });
-            plan.map_err(Into::into)
-                .and_then(|plan| run_sweep(&plan, json))
+            };
+            run_sweep(&plan, json)
         }
     }
 }
@@ -311,16 +316,6 @@ fn list(json: bool) -> anyhow::Result<bool> {
     Ok(true)
 }
 
-/// Loads exactly one scenario. `all` is valid only for sweeps.
-fn one_scenario(name: &str) -> anyhow::Result<Scenario> {
-    let mut scenarios = scenario::load_by_name(name)?;
-    anyhow::ensure!(
-        scenarios.len() == 1,
-        "specify one scenario, or use `sweep` to run them all"
-    );
-    Ok(scenarios.remove(0))
-}
-
 fn shrink(
     scenario: Scenario,
     seed: u64,
@@ -336,11 +331,7 @@ fn shrink(
     fs::write(out, shrunk.scenario.to_string())
         .with_context(|| format!("cannot write {}", out.display()))?;
     let (before, after) = (shrunk.faults_before, shrunk.scenario.faults.len());
-    let replay = format!(
-        "cargo run -p simulations -- run --scenario {} --seed {seed}{} --verbose",
-        out.display(),
-        baskets::replay_argument()
-    );
+    let replay = simulations::replay(&out.display().to_string(), seed);
     if json {
         let report = serde_json::json!({
             "check": shrunk.check, "faults_before": before, "faults": after, "runs": shrunk.runs,

@@ -67,11 +67,9 @@ pub fn run_mutants(
     Ok(survived == 0)
 }
 
-/// Injects the named bug for the rest of this process.
-pub fn inject_by_name(name: &str) -> anyhow::Result<()> {
+pub fn find_mutant(name: &str) -> anyhow::Result<&'static Mutant> {
     let mutant = MUTANTS.iter().find(|mutant| mutant.name == name);
-    let mutant = mutant.with_context(|| unknown_mutant(name))?;
-    mutant.inject()
+    mutant.with_context(|| unknown_mutant(name))
 }
 
 fn unknown_mutant(name: &str) -> String {

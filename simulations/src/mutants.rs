@@ -4,6 +4,8 @@
 //! Each bug is injected at the failpoint with the same name, and only in builds that enable failpoints. Each
 //! mutant names a scenario that exposes it, and sets a limit on how many seeds it may take to catch it.
 
+use std::sync::{Mutex, PoisonError};
+
 use serde::Serialize;
 
 use crate::checks::Check;
@@ -13,6 +15,13 @@ use crate::simulation::{Options, RunReport, simulate};
 
 /// Stands in for a scenario if random histories over the pure core expose the bug. They have no duration.
 const HISTORIES: &str = "histories";
+
+static INJECTED: Mutex<Option<&'static str>> = Mutex::new(None);
+
+/// Returns the bug that every run starts with, if any.
+pub(crate) fn injected() -> Option<&'static str> {
+    *INJECTED.lock().unwrap_or_else(PoisonError::into_inner)
+}
 
 /// A bug that can be injected.
 #[derive(Clone, Copy, Debug)]
@@ -567,6 +576,28 @@ pub const MUTANTS: &[Mutant] = &[
         "post-skips-control-account",
         "gift card balances change, but the trial balance does not",
     ),
+    // Sealing.
+    mutant(
+        "seal-forgets-returns",
+        "sealed-returns",
+        45,
+        8,
+        "sealing a receipt forgets what was returned from it",
+    ),
+    mutant(
+        "sealed-return-not-reviewed",
+        "sealed-returns",
+        45,
+        8,
+        "a duplicate refund of a sealed receipt raises no exception",
+    ),
+    mutant(
+        "segment-not-stored",
+        "sealed-returns",
+        20,
+        3,
+        "a lane deletes journal rows without storing their segment",
+    ),
     // Conflicts between lanes.
     with_lanes(
         4,
@@ -915,7 +946,7 @@ pub struct MutantDetection {
 
 impl Mutant {
     /// Returns the scenario that exposes the bug, shortened to the duration that this mutant needs.
-    fn scenario(&self) -> anyhow::Result<Scenario> {
+    pub(crate) fn scenario(&self) -> anyhow::Result<Scenario> {
         let mut scenario = scenario::load_by_name(self.scenario)?.remove(0);
         scenario.limit_duration_ms(self.duration_s * 1000);
         if let Some(lanes) = self.lanes {
@@ -934,6 +965,16 @@ impl Mutant {
              -- …`"
         );
         Ok(())
+    }
+
+    /// Injects the bug afresh at the start of every run, so that runs can be repeated. They must not overlap.
+    pub fn inject_into_every_run(&self) -> anyhow::Result<()> {
+        *INJECTED.lock().unwrap_or_else(PoisonError::into_inner) = Some(self.name);
+        self.inject()
+    }
+
+    pub fn has_scenario(&self) -> bool {
+        self.scenario != HISTORIES
     }
 
     /// Runs the scenario with the bug injected, one seed after another, until a check catches it.

@@ -9,7 +9,7 @@ use catalog::CustomerId;
 use model::Receipt;
 
 use crate::customers::{Customers, JournalPosition, ReturnSource, SimJournalHeads};
-use crate::fixtures::{LIMITED_OFFERS, LimitedOffer};
+use crate::fixtures::{LimitedOffer, limited_offers};
 
 /// The redemptions of one promotion on one receipt.
 struct Redemption {
@@ -88,7 +88,7 @@ impl RedemptionLog {
     ) -> Option<String> {
         let mut all = self.lock();
         let mut wrong = None;
-        for limit in &LIMITED_OFFERS {
+        for limit in limited_offers() {
             let Some(redemption) = Redemption::from_receipt(limit, receipt, place) else {
                 continue;
             };
@@ -119,7 +119,7 @@ mod tests {
 
     fn redemption(customer: Option<&str>, times: i64) -> Redemption {
         Redemption {
-            promotion: LIMITED_OFFERS[0].promotion,
+            promotion: limited_offers()[0].promotion,
             place: JournalPosition {
                 lane: LaneId([1; 16]),
                 seq: 1,
@@ -148,7 +148,7 @@ mod tests {
     fn limits_apply_per_store_or_per_customer() {
         let check = |one: Option<&str>, other: Option<&str>, expected: [bool; 2]| {
             let both = [true, false].map(|in_store| {
-                let limit = LIMITED_OFFERS
+                let limit = limited_offers()
                     .iter()
                     .find(|limit| limit.is_store_wide == in_store);
                 redemption(one, 1).shares_limit_with(&redemption(other, 1), limit.unwrap())

@@ -153,6 +153,7 @@ fn to_fault_spec(
         at: StartTime::After(SpanRange(at_ms, at_ms)),
         duration: SpanRange(lasts_ms, lasts_ms),
         repeat_after: None,
+        manual: source.is_some_and(|part| part.manual),
         lane,
         links: fault
             .links

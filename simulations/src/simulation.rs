@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
+use std::ops::ControlFlow;
 use std::panic::{self, PanicHookInfo};
 use std::sync::{Arc, Once};
 use std::time::Duration;
@@ -11,11 +12,12 @@ use futures::future::join_all;
 use providers::JoinHandle;
 use serde::Serialize;
 use tokio::sync::{mpsc, watch};
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
 
 use crate::accounts::Overpayment;
 use crate::baskets;
 use crate::cashier::SimCashier;
+use crate::cause::FailureCause;
 use crate::chain::TwoStores;
 use crate::checks::{
     Check, Discrepancies, JudgedCases, Monitor, check, unsettled_reason, voter_mismatch,
@@ -29,12 +31,14 @@ use crate::random::SimRng;
 use crate::scenario::{Cents, Scenario};
 use crate::script;
 use crate::shoppers::stores::ShopperRun;
-use crate::store::{LaneSlot, RunCounters, Store};
+use crate::steering::RunObserver;
+use crate::store::{CrashKind, LaneSlot, RunCounters, Store};
 use crate::timeline::{Timeline, TimelineData, TimelineEvent, Violation};
 use crate::trace::{self, Trace, TraceDetail};
+use crate::{mutants, own_store};
 
 /// How often the monitor polls the lanes.
-const POLL_INTERVAL: Duration = Duration::from_millis(250);
+pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long cashiers may take to finish their open sales once all lanes are up. This applies at the workload
 /// rate [`FINISH_RATE`], and is scaled up for lower rates.
 const FINISH_MAX: Duration = Duration::from_secs(60);
@@ -63,6 +67,8 @@ pub struct RunReport {
     pub ok: bool,
     /// The first few violations.
     pub violations: Vec<Violation>,
+    /// When the failure became inevitable, if that was [searched for](crate::cause).
+    pub cause: Option<FailureCause>,
     /// The number of cases that each check judged, including the checks that judged none.
     pub judged: JudgedCases,
     pub virtual_ms: u64,
@@ -109,14 +115,28 @@ pub struct RunReport {
 /// Returns the command that reproduces a run. `scenario` is a name or a file path.
 pub fn replay(scenario: &str, seed: u64) -> String {
     let baskets = baskets::replay_argument();
+    let (features, bug) = mutants::injected().map_or(("", String::new()), |name| {
+        (" --features failpoints", format!(" --inject {name}"))
+    });
     format!(
-        "cargo run -p simulations -- run --scenario {scenario} --seed {seed}{baskets} --verbose"
+        "cargo run -p simulations{features} -- run --scenario {scenario} --seed {seed}{baskets}{bug} --verbose"
     )
 }
 
 /// Runs a scenario. Violations are returned in the report, so an error means that the simulator itself
 /// failed.
 pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Result<RunReport> {
+    let observer = Box::new(|_: &Store| ControlFlow::Continue(()));
+    simulate_observed(scenario, seed, options, observer)?.context("the run was abandoned")
+}
+
+/// Like [`simulate`], but returns `None` if `observer` abandons the run.
+pub fn simulate_observed(
+    scenario: &Scenario,
+    seed: u64,
+    options: Options,
+    observer: RunObserver,
+) -> anyhow::Result<Option<RunReport>> {
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_time()
         .start_paused(true)
@@ -127,6 +147,11 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
     let executor = Executor::new(&rng);
     let scenario = scenario.for_seed(&rng);
     failpoints::take_reached();
+    // Some bugs strike on every nth call, so restart that count.
+    if let Some(name) = mutants::injected() {
+        failpoints::inject(name);
+    }
+    own_store::set_current(scenario.own_store.clone());
     let report = executor.clone().run(&runtime, async move {
         trace::begin(options.trace_detail);
         let timeline = Arc::new(Timeline::start());
@@ -141,16 +166,26 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
             store,
             timeline,
         };
-        run.run().await
+        run.store.steering.schedule(&run.scenario.faults);
+        tokio::select! {
+            biased;
+            () = run.store.steering.abandoned.notified() => {}
+            report = run.run(observer) => return report.map(Some),
+        }
+        for slot in run.store.slots().iter().chain(&run.store.clones()) {
+            run.store.kill_lane(slot, CrashKind::Killed);
+        }
+        Ok(None)
     });
     let trace = trace::end();
-    report.map(|report| RunReport {
+    own_store::set_current(None);
+    Ok(report?.map(|report| RunReport {
         trace_hash: trace.hash,
         trace_events: trace.events,
         reached: failpoints::take_reached(),
         trace,
         ..report
-    })
+    }))
 }
 
 thread_local! {
@@ -179,9 +214,10 @@ struct Run {
 }
 
 impl Run {
-    async fn run(&self) -> anyhow::Result<RunReport> {
+    async fn run(&self, observer: RunObserver) -> anyhow::Result<RunReport> {
         let (stop_monitor, monitor_stop) = watch::channel(false);
-        let monitor_task = providers::spawn(run_monitor(self.store.clone(), monitor_stop));
+        let monitor = run_monitor(self.store.clone(), self.rng.clone(), observer, monitor_stop);
+        let monitor_task = providers::spawn(monitor);
         let created = timeout(CREATE_MAX, self.create()).await;
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
@@ -223,6 +259,9 @@ impl Run {
         let (low, high) = self.scenario.lane_count_range();
         let lanes = self.rng.fork("lanes").between(low, high);
         for _ in 1..lanes {
+            if self.store.steering.is_halted() {
+                break;
+            }
             let process = first.process().context("the first lane is not running")?;
             let joined = self.store.join_new_lane(&(first.clone(), process)).await;
             joined.context("a lane could not join a healthy store")?;
@@ -255,15 +294,17 @@ impl Run {
             spawn_cashier(&mut cashiers, slot);
         }
         let mut faults = self.spawn_faults(until, joined);
-        faults.push(providers::spawn(script::run_script(
-            self.store.clone(),
-            self.rng.fork("script"),
-        )));
+        let store = self.store.clone();
+        let script = script::run_script(store.clone(), self.rng.fork("script"));
+        faults.push(providers::spawn(async move {
+            store.steering.until_halted(script).await;
+        }));
         while let Some(slot) = joining.recv().await {
             spawn_cashier(&mut cashiers, slot);
         }
         join_all(faults).await;
-        tokio::time::sleep_until(until).await;
+        self.store.steering.until_halted(sleep_until(until)).await;
+        self.store.steering.wait_for_faults().await;
         self.timeline.record_faults_ended();
         self.timeline.record_event(
             "store",
@@ -308,6 +349,7 @@ impl Run {
             let faults = self.spawn_faults(until, mpsc::unbounded_channel().0);
             chain.sell_until(&self.rng, until).await;
             join_all(faults).await;
+            self.store.steering.wait_for_faults().await;
             self.timeline.record_faults_ended();
             chain.finish_sales().await;
             let results = (self.settle().await, chain.drain_and_check().await?);
@@ -339,6 +381,7 @@ impl Run {
         let faults = self.spawn_faults(until, mpsc::unbounded_channel().0);
         shoppers.shop_until(until).await;
         join_all(faults).await;
+        self.store.steering.wait_for_faults().await;
         self.timeline.record_faults_ended();
         let results = (
             self.settle().await,
@@ -351,7 +394,11 @@ impl Run {
     /// Waits for the store to settle and returns how long that took, in milliseconds.
     async fn settle(&self) -> Option<u64> {
         let begun = Instant::now();
-        let limit = Duration::from_millis(self.scenario.expect.settles_within.0);
+        let mut limit = Duration::from_millis(self.scenario.expect.settles_within.0);
+        if self.store.steering.is_halted() {
+            // Carts are left open, and lanes defer committing their scans.
+            limit += FINISH_MAX;
+        }
         let mut settled_after_ms = None;
         self.timeline.record_judged(Check::Settles, 1);
         loop {
@@ -456,7 +503,7 @@ impl Run {
         }
         self.check_exercised();
         let left = self.store.accounts.balances();
-        for limit in crate::fixtures::LIMITED_OFFERS
+        for limit in crate::fixtures::limited_offers()
             .iter()
             .filter(|limit| limit.is_store_wide && self.scenario.expect.sells_out)
         {
@@ -523,6 +570,7 @@ impl Run {
             baskets: baskets::loaded_file_path(),
             replay: replay(&self.scenario.cli_arguments(), self.seed),
             ok: violations.is_empty(),
+            cause: None,
             violations,
             judged: self.timeline.judged(),
             virtual_ms: self.timeline.elapsed_ms(),
@@ -553,7 +601,12 @@ impl Run {
     }
 }
 
-async fn run_monitor(store: Arc<Store>, mut stop: watch::Receiver<bool>) {
+async fn run_monitor(
+    store: Arc<Store>,
+    rng: SimRng,
+    mut observer: RunObserver,
+    mut stop: watch::Receiver<bool>,
+) {
     let mut monitor = Monitor::default();
     let mut leader = None;
     loop {
@@ -577,5 +630,9 @@ async fn run_monitor(store: Arc<Store>, mut stop: watch::Receiver<bool>) {
             }
             leader = leads;
         }
+        if observer(&store).is_break() {
+            return store.steering.abandoned.notify_one();
+        }
+        store.steering.start_due_faults(&store, &rng);
     }
 }

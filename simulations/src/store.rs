@@ -43,6 +43,7 @@ use crate::peripherals::SimPeripherals;
 use crate::random::{SimRandom, SimRng};
 use crate::redemptions::RedemptionLog;
 use crate::scenario::Scenario;
+use crate::steering::Steering;
 use crate::switches::Switches;
 use crate::terminal::{SimTerminal, Terminals};
 use crate::timeline::Timeline;
@@ -159,6 +160,7 @@ pub struct Store {
     /// What the outages cost cashiers, customers and head office.
     pub cost: CostLog,
     pub switches: Switches,
+    pub(crate) steering: Steering,
     /// The card terminals, by lane name.
     terminals: Arc<Terminals>,
     peripherals: Mutex<BTreeMap<String, Arc<SimPeripherals>>>,
@@ -244,6 +246,7 @@ impl Store {
             accounts: Arc::new(Accounts::new(scenario)),
             cost: CostLog::default(),
             switches: Switches::default(),
+            steering: Steering::default(),
             terminals: Arc::default(),
             peripherals: Mutex::default(),
             takeover_lock: Default::default(),
@@ -543,6 +546,7 @@ impl Store {
         } = world;
         let link = SimHqLink::new(self.office.clone(), network.endpoint().clone());
         let deps = LaneDeps {
+            backups: None,
             providers,
             discovery,
             hq: Arc::new(crate::head_office::SimHqConnector(Arc::new(link))),
@@ -551,7 +555,7 @@ impl Store {
             pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
             log_limits: self.scenario.log_limits(),
-            timeouts: lane::LaneTimeouts::default(),
+            timeouts: self.lane_timeouts(),
             supports: self.supported_version(slot),
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),
@@ -601,6 +605,16 @@ impl Store {
             }
         }
         StartOutcome::Done
+    }
+
+    fn lane_timeouts(&self) -> lane::LaneTimeouts {
+        lane::LaneTimeouts {
+            journal_check: self.scenario.journal_check(),
+            scrub_interval: self.scenario.scrub_interval(),
+            // Short runs should have checkpoints too.
+            checkpoint_entries: 200,
+            ..self.scenario.sealing_timeouts()
+        }
     }
 
     fn peripherals_of(&self, slot: &LaneSlot) -> Option<Arc<SimPeripherals>> {

@@ -120,6 +120,23 @@ pub struct TimelineSale {
     place: JournalPosition,
 }
 
+impl TimelineSale {
+    pub fn to_event(&self) -> TimelineEvent {
+        TimelineEvent {
+            at_ms: self.at_ms,
+            source: self.lane.clone(),
+            message: format!("prints receipt {} for {}", self.receipt, self.total),
+        }
+    }
+}
+
+/// The numbers of events and sales that a reader of the timeline has seen.
+#[derive(Default)]
+pub struct TimelineCursor {
+    events: usize,
+    sales: usize,
+}
+
 /// The data that the timeline page is drawn from.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct TimelineData {
@@ -350,6 +367,36 @@ impl Timeline {
         if of_lane.last().is_none_or(|(_, last)| *last != sample) && of_lane.len() < SAMPLES_MAX {
             of_lane.push((at_ms, sample));
         }
+    }
+
+    /// Returns when the store opened, if it has.
+    pub fn opened_ms(&self) -> Option<u64> {
+        let marks = &self.lock().marks;
+        (marks.lanes_at_opening > 0).then_some(marks.opened_ms)
+    }
+
+    /// Returns the events and sales after `cursor`, and advances it.
+    pub fn read_new(&self, cursor: &mut TimelineCursor) -> Vec<TimelineEvent> {
+        let inner = self.lock();
+        let mut events = inner.events[cursor.events..].to_vec();
+        events.extend(
+            inner.marks.sales[cursor.sales..]
+                .iter()
+                .map(TimelineSale::to_event),
+        );
+        events.sort_by_key(|event| event.at_ms);
+        (cursor.events, cursor.sales) = (inner.events.len(), inner.marks.sales.len());
+        events
+    }
+
+    /// Returns when the first lane applied a log index for good. A new epoch can apply an index again.
+    pub fn applied_ms(&self, index: u64) -> Option<u64> {
+        let inner = self.lock();
+        let of_lanes = inner.marks.samples.values().filter_map(|samples| {
+            let running = samples.iter().rev().filter(|(_, it)| it.applied > 0);
+            Some(running.take_while(|(_, it)| it.applied >= index).last()?.0)
+        });
+        of_lanes.min()
     }
 
     pub fn page_data(&self) -> TimelineData {

@@ -25,7 +25,7 @@ use serde::Serialize;
 use tokio::time::Instant;
 
 use crate::customers::ReturnSource;
-use crate::fixtures::{CREDIT_LIMIT_MINOR, LIMITED_OFFERS};
+use crate::fixtures::{credit_limit_minor, limited_offers};
 use crate::money_trail::{RecordedRisks, TerminalLog};
 use crate::scenario::{Cents, Scenario};
 use charges::Charges;
@@ -58,14 +58,14 @@ impl TrackedResource {
     /// The balance before anything is added or spent.
     fn initial_balance(&self) -> i64 {
         match self {
-            TrackedResource::Offer(promotion, _) => {
-                let limit = LIMITED_OFFERS
-                    .iter()
-                    .find(|limit| limit.promotion == *promotion);
+            TrackedResource::Offer(promotion, customer) => {
+                let limit = limited_offers().iter().find(|limit| {
+                    limit.promotion == *promotion && limit.is_store_wide == customer.is_none()
+                });
                 limit.map_or(0, |limit| i64::from(limit.times))
             }
             TrackedResource::Voucher(_) | TrackedResource::Coupon(_) => 1,
-            TrackedResource::OnAccount(_) => CREDIT_LIMIT_MINOR,
+            TrackedResource::OnAccount(_) => credit_limit_minor(),
             _ => 0,
         }
     }
@@ -305,7 +305,7 @@ impl Accounts {
 
     pub fn new(scenario: &Scenario) -> Accounts {
         Accounts(Mutex::new(Inner {
-            has_credit_limits: scenario.all_tenders,
+            has_credit_limits: scenario.has_credit_limit(),
             ..Inner::default()
         }))
     }

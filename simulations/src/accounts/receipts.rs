@@ -7,7 +7,7 @@ use model::{Line, LineTotal, Receipt, Tender};
 
 use super::{Change, Inner, ObservedResponse, TrackedResource};
 use crate::checks::EarnedPoints;
-use crate::fixtures::{COUPON_CODE, LIMITED_OFFERS, tax_rate_millionths};
+use crate::fixtures::{COUPON_CODE, limited_offers, tax_rate_millionths};
 
 /// Data from past receipts that is needed to process later returns.
 #[derive(Default)]
@@ -73,7 +73,7 @@ pub fn spent_resources(receipt: &Receipt) -> Vec<TrackedResource> {
             Some((of, number, _)) => TrackedResource::Line((of.to_string(), number)),
             None => TrackedResource::Line((receipt.id.to_string(), line.number)),
         });
-    let offers = LIMITED_OFFERS
+    let offers = limited_offers()
         .iter()
         .filter(|limit| redemptions(limit.promotion, receipt).1 > 0)
         .map(|limit| {
@@ -184,7 +184,7 @@ impl Inner {
             &receipt.id,
             response,
         );
-        for limit in &LIMITED_OFFERS {
+        for limit in limited_offers() {
             let mut parts = total.promotions.iter();
             let offer = (of.to_owned(), limit.promotion);
             let kept = self.history.offers.get_mut(&offer);
@@ -203,7 +203,7 @@ impl Inner {
 
     /// Records a receipt's redemptions of limited offers.
     fn record_offers(&mut self, receipt: &Receipt, response: Option<&ObservedResponse>) {
-        for limit in &LIMITED_OFFERS {
+        for limit in limited_offers() {
             let (minor, units) = redemptions(limit.promotion, receipt);
             let customer = receipt.customer.clone();
             // A per-customer limit does not apply to anonymous customers.

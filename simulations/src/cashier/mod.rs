@@ -31,7 +31,7 @@ use model::{
     Receipt, Refusal, SaleEvent, SessionCommand, TenderCommand,
 };
 use money::Quantity;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::{Notify, mpsc, watch};
 use tokio::time::{Instant, sleep};
 
 use crate::baskets;
@@ -60,6 +60,8 @@ pub struct SimCashier {
     rng: SimRng,
     process: watch::Receiver<Option<SimProcess>>,
     closing: watch::Receiver<bool>,
+    /// Is notified when the cashier stops for good, because the run was halted.
+    halted: Arc<Notify>,
     commands: u64,
     /// The acknowledged lines of the open cart.
     lines: BTreeMap<u32, (ItemId, Quantity)>,
@@ -103,6 +105,7 @@ impl SimCashier {
             slot,
             rng,
             closing,
+            halted: Arc::default(),
             commands: 0,
             lines: BTreeMap::new(),
             returns: BTreeMap::new(),
@@ -122,7 +125,16 @@ impl SimCashier {
     }
 
     /// Works until the store closes, then finishes the open sale and counts the drawer.
-    pub async fn run_shift(mut self) {
+    pub async fn run_shift(self) {
+        let halted = self.halted.clone();
+        tokio::select! {
+            biased;
+            () = halted.notified() => {}
+            () = Box::pin(self.work()) => {}
+        }
+    }
+
+    async fn work(mut self) {
         self.wait_for_catalog().await;
         if self.slot.is_clone() {
             return self.work_on_clone().await;
@@ -357,8 +369,10 @@ impl SimCashier {
         });
         match self.send_command(scan.clone()).await {
             Ok(done) => self.track(&done),
-            Err(Refusal::AgeCheck { .. }) => {
-                let years = fixtures::AGE_MIN;
+            Err(Refusal::NotSoldNow { .. }) if self.store.scenario.own_store.is_some() => {}
+            Err(Refusal::AgeCheck { years: asked, .. }) => {
+                let own = self.store.scenario.own_store.as_ref();
+                let years = own.map_or(fixtures::AGE_MIN, |_| asked);
                 self.expect_ok(Command::Item(ItemCommand::ConfirmAge { years }))
                     .await;
                 self.expect_ok(scan).await;
@@ -371,7 +385,8 @@ impl SimCashier {
     async fn change_quantity(&mut self) {
         if let Some(line) = self.pick_line() {
             let quantity = self.rng.between(1, 9).to_string();
-            let reason = None;
+            let own = self.store.scenario.own_store.as_ref();
+            let reason = own.map(|_| "miscounted".to_owned());
             self.expect_ok(Command::Line(LineCommand::SetQuantity {
                 line,
                 quantity,

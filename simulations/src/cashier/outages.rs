@@ -12,7 +12,7 @@ use crate::accounts::TrackedResource;
 use crate::checks::healthy_lanes;
 use crate::cost::StoreRequest;
 use crate::customers::{JournalPosition, SimJournalHeads};
-use crate::fixtures::LIMITED_OFFERS;
+use crate::fixtures::limited_offers;
 
 /// The least time that a real customer takes to get to another lane, in milliseconds. Simulated customers can
 /// be faster than replication, which is not an outage.
@@ -36,8 +36,7 @@ impl SimCashier {
                 PaymentMethod::StoreCredit { .. } => Some(StoreRequest::StoreCredit),
                 PaymentMethod::Points => Some(StoreRequest::Points),
                 PaymentMethod::Voucher { .. } => Some(StoreRequest::Voucher),
-                // Accounts have a credit limit only in these scenarios.
-                PaymentMethod::Account if self.store.scenario.all_tenders => {
+                PaymentMethod::Account if self.store.scenario.has_credit_limit() => {
                     Some(StoreRequest::Account)
                 }
                 _ => None,
@@ -126,7 +125,7 @@ impl SimCashier {
         if !self.slot.is_superseded() {
             store.cost.record_sale(place, store.timeline.elapsed_ms());
         }
-        for offer in LIMITED_OFFERS.iter().filter(|offer| offer.is_store_wide) {
+        for offer in limited_offers().iter().filter(|offer| offer.is_store_wide) {
             let is_missed = withheld.iter().any(|id| id == offer.promotion) && {
                 let resource = TrackedResource::Offer(offer.promotion, None);
                 store

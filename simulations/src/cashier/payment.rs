@@ -292,6 +292,17 @@ impl SimCashier {
         };
         match (with, refusal) {
             _ if lacks_reservation(refusal) => true,
+            // A real store has its own rules for tenders.
+            (
+                _,
+                Refusal::TenderTooSmall { .. }
+                | Refusal::TenderTooLarge { .. }
+                | Refusal::TenderMustCoverTotal { .. }
+                | Refusal::TenderNotAccepted { .. }
+                | Refusal::TenderNotEligible { .. }
+                | Refusal::OverTender { .. }
+                | Refusal::NoPoints,
+            ) => self.store.scenario.own_store.is_some(),
             // Nothing is due, as in an even exchange.
             (_, Refusal::BadAmount { reason }) => {
                 matches!(**reason, Reason::ZeroTender | Reason::NothingToCharge)

@@ -75,6 +75,10 @@ impl SimCashier {
 
     /// Reports an unexpected refusal as a violation.
     pub(super) fn report_refusal(&self, command: &Command, refusal: &Refusal) {
+        // The customers in a bad sector are missing until a peer has sent them again.
+        if matches!(refusal, Refusal::UnknownCustomer { .. }) && self.slot.device.is_corrupted() {
+            return;
+        }
         let message = format!("{command:?} was refused: {refusal}");
         self.report_violation(Check::NeverBlocked, message);
     }
@@ -90,6 +94,35 @@ impl SimCashier {
         &mut self,
         command: Command,
     ) -> Result<CommandOutput, Refusal> {
+        if self.store.steering.is_halted()
+            && !self.is_paying
+            && self.store.takeover_lock.try_lock().is_ok()
+        {
+            self.halted.notify_one();
+            std::future::pending::<()>().await;
+        }
+        let Some(approved) = self.with_manager(&command) else {
+            return Box::pin(self.send_until_answered(command)).await;
+        };
+        match Box::pin(self.send_until_answered(command)).await {
+            Err(Refusal::NotAllowed { .. } | Refusal::RoleLimit { .. }) => {
+                Box::pin(self.send_until_answered(approved)).await
+            }
+            response => response,
+        }
+    }
+
+    /// Returns a command as the manager approves it, if the store has its own permissions and role limits.
+    fn with_manager(&self, command: &Command) -> Option<Command> {
+        self.store.scenario.own_store.as_ref()?;
+        let command = match command {
+            Command::Session(SessionCommand::Approved { command, .. }) => command,
+            command => command,
+        };
+        Some(with_approval(fixtures::MANAGER_ID, command.clone()))
+    }
+
+    async fn send_until_answered(&mut self, command: Command) -> Result<CommandOutput, Refusal> {
         self.commands += 1;
         self.requested_at = Instant::now();
         let request = CommandRequest {
@@ -172,7 +205,7 @@ impl SimCashier {
     /// Checks that every event is dated within a month of the true time. In every scenario, clocks start
     /// within a day of the true time, so a larger error means that the lane trusted a broken clock.
     fn check_dates(&self, done: &CommandOutput) {
-        let true_ms = crate::clock::START_UNIX_MS + self.store.timeline.elapsed_ms();
+        let true_ms = crate::clock::start_unix_ms() + self.store.timeline.elapsed_ms();
         for at in done.events.iter().filter_map(ledger::event_time) {
             if at.unix_ms.abs_diff(true_ms) > 30 * 86_400_000 {
                 self.report_violation(Check::MonotonicTime, format!("an event is dated {at}"));

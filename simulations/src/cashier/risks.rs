@@ -10,7 +10,7 @@ use model::{BusinessDay, CartEvent, Demand, Event, LimitedResource, Reservation,
 use super::SimCashier;
 use crate::accounts::TrackedResource;
 use crate::checks::Check;
-use crate::fixtures::LIMITED_OFFERS;
+use crate::fixtures::limited_offers;
 use crate::scenario::Cents;
 
 /// The unconfirmed resources in the open cart, each with the business day on which it was risked.
@@ -68,7 +68,7 @@ impl SimCashier {
             let kind = demand.reservation.resource.kind();
             // A manager who continues without a lane accepts a risk of any kind.
             let is_forced = !self.store.missing_lanes().is_empty();
-            if is_forced || self.store.scenario.offline_policy.allows(kind) {
+            if is_forced || self.store.scenario.allows_risk(kind) {
                 self.excuse(&demand.reservation);
                 // A sale that is resumed twice also spends its tenders twice.
                 if kind == ResourceKind::Sale {
@@ -104,7 +104,7 @@ impl SimCashier {
                 customer,
                 ..
             } => {
-                let Some(offer) = LIMITED_OFFERS
+                let Some(offer) = limited_offers()
                     .iter()
                     .find(|offer| offer.promotion == promotion)
                 else {
@@ -131,7 +131,7 @@ impl SimCashier {
 
     fn add_to_daily_risk(&self, day: BusinessDay, minor: i64) {
         let total = self.store.cost.record_risk(&self.slot.name, day, minor);
-        let limit = self.store.scenario.offline_policy.daily_limit_minor();
+        let limit = self.store.scenario.daily_risk_limit_minor();
         if total > limit {
             let (total, limit) = (Cents(total), Cents(limit));
             let message = format!("it risked {total} on {day}, but the daily limit is {limit}");

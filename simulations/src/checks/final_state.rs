@@ -28,6 +28,7 @@ use super::money::{CashFlows, TotalsByDayAndLane};
 use super::publications;
 use super::receipts::{self, ReceiptsById};
 use super::salvaged::countable_sales;
+use super::sealed::applied_entries;
 use crate::store::{AcknowledgedSale, Store};
 use crate::timeline::Timeline;
 
@@ -190,7 +191,7 @@ pub fn check_receipts_only(
     let mut at_hq = Vec::new();
     for (slot, process) in store.running_lanes() {
         let lane = &process.lane;
-        let applied = lane.read_committed(|tables| applied_entries(&StoreView::new(tables)))?;
+        let applied = applied_entries(lane)?;
         let receipts = applied.iter().filter_map(|(_, entry)| receipt_of(entry));
         check.check_receipts(&slot.name, &Vec::from_iter(receipts));
         let (office, lane) = (&store.office, lane.identity().lane);
@@ -231,21 +232,6 @@ fn check_clones(store: &Store) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Returns all entries that the store has applied, in order.
-pub fn applied_entries(view: &StoreView<'_>) -> Result<Vec<(u64, Entry)>, TableError> {
-    let mut applied = Vec::new();
-    loop {
-        let after = applied
-            .last()
-            .map_or(0, |(global, _): &(u64, Entry)| *global);
-        let page = view.entries_after(after, PAGE_SIZE)?;
-        if page.is_empty() {
-            return Ok(applied);
-        }
-        applied.extend(page);
-    }
-}
-
 /// Reads a lane's final state, sharing memory with `before` where the data is identical.
 fn read_snapshot(
     name: &str,
@@ -265,9 +251,9 @@ fn read_snapshot(
         .iter()
         .flat_map(|a| a.receipt.lines.iter().map(|line| line.item.clone()))
         .collect();
+    let entries = applied_entries(lane)?;
     let snapshot = lane.read_committed(|tables| {
         let view = StoreView::new(tables);
-        let entries = applied_entries(&view)?;
         let known = before.map(|before| &before.applied);
         let known = known.filter(|known| known.entries == entries).cloned();
 
@@ -633,7 +619,13 @@ impl FinalChecker<'_> {
             credits,
             ..
         } = snapshot.applied.as_ref();
-        let is_expected = found.iter().copied().eq(expected.iter().copied().map(Some));
+        let (mut found, mut expected) = (found.to_vec(), expected.clone());
+        if self.store.scenario.seal_after_s.is_some() {
+            // An exception about a sealed receipt waits for its review, so later ones may overtake it.
+            found.sort();
+            expected.sort();
+        }
+        let is_expected = found.into_iter().eq(expected.iter().copied().map(Some));
         self.require(Name::NothingQuarantined, who, is_expected, || {
             format!(
                 "expected conflicts {expected:?}, but its exceptions are {:?}",

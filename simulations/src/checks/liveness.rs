@@ -54,8 +54,16 @@ struct Obligations {
     healthy_since: BTreeMap<usize, Instant>,
 }
 
-fn committed_seq(status: &LaneStatus) -> u64 {
+/// Returns the last entry that is committed, or deferred and safely replicated.
+fn settled_seq(status: &LaneStatus) -> u64 {
     (status.journal_seq).saturating_sub(status.unreplicated_entries)
+}
+
+/// Returns the last entry of its own journal that a lane has applied.
+pub(super) fn applied_seq(lane: &lane::Lane) -> u64 {
+    let record =
+        lane.read_committed(|tables| ledger::StoreView::new(tables).lane(lane.identity().lane));
+    record.ok().flatten().map_or(0, |it| it.head.next_seq - 1)
 }
 
 fn is_selling(clone: &LaneSlot) -> bool {
@@ -134,7 +142,8 @@ impl Obligations {
                 process.lane.journal().head(own).next_seq - 1
             };
             let at_change = self.seq_at_change.entry(slot.number());
-            if committed_seq(&status) > *at_change.or_insert_with(written) {
+            let at_change = *at_change.or_insert_with(written);
+            if settled_seq(&status) > at_change && applied_seq(&process.lane) > at_change {
                 committing.insert(slot.number());
             }
             if matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= JOIN_TIME) {
@@ -228,7 +237,7 @@ impl StallDetector {
         let committed = std::mem::take(&mut self.committed);
         let waiting = std::mem::take(&mut self.entries);
         for (lane, status) in lanes {
-            let seq = committed_seq(status);
+            let seq = settled_seq(status);
             self.committed.insert(*lane, seq);
             let advanced = committed
                 .get(lane)

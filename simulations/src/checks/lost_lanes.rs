@@ -15,7 +15,8 @@ use ledger::{Entry, LaneId, Seq, StoreView};
 use model::Receipt;
 
 use super::Check;
-use super::final_state::{applied_entries, read_journal, receipt_of};
+use super::final_state::{read_journal, receipt_of};
+use super::sealed::applied_entries;
 use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
 
 /// A lane whose disk was lost.
@@ -73,9 +74,7 @@ fn applied_of_lane(store: &Store, lane: LaneId) -> anyhow::Result<Vec<Entry>> {
     let Some((_, process)) = store.running_lanes().into_iter().next() else {
         return Ok(Vec::new());
     };
-    let entries = process
-        .lane
-        .read_committed(|tables| applied_entries(&StoreView::new(tables)))?;
+    let entries = applied_entries(&process.lane)?;
     let entries = entries.into_iter().map(|(_, entry)| entry);
     Ok(entries.filter(|entry| entry.lane == lane).collect())
 }

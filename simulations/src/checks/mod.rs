@@ -20,6 +20,7 @@ mod publications;
 mod quorum;
 mod receipts;
 mod salvaged;
+mod sealed;
 mod timestamps;
 mod voters;
 
@@ -30,7 +31,7 @@ pub use final_state::{Discrepancies, check, check_receipts_only};
 pub use history::{Admission, History, PublishAttempt};
 pub use liveness::{LivenessTracker, healthy_lanes};
 pub use lost_lanes::LostLane;
-pub use monitor::{Monitor, unsettled_reason};
+pub use monitor::{Monitor, sample, unsettled_reason};
 pub use names::{Check, JudgedCases};
 pub use prices::PriceList;
 pub use voters::voter_mismatch;

@@ -320,7 +320,13 @@ impl Monitor {
     }
 }
 
-fn sample(status: &api::LaneStatus) -> LaneSample {
+/// Returns whether the run was halted during a sale, which then keeps its reservations.
+fn has_halted_sale(store: &Store) -> bool {
+    let has_cart = |(_, process): &(_, SimProcess)| process.lane.working_register().cart.is_some();
+    store.steering.is_halted() && store.running_lanes().iter().any(has_cart)
+}
+
+pub fn sample(status: &api::LaneStatus) -> LaneSample {
     LaneSample {
         mode: match status.mode {
             api::Mode::Connected => "connected",
@@ -446,16 +452,23 @@ fn pending_work_at(
     status: &api::LaneStatus,
 ) -> Option<String> {
     let name = &slot.name;
-    if status.unreplicated_entries > 0 {
-        let waiting = status.unreplicated_entries;
+    let unapplied = status
+        .journal_seq
+        .saturating_sub(super::liveness::applied_seq(&process.lane));
+    let waiting = status.unreplicated_entries.max(unapplied);
+    if waiting > 0 {
         return Some(format!("{waiting} entries of {name} are not applied"));
     }
     if slot.number() == store.slots()[0].number()
         && let Some(message) = leaked_reservation(store, process)
+            .filter(|_| !has_halted_sale(store))
             .or_else(|| store.unfinished_receipt())
             .or_else(|| unreported_payment(store, process))
     {
         return Some(message);
+    }
+    if let Some(message) = super::sealed::pending_work(&process.lane) {
+        return Some(format!("{message} ({name})"));
     }
     let known = status.lanes.len();
     if known < store.running_lanes().len() {

@@ -37,10 +37,24 @@ struct PriceWrites(BTreeMap<Revision, Vec<(ItemId, Revision, i64)>>);
 
 impl PriceWrites {
     fn from_entries(entries: &[(u64, Entry)]) -> PriceWrites {
+        let mut parts = BTreeMap::new();
         let sets = entries
             .iter()
             .filter_map(|(_, entry)| match entry.body().ok()?.fact {
-                Fact::ChangeSet(set) => Some(set),
+                Fact::ChangePart(bytes) => {
+                    parts.insert((entry.lane, entry.seq), bytes);
+                    None
+                }
+                Fact::ChangeSet(mut set) => {
+                    let listed = set
+                        .parts
+                        .iter()
+                        .filter_map(|seq| parts.remove(&(entry.lane, *seq)));
+                    let bytes = Vec::from_iter(listed.flatten());
+                    set.changes
+                        .append(&mut cbor4ii::serde::from_slice(&bytes).unwrap_or_default());
+                    Some(set)
+                }
                 _ => None,
             });
         let writes = sets.map(|set| {

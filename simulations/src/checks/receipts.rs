@@ -66,7 +66,11 @@ impl Cost {
             extended,
             discount,
             deposit: deposit(line),
-            tax: tax(line, extended - discount),
+            // A real store's thresholds, holidays and rounding rules are not modeled here.
+            tax: match crate::own_store::current() {
+                Some(_) => minor(total.tax),
+                None => tax(line, extended - discount),
+            },
         }
     }
 

@@ -5,10 +5,11 @@
 
 use std::collections::BTreeSet;
 
-use ledger::{Entry, Fact, StoreView};
+use ledger::{Entry, Fact};
 use model::Receipt;
 
-use super::final_state::{applied_entries, receipt_of};
+use super::final_state::receipt_of;
+use super::sealed::applied_entries;
 use crate::store::{AcknowledgedSale, Store};
 
 /// If `entry` is a `Salvaged` fact, returns the original entry that it wraps.
@@ -42,9 +43,7 @@ fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
     let Some((_, process)) = store.running_lanes().into_iter().next() else {
         return Ok(Vec::new());
     };
-    let entries = process
-        .lane
-        .read_committed(|tables| applied_entries(&StoreView::new(tables)))?;
+    let entries = applied_entries(&process.lane)?;
     let mut hashes = BTreeSet::new();
     let originals = entries
         .iter()

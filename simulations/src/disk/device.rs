@@ -160,6 +160,8 @@ pub struct DeviceCounters {
 
 /// A lane's simulated storage device.
 pub struct Device {
+    /// The bytes that were damaged in each file, by offset.
+    flips: BTreeMap<String, BTreeMap<usize, Vec<u8>>>,
     rng: SimRng,
     files: BTreeMap<String, File>,
     /// Files whose removal is not durable yet.
@@ -183,6 +185,21 @@ pub struct Device {
     pub counters: DeviceCounters,
 }
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DiskDamage {
+    Bit,
+    Sector,
+}
+
+impl DiskDamage {
+    pub fn description(self) -> &'static str {
+        match self {
+            DiskDamage::Bit => "a bit flips",
+            DiskDamage::Sector => "a sector goes bad",
+        }
+    }
+}
+
 impl Device {
     pub fn new(rng: SimRng) -> Device {
         Device {
@@ -197,6 +214,7 @@ impl Device {
             slow_until: None,
             unreliable_at: None,
             has_rot: false,
+            flips: BTreeMap::new(),
             faulty_at: None,
             counters: DeviceCounters::default(),
         }
@@ -452,22 +470,38 @@ impl Device {
         }
     }
 
-    /// Flips a random bit in a file, anywhere past the first page. Returns the offset of the affected byte,
-    /// or `None` if the file has only one page.
-    pub fn flip_random_bit(&mut self, file: &str) -> Option<usize> {
-        const PAGE_BYTES: usize = 4096;
-        let len = self.file_len(file).ok()?;
-        if len <= PAGE_BYTES {
-            return None;
+    /// Damages a random place in a random file, and returns both. Each flip is an independent trial, so it
+    /// avoids the pages that still hold an earlier one.
+    pub fn damage_random_file(&mut self, damage: DiskDamage) -> Option<(String, usize)> {
+        const FRAME_BYTES: usize = 4120;
+        let mut names = self.file_names();
+        names.retain(|name| !name.contains(".damaged-") && self.files[name].now.len() > 0);
+        // Otherwise, the many small files and segments would get most of the damage.
+        if self.rng.chance_permille(500) {
+            names.retain(|name| name.ends_with(".db") || name.ends_with("-wal"));
         }
-        let place = PAGE_BYTES + self.rng.pick_index(len - PAGE_BYTES);
-        let bit = 1 << self.rng.pick_index(8);
-        let file = self.files.get_mut(file)?;
-        file.now.flip_bits(place, bit);
-        if let Some(durable) = &mut file.durable {
-            durable.flip_bits(place, bit);
+        let name = (!names.is_empty()).then(|| self.rng.pick(&names).clone())?;
+        let file = self.files.get_mut(&name)?;
+        let at = self.rng.pick_index(file.now.len());
+        let byte = |file: &File, at: usize| file.now.read_range(&(at..at + 1));
+        let flips = self.flips.entry(name.clone()).or_default();
+        flips.retain(|at, flipped| byte(file, *at) == *flipped);
+        let places = match damage {
+            DiskDamage::Bit if flips.keys().any(|other| other.abs_diff(at) < FRAME_BYTES) => {
+                return None;
+            }
+            DiskDamage::Bit => at..at + 1,
+            DiskDamage::Sector => at - at % SECTOR_BYTES..(at + 1).next_multiple_of(SECTOR_BYTES),
+        };
+        for place in places {
+            let bit = 1 << self.rng.pick_index(8);
+            file.now.flip_bits(place, bit);
+            if let Some(durable) = &mut file.durable {
+                durable.flip_bits(place, bit);
+            }
         }
-        Some(place)
+        flips.insert(at, byte(file, at));
+        Some((name, at))
     }
 
     /// Erases all files.
@@ -629,25 +663,21 @@ mod tests {
     }
 
     #[test]
-    fn bit_rot_permanently_flips_one_bit_after_the_first_page() {
+    fn bit_rot_permanently_flips_one_bit() {
         const LEN: usize = 3 * 4096;
         let mut places = std::collections::BTreeSet::new();
         for seed in 0..50 {
             let mut device = device(seed);
             device.replace("a", &[0; LEN]).unwrap();
-            device.replace("small", &[0; 4096]).unwrap();
-            assert_eq!(device.flip_random_bit("small"), None);
-            assert_eq!(device.flip_random_bit("none"), None);
-            let place = device.flip_random_bit("a").unwrap();
+            let (_, place) = (0..50)
+                .find_map(|_| device.damage_random_file(DiskDamage::Bit))
+                .unwrap();
             // The corruption is in the durable data too, so a power cut does not undo it.
             device.cut_power(PowerCutMode::AnyPart);
             let after = content(&mut device, "a").unwrap();
             let flipped: Vec<usize> = (0..LEN).filter(|at| after[*at] != 0).collect();
             assert_eq!(flipped, [place], "seed {seed}");
-            assert!(
-                place >= 4096 && after[place].count_ones() == 1,
-                "seed {seed}"
-            );
+            assert!(after[place].count_ones() == 1, "seed {seed}");
             places.insert(place);
         }
         assert!(places.len() > 40, "{places:?}");

@@ -11,6 +11,8 @@
 mod content;
 pub mod device;
 pub mod mount;
+#[cfg(test)]
+mod sealing_tests;
 mod vfs;
 
 use std::io;
@@ -89,10 +91,13 @@ impl SimDevice {
             || (device.unreliable_at).is_some_and(|at| at.elapsed() <= window)
     }
 
-    /// Flips a random bit in a file, anywhere past the first page. Returns the offset of the affected byte,
-    /// or `None` if the file is too small.
-    pub fn flip_random_bit(&self, file: &str) -> Option<usize> {
-        self.lock().flip_random_bit(file)
+    /// Damages a random place in a random file. Returns the file and the offset.
+    pub fn damage_random_file(&self, damage: device::DiskDamage) -> Option<(String, usize)> {
+        self.lock().damage_random_file(damage)
+    }
+
+    pub fn is_corrupted(&self) -> bool {
+        self.lock().has_rot
     }
 
     /// Sets whether the device has unrepaired corruption. A corrupted device counts as faulty.
@@ -295,7 +300,7 @@ mod tests {
 
     use super::*;
 
-    const LANE: LaneId = LaneId([2; 16]);
+    pub(super) const LANE: LaneId = LaneId([2; 16]);
 
     /// Opens a lane's databases and describes any that were quarantined.
     fn open(disk: &SharedDisk) -> Result<Vec<String>, StorageError> {
@@ -310,7 +315,7 @@ mod tests {
             .collect())
     }
 
-    fn mounted(device: &SimDevice, name: &str) -> SimDisk {
+    pub(super) fn mounted(device: &SimDevice, name: &str) -> SimDisk {
         SimDisk::new(name, device, WorkerMode::Manual(Arc::default()), || {})
     }
 
@@ -351,7 +356,7 @@ mod tests {
         }
     }
 
-    fn entries(mut head: Head, count: u64) -> Vec<Entry> {
+    pub(super) fn entries(mut head: Head, count: u64) -> Vec<Entry> {
         let entries = (0..count).map(|_| {
             let entry = Entry::from_body(&EntryBody {
                 v: ledger::CLUSTER_VERSION,
@@ -451,35 +456,21 @@ mod tests {
         assert_eq!(stock.unwrap().unwrap(), None);
     }
 
-    /// A bit flips in a page that was synced long ago, while the lane is running. Every journal read must
-    /// then either return the original data or report corruption.
     #[test]
-    fn a_flipped_bit_never_yields_wrong_journal_entries() {
-        let (mut damaged, mut harmless) = (0, 0);
-        for seed in 0..200 {
+    fn a_flipped_bit_after_a_crash_loses_no_journal_entry() {
+        let written = entries(Head::default(), 40);
+        for seed in 0..100 {
             let device = SimDevice::new(SimRng::new(seed));
-            append(&device, "1", 120).0.unwrap();
-            let disk: SharedDisk = Arc::new(mounted(&device, "2"));
-            let written = entries(Head::default(), 120);
-            // Opening the journal checkpoints the write-ahead log into the database.
-            let (journal, _) = Journal::open(disk.clone(), StoreId([7; 16])).unwrap();
-            assert!(
-                device.flip_random_bit("journal.db").is_some(),
+            append(&device, "1", 40).0.unwrap();
+            device.damage_random_file(device::DiskDamage::Bit).unwrap();
+            let (journal, _) =
+                Journal::open(Arc::new(mounted(&device, "2")), StoreId([7; 16])).unwrap();
+            assert_eq!(
+                journal.read(LANE, 1, 200, usize::MAX).unwrap(),
+                written,
                 "seed {seed}"
             );
-            match journal.read(LANE, 1, 200, usize::MAX) {
-                Ok(read) => {
-                    assert!(written.starts_with(&read), "seed {seed}: {read:?}");
-                    harmless += 1;
-                }
-                Err(StorageError::Damaged { .. }) => {
-                    assert!(journal.first_damage().is_some(), "seed {seed}");
-                    damaged += 1;
-                }
-                Err(other) => panic!("seed {seed}: {other}"),
-            }
         }
-        assert!(damaged > 100 && harmless > 0, "{damaged} {harmless}");
     }
 
     /// Regression test for `bad-disks` seed 22. The log was purged up to the applied index, and a power cut

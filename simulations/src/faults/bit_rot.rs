@@ -1,71 +1,80 @@
-//! A fault that flips a bit in data that has long been on disk.
+//! Faults that damage a random file on a lane's disk, while the lane is running, crashed or closed.
 //!
-//! A lane must never show, apply or send corrupted data. It reports that the file is damaged, and on restart
-//! quarantines and rebuilds the file. Until then it may refuse commands. Many flips are harmless because they
-//! hit free space or a page that has a newer version in the write-ahead log.
+//! A flipped bit excuses nothing, so every check applies as if the disk were healthy. After a bad sector, the
+//! lane may refuse commands until it has restarted, but must never show, apply or send damaged data.
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::time::{Instant, sleep, sleep_until};
+use tokio::time::{Instant, sleep_until, timeout};
 
 use super::FaultDriver;
-use super::members::POLL_INTERVAL;
-use crate::store::LaneSlot;
+use crate::disk::device::DiskDamage;
+use crate::store::{CrashKind, LaneSlot};
 
-/// The file to corrupt. It holds the store's state, which a lane can rebuild from its log and its peers.
-const FILE: &str = "store.db";
-/// How long a running lane may take to detect corruption by scrubbing its rows.
-const DETECTION_TIMEOUT: Duration = Duration::from_secs(180);
-/// Text that the lane's warning about the damaged file must contain.
-const WARNING_TEXT: &str = "store.db is damaged";
+/// How long a running lane may take to find a bad sector.
+const DETECTION_TIMEOUT: Duration = Duration::from_secs(10);
+/// How long a lane may take to rebuild a file, before the next one is damaged.
+const REBUILD_TIMEOUT: Duration = Duration::from_secs(20);
 
 impl FaultDriver {
-    /// Flips one bit while a lane is running, and restarts the lane once it reports the damage.
+    fn damage(&self, slot: &LaneSlot, damage: DiskDamage) {
+        if let Some((file, at)) = slot.device.damage_random_file(damage) {
+            let message = format!("{} at byte {at} of its {file}", damage.description());
+            self.store.timeline.record_event(&slot.name, message);
+        }
+    }
+
     pub(super) async fn inject_bit_rot(&mut self, end: Instant) {
         let Some((slot, _)) = self.pick_target() else {
             return;
         };
-        let count_before = quarantined_files(&slot);
-        let Some(place) = slot.device.flip_random_bit(FILE) else {
+        let fault_id = self.record_start(&[&slot], Vec::new());
+        match self.rng.pick_index(8) {
+            0 => self.store.kill_lane(&slot, CrashKind::Killed),
+            1 => self.store.kill_lane(&slot, CrashKind::PowerCut),
+            2 => self.store.close_lane(&slot).await,
+            _ => {}
+        }
+        self.damage(&slot, DiskDamage::Bit);
+        if slot.is_off() {
+            sleep_until(end).await;
+            self.store.start_lane(&slot).await;
+        }
+        self.store.timeline.end_fault(fault_id);
+    }
+
+    pub(super) async fn inject_bad_sector(&mut self) {
+        let Some((slot, _)) = self.pick_target() else {
             return;
         };
-        slot.device.set_corrupted(true);
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let note = |message: String| self.store.timeline.record_event(&slot.name, message);
-        note(format!("a bit flips in byte {place} of its {FILE}"));
-        let deadline = Instant::now() + DETECTION_TIMEOUT;
-        let is_repaired = || quarantined_files(&slot) > count_before;
-        while !is_repaired() && Instant::now() < deadline {
-            if shows_warning(&slot) {
-                self.store.close_lane(&slot).await;
-                self.store.start_lane(&slot).await;
-            }
-            sleep(POLL_INTERVAL).await;
+        slot.device.set_corrupted(true);
+        let is_running = self.rng.chance_permille(500);
+        if is_running {
+            self.damage(&slot, DiskDamage::Sector);
+            self.restart_on_request(&slot, DETECTION_TIMEOUT).await;
         }
-        note(if is_repaired() {
-            format!("has quarantined its {FILE}")
-        } else {
-            format!("found no damage in its {FILE}")
-        });
-        sleep_until(end).await;
+        // Closing reads the write-ahead logs, so no damage stays hidden in them.
+        self.store.close_lane(&slot).await;
+        if !is_running {
+            self.damage(&slot, DiskDamage::Sector);
+        }
+        self.store.start_lane(&slot).await;
+        self.restart_on_request(&slot, REBUILD_TIMEOUT).await;
         slot.device.set_corrupted(false);
         self.store.timeline.end_fault(fault_id);
     }
-}
 
-fn quarantined_files(slot: &LaneSlot) -> usize {
-    let files = slot.device.file_names().into_iter();
-    let prefix = format!("{FILE}.damaged-");
-    files.filter(|name| name.starts_with(&prefix)).count()
-}
-
-fn shows_warning(slot: &Arc<LaneSlot>) -> bool {
-    slot.process().is_some_and(|process| {
-        let view = process.lane.view().borrow().clone();
-        let warnings = &view.status.warnings;
-        warnings
-            .iter()
-            .any(|warning| warning.contains(WARNING_TEXT))
-    })
+    /// Does what the lane's program does, until the lane has not asked for a restart for `quiet`.
+    async fn restart_on_request(&self, slot: &Arc<LaneSlot>, quiet: Duration) {
+        while let Some(process) = slot.process()
+            && let Ok(reason) = timeout(quiet, process.lane.restart_needed()).await
+        {
+            drop(process);
+            self.store.timeline.record_event(&slot.name, reason);
+            self.store.close_lane(slot).await;
+            self.store.start_lane(slot).await;
+        }
+    }
 }

@@ -27,7 +27,7 @@ pub fn write_page(path: &Path, scenario: &Scenario, report: &RunReport) -> anyho
     fs::write(path, page).with_context(|| format!("cannot write {}", path.display()))
 }
 
-fn page(scenario: &Scenario, report: &RunReport) -> String {
+pub(crate) fn page(scenario: &Scenario, report: &RunReport) -> String {
     let [style, data, script] = PLACEHOLDERS;
     PAGE_TEMPLATE
         .replace(style, STYLE)

@@ -5,7 +5,7 @@
 const COLORS = {
   connected: "#bfe3c8", partial: "#ffe08a", offline: "#ffbd80", stopped: "#e0566a", down: "#d4d8e0",
   leader: "#2f6fde", sale: "#1d2330", unreplicated: "#b04a00", fault: "#7a5cc9", cut: "#c0182b",
-  wan: "#7a5cc9", bad: "#c0182b", refusal: "#d6249f", approval: "#00838f", lag: "#8a94a6",
+  wan: "#7a5cc9", bad: "#c0182b", refusal: "#d6249f", approval: "#00838f", lag: "#8a94a6", exception: "#b04a00",
 };
 const MODE_LABELS = {
   connected: "connected (has a quorum)", partial: "partial (no quorum)",
@@ -25,7 +25,8 @@ const FAULTS = {
   "power-cut-torn": "The lane loses power while writing, so its unsynced writes are torn.",
   "disk-errors": "Some operations on the lane's disk fail.",
   "disk-full": "The lane's disk is full.",
-  "bit-rot": "A bit flips in the store's state on the lane's disk.",
+  "bit-rot": "A bit flips in a random file on the lane's disk.",
+  "bad-sector": "A sector of a random file on the lane's disk turns into garbage.",
   "slow-start": "The lane's process is killed, and the next one stalls during startup.",
   "suspend": "The lane's machine sleeps and later wakes up.",
   "slow-link": "The link between two lanes has high latency.",
@@ -59,7 +60,7 @@ const FAULTS = {
 };
 // Faults that degrade a link without cutting it.
 const DEGRADED_LINKS = ["slow-link", "jittery-link", "throttled-link", "lossy-link"];
-const LEFT = 92, RIGHT = 14, AXIS = 26, ROW = 54, BAND = 20;
+const LEFT = 128, RIGHT = 14, AXIS = 26, ROW = 54, BAND = 20;
 
 const marks = DATA.marks;
 const lanes = Object.keys(marks.samples).sort((a, b) => number(a) - number(b));
@@ -98,7 +99,7 @@ for (const fault of banded) {
   fault.band = band;
 }
 const top0 = AXIS + bands.length * BAND + 8;
-const height = top0 + (lanes.length + 1) * ROW + 40;
+const height = top0 + (lanes.length + 3) * ROW + 40;
 
 function hit(left, top, w, h, what) { hits.push({ left, top, w: Math.max(w, 5), h, what }); }
 
@@ -114,12 +115,14 @@ function draw() {
   drawAxis();
   lanes.forEach(drawLane);
   drawHeadOffice();
+  drawCostRows();
   pen.save(); pen.beginPath(); pen.rect(LEFT, 0, width - LEFT - RIGHT, height); pen.clip();
   marks.faults.forEach(drawFault);
   DATA.cost_marks.incidents.forEach(drawIncident);
   drawMoment(marks.opened_ms, "opens");
   if (marks.faults_ended_ms) drawMoment(marks.faults_ended_ms, "faults over");
   DATA.report.violations.forEach(drawViolation);
+  if (DATA.report.cause) drawCause(DATA.report.cause);
   if (picked && picked.at !== undefined) {
     pen.strokeStyle = "#e0a800"; pen.lineWidth = 2;
     line(x(picked.at), AXIS, x(picked.at), height);
@@ -184,13 +187,52 @@ function drawHeadOffice() {
   pen.fillStyle = "#1d2330"; pen.textAlign = "left";
   pen.font = "600 13px system-ui, sans-serif"; pen.fillText("head office", 6, top + 16);
   pen.font = "12px system-ui, sans-serif"; pen.fillStyle = "#667085";
-  pen.fillText("lag ≤ " + Math.ceil(most / 1000) + " s", 6, top + 34);
+  pen.fillText("up to " + (most > 120000 ? Math.ceil(most / 60000) + " min" : Math.ceil(most / 1000) + " s") + " late", 6, top + 34);
   for (const [sold, held] of uploads) {
     if (sold < from || sold > to) continue;
     const tall = Math.max(1, ((held ?? end) - sold) / most * 42);
     pen.fillStyle = held === null ? COLORS.bad : COLORS.lag; pen.fillRect(x(sold) - 1, top + 46 - tall, 2, tall);
     hit(x(sold) - 3, top + 4, 6, 42, { kind: "upload", at: sold, held });
   }
+}
+
+function words(kind) { return kind.replaceAll("-", " "); }
+
+function drawCostRows() {
+  const { incidents, exceptions } = DATA.cost_marks, calls = incidents.filter((it) => it.is_approval).length;
+  drawCostRow(1, "refusals", incidents.length - calls + " refused, " + calls + " approved", incidents.map((incident) => ({
+    kind: "incident", at: incident.at_ms, incident, color: incident.is_approval ? COLORS.approval : COLORS.refusal,
+    text: words(incident.request) + (incident.is_approval ? ": manager" : " refused"),
+  })));
+  drawCostRow(2, "exceptions", exceptions.length + " for a manager", exceptions.map((exception) => ({
+    kind: "exception", at: exception.at_ms, exception, color: COLORS.exception, text: words(exception.kind),
+  })));
+}
+
+// Draws the items on three lines in turn, and labels those that have room.
+function drawCostRow(offset, name, summary, items) {
+  const top = top0 + (lanes.length + offset) * ROW;
+  pen.strokeStyle = "#d9dee7"; line(0, top - 3, width, top - 3);
+  pen.fillStyle = "#1d2330"; pen.textAlign = "left";
+  pen.font = "600 13px system-ui, sans-serif"; pen.fillText(name, 6, top + 16);
+  pen.font = "12px system-ui, sans-serif"; pen.fillStyle = "#667085"; pen.fillText(summary, 6, top + 34, LEFT - 10);
+  items.forEach((item, i) => {
+    if (item.at < from || item.at > to) return;
+    const left = x(item.at), y = top + 9 + i % 3 * 15, w = pen.measureText(item.text).width + 14;
+    const fits = left + w < Math.min(width, items[i + 3] ? x(items[i + 3].at) : width);
+    pen.fillStyle = item.color; pen.beginPath(); pen.arc(left, y, 4, 0, 7); pen.fill();
+    if (fits) pen.fillText(item.text, left + 8, y);
+    hit(left - 5, y - 7, fits ? w : 10, 14, item);
+  });
+}
+
+function drawCause(cause) {
+  const left = x(cause.at_ms), text = "failure inevitable", w = pen.measureText(text).width + 14;
+  const label = Math.min(left, width - RIGHT - w);
+  pen.fillStyle = COLORS.bad + "12"; pen.fillRect(left, AXIS, x(cause.noticed_ms) - left, height - 22 - AXIS);
+  pen.fillStyle = COLORS.sale; pen.fillRect(left - 1, AXIS, 2, height - 22 - AXIS); pen.fillRect(label, height - 40, w, 18);
+  pen.fillStyle = "#fff"; pen.textAlign = "left"; pen.fillText(text, label + 7, height - 31);
+  hit(label, height - 40, w, 18, { kind: "cause", at: cause.at_ms, cause });
 }
 
 function drawIncident(incident) {
@@ -300,8 +342,16 @@ function show(what) {
     for (const resource of shared) linkTo(resource, { kind: "resource", at: s.at_ms, resource });
   } else if (what.kind === "incident") {
     const s = what.incident;
-    title((s.is_approval ? "A manager was called: " : "Refused: ") + s.request);
+    title((s.is_approval ? "A manager was called: " : "Refused: ") + words(s.request));
     list([["when", when(s.at_ms)], ["lane", s.lane], ["reason", s.message]]);
+  } else if (what.kind === "exception") {
+    title("Exception: " + what.text); say(what.exception.message);
+    list([["raised", when(what.at)]]);
+  } else if (what.kind === "cause") {
+    title("The failure was inevitable by " + when(what.at));
+    list(what.cause.context.map((event) => [seconds(event.at_ms), event.source + " " + event.message]));
+    say("The run was repeated, and all new sales and faults were halted at these moments:");
+    list([...what.cause.reruns].sort(([a], [b]) => a - b).map(([ms, fails]) => [seconds(ms), fails ? "still fails" : "passes"]));
   } else if (what.kind === "upload") {
     title("Head office's lag");
     list([["sold", when(what.at)], ["at head office", what.held === null ? "never" : seconds(what.held - what.at) + " later"]]);
@@ -470,6 +520,7 @@ function begin() {
   }
   listen(); draw();
   const [first] = report.violations;
-  if (first) show({ kind: "violation", at: first.at_ms, violation: first });
+  if (report.cause) show({ kind: "cause", at: report.cause.at_ms, cause: report.cause });
+  else if (first) show({ kind: "violation", at: first.at_ms, violation: first });
 }
 begin();

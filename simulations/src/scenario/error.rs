@@ -16,6 +16,8 @@ pub enum ScenarioError {
     },
     #[error("cannot read {file}: {reason}")]
     Unreadable { file: String, reason: String },
+    #[error("cannot simulate this store: {0}")]
+    Store(String),
     #[error("{file}, line {line}: {reason}{hint}")]
     Invalid {
         file: String,

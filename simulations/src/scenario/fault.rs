@@ -51,8 +51,10 @@ pub enum FaultKind {
     DiskErrors,
     /// A lane's disk is temporarily full.
     DiskFull,
-    /// A bit flips in the store's state on a lane's disk.
+    /// A bit flips in a random file on a lane's disk.
     BitRot,
+    /// A sector of a random file on a lane's disk turns into garbage.
+    BadSector,
     /// A lane's process stalls during startup.
     SlowStart,
     /// A lane's machine sleeps and later wakes up. While asleep, it is disconnected and its timers stop.
@@ -150,6 +152,7 @@ impl FaultKind {
             | FaultKind::DiskErrors
             | FaultKind::DiskFull
             | FaultKind::BitRot
+            | FaultKind::BadSector
             | FaultKind::SlowStart
             | FaultKind::Suspend
             | FaultKind::Restart
@@ -305,6 +308,10 @@ pub struct FaultSpec {
     pub duration: SpanRange,
     /// The delay between the end of the fault and its next occurrence. If absent, the fault occurs once.
     pub repeat_after: Option<SpanRange>,
+    /// Whether the fault was added by hand in the live view. Such a fault leaves the run unchanged until it
+    /// starts, which is at the first of the monitor's polls from `at` on.
+    #[serde(default)]
+    pub manual: bool,
     #[serde(default)]
     pub lane: FaultTarget,
     /// The exact links to affect. If empty, they are chosen randomly.
@@ -431,6 +438,9 @@ impl fmt::Display for FaultSpec {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "[[fault]]\nkind = \"{}\"", self.kind.name())?;
         writeln!(f, "at = {}", self.at)?;
+        if self.manual {
+            writeln!(f, "manual = true")?;
+        }
         if !self.groups.is_empty() {
             writeln!(f, "groups = {:?}", self.groups)?;
         }

@@ -125,7 +125,9 @@ impl Scenario {
         let ScenarioSize { lanes, days } = self.size;
         let lanes = lanes.map_or(String::new(), |lanes| format!(" --lanes {lanes}"));
         let days = days.map_or(String::new(), |days| format!(" --days {days}"));
-        format!("{}{lanes}{days}", self.cli_name())
+        let paths = self.store_arguments.iter();
+        let store = String::from_iter(paths.map(|path| format!(" --store {}", path.display())));
+        format!("{}{lanes}{days}{store}", self.cli_name())
     }
 }
 

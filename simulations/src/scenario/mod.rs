@@ -15,16 +15,19 @@ mod hours;
 mod pointless;
 mod risk;
 mod span;
+mod store_files;
 
 use std::fmt;
 use std::num::NonZeroU64;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use lane::LogLimits;
 use serde::Deserialize;
 use toml::Spanned;
 
 use crate::head_office::WanQuality;
+use crate::own_store::OwnStore;
 use crate::random::SimRng;
 pub use amount::Cents;
 pub use customer::{CustomerSpec, ScriptedAction};
@@ -33,7 +36,7 @@ pub use fault::{FaultKind, FaultSpec, FaultTarget, Link};
 pub use hours::{HoursSpec, ScenarioSize};
 pub(crate) use pointless::needs_duration;
 pub use risk::RiskPolicy;
-use span::parse_minute_of_day;
+pub(crate) use span::parse_minute_of_day;
 pub use span::{CountRange, Span, SpanRange, StartTime};
 
 macro_rules! scenario {
@@ -78,6 +81,9 @@ const FILES: &[(&str, &str)] = &[
     scenario!("dead-battery"),
     scenario!("late-join"),
     scenario!("short-logs"),
+    scenario!("sealed-days"),
+    scenario!("sealed-returns"),
+    scenario!("sealed-epochs"),
     scenario!("cloned-disk"),
     scenario!("clone-joins"),
     scenario!("clone-offline"),
@@ -99,6 +105,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("wan-flap-sync"),
     scenario!("bad-disks"),
     scenario!("bit-rot"),
+    scenario!("bad-sectors"),
     scenario!("bad-links"),
     scenario!("big-day"),
     scenario!("machine-sleep"),
@@ -113,6 +120,9 @@ const FILES: &[(&str, &str)] = &[
     scenario!("black-friday"),
     scenario!("mixed"),
     scenario!("normal"),
+    scenario!("playground"),
+    scenario!("tutorial"),
+    scenario!("four-hour-outage"),
     scenario!("twelve-lanes"),
     scenario!("thirty-lanes"),
     scenario!("fifty-lanes"),
@@ -152,7 +162,15 @@ pub struct Scenario {
     /// Whether lanes have printers and signing devices.
     #[serde(default)]
     pub peripherals: bool,
-    /// The risks that offline lanes may take.
+    /// The folders and files of a real store, relative to the scenario file. They are absolute once loaded.
+    #[serde(default)]
+    store: Vec<PathBuf>,
+    /// The paths that the command line added to `store`.
+    #[serde(skip)]
+    store_arguments: Vec<PathBuf>,
+    #[serde(skip)]
+    pub(crate) own_store: Option<Arc<OwnStore>>,
+    /// The risks that offline lanes may take, unless the store has its own settings.
     #[serde(default)]
     pub offline_policy: RiskPolicy,
     /// Whether each seed disables a random half of the faults and workload features.
@@ -166,6 +184,8 @@ pub struct Scenario {
     /// gift cards into cash. They replace the workload.
     #[serde(default)]
     pub shoppers: bool,
+    /// The age in seconds at which entries are sealed, instead of a week.
+    pub seal_after_s: Option<std::num::NonZeroU32>,
     #[serde(default, rename = "customer")]
     pub customers: Vec<Spanned<CustomerSpec>>,
     /// The length of the selling period, during which cashiers work and faults are injected.
@@ -349,6 +369,33 @@ impl Default for WorkloadSpec {
 }
 
 impl Scenario {
+    /// Returns the default timeouts, with shorter days if `seal_after_s` is set.
+    pub fn sealing_timeouts(&self) -> lane::LaneTimeouts {
+        let mut timeouts = lane::LaneTimeouts::default();
+        if let Some(seconds) = self.seal_after_s {
+            let age = std::time::Duration::from_secs(seconds.get().into());
+            timeouts.seal_interval = age.min(timeouts.seal_interval);
+            timeouts.history_day = age / catalog::Settings::default().working_days;
+        }
+        timeouts
+    }
+
+    /// Returns how long a starting lane waits to hear that its disk is an older copy. Scenarios with clones skip
+    /// that check, because they test the fencing and salvage that must work when it gets no answer.
+    pub fn journal_check(&self) -> std::time::Duration {
+        let clones = [
+            FaultKind::ClonedDisk,
+            FaultKind::CloneJoins,
+            FaultKind::CloneOffline,
+            FaultKind::SpareMachine,
+        ];
+        if self.faults.iter().any(|fault| clones.contains(&fault.kind)) {
+            std::time::Duration::ZERO
+        } else {
+            lane::LaneTimeouts::default().journal_check
+        }
+    }
+
     /// Returns the name or path that selects this scenario on the command line.
     pub fn cli_name(&self) -> &str {
         self.file.as_deref().unwrap_or(&self.name)
@@ -358,6 +405,16 @@ impl Scenario {
     pub fn lane_count_range(&self) -> Range {
         let CountRange(low, high) = *self.lanes.get_ref();
         (low, high)
+    }
+
+    /// Returns the delay between the scrubber's steps. A run that damages files needs several whole passes.
+    pub fn scrub_interval(&self) -> std::time::Duration {
+        let damages = |kind| self.faults.iter().any(|fault| fault.kind == kind);
+        if damages(FaultKind::BadSector) {
+            std::time::Duration::from_millis(500)
+        } else {
+            lane::LaneTimeouts::default().scrub_interval
+        }
     }
 
     /// Returns the size limits of a lane's Raft log.
@@ -463,7 +520,7 @@ impl Scenario {
         for fault in scenario
             .faults
             .iter_mut()
-            .filter(|fault| is_off(fault.kind.name()))
+            .filter(|fault| !fault.manual && is_off(fault.kind.name()))
         {
             fault.at = StartTime::After(SpanRange(2 * self.duration.0, 2 * self.duration.0));
         }
@@ -518,23 +575,6 @@ impl Scenario {
                 return Some((customer.span().start, reason));
             }
         }
-        if self.workload.takeovers_permille > 0 && (fewest < 3 || !self.spanned_faults.is_empty()) {
-            return wrong(
-                0,
-                "takeovers require at least three lanes and no other faults",
-            );
-        }
-        let (low, high) = self.network.delay_ms;
-        let (wan_low, wan_high) = self.wan.delay_ms;
-        if low > high || wan_low > wan_high {
-            return wrong(0, "the range of delay_ms ends before it begins");
-        }
-        if !(0.01..=1000.0).contains(&self.workload.rate) || self.workload.scans.0 == 0 {
-            return wrong(
-                0,
-                "rate must be between 0.01 and 1000, and scans must be at least 1",
-            );
-        }
         None
     }
 }
@@ -549,6 +589,7 @@ impl fmt::Display for Scenario {
             (low, high) if low == high => writeln!(f, "lanes = {low}")?,
             (low, high) => writeln!(f, "lanes = [{low}, {high}]")?,
         }
+        self.write_store(f)?;
         if self.long_running {
             writeln!(f, "long_running = true")?;
         }
@@ -566,6 +607,9 @@ impl fmt::Display for Scenario {
         }
         if self.second_store {
             writeln!(f, "second_store = true")?;
+        }
+        if let Some(seconds) = self.seal_after_s {
+            writeln!(f, "seal_after_s = {seconds}")?;
         }
         if self.shoppers {
             writeln!(f, "shoppers = true")?;
@@ -719,41 +763,49 @@ pub fn load_built_in() -> Result<Vec<Scenario>, ScenarioError> {
 /// - `everything`, for every built-in scenario
 /// - the path of a `.toml` file
 pub fn load_by_name(name: &str) -> Result<Vec<Scenario>, ScenarioError> {
-    if name.ends_with(".toml") {
-        return read(Path::new(name)).map(|scenario| vec![scenario]);
-    }
-    let mut scenarios = load_built_in()?;
-    if name == "all" {
-        scenarios.retain(|scenario| !scenario.long_running);
-    }
-    if matches!(name, "all" | "everything") {
-        return Ok(scenarios);
-    }
-    let names: Vec<&str> = scenarios.iter().map(|s| s.name.as_str()).collect();
-    let unknown = ScenarioError::unknown_scenario(name, &names);
-    scenarios.retain(|scenario| scenario.name == name);
-    if scenarios.is_empty() {
-        Err(unknown)
-    } else {
-        Ok(scenarios)
-    }
+    load_for_store(name, &[])
 }
 
-fn read(path: &Path) -> Result<Scenario, ScenarioError> {
+/// Like [`load_by_name`], but applies the folders and files of a real store to each scenario.
+pub fn load_for_store(name: &str, store: &[PathBuf]) -> Result<Vec<Scenario>, ScenarioError> {
+    if name.ends_with(".toml") {
+        return read(Path::new(name), store).map(|scenario| vec![scenario]);
+    }
+    let mut scenarios = Vec::new();
+    for (scenario, (file, text)) in load_built_in()?.iter().zip(FILES) {
+        if name == *file || name == "everything" || (name == "all" && !scenario.long_running) {
+            scenarios.push(parse_for_store(file, text, store)?);
+        }
+    }
+    if scenarios.is_empty() {
+        let names = Vec::from_iter(FILES.iter().map(|(name, _)| *name));
+        return Err(ScenarioError::unknown_scenario(name, &names));
+    }
+    Ok(scenarios)
+}
+
+fn read(path: &Path, store: &[PathBuf]) -> Result<Scenario, ScenarioError> {
     let file = path.display().to_string();
     let text = std::fs::read_to_string(path).map_err(|error| ScenarioError::Unreadable {
         file: file.clone(),
         reason: error.to_string(),
     })?;
-    let mut scenario = parse(&file, &text)?;
+    let mut scenario = parse_for_store(&file, &text, store)?;
     scenario.file = Some(file);
     Ok(scenario)
 }
 
 /// Parses a scenario. `file` is the name used in error messages.
 pub fn parse(file: &str, text: &str) -> Result<Scenario, ScenarioError> {
+    parse_for_store(file, text, &[])
+}
+
+fn parse_for_store(file: &str, text: &str, store: &[PathBuf]) -> Result<Scenario, ScenarioError> {
     let parsed: Result<Scenario, _> = toml::from_str(text);
     let mut scenario = parsed.map_err(|error| ScenarioError::from_toml(file, text, &error))?;
+    scenario
+        .load_store(Path::new(file), store)
+        .map_err(|error| ScenarioError::Store(format!("{error:#}")))?;
     if let Some(reason) = scenario
         .hours
         .and_then(|hours| hours.validation_error(&scenario))

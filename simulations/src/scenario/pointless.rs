@@ -1,12 +1,18 @@
 //! Rejects scenarios that are well-formed but would not do what they say, such as a fault that never starts.
 //! Running them would report success for something that was never tried.
 
-use super::{FaultKind, FaultSpec, Scenario, Span};
+use super::{FaultKind, FaultSpec, Range, Scenario, Span};
 
 /// The shortest allowed delay between the occurrences of a fault, in virtual milliseconds.
 const REPEAT_MS_MIN: u64 = 10;
 /// The largest allowed clock drift, in parts per million.
 const DRIFT_PPM_MAX: u64 = 500_000;
+/// The longest allowed latency, and delay between a customer's lanes, in milliseconds.
+const DELAY_MS_MAX: u64 = 600_000;
+const DELAY_HINT: &str = "delay_ms must be a range from low to high within 600000, such as [1, 4]";
+/// The largest allowed initial offset of a clock, in milliseconds.
+const OFFSET_MS_MAX: u64 = 7 * 86_400_000;
+const SCANS_MAX: u64 = 500;
 
 /// Returns the byte offset in `text` of the first such error, and a description of it.
 pub fn find_error(scenario: &Scenario, text: &str) -> Option<(usize, String)> {
@@ -23,7 +29,18 @@ pub fn find_error(scenario: &Scenario, text: &str) -> Option<(usize, String)> {
         let reason = format!("{key} is a number per thousand, so it cannot be {value}");
         Some((line_offset(text, &key, &value.to_string()), reason))
     };
-    in_setting().or_else(in_fault).or_else(in_permille)
+    let in_section = || {
+        let (section, key, reason) = section_error(scenario)?;
+        let start = text.find(section).unwrap_or(0);
+        Some((
+            start + line_offset(&text[start..], key, ""),
+            reason.to_owned(),
+        ))
+    };
+    in_setting()
+        .or_else(in_section)
+        .or_else(in_fault)
+        .or_else(in_permille)
 }
 
 /// Returns the offset of the first line that sets `key` to something that starts with `value`, or 0.
@@ -93,6 +110,71 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
     errors.find_map(|(is_so, key, reason)| is_so.then_some((key, reason)))
 }
 
+fn is_bad_delay((low, high): Range) -> bool {
+    low > high || high > DELAY_MS_MAX
+}
+
+/// Returns the section and key of an invalid setting, and the reason.
+fn section_error(scenario: &Scenario) -> Option<(&'static str, &'static str, &'static str)> {
+    let workload = &scenario.workload;
+    let is_calm = scenario.lane_count_range().0 >= 3 && scenario.spanned_faults.is_empty();
+    let mut customers = scenario.customers.iter().map(toml::Spanned::get_ref);
+    let errors = [
+        (
+            is_bad_delay(scenario.network.delay_ms),
+            ("[network]", "delay_ms", DELAY_HINT),
+        ),
+        (
+            is_bad_delay(scenario.wan.delay_ms),
+            ("[wan]", "delay_ms", DELAY_HINT),
+        ),
+        (
+            !(0.01..=1000.0).contains(&workload.rate),
+            (
+                "[workload]",
+                "rate",
+                "rate must be between 0.01 and 1000; 1 is a normal day",
+            ),
+        ),
+        (
+            workload.scans.0 == 0 || workload.scans.1 > SCANS_MAX,
+            ("[workload]", "scans", "a cart must have 1 to 500 scans"),
+        ),
+        (
+            workload.takeovers_permille > 0 && !is_calm,
+            (
+                "[workload]",
+                "takeovers_permille",
+                "takeovers require at least three lanes and no other faults",
+            ),
+        ),
+        (
+            scenario.clocks.offset_ms_max > OFFSET_MS_MAX,
+            (
+                "[clocks]",
+                "offset_ms_max",
+                "offset_ms_max must be at most a week; use a clock-jump for more",
+            ),
+        ),
+        (
+            scenario
+                .hours
+                .is_some_and(|hours| hours.interval.1 > DELAY_MS_MAX),
+            ("[hours]", "interval", "interval must be at most 10min"),
+        ),
+        (
+            customers.any(|customer| is_bad_delay(customer.interval_ms)),
+            (
+                "[[customer]]",
+                "interval_ms",
+                "every customer's interval_ms must be at most 600000",
+            ),
+        ),
+    ];
+    let mut errors = errors.into_iter();
+    errors.find_map(|(is_so, error)| is_so.then_some(error))
+}
+
 fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
     let kind = fault.kind;
     let scaled = match scenario.time_scale() {
@@ -124,6 +206,16 @@ fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
     }
     if (fault.ppm).is_some_and(|ppm| ppm.unsigned_abs() > DRIFT_PPM_MAX) {
         return Some(format!("ppm must be within {DRIFT_PPM_MAX} of zero"));
+    }
+    if fault.delay_ms.is_some_and(is_bad_delay) {
+        return Some(DELAY_HINT.to_owned());
+    }
+    if fault.manual
+        && (kind.adds_lane() || fault.repeat_after.is_some() || scenario.hours.is_some())
+    {
+        return Some(
+            "a manual fault cannot repeat, add a lane, or be combined with [hours]".to_owned(),
+        );
     }
     link_error(fault, scenario)
 }
@@ -232,6 +324,23 @@ mod tests {
     fn an_impossible_setting_is_rejected() {
         let workload = |permille| format!("[workload]\ncredit_permille = {permille}");
         check("lanes = 3", &workload(1000), "ok");
+        for (section, expected) in [
+            ("[workload]\nrate = 0", "line 8: rate must be"),
+            ("[workload]\nrate = nan", "line 8: rate must be"),
+            ("[workload]\nscans = 9_000_000_000", "line 8: a cart must"),
+            (
+                "[clocks]\noffset_ms_max = 9_000_000_000",
+                "line 8: offset_ms_max",
+            ),
+            ("[hours]\ninterval = '99h'", "line 8: interval"),
+            ("[network]\ndelay_ms = [1, 9_000_000]", "line 8: delay_ms"),
+            (
+                "[network]\ndelay_ms = [1, 2]\n[wan]\ndelay_ms = [2, 1]",
+                "line 10: delay_ms",
+            ),
+        ] {
+            check("lanes = 3", section, expected);
+        }
         check("lanes = 3", &workload(5000), "line 8: credit_permille");
         check(
             "lanes = 3",

@@ -1,0 +1,213 @@
+//! Finds the moment at which a failure became inevitable.
+//!
+//! A check often fires long after the damage was done. The search replays the run up to some moment and halts
+//! the store there: no new fault starts, and cashiers only finish the payments that they have begun. The store
+//! then settles and is checked as usual. If it fails even so, the failure was already inevitable. Bisection
+//! finds two consecutive polls of the monitor such that halting passes at the first and fails at the second.
+//!
+//! The search knows nothing about injected bugs, so [`measure`] can use them to test it.
+
+use std::fmt;
+use std::ops::ControlFlow;
+
+use anyhow::{Context as _, ensure};
+use serde::Serialize;
+
+use crate::checks::Check;
+use crate::mutants::Mutant;
+use crate::scenario::Scenario;
+use crate::simulation::{Options, POLL_INTERVAL, RunReport, simulate, simulate_observed};
+use crate::store::Store;
+use crate::timeline::{TimelineEvent, Violation};
+
+const POLL_MS: u64 = POLL_INTERVAL.as_millis() as u64;
+/// How far before and after the moment events are listed, in milliseconds.
+const CONTEXT_MS: u64 = 1_000;
+
+/// The moment at which a failure became inevitable. Times are virtual milliseconds since the run began.
+#[derive(Clone, Debug, Serialize)]
+pub struct FailureCause {
+    pub at_ms: u64,
+    /// When a check first noticed the failure.
+    pub noticed_ms: u64,
+    /// The moment at which each rerun was halted, and whether it still failed.
+    pub reruns: Vec<(u64, bool)>,
+    /// The faults in progress at the moment, and the events and sales around it.
+    pub context: Vec<TimelineEvent>,
+}
+
+impl fmt::Display for FailureCause {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let [at, noticed] = [self.at_ms, self.noticed_ms].map(|ms| ms as f64 / 1000.0);
+        write!(
+            f,
+            "the failure was inevitable by {at:.2} s, and a check noticed it at {noticed:.2} s"
+        )?;
+        (self.context.iter()).try_for_each(|event| write!(f, "\n{event}"))
+    }
+}
+
+/// Finds the cause of the failure in `report`, which is a run of `scenario`. `progress` receives the result of
+/// each rerun, and can end the search by returning an error.
+pub fn find(
+    scenario: &Scenario,
+    report: &RunReport,
+    progress: &mut dyn FnMut(u64, bool) -> anyhow::Result<()>,
+) -> anyhow::Result<FailureCause> {
+    ensure!(
+        !scenario.second_store && !scenario.shoppers,
+        "a scenario with shoppers or a second store cannot be halted; use `shrink` instead"
+    );
+    let first = report.violations.iter().find(|it| !is_omission(it));
+    let first = first.context("nothing went wrong at any particular moment of this run")?;
+    let mut reruns = Vec::new();
+    let at_ms = bisect(first.at_ms, |at_ms| {
+        let fails = fails_after(scenario, report, at_ms, |store| store.steering.halt())?;
+        reruns.push((at_ms, fails));
+        progress(at_ms, fails).map(|()| fails)
+    })?;
+    Ok(FailureCause {
+        at_ms,
+        noticed_ms: first.at_ms,
+        reruns,
+        context: events_around(report, at_ms),
+    })
+}
+
+/// Returns whether a violation says that too little happened, as it would in any run that is halted.
+fn is_omission(violation: &Violation) -> bool {
+    let phrases = ["were expected", "is not sold out", "had nothing to judge"];
+    violation.check == Check::Exercised
+        || (violation.check == Check::Expected
+            && phrases.iter().any(|it| violation.message.contains(it)))
+}
+
+/// Returns a moment at which `fails` starts to hold, given that it holds at `end_ms`.
+fn bisect(end_ms: u64, mut fails: impl FnMut(u64) -> anyhow::Result<bool>) -> anyhow::Result<u64> {
+    let (mut passing, mut failing) = (0, end_ms.div_ceil(POLL_MS));
+    while failing - passing > 1 {
+        let middle = passing.midpoint(failing);
+        if fails(middle * POLL_MS)? {
+            failing = middle;
+        } else {
+            passing = middle;
+        }
+    }
+    Ok(end_ms.min(failing * POLL_MS))
+}
+
+/// Replays a run, calls `intervene` at `at_ms`, and returns whether one of the same checks fails.
+fn fails_after(
+    scenario: &Scenario,
+    original: &RunReport,
+    at_ms: u64,
+    intervene: fn(&Store),
+) -> anyhow::Result<bool> {
+    let failed = original.violations.iter().filter(|it| !is_omission(it));
+    let checks = Vec::from_iter(failed.map(|it| it.check));
+    let is_same = move |it: &Violation| checks.contains(&it.check) && !is_omission(it);
+    let (is_decisive, mut intervene) = (is_same.clone(), Some(intervene));
+    let observer = Box::new(move |store: &Store| {
+        if let Some(intervene) = intervene.take_if(|_| store.timeline.elapsed_ms() >= at_ms) {
+            intervene(store);
+        }
+        if store.timeline.violations().iter().any(&is_decisive) {
+            return ControlFlow::Break(());
+        }
+        ControlFlow::Continue(())
+    });
+    let report = simulate_observed(scenario, original.seed, Options::default(), observer)?;
+    Ok(report.is_none_or(|report| report.violations.iter().any(is_same)))
+}
+
+fn events_around(report: &RunReport, at_ms: u64) -> Vec<TimelineEvent> {
+    let sales = report.marks.sales.iter().map(|sale| sale.to_event());
+    let all = report.timeline.iter().cloned().chain(sales);
+    let mut events = Vec::from_iter(all.filter(|it| it.at_ms.abs_diff(at_ms) <= CONTEXT_MS));
+    for fault in &report.marks.faults {
+        if (fault.from_ms..=fault.to_ms.unwrap_or(u64::MAX)).contains(&at_ms) {
+            events.push(TimelineEvent {
+                at_ms: fault.from_ms,
+                source: "fault".to_owned(),
+                message: format!("{} begins, and is still in progress", fault.kind),
+            });
+        }
+    }
+    events.push(TimelineEvent {
+        at_ms,
+        source: "=======>".to_owned(),
+        message: "the failure is now inevitable".to_owned(),
+    });
+    events.sort_by_key(|event| event.at_ms);
+    events
+}
+
+/// The marked moment and the true cause for one injected bug, in virtual milliseconds.
+#[derive(Clone, Debug, Serialize)]
+pub struct CauseMeasurement {
+    pub mutant: &'static str,
+    pub seed: u64,
+    /// The moment from which removing the bug no longer saves the run.
+    pub cause_ms: u64,
+    pub marked_ms: u64,
+    pub noticed_ms: u64,
+}
+
+impl CauseMeasurement {
+    pub fn is_within_a_second(&self) -> bool {
+        self.marked_ms.abs_diff(self.cause_ms) <= 1_000
+    }
+}
+
+/// Injects a bug, takes the first failing seed, and compares the result of [`find`] with the moment at which
+/// the bug did its damage. That moment comes from a separate search, which removes the bug partway through the
+/// run and lets the store go on selling.
+pub fn measure(mutant: &Mutant, first_seed: u64) -> anyhow::Result<CauseMeasurement> {
+    let scenario = mutant.scenario()?;
+    mutant.inject_into_every_run()?;
+    for seed in (first_seed..).take(mutant.seeds_max as usize) {
+        let report = simulate(&scenario, seed, Options::default())?;
+        if report.ok {
+            continue;
+        }
+        let found = find(&scenario, &report, &mut |_, _| Ok(()))?;
+        let cause_ms = bisect(found.noticed_ms, |at_ms| {
+            fails_after(&scenario, &report, at_ms, |_| {
+                failpoints::inject("");
+            })
+        })?;
+        return Ok(CauseMeasurement {
+            mutant: mutant.name,
+            seed,
+            cause_ms,
+            marked_ms: found.at_ms,
+            noticed_ms: found.noticed_ms,
+        });
+    }
+    anyhow::bail!("no check caught {}", mutant.name)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn halting_a_healthy_store_violates_nothing() {
+        for name in ["calm", "doorbusters", "all-tenders", "takeover"] {
+            let mut scenario = crate::scenario::load_by_name(name).unwrap().remove(0);
+            scenario.set_lane_count_range((3, 3));
+            let observer = Box::new(|store: &Store| {
+                if store.timeline.elapsed_ms() >= 15_000 {
+                    store.steering.halt();
+                }
+                ControlFlow::Continue(())
+            });
+            let report = simulate_observed(&scenario, 1, Options::default(), observer);
+            let violations = report.unwrap().unwrap().violations;
+            assert!(
+                violations.iter().all(is_omission),
+                "{name}: {violations:#?}"
+            );
+        }
+    }
+}

@@ -1,0 +1,301 @@
+//! The commands for examining one scenario: `serve`, `explain` and `compare`. `causes` measures `explain`.
+
+use std::collections::BTreeSet;
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use clap::{Args, Subcommand};
+use serde_json::json;
+use simulations::mutants::QUICK_MUTANTS;
+use simulations::scenario::{self, Cents, Scenario, ScenarioSize};
+use simulations::{Options, SweepRow, cause, live, picture, simulate};
+
+use crate::mutant_runner::find_mutant;
+
+/// Options that vary a scenario.
+#[derive(Args, Clone)]
+pub struct ScenarioVariation {
+    #[command(flatten)]
+    size: ScenarioSize,
+    /// Use your own store: a folder with its settings, catalog, promotions and opening hours, or one such file.
+    /// May be repeated, and later ones override earlier ones.
+    #[arg(long, value_name = "PATH")]
+    store: Vec<PathBuf>,
+    /// Inject the named bug (see `mutants`). Requires a build with `--features failpoints`.
+    #[arg(long, value_name = "BUG")]
+    pub inject: Option<String>,
+}
+
+impl ScenarioVariation {
+    pub fn load_all(&self, name: &str) -> anyhow::Result<Vec<Scenario>> {
+        if let Some(bug) = &self.inject {
+            find_mutant(bug)?.inject_into_every_run()?;
+        }
+        let scenarios = scenario::load_for_store(name, &self.store)?;
+        for note in BTreeSet::from_iter(scenarios.iter().flat_map(Scenario::store_notes)) {
+            eprintln!("note: {note}");
+        }
+        Ok(scenarios
+            .into_iter()
+            .map(|one| one.resized(self.size))
+            .collect())
+    }
+
+    /// Loads exactly one scenario. `all` is valid only for sweeps.
+    pub fn load(&self, name: &str) -> anyhow::Result<Scenario> {
+        let mut scenarios = self.load_all(name)?;
+        ensure!(
+            scenarios.len() == 1,
+            "specify one scenario, or use `sweep` to run them all"
+        );
+        Ok(scenarios.remove(0))
+    }
+}
+
+#[derive(Subcommand)]
+pub enum ExploreCommand {
+    /// Watch a simulation in the browser. Pause, step, rewind, cut cables, and kill or freeze lanes.
+    Serve {
+        #[arg(long, default_value = "playground")]
+        scenario: String,
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+        #[command(flatten)]
+        variation: ScenarioVariation,
+        /// The port on 127.0.0.1. Use 0 for any free port.
+        #[arg(long, default_value_t = 7878)]
+        port: u16,
+    },
+    /// Find the moment at which a failure became inevitable, by rerunning and halting at earlier moments.
+    Explain {
+        #[arg(long)]
+        scenario: String,
+        #[arg(long)]
+        seed: u64,
+        #[command(flatten)]
+        variation: ScenarioVariation,
+        /// Write the timeline, with the moment marked, to this file as a self-contained HTML page.
+        #[arg(long)]
+        timeline: Option<PathBuf>,
+    },
+    /// Measure `explain` against injected bugs. Fails unless it is within one second of the cause for 9 in 10.
+    /// Requires a build with `--features failpoints`.
+    Causes {
+        /// Measure this bug instead of those of `mutants --quick`. May be repeated.
+        #[arg(long)]
+        only: Vec<String>,
+        /// The first seed.
+        #[arg(long, default_value_t = 1)]
+        seed: u64,
+    },
+    /// Run a scenario with two configurations of a store, and show the costs side by side.
+    Compare {
+        #[arg(long)]
+        scenario: String,
+        /// Two folders or files as for --store. Each is applied on top of any --store.
+        #[arg(required = true, num_args = 2, value_names = ["FIRST", "SECOND"], action = clap::ArgAction::Set)]
+        configurations: Vec<PathBuf>,
+        /// The number of runs of each configuration. Both get the same seeds.
+        #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u64).range(1..))]
+        seeds: u64,
+        #[command(flatten)]
+        variation: ScenarioVariation,
+    },
+}
+
+impl ExploreCommand {
+    /// Runs the command and returns whether it passed.
+    pub fn run(self, json: bool) -> anyhow::Result<bool> {
+        match self {
+            ExploreCommand::Serve {
+                scenario,
+                seed,
+                variation,
+                port,
+            } => {
+                live::serve(variation.load(&scenario)?, seed, port, |url| {
+                    if json {
+                        println!("{}", json!({ "url": url }));
+                    } else {
+                        println!("Open {url} in a browser. Press Ctrl+C to stop.");
+                    }
+                })?;
+                Ok(true)
+            }
+            ExploreCommand::Explain {
+                scenario,
+                seed,
+                variation,
+                timeline,
+            } => explain(&variation.load(&scenario)?, seed, timeline, json),
+            ExploreCommand::Causes { only, seed } => measure_causes(&only, seed, json),
+            ExploreCommand::Compare {
+                scenario,
+                configurations,
+                seeds,
+                variation,
+            } => {
+                let mut sides = Vec::new();
+                for path in configurations {
+                    let mut variation = variation.clone();
+                    variation.store.push(path.clone());
+                    sides.push((path.display().to_string(), variation.load(&scenario)?));
+                }
+                compare(&sides, seeds, json)
+            }
+        }
+    }
+}
+
+fn seconds(ms: u64) -> String {
+    format!("{:.2} s", ms as f64 / 1000.0)
+}
+
+fn explain(
+    scenario: &Scenario,
+    seed: u64,
+    timeline: Option<PathBuf>,
+    json: bool,
+) -> anyhow::Result<bool> {
+    let mut report = simulate(scenario, seed, Options::default())?;
+    let name = scenario.cli_name();
+    ensure!(
+        !report.ok,
+        "{name} does not fail with seed {seed}, so there is nothing to explain"
+    );
+    eprintln!("VIOLATION  {}", report.violations[0]);
+    let found = cause::find(scenario, &report, &mut |at_ms, fails| {
+        let outcome = if fails { "still fails" } else { "passes" };
+        eprintln!("  halted at {}: {outcome}", seconds(at_ms));
+        Ok(())
+    })?;
+    report.cause = Some(found.clone());
+    if json {
+        println!("{}", json!(report));
+    } else {
+        println!("{found}");
+    }
+    if let Some(path) = timeline {
+        picture::write_page(&path, scenario, &report)?;
+        eprintln!("wrote the timeline to {}", path.display());
+    }
+    Ok(true)
+}
+
+fn measure_causes(only: &[String], seed: u64, json: bool) -> anyhow::Result<bool> {
+    let quick = QUICK_MUTANTS.into_iter().filter(|_| only.is_empty());
+    let names = only.iter().map(String::as_str).chain(quick);
+    let mut mutants = names.map(find_mutant).collect::<anyhow::Result<Vec<_>>>()?;
+    mutants.retain(|mutant| mutant.has_scenario());
+    ensure!(
+        !mutants.is_empty(),
+        "only `histories` exposes this bug, and a history has no clock"
+    );
+    let print = |name: &str, [cause, marked, noticed]: [String; 3], verdict: &str| {
+        let line = format!("{name:<36} {cause:>10} {marked:>10} {noticed:>10}{verdict}");
+        if json {
+            eprintln!("{line}")
+        } else {
+            println!("{line}")
+        }
+    };
+    print(
+        "injected bug",
+        ["cause", "marked", "noticed"].map(str::to_owned),
+        "",
+    );
+    let mut rows = Vec::new();
+    for mutant in mutants {
+        let row = cause::measure(mutant, seed)?;
+        let verdict = if row.is_within_a_second() {
+            ""
+        } else {
+            "  MISSED"
+        };
+        print(
+            row.mutant,
+            [row.cause_ms, row.marked_ms, row.noticed_ms].map(seconds),
+            verdict,
+        );
+        rows.push(row);
+    }
+    let hits = rows.iter().filter(|row| row.is_within_a_second()).count();
+    let ok = 10 * hits >= 9 * rows.len();
+    if json {
+        println!("{}", json!({ "ok": ok, "mutants": rows }));
+    } else {
+        println!(
+            "{hits} of {} marked moments are within one second of the cause",
+            rows.len()
+        );
+    }
+    Ok(ok)
+}
+
+fn compare(sides: &[(String, Scenario)], seeds: u64, json: bool) -> anyhow::Result<bool> {
+    let mut totals = Vec::new();
+    for (name, scenario) in sides {
+        let mut total = SweepRow::new_total();
+        total.scenario.clone_from(name);
+        for seed in 1..=seeds {
+            eprintln!("  {name}: run {seed} of {seeds}");
+            let report = simulate(scenario, seed, Options::default())?;
+            if let Some(violation) = report.violations.first() {
+                eprintln!("  VIOLATION  {violation}\n  replay: {}", report.replay);
+            }
+            total.add_report(&report);
+        }
+        totals.push(total);
+    }
+    let ok = totals.iter().all(|total| total.failures == 0);
+    if json {
+        println!("{}", json!({ "ok": ok, "configurations": totals }));
+    } else {
+        print_comparison(&totals, seeds);
+    }
+    Ok(ok)
+}
+
+fn print_comparison(sides: &[SweepRow], seeds: u64) {
+    let row = |label: &str, cell: &dyn Fn(&SweepRow) -> String| {
+        let cells = sides
+            .iter()
+            .map(|side| format!("  {:>1$}", cell(side), side.scenario.len().max(12)));
+        println!("{label:<32}{}", String::from_iter(cells));
+    };
+    let count = |label: &str, count: &dyn Fn(&SweepRow) -> u64| {
+        row(label, &|side| {
+            format!("{:.1}", count(side) as f64 / seeds as f64)
+        });
+    };
+    let amount = |label: &str, minor: &dyn Fn(&SweepRow) -> i64| {
+        row(label, &|side| Cents(minor(side) / seeds as i64).to_string());
+    };
+    row("average per run", &|side| side.scenario.clone());
+    count("sales", &|side| side.sales);
+    count("requests that need the store", &|side| side.cost.requests);
+    count("refusals", &|side| side.cost.refusal_count());
+    for kind in BTreeSet::from_iter(sides.iter().flat_map(|side| side.cost.refusals.keys())) {
+        count(&format!("  {kind}"), &|side| {
+            side.cost.refusals.get(kind).copied().unwrap_or(0)
+        });
+    }
+    count("manager approvals", &|side| side.cost.approvals);
+    amount("money put at risk", &|side| side.cost.risked_minor);
+    amount("money lost to those risks", &|side| {
+        side.cost.risk_losses_minor
+    });
+    count("exceptions", &|side| side.cost.exception_count());
+    for kind in BTreeSet::from_iter(sides.iter().flat_map(|side| side.cost.exceptions.keys())) {
+        count(&format!("  {kind}"), &|side| {
+            side.cost.exceptions.get(kind).copied().unwrap_or(0)
+        });
+    }
+    println!();
+    row("longest head office lag", &|side| {
+        seconds(side.cost.hq_lag.max_ms)
+    });
+    row("runs that failed a check", &|side| {
+        format!("{} of {seeds}", side.failures)
+    });
+}

@@ -1,0 +1,44 @@
+//! Runs the simulator's command line in a temporary folder.
+
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+/// How long the browser waits for a condition.
+pub const TIMEOUT: Duration = Duration::from_secs(120);
+
+pub struct Workspace(TempDir);
+
+impl Workspace {
+    /// Creates the scenario `mine.toml`, with settings at its top, and expectations and sections at its bottom.
+    pub fn new(top: &str, bottom: &str) -> Workspace {
+        let workspace = Workspace(tempfile::tempdir().unwrap());
+        let expect = "[expect]\nsettles_within = '60s'";
+        let text = format!("name = 'mine'\ndescription = 'A test.'\n{top}\n{expect}\n{bottom}");
+        workspace.write("mine.toml", &text);
+        workspace
+    }
+
+    pub fn write(&self, name: &str, text: &str) {
+        std::fs::write(self.0.path().join(name), text).unwrap();
+    }
+
+    pub fn command(&self, arguments: &str) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_simulations"));
+        command
+            .current_dir(&self.0)
+            .arg("--json")
+            .args(arguments.split(' '));
+        command
+    }
+
+    /// Runs a command that must succeed, and returns its result.
+    #[track_caller]
+    pub fn run(&self, arguments: &str) -> Value {
+        let output = self.command(arguments).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+        serde_json::from_slice(&output.stdout).unwrap()
+    }
+}
