@@ -5,8 +5,11 @@
 //! This executable links the whole `lanemesh` program and runs it when [`RUN_AS_LANEMESH`] is set. The lanes
 //! that a benchmark starts therefore need no separate build, and always match its sources and profile.
 
+mod commits;
+mod etcd;
 mod failover;
 mod head_office;
+mod history;
 mod import;
 mod office;
 mod pending;
@@ -46,6 +49,8 @@ struct Cli {
 enum BenchCommand {
     /// Measure the time from killing the leader to the next commit.
     Failover(BenchFailoverArgs),
+    /// Measure a store with five years of history against one with a month, and restore it from a backup.
+    History(history::BenchHistoryArgs),
     /// Measure head office: backlogs, live stores and storage, on SQLite or PostgreSQL.
     Hq(head_office::BenchHqArgs),
     /// Measure importing a large catalog into three lanes while they keep selling.
@@ -77,6 +82,7 @@ fn main() -> ExitCode {
 fn run(command: BenchCommand) -> anyhow::Result<Report> {
     match command {
         BenchCommand::Failover(args) => node::runtime()?.block_on(failover::run(&args)),
+        BenchCommand::History(args) => node::runtime()?.block_on(history::run(&args)),
         BenchCommand::Hq(args) => node::runtime()?.block_on(head_office::run(&args)),
         BenchCommand::Office(args) => node::runtime()?.block_on(office::run(&args)),
         BenchCommand::Promotions(args) => promotions::run(&args),

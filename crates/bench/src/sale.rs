@@ -136,7 +136,7 @@ impl Reference for InMemoryCatalog {
         Some(Employee {
             id: id.clone(),
             name: "Ada".to_owned(),
-            role: Role::Supervisor,
+            role: Role::Manager,
             pin_hash: String::new(),
             left: false,
         })
@@ -157,8 +157,9 @@ pub(super) struct BenchRegister<'a> {
     inventory: &'a InMemoryCatalog,
     book: &'a CompiledBook,
     register: Register,
-    now: LocalTime,
+    pub now: LocalTime,
     store: StoreId,
+    lane_number: u8,
 }
 
 impl<'a> BenchRegister<'a> {
@@ -175,6 +176,7 @@ impl<'a> BenchRegister<'a> {
                 offset_minutes: PRICING_TIME.offset_minutes,
             },
             store: StoreId([9; 16]),
+            lane_number: 1,
         };
         register.submit(&Command::Session(SessionCommand::SignIn {
             employee: EmployeeId::from(CASHIER),
@@ -185,6 +187,17 @@ impl<'a> BenchRegister<'a> {
 
     pub fn in_store(self, store: StoreId) -> BenchRegister<'a> {
         BenchRegister { store, ..self }
+    }
+
+    pub fn at_lane(self, lane_number: u8) -> BenchRegister<'a> {
+        BenchRegister {
+            lane_number,
+            ..self
+        }
+    }
+
+    pub fn lane(&self) -> LaneId {
+        LaneId([self.lane_number; 16])
     }
 
     /// Sells a basket for cash, and returns the events.
@@ -215,8 +228,8 @@ impl<'a> BenchRegister<'a> {
             in_training: false,
             now: self.now,
             store: self.store,
-            lane: LaneId([1; 16]),
-            lane_number: 1,
+            lane: self.lane(),
+            lane_number: self.lane_number.into(),
             lane_name: "Lane 1",
             queries: &NoOtherLanes,
             lookups: None,

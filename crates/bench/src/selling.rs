@@ -28,7 +28,7 @@ const SCAN_EVERY: Duration = Duration::from_millis(20);
 const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// The transport over which commands reach the lane.
-enum Transport {
+pub(super) enum Transport {
     /// Direct calls to a lane in this process.
     InProcess(Lane),
     Http(LaneClient),
@@ -58,14 +58,13 @@ impl Transport {
     }
 }
 
-/// Measures scans and receipts on a lane that runs in this process. Also returns the median latency of a raw
-/// disk append.
+/// Measures scans and receipts on a lane that runs in this process.
 pub(super) async fn measure_in_process(
     dir: &Path,
     lane: &mut LaneProcess,
     items: &[String],
     scans: u32,
-) -> anyhow::Result<(Vec<Measurement>, f64)> {
+) -> anyhow::Result<Vec<Measurement>> {
     lane.process.kill();
     let inside = start_lane(&lane.dir, &LaneOptions::default()).await?;
     let mut view = inside.lane.view();
@@ -82,7 +81,7 @@ pub(super) async fn measure_in_process(
         let raw_p50 = measurements[0].p50;
         measurements
             .push(measure_receipts(&transport, "in process", items, scans / 10, raw_p50).await?);
-        anyhow::Ok((measurements, raw_p50))
+        anyhow::Ok(measurements)
     };
     let measured = measured.await;
     // Drop the lane handle, because it keeps the data directory locked.
@@ -93,23 +92,17 @@ pub(super) async fn measure_in_process(
     measured
 }
 
-/// Measures scans and receipts over HTTP. Scans are measured both back to back and at a fixed pace. Receipts
-/// are measured on two different lanes.
+/// Measures scans over HTTP, both back to back and at a fixed pace.
 pub(super) async fn measure_over_http(
     dir: &Path,
     lanes: &[LaneProcess],
     items: &[String],
     scans: u32,
-    raw_p50: f64,
 ) -> anyhow::Result<Vec<Measurement>> {
     let mut measurements = Vec::new();
     let transport = Transport::Http(lanes[0].client.clone());
     for (pace, setup) in [(Duration::ZERO, "HTTP"), (SCAN_EVERY, "HTTP, every 20 ms")] {
         measurements.extend(measure_scans(dir, &transport, setup, items, scans, pace).await?);
-    }
-    for (lane, setup) in [(0, "HTTP"), (1, "HTTP, another lane")] {
-        let transport = Transport::Http(lanes[lane].client.clone());
-        measurements.push(measure_receipts(&transport, setup, items, scans / 10, raw_p50).await?);
     }
     Ok(measurements)
 }
@@ -143,7 +136,10 @@ async fn measure_receipts(
 ) -> anyhow::Result<Measurement> {
     let label = format!("receipt → committed by quorum, {setup}");
     print_stage(&label);
-    let times = receipt_times(transport, items, count).await?;
+    let mut times = Vec::new();
+    for n in 0..count {
+        times.push(time_receipt(transport, items, n..n + 1).await?);
+    }
     Ok(Measurement::from_durations(label, &times, Some(raw_p50)))
 }
 
@@ -191,23 +187,20 @@ async fn scan_times(
 
 /// Measures how long a receipt takes to be committed. The clock starts when the lane responds to the tender,
 /// at which point the receipt is durable locally.
-async fn receipt_times(
+pub(super) async fn time_receipt(
     transport: &Transport,
     items: &[String],
-    count: u32,
-) -> anyhow::Result<Vec<Duration>> {
-    let mut times = Vec::new();
-    for n in 0..count {
+    scans: std::ops::Range<u32>,
+) -> anyhow::Result<Duration> {
+    for n in scans {
         transport.execute(scan_command(items, n)).await?;
-        let paid = transport
-            .execute(Command::Tender(TenderCommand::TenderCash {
-                amount: None,
-                expect: None,
-            }))
-            .await?;
-        let started = Instant::now();
-        transport.wait_committed(paid.seq).await?;
-        times.push(started.elapsed());
     }
-    Ok(times)
+    let cash = TenderCommand::TenderCash {
+        amount: None,
+        expect: None,
+    };
+    let paid = transport.execute(Command::Tender(cash)).await?;
+    let started = Instant::now();
+    transport.wait_committed(paid.seq).await?;
+    Ok(started.elapsed())
 }

@@ -19,11 +19,12 @@ use node::{JoinArgs, NetworkOptions, Report, create_store, join_store, wait_unti
 use serde_json::json;
 use tokio::task::JoinSet;
 
+use super::commits::{compare_with_etcd, soak};
 use super::pending::{LIMITED_PROMOTION, measure_with_pending};
 use super::selling::{measure_in_process, measure_over_http};
 use crate::RUN_AS_LANEMESH;
 
-const LANES: usize = 3;
+pub(super) const LANES: usize = 3;
 /// The numbers of concurrent facts at which throughput is measured.
 const IN_FLIGHT: [usize; 3] = [1, 16, 128];
 /// The number of lines after which the benchmark starts a new cart.
@@ -57,6 +58,9 @@ pub struct BenchStoreArgs {
     /// The duration of each throughput measurement, in milliseconds.
     #[arg(long, default_value_t = 5_000)]
     pub throughput_ms: u64,
+    /// How long all lanes sell while elections are counted, in seconds.
+    #[arg(long, default_value_t = 10)]
+    pub soak_s: u64,
     #[command(flatten)]
     pub process: ProcessBenchArgs,
     /// Run only this part. Can be repeated [default: all parts].
@@ -86,8 +90,12 @@ impl ProcessBenchArgs {
 pub enum BenchPart {
     /// The latency of scans, and of committing receipts.
     Selling,
+    /// The latency of committing receipts, next to a put on etcd if that is installed.
+    Commits,
     /// The number of facts committed per second.
     Throughput,
+    /// The number of elections while all lanes sell and none fails.
+    Soak,
     /// The CPU and memory use of an idle lane.
     Idle,
     /// The impact of killing the leader on the other lanes.
@@ -126,13 +134,15 @@ async fn measure(
 ) -> anyhow::Result<Vec<Measurement>> {
     match part {
         BenchPart::Selling => {
-            let inside = measure_in_process(dir, &mut lanes[0], items, args.scans).await?;
-            let (mut measurements, raw_p50) = inside;
+            let mut measurements =
+                measure_in_process(dir, &mut lanes[0], items, args.scans).await?;
             // The lane that ran in this process was shut down, which locked the register.
             sign_in(&lanes[0].client).await?;
-            measurements.extend(measure_over_http(dir, lanes, items, args.scans, raw_p50).await?);
+            measurements.extend(measure_over_http(dir, lanes, items, args.scans).await?);
             Ok(measurements)
         }
+        BenchPart::Commits => compare_with_etcd(dir, lanes, items, args.scans / 10).await,
+        BenchPart::Soak => soak(lanes, items, Duration::from_secs(args.soak_s)).await,
         BenchPart::Throughput => {
             throughputs(lanes, items, Duration::from_millis(args.throughput_ms)).await
         }

@@ -83,7 +83,7 @@ fn every_benchmark_has_a_test() {
         .collect();
     assert_eq!(
         names.join(" "),
-        "failover hq import office promotions reservations sale store ui"
+        "failover history hq import office promotions reservations sale store ui"
     );
 }
 
@@ -129,6 +129,7 @@ fn promotions() {
             "160 lines × 10 promotions, dense",
             "any 6 of 20 products, 100 bundles",
             "one more scan on 50 lines × 10, sparse",
+            "each of 100 basket-wide discounts on 50 lines",
             "compiling 10 promotions",
         ],
     );
@@ -163,11 +164,13 @@ fn sale() {
 
 #[test]
 fn store() {
-    let mut command =
-        bench("store --scans 10 --throughput-ms 50 --idle-ms 50 --kills 1 --starts 1 --pending 10");
+    let mut command = bench(
+        "store --scans 10 --throughput-ms 50 --idle-ms 50 --kills 1 --starts 1 --pending 10 --soak-s 0",
+    );
     let mut expected = vec![
         "scan → durable → answered, in process",
-        "receipt → committed by quorum, HTTP, another lane",
+        "10-line receipt → committed by quorum, HTTP, follower",
+        "elections in 0 s under load",
         "facts committed, 128 in flight over 3 lanes",
         "CPU use of an idle lane",
         "leader killed → next committed fact",
@@ -232,6 +235,18 @@ fn office() {
             "yearly report: item",
             "scan, while reports run",
             "the chain's Today",
+        ],
+    );
+}
+
+#[test]
+fn history() {
+    check(
+        &mut bench("history --items 200 --days 20 --sales 6 --rounds 1"),
+        &[
+            "20 days: new lane → first sale",
+            "20 days: disk per sealed receipt, all files",
+            "20 days: verify after the restore",
         ],
     );
 }

@@ -1,0 +1,292 @@
+//! Adds years of trading to the data directory of a stopped lane.
+//!
+//! Three registers run the real rules in memory. Their signed entries are applied, sealed and added to the
+//! reports by the functions that a lane calls, but without Raft and without an fsync for each scan.
+
+use std::path::Path;
+use std::sync::{Arc, mpsc};
+
+use anyhow::{Context as _, anyhow, ensure};
+use ledger::{
+    CLUSTER_VERSION, DepartureReason, Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc,
+    MemoryTables, Outcome, Proposal, StoreView, Table, Tables,
+};
+use model::{Command, DrawerCommand, Event, LocalTime, StoreId};
+use promotions::{Basket, workload};
+use reports::ReportFile;
+use sale::Reservations;
+use storage::{FileDisk, Journal, Segment, StateDb};
+
+use crate::promotions::{Dataset, compile_book};
+use crate::sale::{BenchRegister, InMemoryCatalog};
+
+const DAY_MS: u64 = 86_400_000;
+const OPENS_AT_MS: u64 = DAY_MS / 3;
+const OPEN_MS: u64 = DAY_MS / 2;
+const SALE_LINES: usize = 10;
+/// More rows than any table has.
+const ROWS_MAX: usize = 100_000_000;
+/// The number of entries that are added to the reports at once.
+const REPORT_ENTRIES: usize = 100_000;
+
+struct PastLane<'a> {
+    register: BenchRegister<'a>,
+    key: Ed25519LaneKey,
+    head: Head,
+    hlc: Hlc,
+    unsealed: Vec<Entry>,
+}
+
+impl PastLane<'_> {
+    fn write(&mut self, store: StoreId, facts: impl IntoIterator<Item = Fact>) -> Vec<Entry> {
+        let (lane, mut entries) = (self.register.lane(), Vec::new());
+        let mut at_ms = self.register.now.unix_ms;
+        for mut fact in facts {
+            if let Fact::Register { request, .. } = &mut fact {
+                // The window gives each command an id.
+                *request = Some(format!(
+                    "window-{:x}-{}",
+                    at_ms / DAY_MS,
+                    self.head.next_seq
+                ));
+            }
+            // Even intervals would compress unrealistically well.
+            at_ms += 500 + 7 * u64::from(self.head.hash.0[0]);
+            self.hlc = self.hlc.tick(at_ms);
+            let (v, seq, prev, hlc) = (
+                CLUSTER_VERSION,
+                self.head.next_seq,
+                self.head.hash,
+                self.hlc,
+            );
+            let entry = Entry::from_body(&EntryBody {
+                v,
+                store,
+                lane,
+                seq,
+                prev,
+                hlc,
+                fact,
+            });
+            (self.head.next_seq, self.head.hash) = (seq + 1, entry.hash());
+            entries.push(entry);
+        }
+        ledger::sign_entries(store, lane, &self.key, &mut entries);
+        self.unsealed.extend_from_slice(&entries);
+        entries
+    }
+}
+
+fn to_fact(event: Event) -> Fact {
+    let request = None;
+    Fact::Register { event, request }
+}
+
+struct PastStore<'a> {
+    id: StoreId,
+    tables: MemoryTables,
+    index: u64,
+    journal: Journal,
+    lanes: Vec<PastLane<'a>>,
+    unreported: Vec<Entry>,
+}
+
+impl<'a> PastStore<'a> {
+    fn apply(&mut self, proposal: &Proposal) -> anyhow::Result<()> {
+        let outcome = ledger::apply(&mut self.tables, self.index, proposal)?;
+        ensure!(!matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
+        Ok(())
+    }
+
+    fn ingest(&mut self, entries: Vec<Entry>) -> anyhow::Result<()> {
+        self.unreported.extend_from_slice(&entries);
+        self.apply(&Proposal::Ingest { entries })
+    }
+
+    fn admit(&mut self, register: BenchRegister<'a>) -> anyhow::Result<()> {
+        let (lane, now_ms) = (register.lane(), register.now.unix_ms);
+        let (invitation, name) = (lane.0[0].into(), format!("Lane {}", lane.0[0]));
+        let key = Ed25519LaneKey::from_secret(&[lane.0[0]; 32]).context("invalid key")?;
+        let by = StoreView::new(&self.tables).lanes()?[0].lane;
+        let (code_hash, expires_ms) = ([0; 32], now_ms + 60_000);
+        self.apply(&Proposal::Invite {
+            invitation,
+            code_hash,
+            expires_ms,
+            by,
+        })?;
+        let (lane_name, peer) = (name.clone(), key.peer().to_owned());
+        self.apply(&Proposal::Admit {
+            invitation,
+            lane,
+            lane_name,
+            peer,
+            now_ms,
+        })?;
+        let (head, hlc, unsealed) = Default::default();
+        let mut lane = PastLane {
+            register,
+            key,
+            head,
+            hlc,
+            unsealed,
+        };
+        let (release, supports) = (env!("CARGO_PKG_VERSION").to_owned(), CLUSTER_VERSION);
+        self.ingest(lane.write(
+            self.id,
+            [Fact::LaneStarted {
+                name,
+                release,
+                supports,
+            }],
+        ))?;
+        self.lanes.push(lane);
+        Ok(())
+    }
+
+    fn trade(&mut self, day_ms: u64, baskets: &[Basket]) -> anyhow::Result<()> {
+        let (mut entries, lanes) = (Vec::new(), self.lanes.len());
+        for (n, basket) in baskets.iter().enumerate() {
+            let lane = &mut self.lanes[n % lanes];
+            let offset_ms = OPEN_MS * n as u64 / baskets.len() as u64;
+            lane.register.now.unix_ms =
+                day_ms + OPENS_AT_MS + offset_ms + 37 * u64::from(lane.head.hash.0[1]);
+            let events = lane.register.sell(basket)?;
+            entries.extend(lane.write(self.id, events.into_iter().map(to_fact)));
+        }
+        for lane in &mut self.lanes {
+            lane.register.now.unix_ms = day_ms + OPENS_AT_MS + OPEN_MS;
+            for command in [DrawerCommand::CloseDay, DrawerCommand::ReportZ].map(Command::Drawer) {
+                let events = lane
+                    .register
+                    .submit_with_reservations(&command, Reservations::UNCONTENDED)?;
+                entries.extend(lane.write(self.id, events.into_iter().map(to_fact)));
+            }
+        }
+        self.ingest(entries)
+    }
+
+    async fn seal(&mut self, now_ms: u64) -> anyhow::Result<()> {
+        while let Some(seal) = StoreView::new(&self.tables).next_seal(now_ms, DAY_MS)? {
+            self.apply(&seal)?;
+        }
+        for lane in &mut self.lanes {
+            let (id, store) = (lane.register.lane(), StoreView::new(&self.tables));
+            for sealed in store.segments_from(id, self.journal.base(id)?.next_seq, ROWS_MAX)? {
+                let count = (sealed.end.next_seq - sealed.first_seq) as usize;
+                let segment = Segment::pack(self.id, lane.unsealed.drain(..count).collect())?;
+                self.journal.seal(&segment, u64::MAX).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Retires the generated lanes, and writes the working set to disk.
+    async fn save(mut self, mut state: StateDb, now_ms: u64) -> anyhow::Result<()> {
+        for past in std::mem::take(&mut self.lanes) {
+            for entries in past.unsealed.chunks(500) {
+                self.journal.store_replicas(entries.to_vec()).await?;
+            }
+            let (lane, reason, by) = (
+                past.register.lane(),
+                DepartureReason::Retired,
+                "bench".to_owned(),
+            );
+            self.apply(&Proposal::Retire {
+                lane,
+                reason,
+                by,
+                now_ms,
+            })?;
+        }
+        state
+            .writer
+            .transaction(|stored| copy_tables(&self.tables, stored))?;
+        Ok(state.writer.make_durable()?)
+    }
+}
+
+/// Makes `to` equal to `from`.
+fn copy_tables(from: &dyn Tables, to: &mut dyn Tables) -> anyhow::Result<()> {
+    for table in Table::ALL {
+        for (key, _) in to.scan(table, &[], ROWS_MAX)? {
+            if from.get(table, &key)?.is_none() {
+                to.set(table, &key, None)?;
+            }
+        }
+        for (key, value) in from.scan(table, &[], ROWS_MAX)? {
+            to.set(table, &key, Some(&value))?;
+        }
+    }
+    Ok(())
+}
+
+/// Writes `days` days of sales, ending yesterday. The caller must then discard the lane's Raft log.
+pub async fn write(
+    dir: &Path,
+    id: StoreId,
+    (data, inventory): (&Dataset, &InMemoryCatalog),
+    days: u64,
+    sales_per_day: usize,
+) -> anyhow::Result<()> {
+    let now_ms = std::time::UNIX_EPOCH.elapsed()?.as_secs() * 1000;
+    let first_ms = (now_ms / DAY_MS - days) * DAY_MS;
+    let book = compile_book(&workload::sparse_book(&data.products, 100))?;
+    let items = Vec::from_iter(inventory.items.keys());
+    let real = workload::baskets_of_size(&data.baskets, SALE_LINES, ROWS_MAX);
+    // The baskets cover only part of the catalog. Replacing one line makes every item sell over time.
+    let mut baskets = real.iter().cycle().enumerate().map(|(n, basket)| {
+        let mut basket = basket.clone();
+        basket.lines[0].item = items[n * 7919 % items.len()].clone();
+        basket
+    });
+    let disk = Arc::new(FileDisk::new(dir)?);
+    let (state, _) = StateDb::open(disk.clone())?;
+    let mut store = PastStore {
+        id,
+        tables: MemoryTables::default(),
+        index: state.writer.applied_index()?,
+        journal: Journal::open(disk, id)?.0,
+        lanes: Vec::new(),
+        unreported: Vec::new(),
+    };
+    state
+        .reader
+        .read(|stored| copy_tables(stored, &mut store.tables))??;
+    // The import happened today, but stands for one that came before the history.
+    store.seal(now_ms + 30 * DAY_MS).await?;
+    for number in 2..=4 {
+        let mut register = BenchRegister::open(inventory, &book)?
+            .in_store(id)
+            .at_lane(number);
+        register.now = LocalTime {
+            unix_ms: first_ms,
+            offset_minutes: 0,
+        };
+        store.admit(register)?;
+    }
+    let reports = ReportFile::open(&dir.join("reports.db"), id, "")?;
+    let (batches, queue) = mpsc::sync_channel::<Vec<Entry>>(1);
+    let reporting =
+        std::thread::spawn(move || queue.iter().try_for_each(|batch| reports.apply(&batch)));
+    for day in 1..=days {
+        let end_ms = first_ms + day * DAY_MS;
+        store.trade(
+            end_ms - DAY_MS,
+            &Vec::from_iter(baskets.by_ref().take(sales_per_day)),
+        )?;
+        store
+            .seal(if day == days { now_ms } else { end_ms })
+            .await?;
+        if day == days || store.unreported.len() >= REPORT_ENTRIES {
+            eprintln!("  day {day} of {days}");
+            // If the thread has failed, joining it reports why.
+            drop(batches.send(std::mem::take(&mut store.unreported)));
+        }
+    }
+    drop(batches);
+    store.save(state, now_ms).await?;
+    Ok(reporting
+        .join()
+        .map_err(|_| anyhow!("deriving the reports panicked"))??)
+}
