@@ -17,6 +17,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --release -p simulations -- sweep --scenario all --twice --seeds fresh --within 60min
+      - run: cargo run --release -p simulations -- bit-flips --flips 10000
 
   injected-bugs:
     runs-on: ubuntu-latest

@@ -50,7 +50,7 @@ impl Browser {
                 std::env::var_os("CI").is_none(),
                 "Chromium is not installed"
             );
-            eprintln!("skipped: tests of the back office, because Chromium is not installed");
+            eprintln!("skipped: tests in a browser, because Chromium is not installed");
             return None;
         };
         let profile = tempfile::tempdir().expect("a temporary folder");

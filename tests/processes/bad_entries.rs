@@ -157,7 +157,7 @@ fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
         let mut store = Store::start(1, false).await;
         let dir = store.lane_dir(1);
         let execute_sql = |sql: &str| {
-            let state = rusqlite::Connection::open(dir.join("store.db")).expect("the state");
+            let state = storage::open_checked(dir.join("store.db")).expect("the state");
             state.execute_batch(sql).expect("valid SQL");
         };
         store.lanes[0].sign_in().await;

@@ -6,8 +6,7 @@ use std::net::TcpListener;
 use std::path::Path;
 
 use crate::common::{
-    Lane, Store, lanemesh_command, path_str, plain_items, run_json, run_lanemesh, runtime, scan,
-    start, wait_for_exit, with_manager_auth,
+    Lane, Store, path_str, plain_items, run_json, run_lanemesh, runtime, scan, with_manager_auth,
 };
 use api::LaneProblem;
 use catalog::EmployeeId;
@@ -196,18 +195,6 @@ fn reports_a_port_that_is_in_use() {
     assert!(stderr_of(&started).contains("--api-port"), "{started:?}");
 }
 
-/// A lane with a damaged journal reports it and rejoins as a new lane. No replicated data is lost.
-#[test]
-fn a_damaged_journal_is_quarantined_and_the_lane_rejoins() {
-    check_joins_again("journal.db");
-}
-
-/// A lane with a damaged Raft log must also rejoin, because it no longer knows how it voted.
-#[test]
-fn a_damaged_raft_log_is_quarantined_and_the_lane_rejoins() {
-    check_joins_again("raft.db");
-}
-
 /// The store database is rebuilt from the data on this lane and its peers.
 #[test]
 fn a_damaged_store_database_is_quarantined_and_rebuilt() {
@@ -256,57 +243,6 @@ fn count_quarantined(dir: &Path, file: &str) -> usize {
     entries
         .filter(|f| f.file_name().to_string_lossy().starts_with(&prefix))
         .count()
-}
-
-fn check_joins_again(file: &str) {
-    runtime().block_on(async {
-        let mut store = Store::start(3, false).await;
-        let item = plain_items(1)[0].clone();
-        store.lanes[2].sign_in().await;
-        store.lanes[2].sell(&item).await;
-        store.wait_uploaded().await;
-        store.lanes[2].stop();
-        let dir = store.lane_dir(3);
-        for damage in [truncate, overwrite] {
-            damage_database(&dir, file, damage);
-            let mut process = start(&dir, &["lane", path_str(&dir)]);
-            wait_for_exit(&mut process);
-            assert!(
-                process.output().contains("join again as a new lane"),
-                "{}",
-                process.output()
-            );
-        }
-        let invitation = store.lanes[0].client.invite().await.expect("a code");
-        let mut again = lanemesh_command();
-        again.args([
-            "join",
-            path_str(&dir),
-            "--again",
-            "--code",
-            &invitation.code,
-        ]);
-        for address in &invitation.addresses {
-            again.args(["--peer", address]);
-        }
-        let joined = again.output().expect("the binary runs");
-        assert!(joined.status.success(), "{joined:?}");
-        store.lanes[2] = Lane::start(&dir).await;
-        store.lanes[2]
-            .wait_for_status("the lane has the store again", |status| {
-                status.items > 0 && status.leader.is_some() && status.lanes.len() == 4
-            })
-            .await;
-        store.lanes[2].sign_in().await;
-        store.lanes[2].sell(&item).await;
-        for lane in &store.lanes {
-            lane.wait_replicated().await;
-        }
-        assert!(
-            count_quarantined(&dir, file) >= 1,
-            "the damaged file is kept"
-        );
-    });
 }
 
 fn truncate(file: &Path) {

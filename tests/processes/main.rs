@@ -1,6 +1,7 @@
 //! Tests with real processes: lanes and a head office in a temporary directory.
 
 mod approvals;
+mod backup;
 mod bad_entries;
 mod bad_input;
 mod cards;
@@ -21,6 +22,7 @@ mod json;
 mod limits;
 mod mail;
 mod members;
+mod metrics;
 mod non_members;
 mod openapi;
 mod other_stores;
@@ -29,9 +31,12 @@ mod printing;
 mod publications;
 mod real_baskets;
 mod reference;
+mod repair;
+mod restore;
 mod sample;
 mod scale;
 mod scenarios;
+mod segments;
 mod signing;
 mod store;
 mod training;

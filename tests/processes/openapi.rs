@@ -260,6 +260,9 @@ fn the_api_matches_its_openapi_description() {
         api.post(&format!("/v1/employees/{cashier}/pin"), pins).await;
         let by_manager = json!({ "manager": manager, "pin": managers_pin });
         api.get("/v1/author").await;
+        api.get("/v1/backups").await;
+        api.post("/v1/backups", Value::Null).await;
+        api.post("/v1/backups/settings", json!({ "type": "status" })).await;
         api.post("/v1/office/access", json!({ "type": "status" })).await;
         let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
         api.assert_refused("/v1/exceptions/99/settle", decided).await;

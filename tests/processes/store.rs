@@ -34,6 +34,26 @@ fn three_lanes_sell_replicate_and_survive_a_leader_crash() {
 }
 
 #[test]
+fn scans_are_committed_with_their_receipt() {
+    runtime().block_on(async {
+        let store = Store::start(1, false).await;
+        let lane = &store.lanes[0];
+        lane.sign_in().await;
+        lane.wait_replicated().await;
+        let before = lane.status().await.applied_index;
+        for item in plain_items(12) {
+            lane.scan(&item).await;
+            lane.wait_replicated().await;
+        }
+        lane.pay_cash().await;
+        lane.wait_replicated().await;
+        // A lane that has just started also commits a few entries of its own accord.
+        let entries = lane.status().await.applied_index - before;
+        assert!((1..=6).contains(&entries), "{entries} Raft entries");
+    });
+}
+
+#[test]
 fn an_offline_lane_keeps_selling_and_replicates_later() {
     runtime().block_on(async {
         let mut store = Store::start(3, true).await;

@@ -91,6 +91,16 @@ impl LanePort for BlockingLink {
     }
 }
 
+/// Sends one query as the window would, and returns the reply.
+pub fn ask(lane: &Lane, query: Query) -> api::QueryReply {
+    let mut link = BlockingLink::connect(&lane.dir, Rc::default()).expect("a connection");
+    link.request(query.name(), &json!({ "query": [1, query] }));
+    match link.received.pop() {
+        Some(Update::Reply { reply, .. }) => reply.expect("a reply"),
+        _ => panic!("the lane did not reply"),
+    }
+}
+
 type Screen = Harness<'static, Option<Checkout>>;
 
 fn screen(lane: &Lane, succeeded: &SucceededNames) -> Screen {

@@ -15,6 +15,7 @@ mod items;
 mod locale;
 mod payments;
 mod receipts;
+mod restore;
 mod setup;
 mod staff;
 mod takeover;

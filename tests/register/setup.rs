@@ -218,3 +218,34 @@ fn a_manager_enrolls_the_store_after_a_wrong_code() {
         .wait_for("up to date")
         .screenshot("store-enrolled");
 }
+
+#[test]
+fn a_manager_backs_up_to_a_folder_and_sees_the_recovery_key() {
+    let store = TestStore::start(1);
+    let dir = store.processes.lane_dir(1);
+    let folder = dir.with_file_name("backups");
+    let mut window = store.window(1);
+    window
+        .sign_in(Role::Manager)
+        .tap("More")
+        .tap("Manager")
+        .tap("Backup");
+    window
+        .wait_for("no backup yet")
+        .screenshot("backup-none")
+        .tap("Folder");
+    window
+        .type_text(&folder.to_string_lossy())
+        .tap("Back up now");
+    window.wait_for("Last backup:").screenshot("backup-done");
+    std::fs::remove_dir_all(folder).unwrap();
+    window
+        .tap("Back up now")
+        .wait_for("was not found")
+        .screenshot("backup-failed");
+    let records = lane::BackupRecords::read(&|file| std::fs::read(dir.join(file)).ok());
+    window
+        .tap("Recovery key")
+        .wait_for(&records.key().unwrap().reveal())
+        .screenshot("backup-key");
+}

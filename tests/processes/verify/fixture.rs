@@ -450,7 +450,11 @@ impl StoreFixture {
 
     /// Runs SQL directly on a database file, and asserts that it changes exactly one row.
     pub fn execute_sql(&self, file: &Path, sql: &str, values: impl rusqlite::Params) {
-        let connection = Connection::open(file).unwrap();
+        let connection = if file.ends_with("hq.db") {
+            Connection::open(file).unwrap()
+        } else {
+            storage::open_checked(file).unwrap()
+        };
         let changed = connection.execute(sql, values).unwrap();
         assert_eq!(changed, 1, "{sql} changes one row");
     }

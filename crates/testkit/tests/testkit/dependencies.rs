@@ -44,7 +44,10 @@ const RESTRICTED: [(&str, &[&str]); 10] = [
     ("openraft", &["consensus"]),
     ("libp2p", &["mesh"]),
     ("mdns-sd", &["mesh"]),
-    ("rusqlite", &["storage", "reports", "hq", "simulations"]),
+    (
+        "rusqlite",
+        &["checksums", "storage", "reports", "hq", "simulations"],
+    ),
     ("tokio-postgres", &["hq-postgres"]),
     ("egui-winit", &["ui"]),
     (
@@ -75,9 +78,13 @@ const NOT_SIMULATED: [&str; 5] = ["axum", "libp2p", "mdns-sd", "egui", "reqwest"
 const LEAVES: [&str; 3] = ["ui", "demo", "audit"];
 
 /// The workspace crates that each adapter may depend on.
-const MAY_USE: [(&str, &[&str]); 14] = [
+const MAY_USE: [(&str, &[&str]); 15] = [
+    ("backup", &["model", "ledger", "providers"]),
     ("providers", &[]),
-    ("reports", &["money", "catalog", "model", "ledger"]),
+    (
+        "reports",
+        &["checksums", "money", "catalog", "model", "ledger"],
+    ),
     (
         "office",
         &[
@@ -96,7 +103,10 @@ const MAY_USE: [(&str, &[&str]); 14] = [
     ),
     ("api", &["money", "catalog", "model"]),
     ("devices", &["money", "i18n", "catalog", "model"]),
-    ("storage", &["model", "ledger", "wire", "providers"]),
+    (
+        "storage",
+        &["checksums", "model", "ledger", "wire", "providers"],
+    ),
     ("mesh", &["providers"]),
     ("sync", &["model", "ledger", "wire", "providers"]),
     (
@@ -125,6 +135,7 @@ const MAY_USE: [(&str, &[&str]); 14] = [
             "storage",
             "sync",
             "hq",
+            "backup",
             "hq-postgres",
         ],
     ),

@@ -1,0 +1,133 @@
+//! Tests backups of real lanes to a folder and to head office.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use backup::{FolderBlobs, RecoveryKey, Vault};
+use catalog::Role;
+use model::{Command, DrawerCommand};
+use serde_json::Value;
+
+use crate::common::{Lane, Store, path_str, plain_items, run_json, runtime, with_manager_auth};
+
+fn run_backup(lane: &Lane, options: &[&str], expected_exit: i32) -> Value {
+    let (exit, output) = run_json(&with_manager_auth(
+        &[&["backup", path_str(&lane.dir)], options].concat(),
+    ));
+    assert_eq!(exit, expected_exit, "{options:?}: {output}");
+    output
+}
+
+fn files_under(path: PathBuf) -> Vec<PathBuf> {
+    match path.read_dir() {
+        Ok(entries) => entries
+            .flatten()
+            .flat_map(|entry| files_under(entry.path()))
+            .collect(),
+        Err(_) => vec![path],
+    }
+}
+
+async fn wait_for_backup(lane: &Lane, is_done: impl Fn(&api::BackupStatus) -> bool) {
+    let poll = async {
+        while !is_done(&lane.client.backup_status().await.expect("a status")) {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
+    };
+    tokio::time::timeout(Duration::from_secs(120), poll)
+        .await
+        .expect("a backup is reported");
+}
+
+fn assert_damage_is_reported_and_repaired(lane: &Lane, drive: &Path) {
+    for file in files_under(drive.to_owned()) {
+        if path_str(&file).contains("/c-") {
+            std::fs::write(file, "rot").expect("the drive is writable");
+        }
+    }
+    let intact = |output: Value| output["destinations"][0]["generations"][0]["intact"].clone();
+    assert_eq!(intact(run_backup(lane, &["--check"], 1)), false);
+    run_backup(lane, &[], 0);
+    // Around midnight, a damaged generation from the day before remains.
+    assert_eq!(
+        intact(run_json(&["backup", path_str(&lane.dir), "--check"]).1),
+        true
+    );
+}
+
+#[test]
+fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped() {
+    runtime().block_on(async {
+        let mut store = Store::start(2, true).await;
+        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let drive = first.dir.with_file_name("usb");
+        assert!(
+            first
+                .client
+                .clone()
+                .with_authorization(lane_http::Authorization::None)
+                .backup_request(&api::BackupRequest::ShowKey)
+                .await
+                .is_err()
+        );
+        let key: RecoveryKey =
+            serde_json::from_value(run_backup(first, &["--show-key"], 0)["recovery_key"].take())
+                .expect("a key");
+        run_backup(first, &["--to-hq"], 0);
+        run_backup(first, &["--check"], 0);
+        wait_for_backup(second, |status| status.last.is_some()).await;
+        run_backup(second, &["--to", path_str(&second.dir.join("inside"))], 1);
+        run_backup(second, &["--to", path_str(&drive)], 0);
+
+        let before = second
+            .client
+            .backup_status()
+            .await
+            .expect("a status")
+            .destinations[0]
+            .last;
+        first.sign_in_as(Role::Manager).await;
+        first.sell(&plain_items(1)[0]).await;
+        let closed = first
+            .execute(Command::Drawer(DrawerCommand::CloseDay))
+            .await;
+        wait_for_backup(second, |status| status.destinations[0].last != before).await;
+        let vault = Vault::new(
+            Arc::new(FolderBlobs::open(&drive, &key).expect("a vault")),
+            &key,
+        );
+        let entries = vault
+            .entries(&vault.list().expect("a list").generations[0])
+            .expect("entries");
+        let lane = first.client.view().await.expect("a view").lane;
+        assert!(
+            entries
+                .iter()
+                .any(|entry| (entry.lane, entry.seq) == (lane, closed.seq))
+        );
+
+        store.lanes[1].stop();
+        let stopped = &store.lanes[1];
+        assert_damage_is_reported_and_repaired(stopped, &drive);
+        std::fs::remove_dir_all(drive.join(backup::BACKUP_FOLDER)).expect("the drive is writable");
+        assert!(
+            run_backup(stopped, &["--to", path_str(&drive)], 1)
+                .to_string()
+                .contains("not found")
+        );
+        assert!(files_under(drive).is_empty());
+        for file in [store.lane_dir(1), store.hq_dir()]
+            .into_iter()
+            .flat_map(files_under)
+        {
+            let text =
+                String::from_utf8_lossy(&std::fs::read(&file).unwrap_or_default()).into_owned();
+            assert_eq!(
+                text.contains(&key.reveal()),
+                path_str(&file).contains("backup.key"),
+                "{file:?}"
+            );
+        }
+    });
+}

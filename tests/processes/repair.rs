@@ -1,0 +1,329 @@
+//! Damage to a lane's files, judged from outside: the lane keeps its number, never reuses a receipt number, and
+//! never exports anything but what was sold.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::os::unix::fs::FileExt;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use lane_http::LaneClient;
+use model::{Command, Event, SaleEvent, TenderCommand};
+use testkit::overrides;
+
+use crate::common::{Store, TIMEOUT, path_str, plain_items, run_lanemesh, runtime};
+
+/// A store whose last lane has a bad disk.
+struct Patient {
+    store: Store,
+    index: usize,
+    dir: PathBuf,
+    receipts: BTreeSet<String>,
+    /// The lane's receipts, as exported after the last sale.
+    exported: String,
+}
+
+fn xor(file: &Path, at: usize, bits: &[u8]) {
+    let file = fs::File::options()
+        .read(true)
+        .write(true)
+        .open(file)
+        .expect("the file exists");
+    for (bits, at) in bits.iter().zip(at as u64..) {
+        let mut byte = [0];
+        if file.read_exact_at(&mut byte, at).is_ok() {
+            file.write_all_at(&[byte[0] ^ bits], at).expect("a write");
+        }
+    }
+}
+
+const BIT: &[u8] = &[1];
+/// More damage than a checksum can correct.
+const BURST: &[u8] = &[0x55; 16];
+
+impl Patient {
+    async fn start(lanes: usize, with_hq: bool) -> Patient {
+        let overrides = format!(
+            "{},scrub_interval_ms=300,checkpoint_entries=2",
+            overrides::FAST
+        );
+        let store = Store::start_with_overrides(lanes, with_hq, &overrides).await;
+        store.lanes[lanes - 1].sign_in().await;
+        let mut patient = Patient {
+            dir: store.lane_dir(lanes),
+            store,
+            index: lanes - 1,
+            receipts: BTreeSet::new(),
+            exported: String::new(),
+        };
+        patient.sell().await;
+        patient
+    }
+
+    fn export(&self) -> Option<String> {
+        let output = run_lanemesh(&["export", path_str(&self.dir), "--format", "csv"]);
+        (output.status.success()).then(|| String::from_utf8_lossy(&output.stdout).into_owned())
+    }
+
+    /// Makes a sale, checks it and all earlier ones, and returns its receipt number.
+    async fn sell(&mut self) -> String {
+        let lane = &self.store.lanes[self.index];
+        lane.scan(&plain_items(1)[0]).await;
+        let cash = TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        };
+        let paid = lane.execute(Command::Tender(cash)).await;
+        let id = paid.events.iter().find_map(|event| match event {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.id.to_string()),
+            _ => None,
+        });
+        let id = id.expect("a receipt");
+        assert!(id.starts_with(&format!("{}-", self.index + 1)), "{id}");
+        assert!(self.receipts.insert(id.clone()), "{id} was reused");
+        self.store.wait_replicated().await;
+        self.store.wait_uploaded().await;
+        assert_eq!(self.store.receipt_count().await, self.receipts.len() as u64);
+        let exported = self.export().expect("an export");
+        assert!(
+            exported.starts_with(&self.exported) && exported.contains(&id),
+            "{exported}"
+        );
+        self.exported = exported;
+        id
+    }
+
+    fn stop(&mut self) {
+        self.store.lanes[self.index].stop();
+        // The process may exit before its last checkpoint. A write-ahead log would hide damage to the file.
+        for file in ["journal.db", "raft.db", "store.db", "customers.db"] {
+            let database = storage::open_checked(self.dir.join(file)).expect("a database");
+            database
+                .query_row("PRAGMA wal_checkpoint(TRUNCATE)", [], |_| Ok(()))
+                .expect("a checkpoint");
+        }
+    }
+
+    fn kill(&mut self) {
+        self.store.lanes[self.index].process.kill();
+    }
+
+    async fn restart(&mut self) {
+        self.store.lanes[self.index] = self.store.start_lane(&self.dir).await;
+    }
+
+    /// Damages the byte after `text`, once in every page of `file` that contains it.
+    fn damage_after(&self, file: &str, text: &str, bits: &[u8]) {
+        let path = self.dir.join(file);
+        let bytes = fs::read(&path).expect("the file exists");
+        let mut places: Vec<_> = (0..bytes.len())
+            .filter(|at| bytes[..*at].ends_with(text.as_bytes()))
+            .collect();
+        places.dedup_by(|at, earlier| {
+            if file.ends_with("-wal") {
+                *at - *earlier < 4200
+            } else {
+                *at / 4096 == *earlier / 4096
+            }
+        });
+        assert!(!places.is_empty(), "{file} does not contain {text}");
+        places.into_iter().for_each(|at| xor(&path, at, bits));
+    }
+
+    /// Waits until the lane reports a repair, following it through its own restarts.
+    async fn wait_for_report(&mut self, text: &str) {
+        let (lane, started) = (&mut self.store.lanes[self.index], Instant::now());
+        loop {
+            if let Ok(client) = LaneClient::from_dir(&self.dir)
+                && let Ok(status) = client.status().await
+                && (status.warnings.iter())
+                    .any(|warning| warning.contains("repaired it") && warning.contains(text))
+            {
+                lane.client = client;
+                return;
+            }
+            assert!(
+                started.elapsed() < TIMEOUT,
+                "no report that {text}: {}",
+                lane.process.output()
+            );
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+    }
+
+    /// Starts the stopped lane, and checks that it reports these repairs and works again.
+    async fn check_recovers(&mut self, reports: &[&str]) -> String {
+        let _ = fs::remove_file(self.dir.join("repairs.json"));
+        self.restart().await;
+        for report in reports {
+            self.wait_for_report(report).await;
+        }
+        self.store.wait_connected().await;
+        self.sell().await
+    }
+}
+
+#[test]
+fn a_lane_on_its_own_rebuilds_every_database() {
+    runtime().block_on(async {
+        let mut lane = Patient::start(1, false).await;
+        for (files, bits) in [
+            (&["raft.db"][..], BIT),
+            (&["raft.db", "store.db"], BURST),
+            (&["raft.db"], BURST),
+            // This time there is a snapshot.
+            (&["raft.db", "store.db"], BURST),
+            (&["journal.db"], BURST),
+        ] {
+            lane.stop();
+            files
+                .iter()
+                .for_each(|file| xor(&lane.dir.join(file), 3, bits));
+            lane.check_recovers(files).await;
+        }
+        // Only the journal is left, although the store is no longer in its first epoch.
+        lane.stop();
+        for file in storage::SNAPSHOT_FILES.into_iter().chain(["store.db"]) {
+            let _ = fs::remove_file(lane.dir.join(file));
+        }
+        lane.check_recovers(&["store.db", "raft.db"]).await;
+        lane.store.assert_verified();
+    });
+}
+
+#[test]
+fn flipped_bits_change_no_number_and_no_total() {
+    runtime().block_on(async {
+        let mut lane = Patient::start(3, false).await;
+        let id = lane.sell().await;
+        lane.stop();
+        lane.damage_after("lane.toml", "number = ", BIT);
+        xor(&lane.dir.join("lane.key"), 9, BIT);
+        lane.damage_after("register.checkpoint", "receipts", &[2]);
+        lane.damage_after("journal.db", "total", BIT);
+        lane.damage_after("store.db", &id[..5], BIT);
+        assert_eq!(lane.export().as_ref(), Some(&lane.exported));
+        let id = lane
+            .check_recovers(&[
+                "lane.toml",
+                "register.checkpoint",
+                "lane.key",
+                "journal.db",
+                "store.db",
+            ])
+            .await;
+        // After a crash, the newest receipt is only in the write-ahead log.
+        lane.kill();
+        lane.damage_after("journal.db-wal", &id[..5], BIT);
+        xor(&lane.dir.join("raft.db-wal"), 17, BIT);
+        assert_eq!(lane.export().as_ref(), Some(&lane.exported));
+        assert_eq!(
+            lane.check_recovers(&["journal.db", "raft.db"]).await,
+            "3-000004"
+        );
+        lane.store.assert_verified();
+    });
+}
+
+#[test]
+fn a_lane_repairs_worse_damage_from_its_peers() {
+    runtime().block_on(async {
+        let mut lane = Patient::start(3, false).await;
+        lane.stop();
+        lane.damage_after("journal.db", "3-000001", BURST);
+        assert!(lane.export().is_none_or(|export| export == lane.exported));
+        lane.check_recovers(&["journal.db"]).await;
+        // The lane crashes as a voter.
+        lane.kill();
+        xor(&lane.dir.join("raft.db-wal"), 100, BURST);
+        lane.check_recovers(&["raft.db"]).await;
+        // The scrubber finds this, and the lane restarts itself.
+        lane.damage_after("store.db", &plain_items(9)[8], BURST);
+        lane.wait_for_report("store.db").await;
+        lane.store.wait_connected().await;
+        lane.stop();
+        let files = ["journal.db", "raft.db", "store.db", "customers.db"];
+        files
+            .iter()
+            .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
+        lane.check_recovers(&files).await;
+        lane.store.assert_verified();
+    });
+}
+
+#[test]
+fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
+    runtime().block_on(async {
+        let mut lane = Patient::start(1, true).await;
+        lane.stop();
+        let files = ["journal.db", "raft.db", "store.db"];
+        files
+            .iter()
+            .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
+        lane.check_recovers(&files).await;
+        lane.store.assert_verified();
+    });
+}
+
+/// `LANEMESH_BIT_FLIPS` sets the number of flips, and `LANEMESH_SEED` varies them.
+#[test]
+fn random_bit_flips_do_no_harm() {
+    let setting =
+        |name, default| std::env::var(name).map_or(default, |text| text.parse().expect("a number"));
+    let (flips, mut seed) = (
+        setting("LANEMESH_BIT_FLIPS", 6_u64),
+        setting("LANEMESH_SEED", 1),
+    );
+    let mut below = |end: usize| {
+        seed = seed
+            .wrapping_mul(6_364_136_223_846_793_005)
+            .wrapping_add(1_442_695_040_888_963_407);
+        (seed >> 33) as usize % end
+    };
+    runtime().block_on(async {
+        for lanes in [1, 3] {
+            let mut lane = Patient::start(lanes, false).await;
+            for flip in 0..flips / 2 {
+                // Every third flip hits a running lane, which is killed after its next sale.
+                match flip % 3 {
+                    0 => lane.stop(),
+                    1 => lane.kill(),
+                    _ => {}
+                }
+                let files = stored_files(&lane.dir, flip % 3 == 2);
+                let (file, len) = files.iter().nth(below(files.len())).expect("a file");
+                let (at, bit) = (below(*len), below(8));
+                println!("flip {flip}: bit {bit} of byte {at} in {}", file.display());
+                xor(file, at, &[1 << bit]);
+                assert_eq!(lane.export().as_ref(), Some(&lane.exported));
+                if flip % 3 == 2 {
+                    lane.sell().await;
+                    lane.kill();
+                }
+                lane.restart().await;
+                lane.sell().await;
+            }
+            lane.store.assert_verified();
+        }
+    });
+}
+
+/// Returns each file that holds data, with its length up to the last byte that is not zero.
+fn stored_files(dir: &Path, is_running: bool) -> BTreeMap<PathBuf, usize> {
+    let paths = fs::read_dir(dir)
+        .expect("a folder")
+        .flatten()
+        .map(|entry| entry.path());
+    // While the lane runs, these are shared memory or about to disappear.
+    let is_transient = |path: &PathBuf| {
+        ["-shm", ".new", "-corrected"]
+            .iter()
+            .any(|end| path_str(path).ends_with(end))
+    };
+    let stored = paths.filter(|path| !(is_running && is_transient(path)));
+    let sized = stored.filter_map(|path| {
+        let last = fs::read(&path).ok()?.iter().rposition(|byte| *byte != 0)?;
+        Some((path, last + 1))
+    });
+    sized.collect()
+}

@@ -1,0 +1,51 @@
+//! "Restore a store" in first-time setup, against real lanes.
+
+use catalog::Role;
+
+use crate::common::{path_str, plain_items, run_json, with_manager_auth};
+use crate::harness::{NewRegister, TestStore};
+
+#[test]
+fn a_new_register_restores_the_store_and_sells() {
+    let mut store = TestStore::start(1);
+    let dir = store.lane(1).dir.clone();
+    let usb = dir.with_file_name("usb");
+    let backup = |options: &[&str]| {
+        run_json(&with_manager_auth(
+            &[&["backup", path_str(&dir)], options].concat(),
+        ))
+        .1
+    };
+    assert_eq!(backup(&["--to", path_str(&usb)])["ok"], true);
+    let shown = backup(&["--show-key"]);
+    let (start, rest) = shown["recovery_key"].as_str().expect("a key").split_at(9);
+    store.kill(1);
+
+    let register = NewRegister::start(&[]);
+    let mut window = register.window();
+    window
+        .wait_for("Restore a store")
+        .screenshot("restore-welcome")
+        .tap("Restore a store")
+        .screenshot("restore-form");
+    window.tap("Head office").screenshot("restore-head-office");
+    window
+        .tap("Folder")
+        .tap("Folder path")
+        .type_text(path_str(&usb));
+    window.tap("Recovery key").type_text(start).tap("Restore");
+    window.wait_for("has a typo").screenshot("restore-typo");
+    window.key("End").type_text(rest).tap("Restore");
+    window
+        .wait_for("The store is restored")
+        .screenshot("restore-summary");
+    window
+        .tap("Start selling")
+        .sign_in(Role::Cashier)
+        .scan(&plain_items(1)[0]);
+    window
+        .key("F12")
+        .key("F12")
+        .wait_for("11-000001")
+        .screenshot("restore-sale");
+}
