@@ -389,7 +389,7 @@ impl Timeline {
         events
     }
 
-    /// Returns when the first lane applied a log index for good. A new epoch can apply an index again.
+    /// Returns the time at which a log index was first applied, ignoring results that a new epoch replaced.
     pub fn applied_ms(&self, index: u64) -> Option<u64> {
         let inner = self.lock();
         let of_lanes = inner.marks.samples.values().filter_map(|samples| {

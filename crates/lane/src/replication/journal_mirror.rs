@@ -179,7 +179,7 @@ impl JournalMirror {
                 commits.changed().await.map_err(|e| text(&e))?;
                 continue;
             }
-            // A peer that lacks sealed entries normally skips ahead to the end of the segments by itself.
+            // A peer that lacks sealed entries normally skips to the end of the segments automatically.
             if end - next > BATCH_ENTRIES_MAX as u64
                 && self
                     .journal
