@@ -320,6 +320,7 @@ refusal-receipt-at-other-store = { $what }: Eine andere Filiale bearbeitet dazu 
 refusal-other-store-unreachable = { $what }: Die Prüfung bei den anderen Filialen ist gerade nicht möglich.
     .hint = Versuchen Sie es gleich noch einmal, oder machen Sie ohne weiter.
 refusal-restore-risk-needed = { $what }: Das wurde vielleicht nach der wiederhergestellten Sicherung eingelöst. Risiko: { $amount }.
+    .hint = Die Filialleitung kann das Risiko übernehmen, oder Sie machen ohne weiter.
 refusal-other-store-risk-needed = { $what }: Eine andere Filiale ist nicht erreichbar, um diese Rückgabe zu bestätigen. Risiko: { $amount }.
     .hint = Die Filialleitung kann das Risiko übernehmen, oder Sie versuchen es später erneut.
 refusal-no-sale-at-lane = Dieser Verkauf ist an Kasse { $lane } nicht offen.

@@ -321,6 +321,7 @@ refusal-receipt-at-other-store = { $what }: another store is processing a return
 refusal-other-store-unreachable = { $what }: it cannot be checked with the other stores right now.
     .hint = Try again in a moment, or continue without it.
 refusal-restore-risk-needed = { $what }: this may have been used since the backup that the store was restored from. At risk: { $amount }.
+    .hint = A manager can accept the risk, or you can continue without it.
 refusal-other-store-risk-needed = { $what }: another store cannot be reached to confirm this return. At risk: { $amount }.
     .hint = A manager can accept the risk, or you can try again later.
 refusal-no-sale-at-lane = That sale is not open at register { $lane }.

@@ -320,6 +320,7 @@ refusal-receipt-at-other-store = { $what }: otra tienda está tramitando una dev
 refusal-other-store-unreachable = { $what }: ahora no se puede comprobar con las otras tiendas.
     .hint = Vuelva a intentarlo en un momento o continúe sin él.
 refusal-restore-risk-needed = { $what }: puede haberse usado después de la copia restaurada. En riesgo: { $amount }.
+    .hint = Un encargado puede aceptar el riesgo, o puede continuar sin ello.
 refusal-other-store-risk-needed = { $what }: no hay conexión con otra tienda para confirmar esta devolución. En riesgo: { $amount }.
     .hint = Un encargado puede aceptar el riesgo, o puede intentarlo más tarde.
 refusal-no-sale-at-lane = Esa venta no está abierta en la caja { $lane }.

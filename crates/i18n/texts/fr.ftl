@@ -320,6 +320,7 @@ refusal-receipt-at-other-store = { $what } : un autre magasin traite un retour s
 refusal-other-store-unreachable = { $what } : la vérification auprès des autres magasins est impossible pour le moment.
     .hint = Réessayez dans un instant, ou continuez sans lui.
 refusal-restore-risk-needed = { $what } : une utilisation après la sauvegarde restaurée est possible. Risque : { $amount }.
+    .hint = Un responsable peut accepter le risque, ou vous pouvez continuer sans.
 refusal-other-store-risk-needed = { $what } : un autre magasin est injoignable pour confirmer ce retour. Risque : { $amount }.
     .hint = Un responsable peut accepter le risque, ou vous pouvez réessayer plus tard.
 refusal-no-sale-at-lane = Cette vente n'est pas ouverte à la caisse { $lane }.
