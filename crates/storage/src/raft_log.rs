@@ -26,8 +26,9 @@ use crate::{QuarantinedFile, StorageError, WriteRetry};
 const QUEUE_WRITES_MAX: usize = 4096;
 /// The maximum number of writes in one commit.
 const GROUP_WRITES_MAX: usize = 512;
-/// The number of purged entries deleted per commit while the writer is idle.
-const PURGE_ENTRIES_MAX: u64 = 1000;
+/// The maximum number of purged entries to delete in one transaction. An entry holds a whole sale, whose pages
+/// must be read from the disk to free them. Appends and heartbeats wait meanwhile, so a long wait causes an election.
+const PURGE_ENTRIES_MAX: u64 = 32;
 
 pub(crate) const RAFT_LOG: DatabaseKind = DatabaseKind {
     file: "raft.db",
