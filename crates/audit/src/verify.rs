@@ -59,7 +59,8 @@ pub struct VerifyArgs {
     pub heads: Vec<ledger::JournalMark>,
 }
 
-pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
+/// Runs every check. If that takes long, `show_progress` is called with a line of text every few seconds.
+pub fn verify(args: &VerifyArgs, show_progress: fn(&str)) -> anyhow::Result<Findings> {
     let token_file = args.hq_token_file.as_deref();
     let hq = args.hq.as_deref();
     let hq = hq.map(|place| HqReader::new(place, token_file));
@@ -69,7 +70,7 @@ pub fn verify(args: &VerifyArgs) -> anyhow::Result<Findings> {
     let Some(store) = store else {
         return Ok(findings);
     };
-    let mut audit = Audit::new(store, findings);
+    let mut audit = Audit::new(store, findings, show_progress);
     let mut lanes = Vec::new();
     for (path, identity) in identities {
         audit.set_lane_number(identity.lane, identity.number);

@@ -99,12 +99,15 @@ fn print_progress(trials: u32, times: &[Duration]) {
 
 /// Verifies the store. A fast failover is meaningless if it loses data.
 fn verify_store(lanes: &[LaneProcess]) -> anyhow::Result<()> {
-    let verified = audit::verify(&VerifyArgs {
-        dirs: lanes.iter().map(|lane| lane.dir.clone()).collect(),
-        hq: None,
-        hq_token_file: None,
-        heads: Vec::new(),
-    });
+    let verified = audit::verify(
+        &VerifyArgs {
+            dirs: lanes.iter().map(|lane| lane.dir.clone()).collect(),
+            hq: None,
+            hq_token_file: None,
+            heads: Vec::new(),
+        },
+        |progress| eprintln!("{progress}"),
+    );
     let findings = verified.context("cannot verify the store")?;
     if !findings.is_ok() {
         bail!(

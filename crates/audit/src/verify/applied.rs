@@ -127,7 +127,7 @@ impl StateCheck<'_> {
         sources: &SealedSources<'_>,
     ) -> Result<(), TableError> {
         let (store, mut absent) = (self.audit.store, Vec::new());
-        for lane in lanes.iter().map(|record| record.lane) {
+        for &LaneRecord { lane, head, .. } in lanes {
             let ids = Vec::from_iter(
                 view.segments_from(lane, 1, usize::MAX)?
                     .iter()
@@ -138,6 +138,8 @@ impl StateCheck<'_> {
                 self.audit.seen.mark_sealed(lane, last.end.next_seq - 1);
             }
             for id in ids {
+                self.audit
+                    .report_progress(self.location, lane, id.first_seq, head.next_seq - 1);
                 if let Some(entries) = sources.entries(store, &id) {
                     entries.iter().for_each(|entry| self.count_entry(entry));
                     self.audit

@@ -1,6 +1,7 @@
 //! The state that a verification accumulates as it reads the journals, the store states and head office.
 
 use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
 
 use ledger::{EntryError, LaneId, Seq, StoreId};
 
@@ -19,6 +20,8 @@ pub const STATE_REMEDY: &str = "Stop this lane, move its store.db elsewhere and 
 pub const HEAD_OFFICE_REMEDY: &str = "Stop head office, rename its hq.db and start it again. The stores will resend everything, \
      unless they use history_days: then restore head office from its backup instead.";
 
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(5);
+
 /// The state of a verification.
 pub struct Audit {
     pub store: StoreId,
@@ -33,10 +36,12 @@ pub struct Audit {
     held: BTreeMap<LaneId, Vec<(String, Seq)>>,
     /// The location and last entry of each lane's own journal.
     own: BTreeMap<LaneId, (String, Seq)>,
+    show_progress: fn(&str),
+    progress_shown_at: Instant,
 }
 
 impl Audit {
-    pub fn new(store: StoreId, findings: Findings) -> Audit {
+    pub fn new(store: StoreId, findings: Findings, show_progress: fn(&str)) -> Audit {
         Audit {
             store,
             findings,
@@ -46,6 +51,19 @@ impl Audit {
             applied: BTreeMap::new(),
             held: BTreeMap::new(),
             own: BTreeMap::new(),
+            show_progress,
+            progress_shown_at: Instant::now(),
+        }
+    }
+
+    /// Reports that the check of a lane's entries in `location` has reached `seq` of about `last`.
+    pub fn report_progress(&mut self, location: &str, lane: LaneId, seq: Seq, last: Seq) {
+        if self.progress_shown_at.elapsed() >= PROGRESS_INTERVAL {
+            self.progress_shown_at = Instant::now();
+            let (name, last) = (self.lane_name(lane), last.max(seq));
+            (self.show_progress)(&format!(
+                "Checking {location}: {name}, entry {seq} of {last}"
+            ));
         }
     }
 

@@ -103,6 +103,7 @@ fn chain(
             break;
         }
         read += page.len() as u64;
+        audit.report_progress(location, lane, from, applied);
         for entry in &page {
             for broken in chain.verify_next(entry) {
                 audit.report_chain_fault(AuditCheck::Chains, location, lane, &broken);

@@ -100,6 +100,7 @@ impl HeadOfficeCheck<'_> {
             if next > last {
                 return Ok(());
             }
+            self.audit.report_progress(self.hq.name(), lane, next, last);
             let page = self.hq.read_entries(store, lane, next)?.entries;
             let held: Vec<StoredEntry> = page.into_iter().filter(|e| e.seq <= last).collect();
             if held.is_empty() {
