@@ -70,6 +70,29 @@ impl Rules<'_, '_> {
         }
     }
 
+    /// Writes or removes an uncharged payment, and updates their total. Every reservation needs that total, and
+    /// a long outage leaves too many payments to add them up each time.
+    pub(crate) fn set_offline_card(
+        &mut self,
+        key: &[u8],
+        record: Option<&OfflineCardRecord>,
+    ) -> Result<(), TableError> {
+        let minor = |record: &OfflineCardRecord| record.payment.card.approval.amount.minor();
+        let before: Option<OfflineCardRecord> = row(self.tables, Table::OfflineCard, key)?;
+        let total = row(self.tables, Table::OfflineCardTotal, b"total")?
+            .unwrap_or(0_i64)
+            .wrapping_sub(before.as_ref().map_or(0, minor))
+            .wrapping_add(record.map_or(0, minor));
+        match total {
+            0 => self.tables.set(Table::OfflineCardTotal, b"total", None)?,
+            _ => self.put_row(Table::OfflineCardTotal, b"total", &total)?,
+        }
+        match record {
+            Some(record) => self.put_row(Table::OfflineCard, key, record),
+            None => self.tables.set(Table::OfflineCard, key, None),
+        }
+    }
+
     /// Records the final result of an offline card payment. Several lanes may report it. Only the first
     /// report counts, because the terminal gives every lane the same result.
     fn record_offline_charge(
@@ -92,12 +115,12 @@ impl Rules<'_, '_> {
                 let mut sold = self.receipt_record(receipt)?;
                 sold.charged.insert(tender, approval.transaction.clone());
                 self.put_row(Table::Receipt, receipt.as_bytes(), &sold)?;
-                self.tables.set(Table::OfflineCard, &key, None)
+                self.set_offline_card(&key, None)
             }
-            CardResponse::Declined { .. } => self.tables.set(Table::OfflineCard, &key, None),
+            CardResponse::Declined { .. } => self.set_offline_card(&key, None),
             CardResponse::Unknown { .. } => {
                 record.payment.reported = true;
-                self.put_row(Table::OfflineCard, &key, &record)
+                self.set_offline_card(&key, Some(&record))
             }
         }
     }

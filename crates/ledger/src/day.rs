@@ -154,7 +154,7 @@ impl Rules<'_, '_> {
             self.replace_holds(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;
         }
         let record = SuspendedRecord {
-            open: None,
+            open: failpoints::is("ticket-not-used-up").then(|| cart.clone()),
             resumed_on: Some(entry.lane),
         };
         self.put_row(Table::Suspended, ticket.as_bytes(), &record)

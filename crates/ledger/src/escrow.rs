@@ -186,14 +186,9 @@ impl StoreView<'_> {
 
     fn offline_allowance_minor(&self) -> Result<i64, TableError> {
         let settings = self.settings();
-        let waiting = self
-            .offline_cards()?
-            .into_iter()
-            .map(|one| one.payment.card.approval.amount.minor());
-        Ok(waiting.fold(
-            settings.offline_cards.total_limit_minor(settings.currency),
-            i64::saturating_sub,
-        ))
+        let waiting = row(self.tables, Table::OfflineCardTotal, b"total")?.unwrap_or(0);
+        let limit = settings.offline_cards.total_limit_minor(settings.currency);
+        Ok(limit.saturating_sub(waiting))
     }
 
     /// Returns a supply that decreases with every return, and whenever the receipt leaves this store. A lane that
@@ -436,6 +431,7 @@ impl Rules<'_, '_> {
             };
             let units = reservation.units.clamp(0, *left);
             *left -= units;
+            let units = failpoints::instead("spent-share-not-counted", 0, units);
             self.add_to_totals(&reservation.resource, units, |sum| &mut sum.spent)?;
             self.put_escrow(record)?;
         }

@@ -3,6 +3,9 @@
 //!
 //! An offline lane may have spent value that a reachable peer had just added. Overspending is therefore
 //! reported only after the store has applied every entry that the lane had seen.
+//!
+//! The same holds for lanes that a manager continued without. They may have kept granting in their old epoch, and
+//! their journals arrive in any order when they return, so a report also waits until none of them is missing.
 
 use i18n::{Note, exception};
 use model::{Event, LaneId, LimitedResource, Receipt, ReceiptCode, ReceiptId, SaleEvent};
@@ -61,7 +64,8 @@ impl StoreView<'_> {
         Ok(known.is_some_and(|unit| unit.sold <= 0 || is_resold(&unit)))
     }
 
-    fn has_applied(&self, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
+    /// Returns whether the store has applied every entry that could have added the value that `spender` spent.
+    fn can_judge(&self, spender: LaneId, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
         for (lane, next_seq) in seen {
             if self
                 .lane(*lane)?
@@ -70,7 +74,7 @@ impl StoreView<'_> {
                 return Ok(false);
             }
         }
-        Ok(true)
+        Ok(self.missing_lanes()?.iter().all(|lane| *lane == spender))
     }
 }
 
@@ -100,7 +104,7 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         seen.retain(|(lane, _)| *lane != entry.lane);
-        if store.has_applied(&seen)? {
+        if store.can_judge(entry.lane, &seen)? {
             return self.raise_for_entry(kind, Some(entry), message);
         }
         let mut all: Vec<SuspectedOverspend> =
@@ -124,7 +128,7 @@ impl Rules<'_, '_> {
         let mut waiting = Vec::new();
         for one in all {
             let store = StoreView::new(self.tables);
-            if !store.has_applied(&one.seen)? {
+            if !store.can_judge(one.entry.0, &one.seen)? {
                 waiting.push(one);
             } else if store.supply(&one.resource)? < 0 {
                 self.raise_exception(one.kind, Some(one.entry.0), Some(one.entry.1), one.message)?;

@@ -206,8 +206,19 @@ pub struct AppliedPublication {
 
 /// The kind of problem that an exception reports.
 #[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    Deserialize,
+    JsonSchema,
+    strum::VariantNames,
 )]
+#[strum(serialize_all = "kebab-case")]
 #[serde(rename_all = "kebab-case")]
 pub enum ExceptionKind {
     /// An entry is unreadable or newer than the cluster version. It is stored and uploaded but excluded from

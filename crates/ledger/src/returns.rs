@@ -71,11 +71,7 @@ impl Rules<'_, '_> {
         }
         for payment in receipt.offline_card_payments() {
             let (lane, key) = (entry.lane, offline_card_key(&payment.source));
-            self.put_row(
-                Table::OfflineCard,
-                &key,
-                &OfflineCardRecord { lane, payment },
-            )?;
+            self.set_offline_card(&key, Some(&OfflineCardRecord { lane, payment }))?;
         }
         // The receipt may have been voided before it was applied. In that case, its single-use coupons and
         // vouchers stay available.

@@ -160,6 +160,8 @@ pub enum Table {
     SealedPurchases = 183,
     /// The reviews that wait for a sealed receipt, by its number.
     Review = 184,
+    /// One row, `total`: the sum of the payments in [`Table::OfflineCard`], unless it is zero.
+    OfflineCardTotal = 190,
 }
 
 impl Table {

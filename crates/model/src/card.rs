@@ -1,6 +1,7 @@
 //! Card payments: requests to the terminal, its responses, and offline payments.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use catalog::EmployeeId;
 use money::Money;
@@ -273,7 +274,8 @@ pub struct CardState {
     pub deferred: BTreeMap<u64, PendingCardRequest>,
     /// Offline payments that this lane accepted but that have not been charged yet, keyed by request number.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub uncharged: BTreeMap<u64, OfflineCardPayment>,
+    // Shared, because a long outage leaves hundreds of them, and every command copies the register.
+    pub uncharged: Arc<BTreeMap<u64, OfflineCardPayment>>,
     /// The last response, for display.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub last_response: Option<CardResponse>,
@@ -365,22 +367,22 @@ impl Tender {
 impl CardState {
     /// Records a receipt's offline card payments as waiting to be charged.
     pub fn record_uncharged(&mut self, receipt: &Receipt) {
-        let stored = receipt.offline_card_payments();
-        self.uncharged
-            .extend(stored.map(|stored| (stored.card.number, stored)));
+        for stored in receipt.offline_card_payments() {
+            Arc::make_mut(&mut self.uncharged).insert(stored.card.number, stored);
+        }
     }
 
     /// Records the outcome of charging an offline payment. Payments from other lanes are ignored.
     pub fn record_charge(&mut self, source: &CardTenderRef, response: &CardResponse) {
         match response {
             CardResponse::Unknown { .. } => {
-                let mut own = self.uncharged.values_mut();
+                let mut own = Arc::make_mut(&mut self.uncharged).values_mut();
                 if let Some(own) = own.find(|own| own.source == *source) {
                     own.reported = true;
                 }
             }
             CardResponse::Approved { .. } | CardResponse::Declined { .. } => {
-                self.uncharged.retain(|_, own| own.source != *source);
+                Arc::make_mut(&mut self.uncharged).retain(|_, own| own.source != *source);
             }
         }
     }

@@ -339,6 +339,25 @@ fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
 }
 
 #[test]
+fn overspending_is_judged_once_the_missing_lanes_have_returned() {
+    for (loaded, reports) in [(1000, 0), (999, 1)] {
+        let mut store = TestStore::with_lanes("abc");
+        let epoch = store.begin_epoch(without("bc"));
+        store.finish_replay(&[]);
+        // In the old epoch, lane c loaded the card and lane b spent it. Lane b returns first.
+        for (letter, minor) in [('b', -1000), ('c', loaded)] {
+            let mut journal = Journal::for_lane(letter);
+            let sale = card_sale(&journal, minor);
+            store.ingest_fact(&mut journal, sale);
+            store.ingest_fact(&mut journal, Fact::Rejoined { epoch });
+        }
+        let mut raised = store.exceptions();
+        raised.retain(|(kind, _)| *kind == ExceptionKind::CreditOverspent);
+        assert_eq!(raised.len(), reports);
+    }
+}
+
+#[test]
 fn a_missing_lane_stays_missing_in_later_epochs() {
     for is_journaled in [false, true] {
         let mut store = TestStore::with_lanes("abc");
