@@ -108,6 +108,8 @@ enum Command {
         #[arg(long, default_value_t = 7, requires = "history")]
         days: u32,
     },
+    /// Write the lanes' flight recordings to a bundle without personal data or secrets.
+    Diagnose(commands::diagnose::DiagnoseArgs),
     /// List or resolve exceptions that need review.
     Exceptions(commands::exceptions::ExceptionsArgs),
     /// Show the receipt printer's status, and reprint, redirect or cancel print jobs.
@@ -164,6 +166,7 @@ pub fn run() -> ExitCode {
         Command::Import(args) => commands::import::run(&args),
         Command::Status { dir, history, days } if history => commands::status::history(&dir, days),
         Command::Status { dir, .. } => commands::status::run(&dir),
+        Command::Diagnose(args) => commands::diagnose::run(&args),
         Command::Exceptions(args) => commands::exceptions::run(&args),
         Command::Printer(args) => commands::printer::run(&args),
         Command::Terminal(args) => commands::terminal::run(&args, json),

@@ -127,6 +127,11 @@ impl LaneClient {
         self.get("/v1/status")
     }
 
+    /// Returns the store's flight recordings for the last `days` days.
+    pub fn recordings(&self, days: u64) -> Pending<'static, recording::FlightBundle> {
+        self.get(&format!("/v1/recordings?days={days}"))
+    }
+
     /// Returns the lane's outage history for the last `days` days.
     pub fn outages(&self, days: u32) -> Pending<'static, api::OutageHistory> {
         self.get(&format!("/v1/outages?days={days}"))

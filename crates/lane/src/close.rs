@@ -43,6 +43,9 @@ impl Lane {
         Box::pin(async move {
             let (shared, core) = (&self.shared, &self.shared.core);
             shared.closing.send_replace(true);
+            if let Some(recorder) = &core.flight {
+                recorder.record(recording::FlightEvent::Closed);
+            }
             // No vote is claimed from now on, and a claim in progress is completed first.
             let claim = core.custody.transfer.write();
             if let Some(mut is_closing) = timeout(core.clock.as_ref(), CLAIM_TIMEOUT, claim).await {
@@ -60,6 +63,9 @@ impl Lane {
                 self.hand_over_to_head_office(exit).await;
             }
             crate::backups::finish(core).await;
+            if let Some(recorder) = &core.flight {
+                recorder.finish().await;
+            }
             shared.tasks.abort_all();
             shared.mirror.close();
             if shared.register.state.has_changed().is_err() {

@@ -116,6 +116,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         hq_reports: watch::Sender::default(),
         health: Arc::default(),
         backups: crate::backups::BackupService::open(parts),
+        flight: crate::flight::FlightRecorder::open(parts),
         office_access: Arc::default(),
     };
     core.refresh_head_office();

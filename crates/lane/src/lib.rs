@@ -13,6 +13,7 @@ mod cluster;
 mod customers;
 mod edits;
 mod employees;
+mod flight;
 mod guesses;
 mod head_office;
 mod history;
@@ -200,6 +201,7 @@ struct Core {
     health: Arc<head_office::health::HealthCollector>,
     stock_lookups: stock::StockLookups,
     backups: Arc<backups::BackupService>,
+    flight: Option<Arc<flight::FlightRecorder>>,
     office_access: Arc<office::access::OfficeAccess>,
 }
 

@@ -33,6 +33,10 @@ pub enum OfficeRequest {
     Vitals,
     /// Returns an [`api::BackupStatus`].
     Backups,
+    /// Returns a [`recording::FlightBundle`].
+    Recordings {
+        period_ms: u64,
+    },
 }
 
 /// The reason why the lane did not carry out a request.
@@ -129,6 +133,10 @@ impl Lane {
             OfficeRequest::Customers(call) => customers::handle(self, &caller()?, call).await,
             OfficeRequest::Staff(call) => staff::handle(self, &caller()?, call).await,
             OfficeRequest::Backups => caller().and_then(|_| reply(&self.backup_status()?)),
+            OfficeRequest::Recordings { period_ms } => {
+                caller()?;
+                reply(&self.flight_bundle(period_ms).await)
+            }
             OfficeRequest::Vitals => lanes::vitals(self, &caller()?).await,
             OfficeRequest::Receipts(call) => receipts::handle(self, &caller()?, call).await,
             OfficeRequest::Attention(call) => attention::handle(self, &caller()?, call).await,

@@ -108,6 +108,15 @@ fn write(
     })
 }
 
+pub fn mode_kind(mode: &Mode) -> ModeKind {
+    match mode {
+        Mode::Connected => ModeKind::Connected,
+        Mode::Partial { .. } => ModeKind::Partial,
+        Mode::Offline { .. } => ModeKind::Offline,
+        Mode::Stopped { .. } => ModeKind::Stopped,
+    }
+}
+
 /// Derives the watched conditions from a lane's status.
 #[derive(Default)]
 struct ConditionReader {
@@ -119,12 +128,7 @@ struct ConditionReader {
 
 impl ConditionReader {
     fn read(&mut self, core: &Core, status: &LaneStatus) -> Vec<LaneCondition> {
-        let mode = match status.mode {
-            Mode::Connected => ModeKind::Connected,
-            Mode::Partial { .. } => ModeKind::Partial,
-            Mode::Offline { .. } => ModeKind::Offline,
-            Mode::Stopped { .. } => ModeKind::Stopped,
-        };
+        let mode = mode_kind(&status.mode);
         let mut conditions = Vec::new();
         for peer in status.lanes.iter().filter(|peer| !peer.this_lane) {
             let (lane, link) = (peer.number, self.link_to(core, peer));

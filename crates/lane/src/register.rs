@@ -135,6 +135,9 @@ pub async fn start(
     let (receipts_out, receipts) = mpsc::unbounded_channel();
     let (mut task, last_event_ms) = RegisterTask::rebuild(parts, receipts_out).await?;
     let unapplied = task.receipts_from(applied_next).await?;
+    if failpoints::is("start-stalls") {
+        task.parts.core.clock.sleep(Duration::from_secs(6)).await;
+    }
     let started = Fact::LaneStarted {
         name: task.parts.core.identity.lane_name.clone(),
         release: release.to_owned(),
@@ -282,6 +285,7 @@ impl RegisterTask {
         if self.fence_reason().is_some() || self.unwritten_start.is_some() {
             return;
         }
+        assert!(!failpoints::is("register-panics-at-close"));
         let shares = self.parts.sources.reservations.wallet().release_all();
         let returned = (!shares.is_empty()).then_some(Fact::SharesReturned { shares });
         let last = [
@@ -569,10 +573,6 @@ impl RegisterTask {
             reason: message.clone(),
             since_ms: already.map_or(now_ms, |s| s.since_ms),
         });
-        // The status counts receipts by their marks, so the marks must arrive before the state.
-        for pending in decided.iter().filter(|pending| !pending.repeated) {
-            self.mark_receipts(&pending.done);
-        }
         state.send_replace(Arc::new(self.snapshot()));
         for PendingReply { reply, .. } in decided {
             let message = message.clone();
@@ -593,14 +593,24 @@ impl RegisterTask {
             {
                 continue;
             }
+            let mut event = event.clone();
+            if let Event::Sale(SaleEvent::Completed { receipt, .. }) = &mut event
+                && failpoints::is("journaled-receipt-differs")
+            {
+                receipt.lane_name.push('?');
+            }
             entries.push(self.seal_fact(Fact::Register {
-                event: event.clone(),
+                event,
                 request: request.clone(),
             }));
         }
+        let mut events = events.to_vec();
+        if failpoints::is("response-lacks-receipt") {
+            events.retain(|event| !matches!(event, Event::Sale(SaleEvent::Completed { .. })));
+        }
         CommandOutput {
             seq: self.current.head.next_seq - 1,
-            events: events.to_vec(),
+            events,
         }
     }
 

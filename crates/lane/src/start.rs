@@ -68,6 +68,8 @@ pub struct LaneDeps {
     pub signer: Option<Arc<dyn Signer>>,
     /// The places that the lane can back up to. Without them, it neither makes backups nor warns about them.
     pub backups: Option<Arc<dyn crate::BackupMedia>>,
+    /// The flight recorder's files. Without them, the lane records nothing.
+    pub recording: Option<Arc<dyn recording::FlightFiles>>,
 }
 
 /// The background tasks that run until the lane closes. Clones share the list.
@@ -207,8 +209,13 @@ impl Lane {
             fault,
             tasks,
         });
-        head_office::health::connect(&shared, parts.release);
-        Ok(Lane { shared })
+        Ok(Lane::start_observers(shared, parts.release))
+    }
+
+    fn start_observers(shared: Arc<Shared>, release: String) -> Lane {
+        head_office::health::connect(&shared, release);
+        crate::flight::start(&shared);
+        Lane { shared }
     }
 }
 

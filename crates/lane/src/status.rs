@@ -344,9 +344,10 @@ impl ViewBuilder {
         let printer = self.parts.printer.borrow_and_update().clone();
         LaneStatus {
             mode,
-            term: raft.term,
+            term: failpoints::instead("status-keeps-first-term", 1, raft.term),
             leader: leader.map(|leader| leader.name.clone()),
-            is_leader: leader.is_some_and(|leader| leader.lane == me),
+            is_leader: leader.is_some_and(|leader| leader.lane == me)
+                && !failpoints::is("leader-not-shown"),
             applied_index: raft.applied,
             committed_index: raft.committed,
             state_hash: applied.state_hash.clone(),

@@ -103,7 +103,7 @@ impl FileDisk {
     /// that directory's permissions.
     fn restrict_permissions(&self) {
         self.restricted.call_once(|| {
-            let dirs = [self.dir.clone(), self.path("logs")];
+            let dirs = [self.dir.clone(), self.path("logs"), self.path("recorder")];
             let entries = dirs.iter().flat_map(fs::read_dir).flatten().flatten();
             // The trailing dot resolves the data directory if it is itself a symlink. Symlinks inside the
             // directory are not followed.

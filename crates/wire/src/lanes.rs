@@ -113,6 +113,8 @@ pub enum LaneRequest {
     OfficeAccess(ByteBuf),
     /// A request about backups or their keys, opaque here.
     Backups(ByteBuf),
+    /// Requests a part of the flight recording, opaque here.
+    Recording(ByteBuf),
 }
 
 /// A request that travels through other lanes, because its sender cannot reach its recipient directly.
@@ -188,6 +190,7 @@ pub enum LaneResponse {
     Customers(crate::CustomerOfferReply),
     OfficeAccess(ByteBuf),
     Backups(ByteBuf),
+    Recording(ByteBuf),
 }
 
 /// A print job that one lane forwards to another because its own printer cannot print it.

@@ -130,6 +130,7 @@ fn requests() -> Vec<LaneRequest> {
         },
         LaneRequest::OfficeAccess(vec![1, 2].into()),
         LaneRequest::Backups(vec![1, 2].into()),
+        LaneRequest::Recording(vec![1, 2].into()),
     ]
 }
 
@@ -258,6 +259,7 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Segment(wire::PackedEntries::from_bytes(vec![1, 2])),
         LaneResponse::OfficeAccess(vec![1, 2].into()),
         LaneResponse::Backups(vec![1, 2].into()),
+        LaneResponse::Recording(vec![1, 2].into()),
     ];
     responses.extend(verdicts().into_iter().map(hello_response));
     responses

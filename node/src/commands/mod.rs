@@ -3,6 +3,7 @@
 pub mod access;
 pub mod backup;
 pub mod demo;
+pub mod diagnose;
 pub mod employee;
 pub mod enroll;
 pub mod exceptions;

@@ -7,6 +7,7 @@ mod backup_media;
 mod device_manager;
 mod dir_binding;
 mod discovery;
+pub(crate) mod flight_folder;
 mod head_office;
 mod logs;
 mod mail;
@@ -131,7 +132,7 @@ pub struct NetworkOptions {
     /// Do not use multicast to announce this lane or to discover others.
     #[arg(long)]
     pub no_mdns: bool,
-    /// Disconnect from all other lanes for as long as this file exists. The demo uses it to partition a lane.
+    /// While this file exists, disconnect from the peers that it lists, or from all if it is empty. The demo uses it.
     #[arg(long, hide = true, value_name = "FILE")]
     pub unplug_file: Option<PathBuf>,
 }
@@ -182,7 +183,7 @@ impl LaneEnvironment {
         let peer = key.peer_id();
         let mesh = start_mesh(&key, &disk, options).await?;
         if let Some(file) = &options.unplug_file {
-            mesh.set_unplugged(file.exists());
+            mesh.set_unplugged(read_unplug_file(file));
             tokio::spawn(follow_unplug_file(Arc::downgrade(&mesh), file.clone()));
         }
         let known = options
@@ -229,13 +230,19 @@ pub fn sign_old_journal(disk: &SharedDisk) -> Result<(), LaneError> {
     }
 }
 
+/// Returns the peer ids that `file` lists, one per line, or `None` if there is no such file.
+fn read_unplug_file(file: &Path) -> Option<Vec<PeerId>> {
+    let text = std::fs::read_to_string(file).ok()?;
+    Some(text.lines().map(|line| PeerId(line.to_owned())).collect())
+}
+
 /// Keeps the mesh unplugged for as long as `file` exists.
 async fn follow_unplug_file(mesh: Weak<Mesh>, file: PathBuf) {
     const POLL_INTERVAL: Duration = Duration::from_millis(100);
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let Some(mesh) = mesh.upgrade() else { return };
-        mesh.set_unplugged(file.exists());
+        mesh.set_unplugged(read_unplug_file(&file));
     }
 }
 
@@ -375,6 +382,7 @@ async fn start_lane_with(
         printer: initial.printer,
         mailer: Some(Arc::new(mail::SmtpMailer(disk.clone()))),
         scale: initial.scale,
+        recording: Some(Arc::new(flight_folder::FlightFolder::of_lane(dir))),
         backups: Some(Arc::new(SystemBackupMedia {
             dir: dir.to_owned(),
             store: identity.store,

@@ -1,4 +1,4 @@
-//! The local API's outage history.
+//! The local API's outage history and flight recordings.
 
 use api::OutageHistory;
 use axum::Json;
@@ -11,12 +11,19 @@ use super::{ApiError, Route, Shared, unavailable};
 const DEFAULT_DAYS: u32 = 7;
 
 pub(super) fn routes() -> Vec<Route> {
-    vec![Route::get(
-        "/v1/outages",
-        "Returns the recent changes to this lane's mode, leader, voters and links, oldest \
+    vec![
+        Route::get(
+            "/v1/outages",
+            "Returns the recent changes to this lane's mode, leader, voters and links, oldest \
          first, with the duration of each outage.",
-        outages,
-    )]
+            outages,
+        ),
+        Route::get(
+            "/v1/recordings",
+            "Returns the flight recordings of this lane and of the peers that it reaches.",
+            recordings,
+        ),
+    ]
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -32,4 +39,15 @@ async fn outages(
     let days = query.days.unwrap_or(DEFAULT_DAYS);
     let read = tokio::task::spawn_blocking(move || local.lane.outage_history(days));
     Ok(Json(read.await.map_err(unavailable)?.map_err(unavailable)?))
+}
+
+async fn recordings(
+    State(local): Shared,
+    Query(query): Query<OutageQuery>,
+) -> Result<Json<recording::FlightBundle>, ApiError> {
+    let period_ms = u64::from(query.days.unwrap_or(DEFAULT_DAYS)) * recording::DAY_MS;
+    let runtime = tokio::runtime::Handle::current();
+    let read =
+        tokio::task::spawn_blocking(move || runtime.block_on(local.lane.flight_bundle(period_ms)));
+    Ok(Json(read.await.map_err(unavailable)?))
 }

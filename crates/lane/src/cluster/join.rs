@@ -111,11 +111,19 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
             };
             add_candidate(&parts, &mut candidates, &contact);
         }
+        let mut timed_out = None;
         for (peer, tries) in candidates.iter_mut().filter(|(_, t)| **t < TRIES_PER_LANE) {
-            *tries += 1;
+            let asked_at = clock.monotonic_time();
             match request_join(&parts, &rpc, peer, lane).await {
                 Ok(welcome) => return finish_join(&parts, lane, welcome),
+                // A busy lane may still admit this one, so another store's refusal must not end the join.
+                Err(error @ JoinError::Unreachable(_))
+                    if clock.monotonic_time() - asked_at >= RESPONSE_TIMEOUT =>
+                {
+                    timed_out = Some(error)
+                }
                 Err(error) => {
+                    *tries += 1;
                     if let Some(refused @ JoinError::Refused(_)) = last.replace(error) {
                         refusal = Some(refused);
                     }
@@ -130,7 +138,7 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
             Some(JoinError::Refused(_) | JoinError::Impostor) if all_tried => {}
             _ if out_of_time => {}
             _ => {
-                if all_tried {
+                if all_tried || timed_out.is_some() {
                     candidates.values_mut().for_each(|tries| *tries = 0);
                 }
                 clock.sleep(LISTEN_INTERVAL).await;
@@ -141,7 +149,7 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
         if matches!(last, Some(JoinError::Unreachable(_))) {
             last = refusal.or(last);
         }
-        return Err(last.unwrap_or_else(|| {
+        return Err(timed_out.or(last).unwrap_or_else(|| {
             let why = parts.discovery.unavailable_reason();
             JoinError::NoneFound(why.map_or(String::new(), |why| format!(" ({why})")))
         }));

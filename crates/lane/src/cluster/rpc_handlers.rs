@@ -287,6 +287,7 @@ impl RpcHandlers {
                 crate::office::access::answer_peer(&self.core, &call).unwrap_or_else(refused)
             }
             LaneRequest::Backups(call) => Box::pin(self.backups(lane, &call)).await,
+            LaneRequest::Recording(day) => Box::pin(self.recording(&day)).await,
             LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
             LaneRequest::ReclaimVote { index } => {
                 let newest = self.core.consensus.newest_epoch();
@@ -304,6 +305,11 @@ impl RpcHandlers {
     async fn backups(&self, from: LaneId, call: &[u8]) -> LaneResponse {
         let answer = crate::backups::peers::answer(&self.core, from, call);
         answer.await.unwrap_or_else(refused)
+    }
+
+    async fn recording(&self, day: &[u8]) -> LaneResponse {
+        let answer = crate::flight::answer(&self.core, day).await;
+        answer.unwrap_or_else(|| refused("the recording cannot be read"))
     }
 
     /// Forwards a relayed request, or handles it if this lane is its recipient.

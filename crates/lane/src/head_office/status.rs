@@ -78,7 +78,7 @@ impl HqStatusBuilder {
         HqStatus {
             configured: true,
             address: Some(url.clone()),
-            lag_entries: missing.sum::<Seq>(),
+            lag_entries: failpoints::instead("hq-lag-hidden", 0, missing.sum::<Seq>()),
             lag_sales: upload.sales + self.uncounted.len() as u64,
             lag_since: since.or(self.uncounted.front().map(|mark| mark.at)),
             syncing_lane: upload.syncing_lane.map(name),

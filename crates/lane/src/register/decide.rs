@@ -77,7 +77,32 @@ impl RegisterTask {
             let message = message.to_owned();
             Err(LaneProblem::Unavailable { message })
         });
+        if let Ok(DecideOutcome::Made(events, problem)) = &decided {
+            contain_panic(|| self.record_decision(snapshot, request, events, problem.as_ref()));
+        }
         decided.unwrap_or_else(|problem| DecideOutcome::Made(Vec::new(), Some(problem)))
+    }
+
+    fn record_decision(
+        &self,
+        snapshot: &StoreSnapshot<'_>,
+        request: &RegisterRequest,
+        events: &[Event],
+        problem: Option<&LaneProblem>,
+    ) {
+        let register = &self.current.register;
+        let (Some(recorder), None) = (&self.parts.core.flight, &register.training) else {
+            return;
+        };
+        let (cart, priced) = (register.cart.as_ref(), self.priced.as_ref());
+        if let super::inputs::Input::Command(api::CommandRequest { command, .. }) = &request.input {
+            if let Some(LaneProblem::Refused { refusal, .. }) = problem {
+                let total = priced.map(|priced| priced.totals.total);
+                return recorder.record_refusal(command, refusal, cart, total, &snapshot.queries);
+            }
+            recorder.record_success(command, events, cart);
+        }
+        recorder.record_sale(events, priced.map_or(&[], |priced| &priced.used_up));
     }
 
     fn try_decide(

@@ -129,10 +129,22 @@ impl Ingestor {
                 Err(ProposeFailure::NoQuorum) => {
                     batch.record_failure();
                     self.core.clock.sleep(RETRY_DELAY).await;
+                    next = self.skip_applied(next);
                 }
                 Err(ProposeFailure::Closing) => return,
             }
         }
+    }
+
+    /// Advances `next` past the entries that the store has applied. On a congested link, offers are committed but
+    /// every response is late, and repeating those offers would keep the link congested.
+    fn skip_applied(&self, next: Seq) -> Seq {
+        let applied = self.applied_next();
+        if applied <= next || applied > self.core.journal.head(self.core.identity.lane).next_seq {
+            return next;
+        }
+        self.committed_seq.send_replace(applied - 1);
+        applied
     }
 
     /// Waits for as long as the entries from `next` on can be deferred, and returns whether it had to wait.

@@ -78,7 +78,8 @@ const NOT_SIMULATED: [&str; 5] = ["axum", "libp2p", "mdns-sd", "egui", "reqwest"
 const LEAVES: [&str; 3] = ["ui", "demo", "audit"];
 
 /// The workspace crates that each adapter may depend on.
-const MAY_USE: [(&str, &[&str]); 15] = [
+const MAY_USE: [(&str, &[&str]); 16] = [
+    ("recording", &["catalog", "model"]),
     ("backup", &["model", "ledger", "providers"]),
     ("providers", &[]),
     (

@@ -244,7 +244,7 @@ impl PrintQueue {
         };
         let before = (job.info.started, job.reprint);
         job.info.started = progress == PrintProgress::Partial;
-        job.reprint |= progress == PrintProgress::Unknown;
+        job.reprint |= progress == PrintProgress::Unknown && !failpoints::is("reprint-not-marked");
         if (job.info.started, job.reprint) != before {
             self.save();
         }
