@@ -27,6 +27,7 @@ pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
         PageRoute::get("/lanes/view", Permit::Reports, details),
         PageRoute::post("/lanes/view", Permit::Manage, retire),
+        PageRoute::get("/lanes/timeline", Permit::Reports, crate::timeline::page),
         PageRoute::get("/lanes/add", Permit::Manage, add_page),
         PageRoute::post("/lanes/add", Permit::Manage, add),
     ]

@@ -16,6 +16,7 @@ mod receipts;
 mod records;
 mod staff;
 mod stock;
+mod timeline;
 
 use std::io;
 use std::path::Path;

@@ -101,3 +101,18 @@ staff-badge-revoked = Der Ausweis wurde gesperrt.
 
 stock-gone = Diese Liste ist nicht mehr offen oder hat diese Kasse noch nicht erreicht.
 stock-recounted = Diese Artikel wurden inzwischen gezählt. Es bleibt beim gezählten Bestand.
+
+timeline-approval = Von der Filialleitung freigegeben
+timeline-day = Letzte 24 Stunden
+timeline-gaps = Einige Ereignisse in diesem Zeitraum konnten nicht aufgezeichnet werden. Belege und Berichte sind nicht betroffen.
+timeline-head-office = Zentrale
+timeline-hour = Letzte Stunde
+timeline-leader = Koordiniert die Kassen
+timeline-live = Live
+timeline-missing = Details erscheinen, sobald diese Kasse verbunden ist.
+timeline-offline = Offline
+timeline-partial = Teilweise verbunden
+timeline-refusal = Bei Ausfall abgelehnt
+timeline-register = Kasse { $number }
+timeline-sale = Verkauf
+timeline-summary = Verkäufe: { $sales } · Bei Ausfällen abgelehnt: { $refusals } · Nicht voll verbunden: { $time }

@@ -101,3 +101,18 @@ staff-badge-revoked = The badge was revoked.
 
 stock-gone = This list is no longer open, or has not reached this register yet.
 stock-recounted = These items have been counted since, so their stock stays as counted.
+
+timeline-approval = Approved by a manager
+timeline-day = Last 24 hours
+timeline-gaps = Some events in this period could not be recorded. Receipts and reports are not affected.
+timeline-head-office = Head office
+timeline-hour = Last hour
+timeline-leader = Coordinates the registers
+timeline-live = Live
+timeline-missing = Details appear when this register is connected.
+timeline-offline = Offline
+timeline-partial = Partly connected
+timeline-refusal = Declined during an outage
+timeline-register = Register { $number }
+timeline-sale = Sale
+timeline-summary = Sales: { $sales } · Declined during outages: { $refusals } · Not fully connected: { $time }

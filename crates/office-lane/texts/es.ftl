@@ -101,3 +101,18 @@ staff-badge-revoked = Se revocó la credencial.
 
 stock-gone = Esta lista ya no está abierta o aún no ha llegado a esta caja.
 stock-recounted = Estos artículos se han contado después, así que se mantiene lo contado.
+
+timeline-approval = Autorizado por un gerente
+timeline-day = Últimas 24 horas
+timeline-gaps = No se pudieron registrar algunos eventos de este periodo. No afecta a las ventas ni a los informes.
+timeline-head-office = Central
+timeline-hour = Última hora
+timeline-leader = Coordina las cajas
+timeline-live = En directo
+timeline-missing = Los detalles aparecen cuando esta caja está conectada.
+timeline-offline = Sin conexión
+timeline-partial = Conexión parcial
+timeline-refusal = Rechazo durante un corte
+timeline-register = Caja { $number }
+timeline-sale = Venta
+timeline-summary = Ventas: { $sales } · Rechazos durante cortes: { $refusals } · Sin conexión completa: { $time }

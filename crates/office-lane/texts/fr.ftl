@@ -101,3 +101,18 @@ staff-badge-revoked = Le badge a été révoqué.
 
 stock-gone = Cette liste n’est plus ouverte ou n’est pas encore parvenue à cette caisse.
 stock-recounted = Ces articles ont été comptés depuis. Le stock compté est conservé.
+
+timeline-approval = Validé par un responsable
+timeline-day = Dernières 24 heures
+timeline-gaps = Certains événements de cette période n’ont pas pu être enregistrés. Les tickets et les rapports ne sont pas concernés.
+timeline-head-office = Siège
+timeline-hour = Dernière heure
+timeline-leader = Coordonne les caisses
+timeline-live = En direct
+timeline-missing = Les détails s’affichent lorsque cette caisse est connectée.
+timeline-offline = Hors ligne
+timeline-partial = Partiellement connectée
+timeline-refusal = Refus pendant une panne
+timeline-register = Caisse { $number }
+timeline-sale = Vente
+timeline-summary = Ventes : { $sales } · Refus pendant les pannes : { $refusals } · Connexion incomplète : { $time }

@@ -99,6 +99,7 @@ fn page(cx: &Cx) -> PageResult {
     let first = (1..days).fold(cx.site.today, |day, _| day.previous());
     let is_store = matches!(cx.site.scope, ReportScope::Store(_));
     let actions = html! {
+        @if !cx.site.is_head_office { (button("/lanes/timeline", Icon::Activity, &t!(cx, "lanes-timeline"))) }
         @if !cx.site.is_head_office && cx.may(Permit::Manage) {
             (button("/lanes/add", Icon::Plus, &t!(cx, "lanes-add")))
         } @else if !is_store {

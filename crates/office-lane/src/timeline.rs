@@ -1,0 +1,104 @@
+//! The timeline of the store's lanes, drawn from their flight recordings.
+
+use lane::office::OfficeRequest;
+use maud::{Markup, PreEscaped, html};
+use model::ModeKind;
+use office::widgets::{Tint, list_row, notice, tab};
+use office::{Cx, KIOSK_COOKIE, PageResult, t};
+use recording::{ChartWord, FlightBundle, FlightChart, FlightPeriod};
+
+use crate::LaneOffice;
+
+/// The period of the view that refreshes itself.
+const LIVE_MINUTES: u64 = 10;
+
+pub(crate) fn page(cx: &Cx) -> PageResult {
+    let periods = [
+        (LIVE_MINUTES, t!(cx, "timeline-live")),
+        (60, t!(cx, "timeline-hour")),
+        (24 * 60, t!(cx, "timeline-day")),
+        (7 * 24 * 60, t!(cx, "lanes-days", count = 7)),
+    ];
+    let chosen = periods
+        .iter()
+        .find(|(minutes, _)| cx.param("minutes") == minutes.to_string());
+    let chosen = chosen.map_or(LIVE_MINUTES, |(minutes, _)| *minutes);
+    let period_ms = chosen * 60_000;
+    let bundle: FlightBundle = cx
+        .host_as::<LaneOffice>()
+        .call(cx, OfficeRequest::Recordings { period_ms })?;
+    let now_ms = bundle
+        .lanes
+        .iter()
+        .map(|lane| lane.until_ms)
+        .min()
+        .unwrap_or(cx.site.now.unix_ms);
+    let window = now_ms.saturating_sub(period_ms)..now_ms;
+    let chart = FlightChart {
+        bundle: &bundle,
+        window: window.clone(),
+        word: &|it| word(cx, it),
+        time: &|ms| cx.when(ms),
+    };
+    // Requests from a register's own screen count as activity, and would keep it from locking.
+    let is_live = chosen == LIVE_MINUTES && cx.cookie(KIOSK_COOKIE).is_none();
+    let body = html! {
+        .tabs { @for (minutes, label) in &periods {
+            (tab(&cx.here(&[("minutes", &minutes.to_string())]), label, None, *minutes == chosen))
+        } }
+        div hx-get=[is_live.then(|| cx.here(&[]))] hx-trigger=[is_live.then_some("every 5s")] hx-select="#timeline" hx-sync="this:drop" {
+            .stack #timeline {
+                @if bundle.has_gaps(&window) { (notice(Tint::Warn, &t!(cx, "timeline-gaps"))) }
+                section.card.pad { (PreEscaped(chart.to_html())) }
+                section.card.list { @for number in bundle.members(&window) { (summary(cx, &bundle, number, &window)) } }
+            }
+        }
+    };
+    cx.page(&t!(cx, "lanes-timeline"), html! {}, body)
+}
+
+/// Says in words what the chart shows for one lane.
+fn summary(cx: &Cx, bundle: &FlightBundle, number: u32, window: &FlightPeriod) -> Markup {
+    let note = bundle.lane(number).map(|lane| {
+        let periods = lane.running(window, &|status| status.mode != ModeKind::Connected);
+        let seconds = periods.iter().map(|it| it.end - it.start).sum::<u64>() / 1000;
+        let time = format!("{} min {} s", cx.number(seconds / 60), seconds % 60);
+        let (sales, refusals) = (
+            cx.number(lane.sales(window).len()),
+            cx.number(lane.refusals(window)),
+        );
+        t!(
+            cx,
+            "timeline-summary",
+            sales = sales,
+            refusals = refusals,
+            time = time
+        )
+    });
+    let note = note.unwrap_or_else(|| t!(cx, "timeline-missing"));
+    list_row(
+        "",
+        html! {},
+        &word(cx, ChartWord::Lane(number)),
+        &note,
+        html! {},
+    )
+}
+
+fn word(cx: &Cx, word: ChartWord) -> String {
+    match word {
+        ChartWord::Title => t!(cx, "lanes-timeline"),
+        ChartWord::Lane(number) => t!(cx, "timeline-register", number = number),
+        ChartWord::HeadOffice => t!(cx, "timeline-head-office"),
+        ChartWord::Mode(ModeKind::Connected) => t!(cx, "lanes-running"),
+        ChartWord::Mode(ModeKind::Partial) => t!(cx, "timeline-partial"),
+        ChartWord::Mode(ModeKind::Offline) => t!(cx, "timeline-offline"),
+        ChartWord::Mode(ModeKind::Stopped) => t!(cx, "lanes-fault-stopped"),
+        ChartWord::Off => t!(cx, "lanes-off"),
+        ChartWord::Silent => t!(cx, "lanes-unreachable"),
+        ChartWord::Leader => t!(cx, "timeline-leader"),
+        ChartWord::Sale => t!(cx, "timeline-sale"),
+        ChartWord::Approval => t!(cx, "timeline-approval"),
+        ChartWord::Refusal => t!(cx, "timeline-refusal"),
+    }
+}
