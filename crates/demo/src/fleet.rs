@@ -5,6 +5,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use anyhow::Context;
 use tokio::time::Instant;
 
 use super::demo_dir::{DemoDir, find_free_port};
@@ -87,6 +88,24 @@ impl FleetMember {
         } else {
             Ok(())
         }
+    }
+
+    /// Cuts the lane off from exactly these peers.
+    pub fn set_cut_peers(&self, peers: &[&FleetMember]) -> anyhow::Result<()> {
+        if peers.is_empty() {
+            return Ok(self.set_partitioned(false)?);
+        }
+        let ids: anyhow::Result<Vec<_>> = peers.iter().map(|peer| peer.peer_id()).collect();
+        // The lane must never see the file while it is empty, which would cut every link.
+        let draft = self.dir.with_extension("unplugging");
+        std::fs::write(&draft, ids?.join("\n"))?;
+        Ok(std::fs::rename(draft, unplug_file(&self.dir))?)
+    }
+
+    fn peer_id(&self) -> anyhow::Result<String> {
+        let secret = storage::read_checked_offline(&self.dir, "lane.key")?;
+        let key = ledger::Ed25519LaneKey::from_secret(&secret);
+        Ok(key.context("a lane has no key")?.peer().to_owned())
     }
 
     /// Kills the process, which restarts after the usual delay. Returns a message for the user, or `None` if
@@ -249,7 +268,7 @@ impl Fleet {
             .try_for_each(|lane| lane.set_partitioned(false))
     }
 
-    fn members(&mut self) -> impl Iterator<Item = &mut FleetMember> {
+    pub fn members(&mut self) -> impl Iterator<Item = &mut FleetMember> {
         std::iter::once(&mut self.hq).chain(&mut self.lanes)
     }
 

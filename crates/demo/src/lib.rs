@@ -3,12 +3,13 @@
 //!
 //! Head office and each lane run as separate processes. The demo starts them, restarts them when they die,
 //! and has robots ring up baskets. It either shows their status while a person triggers failures from the
-//! keyboard, or plays the scripted Black Friday story in `story`. The demo accesses a lane only through its
-//! API, through its data directory before it starts, and through the file that partitions it.
+//! keyboard, plays the scripted Black Friday story in `story`, or runs a scenario file in `drill`. The demo accesses
+//! a lane only through its API, through its data directory, and through the file that partitions it.
 
 mod board;
 mod console;
 mod demo_dir;
+mod drill;
 mod fleet;
 mod history;
 mod keys;
@@ -32,6 +33,7 @@ use anyhow::{Context, bail};
 use baskets::{BasketFile, read_baskets};
 use catalog::{Item, Role};
 use clap::Args;
+use clap::builder::ArgPredicate;
 use futures::future::LocalBoxFuture;
 use futures::future::OptionFuture;
 use serde_json::Value;
@@ -41,6 +43,7 @@ use tokio::time::Instant;
 use board::format_thousands;
 use console::{DemoConsole, NO_MULTICAST_MESSAGE, STATUS_LINE_INTERVAL};
 use demo_dir::DemoDir;
+use drill::DrillPlan;
 use fleet::Fleet;
 use keys::DemoKeys;
 use monitor::FleetMonitor;
@@ -58,22 +61,27 @@ const ROBOTS_TIMEOUT: Duration = Duration::from_secs(5);
 const SETTLE_TIMEOUT: Duration = Duration::from_secs(300);
 /// The shorter time limit used when a person is waiting for the demo to exit.
 const SHORT_SETTLE_TIMEOUT: Duration = Duration::from_secs(10);
-/// The seed for the sample store's generated shoppers.
+/// The seed for the sample store's generated shoppers, and the default seed of a drill.
 const SEED: u64 = 1;
+const LANES_MAX: i64 = 16;
 
 /// The number of times the demo has been asked to stop.
 type StopRequests = channel::Receiver<u32>;
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub struct DemoArgs {
     /// Directory for the demo's store. The next run continues from it.
-    #[arg(long, default_value = "lanemesh-demo")]
+    #[arg(
+        long,
+        default_value = "lanemesh-demo",
+        default_value_if("scenario", ArgPredicate::IsPresent, "lanemesh-drill")
+    )]
     pub dir: PathBuf,
     /// Start with a new store, and rename the old directory.
     #[arg(long)]
     pub fresh: bool,
     /// Number of lanes to run.
-    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=16))]
+    #[arg(long, default_value_t = 3, value_parser = clap::value_parser!(u32).range(1..=LANES_MAX))]
     pub lanes: u32,
     /// Number of robot cashiers, at most one per lane [default: one at every lane without a window].
     #[arg(long)]
@@ -96,6 +104,13 @@ pub struct DemoArgs {
     /// Keep the store running after the Black Friday story, instead of exiting.
     #[arg(long, conflicts_with_all = ["robots", "baskets"])]
     pub keep_running: bool,
+    /// Run the network and process faults of a scenario file, and check that no sale is lost or counted twice. This
+    /// implies --fresh and --headless, and the default directory is lanemesh-drill.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["lanes", "robots", "baskets", "history_days", "seconds", "keep_running"])]
+    pub scenario: Option<PathBuf>,
+    /// Seed that picks times and lanes from the scenario's ranges [default: 1].
+    #[arg(long, requires = "scenario")]
+    pub seed: Option<u64>,
 }
 
 impl Default for DemoArgs {
@@ -111,6 +126,8 @@ impl Default for DemoArgs {
             seconds: None,
             headless: false,
             keep_running: false,
+            scenario: None,
+            seed: None,
         }
     }
 }
@@ -129,6 +146,7 @@ impl DemoArgs {
     /// Returns whether the scripted story can be played. It needs enough lanes and no conflicting options.
     fn allows_story(&self) -> bool {
         self.lanes >= story::LANES_MIN
+            && self.scenario.is_none()
             && self.robots.is_none()
             && self.baskets.is_none()
             && (self.seconds.is_none() || self.keep_running)
@@ -159,6 +177,17 @@ async fn open_and_run(
     stop: StopRequests,
 ) -> anyhow::Result<DemoSummary> {
     let console = DemoConsole::new(json);
+    let plan = args.scenario.as_deref().map(DrillPlan::load).transpose()?;
+    let args = &match &plan {
+        Some(plan) => DemoArgs {
+            fresh: true,
+            headless: true,
+            lanes: plan.lane_count() as u32,
+            history_days: Some(0),
+            ..args.clone()
+        },
+        None => args.clone(),
+    };
     let loaded = args.baskets.as_deref().map(load_baskets).transpose()?;
     if let Some(catalog) = &args.catalog {
         std::fs::metadata(catalog)
@@ -175,7 +204,7 @@ async fn open_and_run(
             moved.display()
         ));
     }
-    demo(args, folder, loaded, &console, stop).await
+    demo(args, folder, loaded, plan, &console, stop).await
 }
 
 /// The baskets from a file, with a name derived from the file's content hash.
@@ -203,12 +232,16 @@ async fn demo(
     args: &DemoArgs,
     mut folder: DemoDir,
     loaded: Option<LoadedBaskets>,
+    plan: Option<DrillPlan>,
     console: &DemoConsole,
     mut stop: StopRequests,
 ) -> anyhow::Result<DemoSummary> {
     let window = window(args);
     let plays_story = window.is_err() && args.allows_story();
-    console.print_line(&opening_line(window, plays_story));
+    console.print_line(&match &plan {
+        Some(plan) => plan.introduction(),
+        None => opening_line(window, plays_story),
+    });
     let mut fleet = Fleet::new(&folder, args.lanes, window.is_ok())?;
     let set_up = tokio::select! {
         set_up = set_up_store(&mut folder, &mut fleet, args, console) => set_up.map(Some),
@@ -229,7 +262,10 @@ async fn demo(
                 stop: stop.clone(),
                 warned: BTreeSet::new(),
             };
-            show.run(loaded).await.map(Some)
+            match &plan {
+                Some(plan) => Ok(Some(Box::pin(drill::run(&mut show, plan)).await)),
+                None => show.run(loaded).await.map(|it| Some(it.summary(&folder))),
+            }
         }
         Ok(None) => Ok(None),
         Err(error) => Err(error),
@@ -241,10 +277,10 @@ async fn demo(
         _ = stop.wait_for(|requests| *requests > 1) => fleet.kill(),
     }
     console.clear_progress();
-    let Some(outcome) = done? else {
+    let Some(mut summary) = done? else {
+        anyhow::ensure!(plan.is_none(), "stopped before the drill began");
         return Ok(DemoResult::stopped_early_summary());
     };
-    let mut summary = outcome.summary(&folder);
     if plays_story && !args.keep_running && summary.totals_match && *stop.borrow() == 0 {
         // The story has already shown the totals.
         story::EPILOGUE.clone_into(&mut summary.text);

@@ -66,6 +66,17 @@ impl RestartableProcess {
         }
     }
 
+    /// Asks the process to exit, without waiting for it.
+    pub fn request_close(&mut self) {
+        if let Some(running) = &mut self.running {
+            running.request_close();
+        }
+    }
+
+    pub fn set_frozen(&mut self, is_frozen: bool) -> std::io::Result<()> {
+        (self.running.as_mut()).map_or(Ok(()), |running| running.set_frozen(is_frozen))
+    }
+
     pub fn kill(&mut self) {
         self.running = None;
     }

@@ -37,6 +37,7 @@ pub struct Process {
     output_path: PathBuf,
     /// The offset in the output file at which this process's output starts.
     output_offset: u64,
+    is_frozen: bool,
 }
 
 impl Process {
@@ -55,6 +56,7 @@ impl Process {
             since: Instant::now(),
             output_path: output_path.to_owned(),
             output_offset,
+            is_frozen: false,
         })
     }
 
@@ -88,9 +90,36 @@ impl Process {
         }
     }
 
+    /// Stops the process with SIGSTOP, or lets it continue.
+    pub fn set_frozen(&mut self, is_frozen: bool) -> io::Result<()> {
+        if std::mem::replace(&mut self.is_frozen, is_frozen) == is_frozen {
+            return Ok(());
+        }
+        #[cfg(unix)]
+        {
+            use rustix::process::{Pid, Signal, kill_process};
+            let signal = if is_frozen {
+                Signal::STOP
+            } else {
+                Signal::CONT
+            };
+            Ok(kill_process(Pid::from_child(&self.child), signal)?)
+        }
+        #[cfg(not(unix))]
+        Err(io::Error::other("only Unix can freeze a process"))
+    }
+
+    /// Closes the process's standard input, which asks it to exit.
+    pub fn request_close(&mut self) {
+        drop(self.child.stdin.take());
+    }
+
     /// Closes the process's standard input and waits for it to exit. Kills it after `limit`.
     pub async fn close(&mut self, limit: Duration) {
-        drop(self.child.stdin.take());
+        self.request_close();
+        if self.set_frozen(false).is_err() {
+            return self.kill();
+        }
         let started = Instant::now();
         while self.exit_status().is_none() {
             if started.elapsed() >= limit {

@@ -1,6 +1,7 @@
 //! The demo's final report, which compares the sales totals from the lanes, head office and the baskets file.
 
 use std::collections::BTreeMap;
+use std::process::Stdio;
 
 use anyhow::bail;
 use ledger::{DayFigures, LaneId};
@@ -12,6 +13,7 @@ use super::board::{format_amount, format_thousands};
 use super::demo_dir::DemoDir;
 use super::fleet::{Fleet, FleetMember};
 use super::monitor::{DemoTotals, FleetMonitor, lane_client};
+use super::process::self_command;
 use super::story::StoryOutcome;
 use crate::DemoSummary;
 use crate::robots::{RobotReport, SalesBaseline};
@@ -82,6 +84,23 @@ pub async fn fetch_lane_totals(
         return Ok(counted);
     }
     bail!("no lane is responding")
+}
+
+/// Runs `lanemesh verify` on every lane and head office. Returns whether it passed, and its output.
+pub async fn run_verify(folder: &DemoDir, fleet: &Fleet) -> anyhow::Result<(bool, String)> {
+    let mut command = tokio::process::Command::from(self_command()?);
+    command.arg("verify").arg("--hq").arg(folder.hq_dir());
+    command.args(fleet.lanes.iter().map(|lane| &lane.dir));
+    let output = command
+        .stdin(Stdio::null())
+        .kill_on_drop(true)
+        .output()
+        .await?;
+    let printed = [output.stdout, output.stderr].concat();
+    Ok((
+        output.status.success(),
+        String::from_utf8_lossy(&printed).into_owned(),
+    ))
 }
 
 impl DemoResult {

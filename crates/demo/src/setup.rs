@@ -397,16 +397,30 @@ async fn join(
 ) -> anyhow::Result<()> {
     let title = &member.process.title;
     console.show_progress(&format!("{title} is joining …"));
-    let invitation = client.invite().await?;
+    let invitation = retry_while_busy(async || Ok(client.invite().await?)).await?;
     *try_multicast = *try_multicast
         && client.status().await?.warnings.is_empty()
         && run_join(member, &invitation, &[]).await?.is_ok();
-    if !*try_multicast
-        && let Err(reason) = run_join(member, &invitation, &invitation.addresses).await?
-    {
-        bail!("{title} could not join: {reason}");
+    if *try_multicast {
+        return Ok(());
     }
-    Ok(())
+    retry_while_busy(async || {
+        let joined = run_join(member, &invitation, &invitation.addresses).await?;
+        joined.map_err(|reason| anyhow::anyhow!("{title} could not join: {reason}"))
+    })
+    .await
+}
+
+/// Repeats a step that needs a commit. An import returns once it is journaled, and on a slow machine, a commit
+/// can time out while the store is still applying a large catalog.
+async fn retry_while_busy<T>(step: impl AsyncFn() -> anyhow::Result<T>) -> anyhow::Result<T> {
+    let deadline = Instant::now() + START_TIMEOUT;
+    loop {
+        match step().await {
+            Err(_) if Instant::now() < deadline => tokio::time::sleep(20 * POLL_INTERVAL).await,
+            result => return result,
+        }
+    }
 }
 
 /// Runs `lanemesh join`. The inner result holds the error that the command reported.
@@ -426,6 +440,7 @@ async fn run_join(
         .args(["--lane-name", member.process.title.as_str()])
         .args(["--wait", wait_s.to_string().as_str()])
         .args(peers.iter().flat_map(|peer| ["--peer", peer.as_str()]))
+        .args((!peers.is_empty()).then_some("--no-mdns"))
         .arg(&member.dir);
     run_json_command(command).await
 }

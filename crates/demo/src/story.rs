@@ -5,7 +5,6 @@
 //! only makes it slower.
 
 use std::collections::BTreeMap;
-use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,8 +18,7 @@ use tokio::time::{Instant, sleep, timeout};
 use super::RunningDemo;
 use super::board::{format_elapsed, format_thousands};
 use super::monitor::{DemoTotals, FleetMonitor};
-use super::process::self_command;
-use super::result::{fetch_lane_totals, format_totals_line};
+use super::result::{fetch_lane_totals, format_totals_line, run_verify};
 use super::robots::{
     Pace, RetryingClient, RobotCashier, RobotCrew, RobotError, RobotReport, WorkQueue, find_receipt,
 };
@@ -350,22 +348,11 @@ impl Story<'_, '_> {
     /// Runs `lanemesh verify` and shows its output.
     async fn verify(&mut self) -> anyhow::Result<()> {
         self.narrate("`lanemesh verify` audits the data of every lane and of head office:");
-        let mut command = tokio::process::Command::from(self_command()?);
-        command
-            .arg("verify")
-            .arg("--hq")
-            .arg(self.demo.folder.hq_dir());
-        command.args(self.demo.fleet.lanes.iter().map(|lane| &lane.dir));
-        let output = command
-            .stdin(Stdio::null())
-            .kill_on_drop(true)
-            .output()
-            .await?;
-        let printed = [output.stdout, output.stderr].concat();
-        for line in String::from_utf8_lossy(&printed).lines() {
+        let (is_valid, printed) = run_verify(self.demo.folder, self.demo.fleet).await?;
+        for line in printed.lines() {
             self.narrate(line);
         }
-        ensure!(output.status.success(), "`lanemesh verify` found a problem");
+        ensure!(is_valid, "`lanemesh verify` found a problem");
         self.demo.console.print_line("");
         self.wait_until_settled().await
     }

@@ -78,11 +78,15 @@ pub(crate) struct Policy {
     pub members: BTreeSet<PeerId>,
     /// Whether non-members may connect as guests.
     pub joining: bool,
-    /// Whether every connection is refused, including those of members.
-    pub unplugged: bool,
+    /// The peers whose connections are refused even if they are members. An empty set stands for every peer.
+    pub unplugged: Option<BTreeSet<PeerId>>,
 }
 
 impl Policy {
+    pub fn is_unplugged(&self, peer: &PeerId) -> bool {
+        (self.unplugged.as_ref()).is_some_and(|peers| peers.is_empty() || peers.contains(peer))
+    }
+
     /// Whether `peer` may open a stream of `class` to this lane.
     pub fn allows_stream(&self, peer: &PeerId, class: StreamClass) -> bool {
         self.members.contains(peer) || (self.joining && class == StreamClass::Join)
@@ -235,7 +239,7 @@ impl Gate {
         self.policy = policy;
         let mut lost = Vec::new();
         for (id, connection) in &mut self.connections {
-            if self.policy.unplugged {
+            if self.policy.is_unplugged(&connection.peer) {
                 lost.push(*id);
                 continue;
             }
@@ -390,7 +394,7 @@ impl Gate {
 
     /// Returns the access level for a new connection with `peer`, or `None` to reject it.
     fn access_for(&self, peer: &PeerId, dialed_by_us: bool) -> Option<Access> {
-        if self.policy.unplugged {
+        if self.policy.is_unplugged(peer) {
             None
         } else if self.policy.members.contains(peer) {
             (self.live_for_peer(peer).count() < CONNECTIONS_PER_MEMBER_MAX)

@@ -114,11 +114,12 @@ impl Mesh {
         self.config.listen.port
     }
 
-    /// Simulates a pulled network cable. While `unplugged` is true, all connections are closed and new
-    /// connections are neither dialed nor accepted.
-    pub fn set_unplugged(&self, unplugged: bool) {
+    /// Simulates a pulled network cable. Connections to `peers`, or to everyone if the list is empty, are closed
+    /// and are neither dialed nor accepted. `None` plugs the cable back in.
+    pub fn set_unplugged(&self, peers: Option<Vec<PeerId>>) {
+        let unplugged = peers.map(|peers| BTreeSet::from_iter(peers.iter().filter_map(parse_key)));
         self.policy.send_if_modified(|policy| {
-            std::mem::replace(&mut policy.unplugged, unplugged) != unplugged
+            std::mem::replace(&mut policy.unplugged, unplugged.clone()) != unplugged
         });
     }
 
@@ -277,7 +278,7 @@ impl Network for Mesh {
         if class != StreamClass::Join && !self.policy.borrow().members.contains(&key) {
             return Err(not_a_member());
         }
-        if self.policy.borrow().unplugged {
+        if self.policy.borrow().is_unplugged(&key) {
             return Err(unreachable("the network is unplugged".to_owned()));
         }
         match timeout(OPEN_TIME_MAX, self.open_stream(key, class)).await {

@@ -17,6 +17,8 @@ const PROBLEMS_MAX: usize = 20;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RobotReport {
     pub baskets: u64,
+    /// The number of receipts that the robots were handed, including refunds.
+    pub receipts: u64,
     pub lines: u64,
     /// The sum of the receipts' gross totals, in minor units.
     pub gross_minor: i64,
@@ -43,6 +45,7 @@ impl RobotReport {
 
     fn add(&mut self, other: RobotReport) {
         self.baskets += other.baskets;
+        self.receipts += other.receipts;
         self.lines += other.lines;
         self.gross_minor += other.gross_minor;
         self.retries += other.retries;
@@ -85,12 +88,17 @@ impl RobotCrew {
         }
     }
 
+    /// Asks the robots to finish their current baskets, without waiting for them.
+    pub fn request_stop(&self) {
+        self.stop.send_replace(true);
+    }
+
     /// Asks the robots to finish their current baskets, and aborts any robot that takes longer than `limit`.
     ///
     /// If an aborted robot leaves a sale open, the next robot on its lane finishes that sale. A sale that had
     /// been resumed is voided instead.
     pub async fn finish(mut self, limit: Duration, report: &mut RobotReport) {
-        self.stop.send_replace(true);
+        self.request_stop();
         let all = async {
             while let Some(ended) = self.robots.join_next().await {
                 add(report, ended);

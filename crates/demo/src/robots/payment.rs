@@ -34,6 +34,7 @@ impl Shift<'_> {
         };
         self.record_receipt(basket, &receipt);
         let refund = self.act_after_payment(basket, attempt, &receipt).await?;
+        self.report.receipts += 1 + u64::from(refund.is_some());
         let gross = receipt.totals.gross;
         Ok(FinishedBasket {
             lines: receipt.lines.len() as u64,
