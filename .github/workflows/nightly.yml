@@ -19,6 +19,21 @@ jobs:
       - run: cargo run --release -p simulations -- sweep --scenario all --twice --seeds fresh --within 60min
       - run: cargo run --release -p simulations -- bit-flips --flips 10000
 
+  generated-runs:
+    runs-on: ubuntu-latest
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo run --release -p simulations -- sweep --scenario swarm --keep-going --seeds fresh --within 60min
+
+  long-scenarios:
+    runs-on: ubuntu-latest
+    container: rust:1.95-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo run --profile dist -p simulations -- run --scenario black-friday --seed "$(date +%s)"
+      - run: cargo run --profile dist -p simulations -- run --scenario quiet-week --seed "$(date +%s)"
+
   injected-bugs:
     runs-on: ubuntu-latest
     container: rust:1.95-bookworm

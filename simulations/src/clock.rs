@@ -7,6 +7,7 @@
 //!
 //! Both clocks are driven by the same oscillator, so drift also skews the monotonic clock and its timers.
 
+use std::cell::Cell;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
@@ -18,9 +19,22 @@ use tokio::time::Instant;
 /// The true wall-clock time at which the built-in store starts: 2026-11-27 09:00 UTC.
 pub const START_UNIX_MS: u64 = 1_795_770_000_000;
 
-/// Returns the true time at which this thread's simulation starts. A real store starts at its opening time.
+thread_local! {
+    static OPENING_MINUTE: Cell<Option<u64>> = const { Cell::new(None) };
+}
+
+/// Sets the time of day at which this thread's simulation starts, in minutes since midnight.
+pub fn set_opening_minute(minute: Option<u64>) {
+    OPENING_MINUTE.set(minute);
+}
+
+/// Returns the true time at which this thread's simulation starts, which is the store's opening time.
 pub fn start_unix_ms() -> u64 {
-    crate::own_store::current().map_or(START_UNIX_MS, |own| own.start_unix_ms)
+    let midnight = START_UNIX_MS - START_UNIX_MS % 86_400_000;
+    let built_in = OPENING_MINUTE
+        .get()
+        .map_or(START_UNIX_MS, |minute| midnight + minute * 60_000);
+    crate::own_store::current().map_or(built_in, |own| own.start_unix_ms)
 }
 
 pub struct SimClock {

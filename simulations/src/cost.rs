@@ -32,6 +32,8 @@ pub enum StoreRequest {
     /// A promotion with a store-wide limit. Not applying it counts as a refusal.
     Offer,
     PriceChange,
+    /// A card payment or refund, if terminals depend on the WAN.
+    Card,
 }
 
 /// The cost of the outages in one run, or in all runs of a sweep.
@@ -50,8 +52,21 @@ pub struct OutageCost {
     /// The exceptions in the store's final state, by kind.
     pub exceptions: BTreeMap<String, u64>,
     pub hq_lag: HqLag,
+    pub offline_cards: OfflineCardCost,
     /// The bytes sent toward head office, including those of requests that never arrived.
     pub wan_bytes_sent: u64,
+}
+
+/// The card payments that were accepted without the acquirer. Amounts are in cents.
+#[derive(Clone, Copy, Debug, Default, Serialize)]
+pub struct OfflineCardCost {
+    pub payments: u64,
+    pub accepted_minor: i64,
+    /// The most that was waiting to be charged at one time.
+    pub peak_minor: i64,
+    /// The number of payments that the acquirer declined later, at the store's expense.
+    pub declined: u64,
+    pub declined_minor: i64,
 }
 
 /// The time from the completion of a sale until head office holds it.
@@ -92,6 +107,12 @@ impl OutageCost {
         self.hq_lag.p50_ms = self.hq_lag.p50_ms.max(run.hq_lag.p50_ms);
         self.hq_lag.max_ms = self.hq_lag.max_ms.max(run.hq_lag.max_ms);
         self.wan_bytes_sent += run.wan_bytes_sent;
+        let (cards, more) = (&mut self.offline_cards, run.offline_cards);
+        cards.payments += more.payments;
+        cards.accepted_minor += more.accepted_minor;
+        cards.peak_minor = cards.peak_minor.max(more.peak_minor);
+        cards.declined += more.declined;
+        cards.declined_minor += more.declined_minor;
     }
 
     /// Describes each bound that this cost exceeds, and each bound that had nothing to judge.
@@ -161,6 +182,17 @@ impl fmt::Display for OutageCost {
         writeln!(f, "manager approvals: {}", self.approvals)?;
         let (risked, losses) = (Cents(self.risked_minor), Cents(self.risk_losses_minor));
         writeln!(f, "money put at risk: {risked}, with losses of {losses}")?;
+        let cards = self.offline_cards;
+        if cards.payments > 0 {
+            writeln!(
+                f,
+                "offline cards: {} payments for {}, of which {} for {} were declined later",
+                cards.payments,
+                Cents(cards.accepted_minor),
+                cards.declined,
+                Cents(cards.declined_minor)
+            )?;
+        }
         let (exceptions, kinds) = (self.exception_count(), by_kind(&self.exceptions));
         writeln!(f, "exceptions: {exceptions}{kinds}")?;
         let lag = self.hq_lag;
@@ -351,6 +383,7 @@ impl Store {
             risk_losses_minor: self.accounts.risk_losses_minor(),
             hq_lag: HqLag::from_uploads(&inner.marks.uploads),
             wan_bytes_sent: self.office.line.bytes_sent(),
+            offline_cards: self.accounts.with_charges(|charges| charges.offline),
             ..OutageCost::default()
         };
         for exception in &inner.marks.exceptions {
@@ -412,6 +445,7 @@ mod tests {
             exceptions: [("coupon-used-twice".to_owned(), 1)].into(),
             hq_lag: HqLag::from_uploads(&[(0, Some(9_000)), (5, Some(1_005)), (7, Some(2_007))]),
             wan_bytes_sent: 2_100,
+            offline_cards: OfflineCardCost::default(),
         };
         for (key, met, exceeded, found) in [
             ("refusals_max", "3", "2", "reached 3"),

@@ -83,6 +83,8 @@ pub enum Visit {
     Resume(Box<SimTicket>),
     Return(ReturnedItems),
     Scripted(ScriptedRequest),
+    /// The command to take over a sale from a lane that has not failed. The sender is dropped once it is decided.
+    ContestedSale(Box<model::Command>, oneshot::Sender<()>),
     /// A request to take over a sale. The cashier signals when they are free, then waits for a customer from
     /// the lane that is about to fail.
     Takeover(oneshot::Sender<oneshot::Sender<StrandedCustomer>>),

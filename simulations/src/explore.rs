@@ -54,6 +54,15 @@ impl ScenarioVariation {
 
 #[derive(Subcommand)]
 pub enum ExploreCommand {
+    /// Print the scenario file that the generator draws from a seed. With that seed, it gives the same run.
+    Generate {
+        #[arg(long, default_value = "swarm")]
+        scenario: String,
+        #[arg(long)]
+        seed: u64,
+        #[command(flatten)]
+        variation: ScenarioVariation,
+    },
     /// Watch a simulation in the browser. Pause, step, rewind, cut cables, and kill or freeze lanes.
     Serve {
         #[arg(long, default_value = "playground")]
@@ -107,19 +116,37 @@ impl ExploreCommand {
     /// Runs the command and returns whether it passed.
     pub fn run(self, json: bool) -> anyhow::Result<bool> {
         match self {
+            ExploreCommand::Generate {
+                scenario,
+                seed,
+                variation,
+            } => {
+                let file = variation.load(&scenario)?.for_seed(seed)?.to_string();
+                if json {
+                    println!("{}", json!({ "file": file }));
+                } else {
+                    print!("{file}");
+                }
+                Ok(true)
+            }
             ExploreCommand::Serve {
                 scenario,
                 seed,
                 variation,
                 port,
             } => {
-                live::serve(variation.load(&scenario)?, seed, port, |url| {
-                    if json {
-                        println!("{}", json!({ "url": url }));
-                    } else {
-                        println!("Open {url} in a browser. Press Ctrl+C to stop.");
-                    }
-                })?;
+                live::serve(
+                    variation.load(&scenario)?.for_seed(seed)?,
+                    seed,
+                    port,
+                    |url| {
+                        if json {
+                            println!("{}", json!({ "url": url }));
+                        } else {
+                            println!("Open {url} in a browser. Press Ctrl+C to stop.");
+                        }
+                    },
+                )?;
                 Ok(true)
             }
             ExploreCommand::Explain {
@@ -127,7 +154,12 @@ impl ExploreCommand {
                 seed,
                 variation,
                 timeline,
-            } => explain(&variation.load(&scenario)?, seed, timeline, json),
+            } => explain(
+                &variation.load(&scenario)?.for_seed(seed)?,
+                seed,
+                timeline,
+                json,
+            ),
             ExploreCommand::Causes { only, seed } => measure_causes(&only, seed, json),
             ExploreCommand::Compare {
                 scenario,

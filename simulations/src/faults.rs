@@ -38,6 +38,8 @@ const SLOW_SYNC_MS: Range = (20, 300);
 /// The maximum number of disk operations before a `crash-midway` fault kills the process.
 const OPERATIONS_MAX: u64 = 60;
 const POLLS_MAX: u64 = 3_000;
+/// How long after its end a fault may still delay the recovery from another one.
+const AFTEREFFECTS: Duration = Duration::from_secs(5);
 
 pub struct FaultDriver {
     pub store: Arc<Store>,
@@ -70,10 +72,8 @@ pub fn spawn_faults(
             store: store.clone(),
             number,
             first_ms: scenario.start_range_ms(spec.at),
-            duration_ms: scenario.to_virtual_range_ms(spec.duration),
-            repeat_after_ms: spec
-                .repeat_after
-                .map(|again| scenario.to_virtual_range_ms(again)),
+            duration_ms: spec.duration.ms(),
+            repeat_after_ms: spec.repeat_after.map(|again| again.ms()),
             spec: spec.clone(),
             rng: rng.fork(&format!("fault {number}")),
             until,
@@ -110,7 +110,7 @@ impl FaultDriver {
         match self.spec.kind {
             FaultKind::Split => {
                 let cuts = self.links().unwrap_or_else(|| self.split());
-                self.cut("partition", cuts, end).await;
+                self.partition(cuts, end).await;
             }
             FaultKind::IsolateAll => self.isolate_all(end).await,
             FaultKind::OneWay => {
@@ -176,6 +176,16 @@ impl FaultDriver {
         }
     }
 
+    async fn partition(&mut self, cuts: Vec<(PeerId, PeerId)>, end: Instant) {
+        if let Some(delay_ms) = self.spec.delay_ms {
+            for (from, to) in &cuts {
+                let noticed_at = Instant::now() + self.random_duration(delay_ms);
+                self.store.fabric.set_noticed_at(from, to, noticed_at);
+            }
+        }
+        self.cut("partition", cuts, end).await;
+    }
+
     async fn isolate_all(&mut self, end: Instant) {
         let peers = self.peers();
         let all = peers.iter().flat_map(|peer| links_between(peer, &peers));
@@ -235,6 +245,20 @@ impl FaultDriver {
             links,
             ..InjectedFault::default()
         })
+    }
+
+    /// Returns whether another kind of fault has hit a lane or a link since shortly before `began`. The time limits
+    /// for recovering from this fault then do not apply, but the store must still settle in the end.
+    fn was_disturbed_since(&self, began: Instant) -> bool {
+        let faults = self
+            .store
+            .timeline
+            .faults_within(began.elapsed() + AFTEREFFECTS);
+        let harmless =
+            [self.spec.kind, FaultKind::NewPrices, FaultKind::LaneWanDown].map(FaultKind::name);
+        faults
+            .iter()
+            .any(|it| !harmless.contains(&it.kind) && it.lanes.len() + it.links.len() > 0)
     }
 
     fn peers(&self) -> Vec<PeerId> {

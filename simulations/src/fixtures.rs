@@ -13,7 +13,7 @@ use money::{Currency, Money, Rate, Unit};
 use crate::money_trail::Eligibility;
 use crate::own_store;
 use crate::random::SimRng;
-use crate::scenario::Scenario;
+use crate::scenario::{OfferHours, Scenario};
 
 /// The PIN of every employee. The simulated PIN check compares plain text.
 pub const PIN: &str = "2468";
@@ -34,6 +34,12 @@ pub const AGE_MIN: u8 = 18;
 pub const UNKNOWN_CODE: &str = "NO-SUCH-ITEM";
 /// The gift card item. Its price is loaded onto the card.
 pub const GIFT_CARD_ITEM: &str = "GIFT";
+/// The item with serial numbers. Only errands sell it, and nobody returns it.
+pub const SERIAL_ITEM: &str = "ERRAND-PHONE";
+/// The item in a sale that two lanes may both complete. Nobody returns it, because the store voids one of them.
+pub const CONTESTED_ITEM: &str = "ERRAND-LAMP";
+/// The item that errands receive from another store. It is never sold.
+pub const SHIPPED_ITEM: &str = "ERRAND-CRATE";
 
 /// The items sold by the unit, as (item id, price in cents, tax category).
 const UNIT_ITEMS: [(&str, i64, &str); 10] = [
@@ -187,6 +193,11 @@ name = "A point for every dollar"
 points_per = { points = 1, spend = "1.00" }
 "#;
 
+/// The id and the item of the promotion that applies during a scenario's `timed_offers`.
+pub const TIMED_OFFER: (&str, &str) = ("happy-hour", "EGGS");
+/// The largest card payment that is accepted without the acquirer, in cents.
+const FLOOR_LIMIT_MINOR: i64 = 10_000;
+
 /// The code of the single-use coupons, which is also the id of their promotion.
 pub const COUPON_CODE: &str = "THANKS";
 
@@ -282,6 +293,19 @@ limit = {{ {whose} = {times} }}
 fn promotions(scenario: &Scenario) -> String {
     let mut file = PROMOTIONS.to_owned();
     file.push_str(POINTS);
+    if !scenario.errands.is_empty() {
+        file.insert_str(
+            0,
+            "manual_max = { cashier = 5, supervisor = 20, manager = 100 }\n",
+        );
+    }
+    if !scenario.timed_offers.is_empty() {
+        let ((id, item), times) = (TIMED_OFFER, OfferHours::to_toml(&scenario.timed_offers));
+        file.push_str(&format!(
+            "[[promotion]]\nid = '{id}'\nname = 'Half price'\npercent_off = 50\n\
+             items = ['{item}']\ntimes = {times}\n"
+        ));
+    }
     if scenario.limited_promotions {
         file.extend(LIMITED_OFFERS.iter().map(LimitedOffer::to_toml));
     }
@@ -294,6 +318,7 @@ fn promotions(scenario: &Scenario) -> String {
     }
     if scenario.all_tenders {
         file.push_str(COUPONS);
+        file.extend(scenario.recorded.iter().flat_map(|it| it.coupons()));
     }
     file
 }
@@ -349,6 +374,14 @@ fn settings(scenario: &Scenario) -> Settings {
         conflicts: BTreeMap::from([(RecordKind::Prices, ConflictRule::HeadOffice)]),
         permissions: BTreeMap::from([(Permission::VoidSale, Role::Supervisor)]),
         points: POINTS_WORTH,
+        offline_cards: match scenario.offline_cards_max {
+            Some(max) => catalog::OfflineCards {
+                brands: BTreeMap::from([("visa".to_owned(), FLOOR_LIMIT_MINOR)]),
+                payments_max: catalog::OfflineCards::PAYMENTS_MAX,
+                sum_max_minor: Some(max.0),
+            },
+            None => catalog::OfflineCards::default(),
+        },
         // Simulated cashiers wait for hours without leaving their lane. A shutdown still locks it.
         lock_after_minutes: 0,
         account_limit_minor: scenario.all_tenders.then_some(CREDIT_LIMIT_MINOR),
@@ -360,7 +393,9 @@ fn settings(scenario: &Scenario) -> Settings {
             lock_after_minutes: built_in.lock_after_minutes,
             ..own.settings.clone()
         },
-        None => built_in,
+        None => scenario
+            .override_settings(&built_in)
+            .expect("the scenario was validated"),
     }
 }
 
@@ -406,7 +441,20 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
     records.push(Record::Item(item(WEIGHED_ITEM, WEIGHED_CENTS, "none")));
     records.extend(UNIT_ITEMS.map(|(id, cents, tax)| Record::Item(item(id, cents, tax))));
     records.push(Record::Promotions(promotions(scenario)));
+    records.extend(scenario.recorded.iter().flat_map(|it| it.items()));
     records.push(gift_card());
+    if !scenario.errands.is_empty() {
+        let mut phone = item(SERIAL_ITEM, 900, "none");
+        phone.selling.ask_serial = true;
+        records.extend(
+            [
+                phone,
+                item(CONTESTED_ITEM, 1_200, "none"),
+                item(SHIPPED_ITEM, 100, "none"),
+            ]
+            .map(Record::Item),
+        );
+    }
     records.extend(CUSTOMER_IDS.map(customer));
     if let Some(own) = &scenario.own_store {
         records.retain(|record| match record {

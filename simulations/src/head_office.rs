@@ -308,6 +308,15 @@ impl SimHeadOffice {
         *self.lock().down_at.entry(location.clone()).or_default() += 1;
     }
 
+    pub fn is_wan_up_at(&self, location: &PeerId) -> bool {
+        let inner = self.lock();
+        inner.down == 0
+            && inner
+                .down_at
+                .get(location)
+                .is_none_or(|faults| *faults == 0)
+    }
+
     pub fn restore_wan_at(&self, location: &PeerId) {
         *self.lock().down_at.entry(location.clone()).or_default() -= 1;
     }
@@ -474,9 +483,7 @@ impl SimHqLink {
     }
 
     fn is_up(&self) -> bool {
-        let inner = self.office.lock();
-        let down_here = inner.down_at.get(self.end.location());
-        self.end.is_plugged_in() && inner.down == 0 && down_here.is_none_or(|faults| *faults == 0)
+        self.end.is_plugged_in() && self.office.is_wan_up_at(self.end.location())
     }
 
     /// Sends a message one way over the WAN and returns whether it arrived.

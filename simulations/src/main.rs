@@ -5,6 +5,7 @@ mod explore;
 mod failover;
 mod history_runner;
 mod mutant_runner;
+mod replay_runner;
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -18,8 +19,8 @@ use mimalloc::MiMalloc;
 use simulations::reduced::Contest;
 use simulations::scenario::{Cents, Scenario};
 use simulations::{
-    JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, mutants, picture, scenario, shrink,
-    simulate, sweep,
+    JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, picture, scenario, shrink,
+    simulate_with_progress, sweep,
 };
 
 /// Simulations spend more time allocating than computing, so use a fast allocator.
@@ -28,7 +29,7 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// The number of events printed for each failure in a sweep. `run` prints all of them.
 const EVENTS_SHOWN: usize = 60;
-/// How often a sweep reports its progress.
+/// How often a run or a sweep reports its progress.
 const PROGRESS_INTERVAL: Duration = Duration::from_secs(15);
 
 #[derive(Parser)]
@@ -53,7 +54,6 @@ enum Command {
     /// List the scenarios.
     List,
     /// Run one scenario with one seed.
-    #[command(visible_alias = "replay")]
     Run {
         #[arg(long)]
         scenario: String,
@@ -70,6 +70,8 @@ enum Command {
     },
     #[command(flatten)]
     Explore(explore::ExploreCommand),
+    /// Turn a real outage from `lanemesh diagnose` into a scenario, run it, and compare it with the recording.
+    Replay(replay_runner::ReplayBundleArgs),
     /// Reduce a failing run to the faults needed to reproduce it, and save the result as a scenario.
     Shrink {
         #[arg(long)]
@@ -94,6 +96,9 @@ enum Command {
         /// Test only one quickly caught mutant from each category, for CI.
         #[arg(long, conflicts_with = "only")]
         quick: bool,
+        /// Test only one mutant for each check, to show that the check can fail.
+        #[arg(long, conflicts_with_all = ["only", "quick"])]
+        checks: bool,
         /// The first seed.
         #[arg(long, default_value_t = 1)]
         seed: u64,
@@ -208,6 +213,10 @@ fn seeds(text: &str) -> Result<(u64, u64), String> {
 
 fn main() -> ExitCode {
     let args = Args::parse();
+    // Until a subscriber is set, `tracing` prepares each of openraft's spans for the `log` crate.
+    drop(tracing::subscriber::set_global_default(
+        tracing::subscriber::NoSubscriber::new(),
+    ));
     let done = match args.baskets.as_deref().map(baskets::load_shapes) {
         Some(Err(error)) => Err(error),
         Some(Ok(())) | None => run_command(args.command, args.json),
@@ -233,12 +242,13 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
             verbose,
             timeline,
         } => run(
-            &variation.load(&scenario)?,
+            &variation.load(&scenario)?.for_seed(seed)?,
             seed,
             verbose,
             timeline.as_deref(),
             json,
         ),
+        Command::Replay(args) => args.run(json),
         Command::Explore(command) => command.run(json),
         Command::Shrink {
             scenario,
@@ -250,14 +260,13 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
         Command::Mutants {
             mut only,
             quick,
+            checks,
             seed,
             seeds,
             jobs,
             markdown,
         } => {
-            if quick {
-                only.extend(mutants::QUICK_MUTANTS.map(str::to_owned));
-            }
+            only.extend(mutant_runner::preset_names(quick, checks));
             let shape = match (json, markdown) {
                 (true, _) => mutant_runner::MutantsFormat::Json,
                 (false, true) => mutant_runner::MutantsFormat::Markdown,
@@ -359,7 +368,8 @@ fn run(
         with_log: verbose,
         ..Options::default()
     };
-    let report = simulate(scenario, seed, options)?;
+    let progress = |line| eprintln!("{line}");
+    let report = simulate_with_progress(scenario, seed, options, PROGRESS_INTERVAL, progress)?;
     if let Some(path) = timeline {
         picture::write_page(path, scenario, &report)?;
         eprintln!("wrote the timeline to {}", path.display());
@@ -477,9 +487,15 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         "the slowest commit in a healthy store took {} ms",
         sum.stalled_ms_max
     );
+    if summary.stopped_early && sum.failures > 0 && !plan.keep_going {
+        // The coverage of a few runs says little, and would push the failure off the screen.
+        println!("stopped at the first failure; use --keep-going to run the other seeds");
+        return Ok(false);
+    }
     print_judged(&sum.judged);
-    for mark in &summary.unreached {
-        println!("never reached: {mark}");
+    print!("{}", summary.coverage);
+    for exclusion in &summary.excluded {
+        println!("never combined: {exclusion}");
     }
     if summary.stopped_early {
         println!("stopped before all seeds were run");

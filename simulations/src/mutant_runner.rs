@@ -6,8 +6,8 @@ use std::thread;
 
 use anyhow::{Context as _, bail};
 use serde_json::Value;
-use simulations::baskets;
-use simulations::mutants::{MUTANTS, Mutant};
+use simulations::mutants::{MUTANTS, Mutant, QUICK_MUTANTS, WITNESSES};
+use simulations::{Check, baskets};
 
 /// The output format of the results.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -39,9 +39,11 @@ pub fn run_mutants(
         _ => run_in_children(&chosen, seed, seeds, jobs)?,
     };
     let survived = outcomes.iter().filter(|o| o["caught"].is_null()).count();
+    let idle = idle_checks(&outcomes);
     match output_format {
         MutantsFormat::Json => {
-            let report = serde_json::json!({ "ok": survived == 0, "mutants": outcomes });
+            let report =
+                serde_json::json!({ "ok": survived == 0, "mutants": outcomes, "idle": idle });
             println!("{report}");
             return Ok(survived == 0);
         }
@@ -64,7 +66,32 @@ pub fn run_mutants(
         outcomes.len(),
         outcomes.len() - survived
     );
+    let checks = Check::ALL.len();
+    println!("{} of {checks} checks caught a bug", checks - idle.len());
+    if !idle.is_empty() && outcomes.len() > QUICK_MUTANTS.len() {
+        println!("caught nothing: {}", idle.join(", "));
+    }
     Ok(survived == 0)
+}
+
+/// Returns the names of the checks that caught none of the bugs.
+fn idle_checks(outcomes: &[Value]) -> Vec<&'static str> {
+    let lists = outcomes
+        .iter()
+        .filter_map(|it| it["caught"]["by"].as_array());
+    let busy = Vec::from_iter(lists.flatten().map(text));
+    let names = Check::ALL.iter().map(|check| check.name());
+    names.filter(|name| !busy.contains(name)).collect()
+}
+
+/// Returns the mutants that `--quick` and `--checks` select.
+pub fn preset_names(quick: bool, checks: bool) -> impl Iterator<Item = String> {
+    let witnesses = WITNESSES
+        .iter()
+        .map(|(_, name)| *name)
+        .filter(move |_| checks);
+    let quick = QUICK_MUTANTS.into_iter().filter(move |_| quick);
+    quick.chain(witnesses).map(str::to_owned)
 }
 
 pub fn find_mutant(name: &str) -> anyhow::Result<&'static Mutant> {
@@ -101,9 +128,10 @@ fn print(outcome: &Value) {
     let (name, scenario) = (text(&outcome["mutant"]), text(&outcome["scenario"]));
     if caught.is_null() {
         println!(
-            "{name:<36} {scenario:<16} {:>5}  NOT CAUGHT: {}",
+            "{name:<36} {scenario:<16} {:>5}  NOT CAUGHT: {}; failed checks: {}",
             outcome["seeds_max"],
-            text(&outcome["description"])
+            text(&outcome["description"]),
+            outcome["tripped"]
         );
         return;
     }

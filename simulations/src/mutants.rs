@@ -4,6 +4,7 @@
 //! Each bug is injected at the failpoint with the same name, and only in builds that enable failpoints. Each
 //! mutant names a scenario that exposes it, and sets a limit on how many seeds it may take to catch it.
 
+use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
 
 use serde::Serialize;
@@ -11,7 +12,8 @@ use serde::Serialize;
 use crate::checks::Check;
 use crate::reduced::{Histories, HistoryCases};
 use crate::scenario::{self, Scenario};
-use crate::simulation::{Options, RunReport, simulate};
+use crate::simulation::RunReport;
+use crate::sweep::simulate_and_compare;
 
 /// Stands in for a scenario if random histories over the pure core expose the bug. They have no duration.
 const HISTORIES: &str = "histories";
@@ -905,6 +907,138 @@ pub const MUTANTS: &[Mutant] = &[
             "timestamps ignore the entries that a lane has seen from its peers",
         ),
     ),
+    // Bugs for the checks that no other bug trips.
+    mutant(
+        "ticket-not-used-up",
+        "calm",
+        60,
+        6,
+        "a suspended sale can be resumed again",
+    ),
+    mutant(
+        "spent-share-not-counted",
+        "doorbusters",
+        15,
+        3,
+        "the totals of reservations leave out what was spent",
+    ),
+    mutant(
+        "reprint-not-marked",
+        "devices",
+        40,
+        6,
+        "a receipt that may have been printed is printed again as an original",
+    ),
+    mutant(
+        "hq-lag-hidden",
+        "calm",
+        8,
+        2,
+        "a lane reports that head office has everything",
+    ),
+    mutant(
+        "status-keeps-first-term",
+        "leader-flaps",
+        40,
+        8,
+        "every leader reports the first term",
+    ),
+    mutant(
+        "leader-not-shown",
+        "leader-killed",
+        20,
+        2,
+        "no lane reports that it is the leader",
+    ),
+    mutant(
+        "journaled-receipt-differs",
+        "calm",
+        10,
+        2,
+        "the journal has a different receipt than the customer",
+    ),
+    mutant(
+        "response-lacks-receipt",
+        "calm",
+        10,
+        2,
+        "a sale is completed without telling the cashier",
+    ),
+    mutant(
+        "register-panics-at-close",
+        "calm",
+        5,
+        1,
+        "the register's task panics when the lane closes",
+    ),
+    mutant(
+        "start-stalls",
+        "calm",
+        5,
+        1,
+        "a lane takes six seconds to start",
+    ),
+];
+
+/// For each check, a bug that it must catch. A mutant counts as caught only if all of its checks fail.
+pub const WITNESSES: &[(Check, &str)] = &[
+    (Check::NothingLost, "offer-skips-an-entry"),
+    (Check::NoDuplicates, "receipt-number-reused"),
+    (Check::NoPhantomReceipts, "response-lacks-receipt"),
+    (Check::ReceiptUnchanged, "journaled-receipt-differs"),
+    (Check::Totals, "tax-rounded-down"),
+    (Check::Tenders, "change-forgotten"),
+    (Check::Money, "change-stays-in-drawer"),
+    (Check::MoneyTrail, "exchange-forgets-origin"),
+    (Check::CardClearing, "charge-pays-two-sales"),
+    (Check::Stock, "stock-skips-a-line"),
+    (Check::Drawer, "change-stays-in-drawer"),
+    (Check::HqStatus, "hq-lag-hidden"),
+    (Check::NeverBlocked, "sale-waits-for-quorum"),
+    (Check::ClaimedOnce, "ticket-not-used-up"),
+    (Check::ReturnedOnce, "items-refunded-twice"),
+    (Check::Limits, "limit-ignored"),
+    (Check::Credit, "spent-credit-stays"),
+    (Check::NeverOverspent, "limit-ignored"),
+    (Check::ChargedOnce, "charge-pays-two-sales"),
+    (Check::NoFalseExceptions, "exception-names-another-line"),
+    (Check::ReceiptArithmetic, "tax-rounded-down"),
+    (Check::PinnedPrice, "price-not-pinned"),
+    (Check::EditsMerge, "change-set-half-applied"),
+    (Check::PublishedOnce, "publication-skipped"),
+    (Check::Idempotent, "retry-executed-again"),
+    (Check::ReceiptMatchesCart, "response-lacks-receipt"),
+    (Check::CartSurvives, "old-lane-not-fenced"),
+    // No known bug reaches `chain`, because a lane refuses to store an entry that breaks its chain.
+    (Check::MonotonicTime, "timestamp-follows-the-clock"),
+    (Check::CausalTimestamps, "timestamps-ignore-peers"),
+    (Check::ReplicasEqual, "replication-skips-an-entry"),
+    (Check::Union, "offer-skips-an-entry"),
+    (Check::StateHash, "clock-in-apply"),
+    (Check::HashMatchesRows, "row-not-hashed"),
+    (Check::RegisterReplay, "void-not-journaled"),
+    (Check::NothingQuarantined, "conflict-unnoticed"),
+    (Check::OneLeaderPerTerm, "status-keeps-first-term"),
+    (Check::MonotonicTerm, "vote-not-persisted"),
+    (Check::LogMatching, "log-entry-without-payload"),
+    (Check::MonotonicCommit, "append-not-persisted"),
+    (Check::NodeIdsUnique, "node-id-reused"),
+    (Check::PromotedCaughtUp, "promoted-at-once"),
+    (Check::VotersAsPlanned, "too-few-voters"),
+    (Check::LeadershipTransfer, "leadership-not-handed-over"),
+    (Check::Recovers, "stale-log-starts-elections"),
+    (Check::Linearizable, "node-id-reused"),
+    (Check::ConnectedIsCurrent, "stale-leader-read"),
+    (Check::MakesProgress, "offer-skips-an-entry"),
+    (Check::Devices, "reprint-not-marked"),
+    (Check::ReservationsBalance, "spent-share-not-counted"),
+    (Check::Reported, "conflict-unnoticed"),
+    (Check::Settles, "offer-skips-an-entry"),
+    (Check::Starts, "start-stalls"),
+    (Check::NoPanic, "register-panics-at-close"),
+    (Check::Deterministic, "unordered-map-in-apply"),
+    (Check::Expected, "closed-lane-keeps-its-vote"),
+    (Check::Exercised, "leader-not-shown"),
 ];
 
 /// The mutants that CI runs: one from each category, chosen because it is caught quickly.
@@ -929,7 +1063,9 @@ pub struct MutantResult {
     pub description: &'static str,
     pub scenario: &'static str,
     pub seeds_max: u64,
-    /// `None` if no check caught the bug.
+    /// The checks that failed with any seed.
+    pub tripped: BTreeSet<Check>,
+    /// `None` if no check caught the bug, or if one of its [`WITNESSES`] did not.
     pub caught: Option<MutantDetection>,
 }
 
@@ -980,11 +1116,14 @@ impl Mutant {
     /// Runs the scenario with the bug injected, one seed after another, until a check catches it.
     pub fn run(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<MutantResult> {
         let seeds_max = seeds_max.unwrap_or(self.seeds_max);
+        let required = WITNESSES.iter().filter(|(_, name)| *name == self.name);
+        let required = Vec::from_iter(required.map(|(check, _)| *check));
         let histories = (self.scenario == HISTORIES).then(Histories::default);
         let run = |seed: u64| -> anyhow::Result<Option<MutantDetection>> {
             let seeds = seed + 1 - first_seed;
             let Some(histories) = &histories else {
-                let report = simulate(&self.scenario()?, seed, Options::default())?;
+                let twice = required.contains(&Check::Deterministic);
+                let report = simulate_and_compare(&self.scenario()?, seed, twice)?;
                 return Ok((!report.ok).then(|| MutantDetection::from_report(&report, seeds)));
             };
             let fault = histories.run(seed, &mut HistoryCases::new()).err();
@@ -995,10 +1134,12 @@ impl Mutant {
                 message,
             }))
         };
-        let mut caught = None;
+        let (mut caught, mut tripped) = (None, BTreeSet::new());
         self.inject()?;
         for seed in first_seed..first_seed + seeds_max {
             caught = run(seed)?;
+            tripped.extend(caught.iter().flat_map(|it| &it.by));
+            caught.take_if(|it| !required.iter().all(|check| it.by.contains(check)));
             if caught.is_some() {
                 // The failure only counts if the same seed passes without the bug.
                 failpoints::inject("");
@@ -1019,6 +1160,7 @@ impl Mutant {
             description: self.description,
             scenario: self.scenario,
             seeds_max,
+            tripped,
             caught,
         })
     }
@@ -1046,7 +1188,6 @@ impl MutantDetection {
 
 #[cfg(test)]
 mod tests {
-    use std::collections::BTreeSet;
 
     use super::*;
 
@@ -1060,6 +1201,17 @@ mod tests {
         for mutant in MUTANTS.iter().filter(|mutant| mutant.scenario != HISTORIES) {
             mutant.scenario().unwrap();
         }
+    }
+
+    #[test]
+    fn every_check_but_one_has_a_bug_to_catch() {
+        let has_bug = |check: Check| {
+            MUTANTS
+                .iter()
+                .any(|it| WITNESSES.contains(&(check, it.name)))
+        };
+        let lacking = Check::ALL.iter().filter(|check| !has_bug(**check));
+        assert_eq!(Vec::from_iter(lacking), [&Check::Chain]);
     }
 
     #[test]

@@ -43,6 +43,7 @@ pub fn shrink(
     runs_max: u64,
     progress: &mut dyn FnMut(&str),
 ) -> anyhow::Result<Option<ShrinkResult>> {
+    let scenario = &scenario.for_seed(seed)?;
     let first = simulate(scenario, seed, Options::default())?;
     let Some(check) = first.violations.first().map(|violation| violation.check) else {
         return Ok(None);
@@ -62,11 +63,11 @@ pub fn shrink(
         progress,
     };
     let fixed = scenario.with_faults(first.marks.lanes_at_opening, specs.clone());
-    let Some(mut report) = shrinker.reproduce(&fixed)? else {
-        anyhow::bail!(
-            "cannot shrink: {check} no longer fails when the faults are listed explicitly"
-        );
-    };
+    let mut report = shrinker.reproduce(&fixed)?.unwrap_or_else(|| {
+        // Listing the faults has changed the run, so shrink the scenario's own list instead.
+        specs.clone_from(&scenario.faults);
+        first
+    });
     let mut chunk = specs.len().div_ceil(2).max(1);
     while !specs.is_empty() && shrinker.has_runs_left() {
         let mut start = 0;
@@ -89,9 +90,11 @@ pub fn shrink(
         }
         chunk = (chunk / 2).max(1);
     }
+    let mut scenario = fixed.with_faults(fixed.lane_count_range().0, specs);
+    shrinker.drop_errands(&mut scenario, &mut report)?;
     let runs = shrinker.runs;
     Ok(Some(ShrinkResult {
-        scenario: fixed.with_faults(fixed.lane_count_range().0, specs),
+        scenario,
         report,
         check,
         faults_before,
@@ -100,6 +103,24 @@ pub fn shrink(
 }
 
 impl Shrinker<'_> {
+    /// Removes each errand that the failure does not need.
+    fn drop_errands(
+        &mut self,
+        scenario: &mut Scenario,
+        report: &mut RunReport,
+    ) -> anyhow::Result<()> {
+        for errand in scenario.errands.clone() {
+            let mut fewer = scenario.clone();
+            fewer.errands.retain(|other| *other != errand);
+            if self.has_runs_left()
+                && let Some(failed) = self.reproduce(&fewer)?
+            {
+                (*scenario, *report) = (fewer, failed);
+            }
+        }
+        Ok(())
+    }
+
     fn has_runs_left(&self) -> bool {
         self.runs < self.runs_max
     }

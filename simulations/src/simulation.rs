@@ -104,6 +104,9 @@ pub struct RunReport {
     pub trace_events: u64,
     /// The rare branches from [`crate::COVERAGE_MARKS`] that the run reached.
     pub reached: BTreeSet<&'static str>,
+    /// The commands that were executed, and the pairs of a fault with a kind of work that occurred.
+    #[serde(skip)]
+    pub work: BTreeSet<String>,
     #[serde(skip)]
     pub trace: Trace,
     #[serde(skip)]
@@ -130,6 +133,39 @@ pub fn simulate(scenario: &Scenario, seed: u64, options: Options) -> anyhow::Res
     simulate_observed(scenario, seed, options, observer)?.context("the run was abandoned")
 }
 
+/// Like [`simulate`], but describes the run's progress once per `interval` of real time.
+pub fn simulate_with_progress(
+    scenario: &Scenario,
+    seed: u64,
+    options: Options,
+    interval: Duration,
+    mut report: impl FnMut(String) + Send + 'static,
+) -> anyhow::Result<RunReport> {
+    let total_ms = scenario.hours.map_or(scenario.duration.0, |hours| {
+        u64::from(hours.days) * 86_400_000
+    });
+    let (begun, mut due) = (std::time::Instant::now(), interval);
+    let observer = Box::new(move |store: &Store| {
+        if begun.elapsed() >= due {
+            due = begun.elapsed() + interval;
+            let timeline = &store.timeline;
+            let now_ms = timeline
+                .opened_ms()
+                .map_or(0, |opened_ms| timeline.elapsed_ms() - opened_ms);
+            report(format!(
+                "{:>3}%: {} virtual minutes in {} s, {} sales, {} violations",
+                (now_ms * 100 / total_ms.max(1)).min(100),
+                now_ms / 60_000,
+                begun.elapsed().as_secs(),
+                store.sale_count(),
+                store.timeline.violations().len()
+            ));
+        }
+        ControlFlow::Continue(())
+    });
+    simulate_observed(scenario, seed, options, observer)?.context("the run was abandoned")
+}
+
 /// Like [`simulate`], but returns `None` if `observer` abandons the run.
 pub fn simulate_observed(
     scenario: &Scenario,
@@ -145,13 +181,14 @@ pub fn simulate_observed(
     PANICS.with_borrow_mut(Vec::clear);
     let rng = SimRng::new(seed);
     let executor = Executor::new(&rng);
-    let scenario = scenario.for_seed(&rng);
+    let scenario = scenario.for_seed(seed)?;
     failpoints::take_reached();
     // Some bugs strike on every nth call, so restart that count.
     if let Some(name) = mutants::injected() {
         failpoints::inject(name);
     }
     own_store::set_current(scenario.own_store.clone());
+    crate::clock::set_opening_minute(scenario.opening_minute());
     let report = executor.clone().run(&runtime, async move {
         trace::begin(options.trace_detail);
         let timeline = Arc::new(Timeline::start());
@@ -179,6 +216,7 @@ pub fn simulate_observed(
     });
     let trace = trace::end();
     own_store::set_current(None);
+    crate::clock::set_opening_minute(None);
     Ok(report?.map(|report| RunReport {
         trace_hash: trace.hash,
         trace_events: trace.events,
@@ -273,7 +311,7 @@ impl Run {
     async fn sell(&self) {
         self.timeline.record_event("store", "opens");
         self.timeline.record_opening(self.store.slots().len());
-        let selling_ms = self.scenario.to_virtual_ms(self.scenario.duration);
+        let selling_ms = self.scenario.duration.0;
         let until = Instant::now() + Duration::from_millis(selling_ms);
         let (close, closing) = watch::channel(false);
         let (joined, mut joining) = mpsc::unbounded_channel();
@@ -336,7 +374,7 @@ impl Run {
     /// first store and head office. Returns how long the first store took to settle, and the results of the
     /// final checks.
     async fn sell_in_chain(&self) -> Option<(Option<u64>, Discrepancies)> {
-        let selling = Duration::from_millis(self.scenario.to_virtual_ms(self.scenario.duration));
+        let selling = Duration::from_millis(self.scenario.duration.0);
         let limit =
             CREATE_MAX + selling + Duration::from_millis(self.scenario.expect.settles_within.0);
         let run = async {
@@ -516,7 +554,7 @@ impl Run {
                 );
             }
         }
-        let sales = self.store.acknowledged_sales().len() as u64;
+        let sales = self.store.sale_count();
         let sales = sales + self.store.counters().sales_in_chain;
         let sales_min = self.scenario.expect.sales_min;
         if sales < sales_min {
@@ -575,7 +613,7 @@ impl Run {
             judged: self.timeline.judged(),
             virtual_ms: self.timeline.elapsed_ms(),
             lanes,
-            sales: self.store.acknowledged_sales().len() as u64 + sales_in_chain,
+            sales: self.store.sale_count() + sales_in_chain,
             commands,
             latency_ms_max,
             stalled_ms_max,
@@ -594,6 +632,11 @@ impl Run {
             trace_hash: 0,
             trace_events: 0,
             reached: BTreeSet::new(),
+            work: self.store.work.reached(
+                &self
+                    .timeline
+                    .faults_within(self.timeline.started_at().elapsed()),
+            ),
             trace: Trace::default(),
             timeline: self.timeline.events(),
             marks: self.timeline.page_data(),

@@ -78,7 +78,7 @@ impl Steering {
         let Some(opened_ms) = timeline.opened_ms() else {
             return;
         };
-        let closes_ms = opened_ms + scenario.to_virtual_ms(scenario.duration);
+        let closes_ms = opened_ms + scenario.duration.0;
         let manual = &mut *self.manual();
         let due = manual.waiting.extract_if(.., |_, spec| {
             opened_ms + scenario.start_range_ms(spec.at).0 <= timeline.elapsed_ms()
@@ -88,7 +88,7 @@ impl Steering {
                 store: store.clone(),
                 number,
                 first_ms: (0, 0),
-                duration_ms: scenario.to_virtual_range_ms(spec.duration),
+                duration_ms: spec.duration.ms(),
                 repeat_after_ms: None,
                 spec,
                 rng: rng.fork(&format!("fault {number}")),

@@ -160,6 +160,8 @@ pub struct Store {
     /// What the outages cost cashiers, customers and head office.
     pub cost: CostLog,
     pub switches: Switches,
+    pub(crate) recorders: crate::outage_replay::SimRecorders,
+    pub(crate) work: crate::coverage::WorkLog,
     pub(crate) steering: Steering,
     /// The card terminals, by lane name.
     terminals: Arc<Terminals>,
@@ -246,6 +248,8 @@ impl Store {
             accounts: Arc::new(Accounts::new(scenario)),
             cost: CostLog::default(),
             switches: Switches::default(),
+            recorders: Default::default(),
+            work: Default::default(),
             steering: Steering::default(),
             terminals: Arc::default(),
             peripherals: Mutex::default(),
@@ -547,6 +551,7 @@ impl Store {
         let link = SimHqLink::new(self.office.clone(), network.endpoint().clone());
         let deps = LaneDeps {
             backups: None,
+            recording: self.flight_files(slot),
             providers,
             discovery,
             hq: Arc::new(crate::head_office::SimHqConnector(Arc::new(link))),
@@ -555,7 +560,7 @@ impl Store {
             pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
             log_limits: self.scenario.log_limits(),
-            timeouts: self.lane_timeouts(),
+            timeouts: self.scenario.override_timeouts(self.lane_timeouts()),
             supports: self.supported_version(slot),
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),
@@ -583,12 +588,11 @@ impl Store {
                 slot.state().phase = LanePhase::Open { since };
                 self.timeline
                     .record_event(&slot.name, format!("is running as process {run}"));
-                let executor = self.executor.clone();
                 slot.process.send_replace(Some(SimProcess {
                     lane,
                     run,
                     id,
-                    executor,
+                    executor: self.executor.clone(),
                 }));
             }
             Err(error) if slot.device.was_faulty_within(took) => {
@@ -607,12 +611,21 @@ impl Store {
         StartOutcome::Done
     }
 
+    fn flight_files(&self, slot: &LaneSlot) -> Option<Arc<dyn recording::FlightFiles>> {
+        let is_recorded = self.scenario.recorded.is_some() && !slot.is_clone();
+        is_recorded.then(|| self.recorders.files_of(slot.number()))
+    }
+
     fn lane_timeouts(&self) -> lane::LaneTimeouts {
         lane::LaneTimeouts {
             journal_check: self.scenario.journal_check(),
             scrub_interval: self.scenario.scrub_interval(),
             // Short runs should have checkpoints too.
-            checkpoint_entries: 200,
+            checkpoint_entries: if self.scenario.duration.0 < 3_600_000 {
+                200
+            } else {
+                lane::LaneTimeouts::default().checkpoint_entries
+            },
             ..self.scenario.sealing_timeouts()
         }
     }
@@ -662,12 +675,15 @@ impl Store {
         let mut terminals = terminals.unwrap_or_else(PoisonError::into_inner);
         let terminal = terminals.entry(slot.name.clone()).or_insert_with(|| {
             let (timeline, accounts) = (self.timeline.clone(), self.accounts.clone());
+            let uses_wan = self.scenario.offline_cards_max.is_some();
+            let (office, location) = (self.office.clone(), slot.location.clone());
             Arc::new(SimTerminal::new(
                 &slot.name,
                 &self.rng,
                 timeline,
                 accounts,
                 Arc::downgrade(&self.terminals),
+                Box::new(move || !uses_wan || office.is_wan_up_at(&location)),
             ))
         });
         Some(terminal.clone())
@@ -764,8 +780,13 @@ impl Store {
                 .record_violation(Check::Starts, &slot.name, message);
         }
         // The process flushes its remaining writes when its last handle is dropped.
+        let run = process.run;
         drop(process);
         tokio::time::sleep(FLUSH_DELAY).await;
+        // Another fault may have killed this process and started the next one.
+        if slot.state().incarnations != run {
+            return;
+        }
         self.terminate(slot, "is closed");
         if matches!(closed, Ok(Some(_))) {
             slot.state().phase = LanePhase::Closed;

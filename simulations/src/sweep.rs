@@ -12,7 +12,8 @@ use serde::Serialize;
 
 use crate::checks::{Check, JudgedCases};
 use crate::cost::OutageCost;
-use crate::scenario::Scenario;
+use crate::coverage::SweepCoverage;
+use crate::scenario::{GeneratorExclusion, Scenario};
 use crate::simulation::{Options, RunReport, replay, simulate};
 use crate::timeline::Violation;
 
@@ -120,8 +121,9 @@ pub struct SweepReport {
     pub real_seconds: f64,
     pub rows: Vec<SweepRow>,
     pub failures: Vec<RunReport>,
-    /// The rare branches from [`COVERAGE_MARKS`] that no simulation reached.
-    pub unreached: Vec<&'static str>,
+    pub coverage: SweepCoverage,
+    /// The combinations that the generator never draws.
+    pub excluded: Vec<GeneratorExclusion>,
 }
 
 /// The state shared by a sweep's threads.
@@ -164,29 +166,36 @@ impl SweepState {
     fn simulate(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
         let replay = replay(&scenario.cli_arguments(), seed);
         self.running().push(replay.clone());
-        let ended = catch_unwind(AssertUnwindSafe(|| self.report(scenario, seed)));
+        let ended = catch_unwind(AssertUnwindSafe(|| {
+            simulate_and_compare(scenario, seed, self.sweep.twice)
+        }));
         self.running().retain(|other| *other != replay);
         let report = ended.unwrap_or_else(|_| Err(anyhow!("the simulator panicked")));
         report.with_context(|| format!("replay: {replay}"))
     }
+}
 
-    fn report(&self, scenario: &Scenario, seed: u64) -> anyhow::Result<RunReport> {
-        let mut report = simulate(scenario, seed, Options::default())?;
-        if self.sweep.twice {
-            let again = simulate(scenario, seed, Options::default())?;
-            report.judged.insert(Check::Deterministic, 1);
-            if again.trace_hash != report.trace_hash {
-                report.ok = false;
-                report.violations.push(Violation {
-                    check: Check::Deterministic,
-                    at_ms: report.virtual_ms,
-                    source: "simulator".to_owned(),
-                    message: "two runs of the same seed produced different traces".to_owned(),
-                });
-            }
+/// Runs a simulation. If `twice` is set, runs it again and checks that the traces are identical.
+pub(crate) fn simulate_and_compare(
+    scenario: &Scenario,
+    seed: u64,
+    twice: bool,
+) -> anyhow::Result<RunReport> {
+    let mut report = simulate(scenario, seed, Options::default())?;
+    if twice {
+        let again = simulate(scenario, seed, Options::default())?;
+        report.judged.insert(Check::Deterministic, 1);
+        if again.trace_hash != report.trace_hash {
+            report.ok = false;
+            report.violations.push(Violation {
+                check: Check::Deterministic,
+                at_ms: report.virtual_ms,
+                source: "simulator".to_owned(),
+                message: "two runs of the same seed produced different traces".to_owned(),
+            });
         }
-        Ok(report)
     }
+    Ok(report)
 }
 
 /// Runs every scenario with every seed, passing each report to `on_report`. If a simulation fails or the time
@@ -206,7 +215,7 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
             ..SweepRow::default()
         });
     }
-    let (mut failures, mut unreached) = (Vec::new(), COVERAGE_MARKS.to_vec());
+    let (mut failures, mut coverage) = (Vec::new(), SweepCoverage::default());
     let mut last_seed = sweep.seeds.0;
     // These threads are never joined, because a stuck simulation would never finish.
     let (done, reports) = channel();
@@ -224,7 +233,7 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
     drop(done);
     while let Some(report) = next_report(&reports, &work)? {
         on_report(&report);
-        unreached.retain(|mark| !report.reached.contains(mark));
+        coverage.add_report(&report);
         last_seed = last_seed.max(report.seed);
         let row = rows.iter_mut().find(|row| row.scenario == report.scenario);
         row.ok_or_else(|| anyhow!("received a report for an unknown scenario"))?
@@ -236,6 +245,7 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
         }
     }
     let simulations: u64 = rows.iter().map(|row| row.seeds).sum();
+    let generators = sweep.scenarios.iter().flat_map(|it| &it.generator);
     Ok(SweepReport {
         ok: failures.is_empty(),
         seeds: sweep.seeds,
@@ -244,7 +254,8 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
         real_seconds: work.began_at.elapsed().as_secs_f64(),
         rows,
         failures,
-        unreached,
+        coverage,
+        excluded: generators.flat_map(|it| it.exclude.clone()).collect(),
     })
 }
 

@@ -1,5 +1,8 @@
 //! A lane's simulated card terminal, which persists across lane restarts. Requests are idempotent: each has a
 //! number, is executed once, and gets the same response when repeated.
+//!
+//! Without the acquirer, a terminal stores the card of a payment for a later charge, and declines refunds. It
+//! still accepts reversals, which real terminals queue.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
@@ -19,6 +22,10 @@ use crate::timeline::Timeline;
 
 /// The fraction of payments that are declined.
 const DECLINED_PERMILLE: u64 = 60;
+/// The fraction of stored cards that the acquirer declines when they are charged.
+const DECLINED_LATER_PERMILLE: u64 = 20;
+/// The start of the reason for every decline that is due to an outage, whether by the terminal or by the lane.
+pub const NO_ACQUIRER: &str = "the acquirer cannot be reached";
 /// The fraction of responses that are lost between the terminal and the lane.
 const LOST_PERMILLE: u64 = 60;
 /// How long a customer takes to present a card, in milliseconds.
@@ -28,6 +35,9 @@ const RESPONSE_MS: (u64, u64) = (100, 3_000);
 pub type Terminals = Mutex<BTreeMap<String, Arc<SimTerminal>>>;
 
 pub struct SimTerminal {
+    reaches_acquirer: Box<dyn Fn() -> bool + Send + Sync>,
+    /// The outcomes of charging stored cards, by request number.
+    late_charges: Mutex<BTreeMap<u64, CardResponse>>,
     all: Weak<Terminals>,
     name: String,
     rng: SimRng,
@@ -44,6 +54,7 @@ impl SimTerminal {
         timeline: Arc<Timeline>,
         accounts: Arc<Accounts>,
         all: Weak<Terminals>,
+        reaches_acquirer: Box<dyn Fn() -> bool + Send + Sync>,
     ) -> SimTerminal {
         let name = format!("terminal-of-{lane_name}");
         SimTerminal {
@@ -52,6 +63,8 @@ impl SimTerminal {
             timeline,
             accounts,
             responses: Mutex::default(),
+            late_charges: Mutex::default(),
+            reaches_acquirer,
             all,
         }
     }
@@ -76,6 +89,11 @@ impl SimTerminal {
             },
         };
         responses.insert(request.number, response.clone());
+        SimTerminal::deliver(response, &mut rng)
+    }
+
+    /// Delays a response, and sometimes loses it.
+    fn deliver(response: CardResponse, rng: &mut SimRng) -> BoxFuture<'static, CardResponse> {
         let takes = Duration::from_millis(rng.between(RESPONSE_MS.0, RESPONSE_MS.1));
         let is_lost = rng.chance_permille(LOST_PERMILLE);
         Box::pin(async move {
@@ -90,6 +108,48 @@ impl SimTerminal {
         })
     }
 
+    /// Charges a card that this terminal stored, unless it has done so before.
+    fn charge_stored_card(&self, stored: &OfflineCardPayment, rng: &mut SimRng) -> CardResponse {
+        if !(self.reaches_acquirer)() {
+            return CardResponse::Unknown {
+                reason: NO_ACQUIRER.to_owned(),
+            };
+        }
+        let mut charges = self
+            .late_charges
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
+        let response = charges.entry(stored.card.number).or_insert_with(|| {
+            let approval = Box::new(CardApproval {
+                offline: false,
+                charge_at: None,
+                ..stored.card.approval.clone()
+            });
+            let (id, amount) = (&approval.transaction.id, approval.amount);
+            if rng.chance_permille(DECLINED_LATER_PERMILLE) {
+                self.accounts.with_charges(|charges| {
+                    charges.record_late_decline(id, amount.minor(), &stored.source.receipt)
+                });
+                return CardResponse::Declined {
+                    reason: "insufficient funds".to_owned(),
+                };
+            }
+            let minor = amount.minor() - approval.tip.map_or(0, money::Money::minor);
+            (self.accounts).record_charge(id, minor, &self.name, self.timeline.elapsed_ms());
+            (self.accounts).record_approval(&CardOperation::Pay { amount, tip: None }, &approval);
+            CardResponse::Approved { approval }
+        });
+        response.clone()
+    }
+
+    /// Returns the terminal at a route, unless the simulation has ended.
+    fn find(&self, route: Option<&String>) -> Option<Arc<SimTerminal>> {
+        let all = self.all.upgrade()?;
+        let all = all.lock().unwrap_or_else(PoisonError::into_inner);
+        let there = all.values().find(|other| Some(&other.name) == route);
+        Some(there.expect("the route names a known terminal").clone())
+    }
+
     /// Executes a request that has not been seen before.
     fn execute(&self, request: &CardRequest, rng: &mut SimRng) -> CardResponse {
         let transaction = CardTransaction {
@@ -97,6 +157,19 @@ impl SimTerminal {
             time: self.timeline.elapsed_ms().to_string(),
         };
         match &request.operation {
+            CardOperation::Pay { .. } if !(self.reaches_acquirer)() => {
+                let approval = Box::new(CardApproval {
+                    offline: true,
+                    charge_at: Some(self.name.clone()),
+                    ..approve(request, transaction)
+                });
+                return CardResponse::Approved { approval };
+            }
+            CardOperation::Refund { .. } if !(self.reaches_acquirer)() => {
+                return CardResponse::Declined {
+                    reason: NO_ACQUIRER.to_owned(),
+                };
+            }
             CardOperation::Pay { .. } if rng.chance_permille(DECLINED_PERMILLE) => {
                 return CardResponse::Declined {
                     reason: "insufficient funds".to_owned(),
@@ -162,12 +235,9 @@ impl CardTerminal for SimTerminal {
         delivery: DeliveryState,
         _style: TerminalPreferences,
     ) -> BoxFuture<'static, CardResponse> {
-        if let Some((first, all)) = request.inherited.as_ref().zip(self.all.upgrade()) {
-            let all = all.lock().unwrap_or_else(PoisonError::into_inner);
-            let there = all
-                .values()
-                .find(|other| Some(&other.name) == request.route.as_ref())
-                .expect("the route names a known terminal");
+        if let Some(first) = &request.inherited
+            && let Some(there) = self.find(request.route.as_ref())
+        {
             return there.respond(
                 &CardRequest {
                     number: first.number,
@@ -183,11 +253,16 @@ impl CardTerminal for SimTerminal {
         Box::pin(ready(false))
     }
 
-    /// Always declines. The simulated terminal is never offline, so it has no stored payments to charge.
-    fn charge_offline(&self, _stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
-        Box::pin(ready(CardResponse::Declined {
-            reason: "the terminal has no such stored payment".to_owned(),
-        }))
+    fn charge_offline(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
+        let mut rng = self
+            .rng
+            .fork(&format!("charge at {}", self.timeline.elapsed_ms()));
+        let there = self.find(stored.card.approval.charge_at.as_ref());
+        let response = there
+            .as_deref()
+            .unwrap_or(self)
+            .charge_stored_card(stored, &mut rng);
+        SimTerminal::deliver(response, &mut rng)
     }
 
     /// Does nothing. Simulated customers respond quickly, so a request never needs to be canceled.

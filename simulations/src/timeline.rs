@@ -16,10 +16,10 @@ use crate::trace::{self, TraceKind};
 
 /// The maximum number of events kept. Later events are only counted.
 const EVENTS_MAX: usize = 50_000;
-/// The maximum number of violations kept. The first ones matter most.
+/// The maximum number of violations kept, apart from the first of each check. The first ones matter most.
 const VIOLATIONS_MAX: usize = 20;
-/// The maximum number of samples kept per lane.
-const SAMPLES_MAX: usize = 20_000;
+/// The number of samples of one lane at which they are thinned out.
+const SAMPLES_MAX: usize = 4_000;
 
 /// One line of the timeline.
 #[derive(Clone, Debug, Serialize)]
@@ -102,6 +102,22 @@ pub struct LaneSample {
     pub unreplicated_sales: u64,
     pub unreplicated_entries: u64,
     pub hq_lag: u64,
+}
+
+/// Merges samples within the same period of `step_ms`. Keeps every change of mode or leader, and the peaks.
+fn thin_out(samples: &mut Vec<(u64, LaneSample)>, step_ms: u64) {
+    let key =
+        |at_ms: u64, it: &LaneSample| (at_ms / step_ms.max(1), it.mode, it.is_leader, it.term);
+    samples.dedup_by(|(at_ms, next), (kept_ms, kept)| {
+        let merges = key(*at_ms, next) == key(*kept_ms, kept);
+        if merges {
+            kept.applied = next.applied;
+            kept.unreplicated_sales = kept.unreplicated_sales.max(next.unreplicated_sales);
+            kept.unreplicated_entries = kept.unreplicated_entries.max(next.unreplicated_entries);
+            kept.hq_lag = kept.hq_lag.max(next.hq_lag);
+        }
+        merges
+    });
 }
 
 /// A completed sale on the timeline.
@@ -246,7 +262,8 @@ impl Timeline {
         self.record_event(source, format!("VIOLATION of {check}: {message}"));
         let at_ms = self.elapsed_ms();
         let mut inner = self.lock();
-        if inner.violations.len() < VIOLATIONS_MAX {
+        let is_first = inner.violations.iter().all(|it| it.check != check);
+        if inner.violations.len() < VIOLATIONS_MAX || is_first {
             inner.violations.push(Violation {
                 check,
                 at_ms,
@@ -274,9 +291,8 @@ impl Timeline {
         let inner = self.lock();
         let (name, _) = inner.marks.samples.iter().find(|(_, samples)| {
             let first = samples.partition_point(|(at_ms, _)| *at_ms <= since);
-            let is_cut_short = samples.len() == SAMPLES_MAX;
+
             first > 0
-                && !is_cut_short
                 && samples[first - 1..]
                     .iter()
                     .all(|(_, sample)| sample.is_leader)
@@ -364,7 +380,10 @@ impl Timeline {
         let at_ms = self.elapsed_ms();
         let samples = &mut self.lock().marks.samples;
         let of_lane = samples.entry(lane.to_owned()).or_default();
-        if of_lane.last().is_none_or(|(_, last)| *last != sample) && of_lane.len() < SAMPLES_MAX {
+        if of_lane.last().is_none_or(|(_, last)| *last != sample) {
+            if of_lane.len().is_multiple_of(SAMPLES_MAX) {
+                thin_out(of_lane, 2 * at_ms / SAMPLES_MAX as u64);
+            }
             of_lane.push((at_ms, sample));
         }
     }
@@ -414,5 +433,44 @@ impl Timeline {
             });
         }
         events
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_long_run_keeps_few_samples_but_every_outage_and_peak() {
+        let timeline = Timeline::start();
+        for applied in 0..20_000 {
+            let sample = LaneSample {
+                mode: if applied == 777 {
+                    "offline"
+                } else {
+                    "connected"
+                },
+                is_leader: true,
+                term: 1,
+                applied,
+                unreplicated_sales: u64::from(applied == 1_234),
+                unreplicated_entries: 0,
+                hq_lag: 0,
+            };
+            timeline.record_sample("lane-1", sample);
+            tokio::time::advance(std::time::Duration::from_millis(250)).await;
+        }
+        let samples = &timeline.page_data().samples["lane-1"];
+        assert!(samples.len() <= SAMPLES_MAX);
+        let outage = samples
+            .iter()
+            .position(|(_, it)| it.mode == "offline")
+            .unwrap();
+        assert_eq!(
+            (samples[outage].0, samples[outage + 1].0),
+            (777 * 250, 778 * 250)
+        );
+        assert!(samples.iter().any(|(_, it)| it.unreplicated_sales == 1));
+        assert_eq!(samples.last().unwrap().1.applied, 19_999);
     }
 }

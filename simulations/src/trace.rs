@@ -110,11 +110,11 @@ pub fn record_text(kind: TraceKind, text: &str) {
 /// optimized for speed, because it runs on every frame.
 pub fn hash_bytes(bytes: &[u8]) -> u64 {
     const ODD: u64 = 0xf135_7aea_2e62_a9c5;
-    let words = bytes.chunks(8).map(|chunk| {
-        let mut word = [0; 8];
-        word[..chunk.len()].copy_from_slice(chunk);
-        u64::from_le_bytes(word)
-    });
+    let (whole, rest) = bytes.as_chunks::<8>();
+    let mut last = [0; 8];
+    last[..rest.len()].copy_from_slice(rest);
+    let words = whole.iter().chain((!rest.is_empty()).then_some(&last));
+    let words = words.map(|word| u64::from_le_bytes(*word));
     let sum = words.fold(bytes.len() as u64, |sum, word| {
         (sum.rotate_left(23) ^ word).wrapping_mul(ODD)
     });

@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::cost::OfflineCardCost;
+
 /// A card charge or refund.
 #[derive(Debug, Default)]
 struct Charge {
@@ -18,36 +20,73 @@ struct Charge {
 
 /// Card charges, keyed by the terminal's transaction id.
 #[derive(Debug, Default)]
-pub struct Charges(BTreeMap<String, Charge>);
+pub struct Charges {
+    by_id: BTreeMap<String, Charge>,
+    /// The amounts of the offline payments that are on a receipt, but that the acquirer has not seen yet.
+    waiting: BTreeMap<String, i64>,
+    /// The receipts of the offline payments that the acquirer declined.
+    declined: BTreeMap<String, String>,
+    /// The offline payments that lanes accepted at a recorded risk, in cents.
+    pub risked_minor: i64,
+    pub offline: OfflineCardCost,
+}
 
 impl Charges {
     pub fn record_charge(&mut self, transaction: &str, minor: i64, terminal: &str, at_ms: u64) {
-        let charge = self.0.entry(transaction.to_owned()).or_default();
+        let charge = self.by_id.entry(transaction.to_owned()).or_default();
         charge.minor += minor;
         charge.origin = Some((terminal.to_owned(), at_ms));
+        self.waiting.remove(transaction);
+    }
+
+    /// Records that a customer left with a receipt for a card that was only stored.
+    pub fn record_offline_payment(&mut self, transaction: &str, minor: i64) {
+        self.offline.payments += 1;
+        self.offline.accepted_minor += minor;
+        let is_charged = self
+            .by_id
+            .get(transaction)
+            .is_some_and(|it| it.origin.is_some());
+        if !is_charged && !self.declined.contains_key(transaction) {
+            self.waiting.insert(transaction.to_owned(), minor);
+            self.offline.peak_minor = self.offline.peak_minor.max(self.waiting.values().sum());
+        }
+    }
+
+    pub fn record_late_decline(&mut self, transaction: &str, minor: i64, receipt: &str) {
+        self.waiting.remove(transaction);
+        self.declined
+            .insert(transaction.to_owned(), receipt.to_owned());
+        self.offline.declined += 1;
+        self.offline.declined_minor += minor;
+    }
+
+    /// Returns the receipts whose offline payments were declined.
+    pub fn unpaid_receipts(&self) -> Vec<String> {
+        self.declined.values().cloned().collect()
     }
 
     pub fn record_reversal(&mut self, transaction: &str) {
-        let charge = self.0.entry(transaction.to_owned()).or_default();
+        let charge = self.by_id.entry(transaction.to_owned()).or_default();
         charge.is_reversed = true;
     }
 
     pub fn record_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
-        let charge = self.0.entry(transaction.to_owned()).or_default();
+        let charge = self.by_id.entry(transaction.to_owned()).or_default();
         charge.receipts.push((receipt.to_owned(), minor.abs()));
     }
 
     pub fn has_reports(&self) -> bool {
-        self.0.values().any(|charge| charge.is_reported)
+        self.by_id.values().any(|charge| charge.is_reported)
     }
 
     pub fn count(&self) -> usize {
-        self.0.len()
+        self.by_id.len()
     }
 
     /// Marks the charges that an exception's message identifies, by transaction or by request.
     pub fn record_report(&mut self, message: &str) {
-        for (transaction, charge) in &mut self.0 {
+        for (transaction, charge) in &mut self.by_id {
             let (terminal, request) = transaction.rsplit_once('/').unwrap_or_default();
             charge.is_reported |= [
                 format!("transaction {transaction}"),
@@ -55,15 +94,28 @@ impl Charges {
             ]
             .iter()
             .any(|name| message.contains(&format!("{name} at the card terminal {terminal}.")));
+            // A cashier deferred the request.
+            charge.is_reported |= message.contains(&format!("Look up request {request} from"))
+                && message.contains(&format!("on the card terminal {terminal}."));
+        }
+    }
+
+    /// Excuses the unfinished payments of a clone that never joined the store, which therefore cannot know of them.
+    pub fn excuse_clone(&mut self, name: &str) {
+        let prefix = format!("terminal-of-{name}/");
+        for (transaction, charge) in &mut self.by_id {
+            charge.is_reported |= transaction.starts_with(&prefix);
         }
     }
 
     /// Describes each incorrect charge. A correct charge is reversed, reported, or recorded on exactly one
     /// receipt with the right amount.
     pub fn mismatches(&self) -> Vec<String> {
-        let wrong = self.0.iter().filter_map(|(transaction, charge)| {
+        let wrong = self.by_id.iter().filter_map(|(transaction, charge)| {
             let is_right = match &charge.receipts[..] {
                 [] => charge.is_reversed || charge.is_reported,
+                // The `reported` check requires an exception for this receipt.
+                [_] if self.declined.contains_key(transaction) => charge.origin.is_none(),
                 [(_, minor)] => {
                     !charge.is_reversed && charge.origin.is_some() && *minor == charge.minor
                 }
@@ -90,6 +142,21 @@ impl Charges {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_stored_card_must_be_charged_or_declined() {
+        let mut charges = Charges::default();
+        for id in ["t/1", "t/2"] {
+            charges.record_receipt(id, 500, id);
+            charges.record_offline_payment(id, 500);
+        }
+        assert_eq!(charges.mismatches().len(), 2);
+        charges.record_charge("t/1", 500, "t", 0);
+        charges.record_late_decline("t/2", 500, "t/2");
+        assert!(charges.mismatches().is_empty());
+        charges.record_offline_payment("t/3", 700);
+        assert_eq!(charges.offline.peak_minor, 1_000);
+    }
 
     #[test]
     fn a_charge_must_be_on_one_receipt_or_reversed() {

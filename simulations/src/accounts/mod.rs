@@ -325,6 +325,10 @@ impl Accounts {
         self.lock().terminals.record_approval(operation, approval);
     }
 
+    pub fn with_charges<T>(&self, access: impl FnOnce(&mut Charges) -> T) -> T {
+        access(&mut self.lock().charges)
+    }
+
     pub fn terminal_log(&self) -> TerminalLog {
         self.lock().terminals.clone()
     }

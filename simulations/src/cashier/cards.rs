@@ -14,8 +14,10 @@ use model::{
 use tokio::time::sleep;
 
 use super::SimCashier;
+use crate::cost::StoreRequest;
 use crate::fixtures;
 use crate::store::SimProcess;
+use crate::terminal::NO_ACQUIRER;
 
 /// How often to poll for the terminal's response.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -84,6 +86,42 @@ impl SimCashier {
                 return result;
             }
         }
+    }
+
+    /// Returns whether the next customer pays by card. Makes no random draw if the workload has no such share.
+    pub(super) fn prefers_card(&mut self) -> bool {
+        let permille = self.store.scenario.workload.cards_permille;
+        permille > 0 && self.rng.chance_permille(permille)
+    }
+
+    /// Records the cost of a card request, if the terminal depends on the WAN.
+    pub(super) async fn handle_acquirer_outage(&mut self, result: &CommandOutput) {
+        if self.store.scenario.offline_cards_max.is_none() {
+            return;
+        }
+        self.store.cost.record_request();
+        for event in &result.events {
+            if let Event::Card(CardEvent::CardResponded {
+                request, response, ..
+            }) = event
+                && let model::CardResponse::Declined { reason } = response
+                && reason.starts_with(NO_ACQUIRER)
+            {
+                if matches!(request.operation, model::CardOperation::Refund { .. }) {
+                    self.allow_cash_refund(reason).await;
+                } else {
+                    (self.store).record_refusal(&self.slot.name, StoreRequest::Card, reason);
+                }
+            }
+        }
+    }
+
+    /// Has a manager allow a cash refund for a card that cannot be refunded.
+    pub(super) async fn allow_cash_refund(&mut self, reason: &str) {
+        (self.store).record_approval(&self.slot.name, StoreRequest::Card, &reason);
+        let reason = reason.to_owned();
+        let command = Command::Return(model::ReturnCommand::OverrideRefundMethod { reason });
+        self.expect_approved(fixtures::MANAGER_ID, command).await;
     }
 
     /// Returns a serial number for a single-use voucher or coupon. Sometimes this reuses another customer's

@@ -8,8 +8,10 @@
 mod cards;
 mod checkout;
 mod drawer;
+mod errands;
 mod outages;
 mod payment;
+mod recorded;
 mod requests;
 mod reservations;
 mod returns;
@@ -144,6 +146,9 @@ impl SimCashier {
         }
         self.sign_in().await;
         self.open_drawer().await;
+        if let Some(recorded) = &self.store.clone().scenario.recorded {
+            Box::pin(self.serve_recorded(recorded)).await;
+        }
         while !*self.closing.borrow() {
             let visit = self.next_visit().await;
             let _in_use = self.store.switches.use_lane(&self.slot).await;
@@ -151,6 +156,9 @@ impl SimCashier {
                 Some(Visit::Resume(ticket)) => self.resume(*ticket).await,
                 Some(Visit::Return(items)) => self.serve_return_only(&items).await,
                 Some(Visit::Scripted(request)) => self.serve_scripted(request).await,
+                Some(Visit::ContestedSale(command, done)) => {
+                    Box::pin(self.take_contested_sale(&command, done)).await
+                }
                 Some(Visit::Takeover(free)) => self.take_over_sale(free).await,
                 None if self
                     .rng
@@ -200,6 +208,7 @@ impl SimCashier {
         if self.has_cart {
             return;
         }
+        Box::pin(self.maybe_run_errand()).await;
         self.maybe_count_stock().await;
         if self.rng.chance_permille(drawer_permille) {
             self.run_random_drawer_operation().await;

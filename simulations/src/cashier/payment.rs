@@ -135,7 +135,7 @@ impl SimCashier {
         if has_credit {
             let other = self.pick_card_or_voucher();
             tenders.extend(other.or_else(|| self.pick_credit_method().map(tender_command)));
-        } else if self.slot.is_clone() && self.store.scenario.all_tenders {
+        } else if self.store.scenario.all_tenders && (self.slot.is_clone() || self.prefers_card()) {
             tenders.push(Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: None,
@@ -184,6 +184,15 @@ impl SimCashier {
                         Box::pin(self.pay()).await
                     };
                 }
+                TenderOutcome::Refused(Refusal::NoCardToRefund)
+                    if self
+                        .store
+                        .accounts
+                        .with_charges(|it| it.offline.payments > 0) =>
+                {
+                    self.allow_cash_refund("the card has not been charged")
+                        .await;
+                }
                 TenderOutcome::Refused(Refusal::RefundFirst { tender, .. }) => {
                     tenders.extend(self.refund_tender_for(&tender).await.map(tender_command));
                 }
@@ -228,6 +237,7 @@ impl SimCashier {
             Some(number) => {
                 let result = self.wait_for_card_result(number, done.seq).await;
                 self.track(&result);
+                Box::pin(self.handle_acquirer_outage(&result)).await;
                 result
             }
         };

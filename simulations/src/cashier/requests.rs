@@ -227,6 +227,9 @@ impl SimCashier {
             return None;
         }
         (self.store).check_latency(&self.slot, &request.command, sent_at);
+        if response.is_ok() {
+            (self.store.work).record_command(&request.command, self.store.timeline.elapsed_ms());
+        }
         Some(response)
     }
 }

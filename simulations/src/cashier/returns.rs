@@ -29,8 +29,12 @@ impl SimCashier {
             return;
         };
         let sold = sale.receipt.lines.iter();
-        let is_returnable =
-            |line: &&Line| line.detail.returned.is_none() && !line.is_non_merchandise();
+        let is_returnable = |line: &&Line| {
+            line.detail.returned.is_none()
+                && !line.is_non_merchandise()
+                && ![fixtures::SERIAL_ITEM, fixtures::CONTESTED_ITEM]
+                    .contains(&line.item.0.as_str())
+        };
         let sold: Vec<&Line> = sold.filter(is_returnable).collect();
         if sold.is_empty() {
             return;

@@ -76,9 +76,9 @@ impl SimCashier {
                 }
                 continue;
             }
-            // Under any policy, a lane may resume an unpaid sale, and may take a coupon that the store has
+            // Under any policy, a lane may resume an unpaid sale, and may take a coupon or voucher that the store has
             // confirmed but head office has not. Neither can cause an overpayment within this store.
-            let is_harmless = kind == ResourceKind::Coupon
+            let is_harmless = matches!(kind, ResourceKind::Coupon | ResourceKind::Voucher)
                 || (kind == ResourceKind::Sale && demand.worth_minor == 0);
             if !is_harmless {
                 let message = format!("it risked {demand:?}, which the settings forbid");
@@ -122,6 +122,9 @@ impl SimCashier {
             LimitedResource::Account(customer) => TrackedResource::OnAccount(customer.clone()),
             LimitedResource::SuspendedSale(ticket) => {
                 TrackedResource::SuspendedCart(ticket.clone())
+            }
+            LimitedResource::OfflineCards => {
+                return accounts.with_charges(|charges| charges.risked_minor += units);
             }
             // The simulator keeps no account for the other resources.
             _ => return,

@@ -54,6 +54,11 @@ impl SimCashier {
             .send_to_another_lane(&self.slot.name, &mut self.rng, Visit::Takeover(free));
         let Ok(helper) = helper.await else { return };
         let paid_minor = self.sell_up_to_random_step().await;
+        if store.steering.is_halted() {
+            // A halted run starts no new fault.
+            self.try_tender(cash_tender(None)).await;
+            return;
+        }
         let (fault, cuts) = self.inject_failure().await;
         if paid_minor > 0 && !*self.closing.borrow() && self.rng.chance_permille(FORGOTTEN_PERMILLE)
         {

@@ -68,6 +68,7 @@ pub fn check_exceptions(
     applied: &[(u64, Entry)],
 ) -> u64 {
     record_card_reports(store, exceptions);
+    super::offline_cards::check_offline_cards(store, exceptions);
     let is_wrong = |exception: &&ExceptionRecord| {
         let (kind, message) = (exception.kind, exception.message.to_string());
         let place = exception.lane.zip(exception.seq);
@@ -114,6 +115,11 @@ pub fn check_exceptions(
 /// Records the open exceptions that report abandoned card payments. The `charged-once` check accepts the
 /// charges that they identify.
 fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
+    for clone in store.clones() {
+        store
+            .accounts
+            .with_charges(|it| it.excuse_clone(&clone.name));
+    }
     let kinds = [ExceptionKind::SaleStranded, ExceptionKind::CardInDoubt];
     for exception in exceptions {
         if exception.settled.is_none() && kinds.contains(&exception.kind) {
@@ -124,11 +130,14 @@ fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
 }
 
 /// Returns whether the run's faults explain an exception that is not about a customer.
-fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
-    let faults = store.timeline.page_data().faults;
+pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
+    let faults = store
+        .timeline
+        .faults_within(store.timeline.started_at().elapsed());
     let had_fault = |kind: &str| faults.iter().any(|fault| fault.kind == kind);
     match exception.kind {
-        // No simulated cashier defers a card request, so only a salvaged entry can raise this exception.
+        kind if store.work.was_provoked(kind) => true,
+        // Unless a cashier deferred a card request, only a salvaged entry can raise this exception.
         ExceptionKind::CardInDoubt if exception.seq.is_some() => {
             had_fault("spare-machine") || !store.clone_statuses().is_empty()
         }
@@ -142,6 +151,7 @@ fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
                 .any(|(_, process)| Some(process.lane.identity().lane) == exception.lane);
             !faults.is_empty() && (exception.settled.is_some() || !runs)
         }
+        ExceptionKind::CardUnpaid => super::offline_cards::is_unpaid(store, exception),
         ExceptionKind::ClockWrong => {
             faults.iter().any(|fault| fault.kind.contains("clock"))
                 || store.scenario.clocks.offset_ms_max > 120_000
@@ -152,7 +162,14 @@ fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         ExceptionKind::RefundedTwice => store.accounts.risks().has_refund_risk(),
         // Sales that arrive one by one leave a variance in between. The `stock` check judges the end result.
         ExceptionKind::StockRecount => store.scenario.workload.counts_permille > 0,
-        ExceptionKind::RecordConflict => had_fault("hq-publishes") && had_fault("new-prices"),
+        ExceptionKind::RecordConflict => {
+            // The initial prices are a local edit too, and look newer if the lane's clock was ahead.
+            let is_initial = store.scenario.clocks.offset_ms_max > 0
+                && exception.message.to_string().contains("simulation had set");
+            had_fault("hq-publishes") && (had_fault("new-prices") || is_initial)
+        }
+        ExceptionKind::RecordsRejected => had_fault("hq-publishes"),
+        ExceptionKind::LaneMissing => !store.missing_lanes().is_empty(),
         // This exception requires stock to be positive first. Deliveries never sell out, so only a
         // duplicate return can bring stock to one unit, and that requires offline risk.
         ExceptionKind::StockBelowZero => store.accounts.risk_losses_minor() > 0,

@@ -116,9 +116,9 @@ fn check_history(store: &Store) {
 /// Runs all final checks. Call this after the store has settled.
 pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result<Discrepancies> {
     let given = countable_sales(store, acknowledged)?;
-    let given = given.as_slice();
+    let given = &*given;
     let (acknowledged, lost_journals) = surviving_sales(store, given)?;
-    let acknowledged = acknowledged.as_slice();
+    let acknowledged = &*acknowledged;
     // A return may refer to a sale that was lost with its lane's disk.
     let sold = given.iter().chain(acknowledged);
     let sold = sold.map(|a| (a.receipt.id.as_str(), &a.receipt)).collect();

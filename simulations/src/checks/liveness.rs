@@ -4,15 +4,16 @@
 //! fault. No fault turns the check off: those that only slow the store down relax its limit.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use api::{LaneStatus, Mode};
+use api::{LaneStatus, LaneView, Mode};
+use ledger::Epoch;
 use providers::PeerId;
 use tokio::time::Instant;
 
 use super::Check;
-use super::quorum::{LaneSet, LinkSet, QuorumModel, StoreHealth};
+use super::quorum::{LinkSet, QuorumModel, StoreHealth};
 use crate::scenario::FaultKind;
 use crate::store::{LanePhase, LaneSlot, Store};
 
@@ -64,6 +65,35 @@ pub(super) fn applied_seq(lane: &lane::Lane) -> u64 {
     let record =
         lane.read_committed(|tables| ledger::StoreView::new(tables).lane(lane.identity().lane));
     record.ok().flatten().map_or(0, |it| it.head.next_seq - 1)
+}
+
+/// Returns whether a manager has started a newer epoch on the other side of a partition. The lane must then stop
+/// committing as soon as it hears of that epoch, and cannot join it until the partition has healed.
+fn is_cut_off_from_newer_epoch(store: &Store, slot: &LaneSlot, applied_index: u64) -> bool {
+    let mut newer = store.running_lanes();
+    newer.retain(|(_, process)| {
+        Epoch::of(process.lane.view().borrow().status.applied_index) > Epoch::of(applied_index)
+    });
+    let is_cut = |other: &LaneSlot| {
+        let mut cuts = store.fabric.cuts_within(RECOVERY_TIME).into_iter();
+        cuts.any(|cut| cut.from == other.location && cut.to == slot.location)
+    };
+    !newer.is_empty() && newer.iter().all(|(other, _)| is_cut(other))
+}
+
+/// Returns whether there is a newer epoch of which neither a peer nor head office could have told this lane.
+pub(super) fn cannot_know_epoch(store: &Store, slot: &LaneSlot, applied_index: u64) -> bool {
+    is_cut_off_from_newer_epoch(store, slot, applied_index) && !is_hq_reachable(store)
+}
+
+fn is_hq_reachable(store: &Store) -> bool {
+    let wan = &store.scenario.wan;
+    wan.lost_requests_permille + wan.lost_responses_permille == 0
+        && !store
+            .timeline
+            .faults_within(WAN_RECOVERY_TIME)
+            .iter()
+            .any(|fault| UPLOAD_FAULTS.iter().any(|kind| kind.name() == fault.kind))
 }
 
 fn is_selling(clone: &LaneSlot) -> bool {
@@ -125,7 +155,7 @@ impl Obligations {
     }
 
     /// Returns the lanes that must be able to commit now, and how long they may take.
-    fn update(&mut self, store: &Store) -> (BTreeMap<usize, LaneStatus>, Duration) {
+    fn update(&mut self, store: &Store) -> (BTreeMap<usize, Arc<LaneView>>, Duration) {
         if !store.timeline.is_store_open() {
             self.healthy_since.clear();
             return (BTreeMap::new(), COMMIT_MAX);
@@ -134,24 +164,33 @@ impl Obligations {
         if health != *self.model.health() {
             self.seq_at_change.clear();
         }
-        let (mut lanes, mut committing) = (BTreeMap::new(), LaneSet::new());
+        let (mut lanes, mut advanced) = (BTreeMap::new(), BTreeMap::new());
         for (slot, process) in store.running_lanes() {
-            let status = process.lane.view().borrow().status.clone();
+            let view = process.lane.view().borrow().clone();
             let written = || {
                 let own = process.lane.identity().lane;
                 process.lane.journal().head(own).next_seq - 1
             };
             let at_change = self.seq_at_change.entry(slot.number());
             let at_change = *at_change.or_insert_with(written);
-            if settled_seq(&status) > at_change && applied_seq(&process.lane) > at_change {
-                committing.insert(slot.number());
+            if settled_seq(&view.status) > at_change {
+                advanced.insert(slot.number(), (process.lane.clone(), at_change));
             }
-            if matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= JOIN_TIME) {
-                lanes.insert(slot.number(), status);
+            let is_superseded = view.status.mode != Mode::Connected
+                && is_cut_off_from_newer_epoch(store, &slot, view.status.applied_index);
+            if !is_superseded
+                && matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= JOIN_TIME)
+            {
+                lanes.insert(slot.number(), view);
             }
         }
         let is_impaired = health.is_impaired;
-        let group = self.model.observe(health, &committing);
+        // Reading a lane's state is slow, and the model rarely needs it.
+        let group = self.model.observe(health, |number| {
+            advanced
+                .get(number)
+                .is_some_and(|(lane, at_change)| applied_seq(lane) > *at_change)
+        });
         // Lanes cannot route around a cut link until they have noticed it.
         let is_rerouting = (unnoticed.iter()).any(|(a, b)| group.contains(a) && group.contains(b));
         lanes.retain(|lane, _| group.contains(lane) && !is_rerouting);
@@ -179,6 +218,9 @@ pub fn healthy_lanes(store: &Store, duration: Duration) -> BTreeMap<usize, LaneS
         let since = |lane: &usize| obligations.healthy_since.get(lane);
         lanes.retain(|lane, _| since(lane).is_some_and(|since| since.elapsed() >= duration));
         lanes
+            .into_iter()
+            .map(|(lane, view)| (lane, view.status.clone()))
+            .collect()
     })
 }
 
@@ -205,15 +247,12 @@ impl StallDetector {
     pub fn poll(&mut self, store: &Store) {
         let (lanes, limit) = store.liveness.with(|obligations| obligations.update(store));
         self.poll_commits(store, &lanes, limit);
-        let wan = &store.scenario.wan;
-        let is_hq_reachable = wan.lost_requests_permille + wan.lost_responses_permille == 0
-            && !store
-                .timeline
-                .faults_within(WAN_RECOVERY_TIME)
-                .iter()
-                .any(|fault| UPLOAD_FAULTS.iter().any(|kind| kind.name() == fault.kind));
         let before = self.backlog.take();
-        if is_hq_reachable && lanes.values().any(|status| status.hq.lag_since.is_some()) {
+        if is_hq_reachable(store)
+            && lanes
+                .values()
+                .any(|view| view.status.hq.lag_since.is_some())
+        {
             let progress = unchanged_since(store.office.acknowledged_entries(store.id), before);
             store.timeline.record_judged(Check::MakesProgress, 1);
             if progress.1.elapsed() > BACKLOG_MAX.max(limit) {
@@ -231,12 +270,13 @@ impl StallDetector {
     fn poll_commits(
         &mut self,
         store: &Store,
-        lanes: &BTreeMap<usize, LaneStatus>,
+        lanes: &BTreeMap<usize, Arc<LaneView>>,
         limit: Duration,
     ) {
         let committed = std::mem::take(&mut self.committed);
         let waiting = std::mem::take(&mut self.entries);
-        for (lane, status) in lanes {
+        for (lane, view) in lanes {
+            let status = &view.status;
             let seq = settled_seq(status);
             self.committed.insert(*lane, seq);
             let advanced = committed

@@ -8,6 +8,7 @@
 //! lane's journal. An individual peer's replica may be shorter than the prefix, because a lost lane's journal
 //! is no longer replicated.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use lane::{Lane, LaneError};
@@ -44,11 +45,11 @@ pub fn applied_entry_count(lane: &Lane, owner: LaneId) -> Result<Seq, LaneError>
 
 /// Returns the sales that must have survived, and the surviving journal prefixes of lost lanes. Acknowledged
 /// sales that had no replica were lost with the disk.
-pub fn surviving_sales(
+pub fn surviving_sales<'a>(
     store: &Store,
-    acknowledged: &[AcknowledgedSale],
-) -> anyhow::Result<(Vec<AcknowledgedSale>, Journals)> {
-    let mut required = acknowledged.to_vec();
+    acknowledged: &'a [AcknowledgedSale],
+) -> anyhow::Result<(Cow<'a, [AcknowledgedSale]>, Journals)> {
+    let mut required = Cow::Borrowed(acknowledged);
     let mut journals = Journals::new();
     for mut lost in store.lost_lanes() {
         if lost.forked {
@@ -60,8 +61,8 @@ pub fn surviving_sales(
             None => 0,
         };
         let kept = lost.surviving_entries(store, applied);
-        required.retain(|given| given.lane != lost.lane);
-        required.extend(lost.receipts(kept));
+        required.to_mut().retain(|given| given.lane != lost.lane);
+        required.to_mut().extend(lost.receipts(kept));
         if !kept.is_empty() {
             journals.insert(lost.lane, kept.to_vec());
         }

@@ -9,7 +9,7 @@ use ledger::{CLUSTER_VERSION, Gate, LaneId, StateHash, StoreView, Table};
 use tokio::time::Instant;
 
 use super::Check;
-use super::liveness::StallDetector;
+use super::liveness::{StallDetector, cannot_know_epoch};
 use super::lost_lanes::applied_entry_count as applied_of;
 use super::publications::has_pending_publication;
 use super::timestamps::TimestampChecker;
@@ -207,8 +207,7 @@ impl Monitor {
             && !slot.may_be_stopped()
             && !std::mem::replace(&mut seen.stopped, true)
         {
-            let message = format!("the lane has stopped: {reason}");
-            wrong(Check::NeverBlocked, message);
+            wrong(Check::NeverBlocked, format!("it has stopped: {reason}"));
         }
         let judged = |check, is_case: bool| store.timeline.record_judged(check, is_case.into());
         judged(Check::MonotonicTerm, status.term > 0 && seen.term > 0);
@@ -245,6 +244,7 @@ impl Monitor {
         let (since, store_had) = (seen.stalled_at.2, self.applied.front().map_or(0, |it| it.1));
         if since.elapsed() > LAG_MAX
             && held < store_had
+            && !cannot_know_epoch(store, slot, held)
             && !slot.was_stalled_since(since)
             && !slot.may_be_stopped()
         {
@@ -262,6 +262,13 @@ impl Monitor {
         let (written, lag) = (view.status.journal_seq, view.status.hq.lag_entries);
         let held = store.office.acknowledged_of_lane(view.lane);
         (store.timeline).record_judged(Check::HqStatus, view.status.hq.configured.into());
+        let (unsent, sales) = (view.status.unreplicated_sales, view.status.receipts);
+        if unsent > sales {
+            wrong(
+                Check::NoPhantomReceipts,
+                format!("it reports {unsent} unreplicated sales of {sales}"),
+            );
+        }
         if view.status.hq.configured && written > held + lag {
             let message = format!(
                 "it reports that head office lacks {lag} entries, but head office holds only \
@@ -469,6 +476,10 @@ fn pending_work_at(
     }
     if let Some(message) = super::sealed::pending_work(&process.lane) {
         return Some(format!("{message} ({name})"));
+    }
+    let uncharged = process.lane.working_register().cards.uncharged.len();
+    if uncharged > 0 {
+        return Some(format!("{name} has not charged {uncharged} stored cards"));
     }
     let known = status.lanes.len();
     if known < store.running_lanes().len() {

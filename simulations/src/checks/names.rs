@@ -77,7 +77,7 @@ checks! {
     ReceiptArithmetic "receipt-arithmetic" "P4"
         "a receipt's lines, taxes and totals follow exactly from its prices";
     PinnedPrice "pinned-price" "P4"
-        "every line uses the price book version that its cart pinned";
+        "every line uses the price book version that its cart pinned, and the offers of its time of day";
     EditsMerge "edits-merge" "P9"
         "an edit needs no quorum, takes effect completely and once, and never replaces a newer one";
     PublishedOnce "published-once" "P4"

@@ -130,6 +130,25 @@ impl PriceWrites {
     }
 }
 
+/// Checks that a receipt has the timed offer exactly if it was priced during the offer's hours.
+fn check_timed_offer(store: &Store, receipt: &Receipt) {
+    let (hours, (offer, item)) = (&store.scenario.timed_offers, fixtures::TIMED_OFFER);
+    if hours.is_empty() || store.scenario.own_store.is_some() {
+        return;
+    }
+    let at = receipt.detail.terms.as_of.unwrap_or(receipt.priced_at);
+    let is_due = hours.iter().any(|hours| hours.contains(at));
+    for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
+        if line.item.0 == item && line.detail.returned.is_none() {
+            let is_given = total.promotions.iter().any(|part| part.promotion == offer);
+            let verb = if is_given { "has" } else { "lacks" };
+            let wrong = (is_given != is_due)
+                .then(|| format!("receipt {}, priced at {at}, {verb} {offer}", receipt.id));
+            (store.timeline).judge(Check::PinnedPrice, &receipt.lane_name, wrong);
+        }
+    }
+}
+
 /// Checks the lanes' final prices, the managers' reads and the receipts. `entries` are the applied entries.
 pub fn check_prices(
     store: &Store,
@@ -186,6 +205,7 @@ pub fn check_prices(
             }
         }
         for sale in receipts {
+            check_timed_offer(store, sale.1);
             for message in writes.check_receipt(*sale, &history, &view)? {
                 report(Check::PinnedPrice, &sale.1.lane_name, message);
             }

@@ -122,14 +122,18 @@ impl QuorumModel {
         &self.health
     }
 
-    /// Updates the model and returns the lanes that must be able to commit. `committing` holds the lanes that
-    /// have written and committed an entry since `health` last changed.
-    pub fn observe(&mut self, health: StoreHealth, committing: &LaneSet) -> &LaneSet {
+    /// Updates the model and returns the lanes that must be able to commit. `is_committing` says whether a lane
+    /// has written and committed an entry since `health` last changed.
+    pub fn observe(
+        &mut self,
+        health: StoreHealth,
+        is_committing: impl Fn(&usize) -> bool,
+    ) -> &LaneSet {
         self.release_votes_of_closed_lanes(&health);
         let groups = health.groups();
         let required = groups.iter().find(|it| self.must_commit(it, &health));
         let is_working = |group: &&LaneSet| {
-            !group.is_disjoint(committing) && health.in_contact_with(group) == **group
+            group.iter().any(&is_committing) && health.in_contact_with(group) == **group
         };
         let group = required.or_else(|| groups.iter().find(is_working));
         let group = group.cloned().unwrap_or_default();
@@ -216,7 +220,7 @@ mod tests {
                 ..StoreHealth::default()
             };
             for _ in 0..*seconds {
-                let group = model.observe(health.clone(), &with("*"));
+                let group = model.observe(health.clone(), |lane| with("*").contains(lane));
                 assert!(group.iter().eq(*expected), "{text}: {group:?} in {steps:?}");
                 tokio::time::advance(Duration::from_secs(1)).await;
             }

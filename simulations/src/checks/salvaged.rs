@@ -3,6 +3,7 @@
 //! The journal on a cloned disk can fork from the store's copy of that lane's journal. The receipts on the
 //! fork are salvaged and flagged for review, and do not count toward any total.
 
+use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use ledger::{Entry, Fact};
@@ -20,22 +21,55 @@ pub fn salvaged_entry(entry: &Entry) -> Option<Entry> {
     }
 }
 
-/// Returns the acknowledged sales that count toward the totals. Salvaged sales are excluded.
-pub fn countable_sales(
+/// Returns the acknowledged sales that count toward the totals. Salvaged sales are excluded, and the voids
+/// of duplicates are included.
+pub fn countable_sales<'a>(
     store: &Store,
-    acknowledged: &[AcknowledgedSale],
-) -> anyhow::Result<Vec<AcknowledgedSale>> {
-    let mut left = acknowledged.to_vec();
+    acknowledged: &'a [AcknowledgedSale],
+) -> anyhow::Result<Cow<'a, [AcknowledgedSale]>> {
+    let mut left = Cow::Borrowed(acknowledged);
     for (original, receipt) in receipts(store)? {
         let given = left.iter().position(|given| {
             (given.lane, given.seq) == (original.lane, original.seq) && given.receipt == receipt
         });
         // A salvaged receipt may be unacknowledged if its machine stopped before responding.
         if let Some(given) = given {
-            left.remove(given);
+            left.to_mut().remove(given);
         }
     }
+    if store
+        .work
+        .was_provoked(ledger::ExceptionKind::FinishedTwice)
+    {
+        left.to_mut().extend(duplicate_voids(store, acknowledged)?);
+    }
     Ok(left)
+}
+
+/// Returns the receipts with which lanes voided a duplicate by themselves. No cashier sees those. A sale that
+/// customers received twice justifies one of them.
+fn duplicate_voids(
+    store: &Store,
+    given: &[AcknowledgedSale],
+) -> anyhow::Result<Vec<AcknowledgedSale>> {
+    let Some((_, process)) = store.running_lanes().into_iter().next() else {
+        return Ok(Vec::new());
+    };
+    let mut voided = BTreeSet::new();
+    let voids = applied_entries(&process.lane)?
+        .into_iter()
+        .filter_map(|(_, entry)| {
+            let (receipt, lane, seq) = (receipt_of(&entry)?, entry.lane, entry.seq);
+            let first = receipt.detail.voids.as_ref()?.duplicate_of.as_ref()?;
+            let cart = given
+                .iter()
+                .find(|it| it.receipt.id == *first)?
+                .receipt
+                .cart;
+            let times = given.iter().filter(|it| it.receipt.cart == cart).count();
+            (times > 1 && voided.insert(cart)).then_some(AcknowledgedSale { lane, seq, receipt })
+        });
+    Ok(voids.collect())
 }
 
 /// Returns each salvaged receipt once, with its original entry.

@@ -84,7 +84,7 @@ impl TimestampChecker {
 }
 
 fn timestamp_of(lane: &Lane, of: LaneId, seq: Seq) -> Result<Option<Hlc>, LaneError> {
-    let entries = match lane.journal().read(of, seq.max(1), 1, 1) {
+    let entries = match lane.journal().read_cached(of, seq.max(1), 1, 1) {
         // The lane has not seen this entry yet.
         Err(storage::StorageError::SegmentMissing(_)) => return Ok(None),
         entries => entries?,

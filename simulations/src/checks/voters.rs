@@ -5,7 +5,7 @@ use crate::store::Store;
 
 /// Returns the planned number of voters for a store with this many lanes. The number is small to keep commits
 /// fast, and odd because an even number adds no fault tolerance.
-fn planned_voter_count(lanes: usize) -> usize {
+pub fn planned_voter_count(lanes: usize) -> usize {
     match lanes {
         0..=2 => 1,
         3..=4 => 3,

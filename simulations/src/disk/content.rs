@@ -5,15 +5,53 @@
 use std::ops::Range;
 use std::sync::Arc;
 
-/// Sized so that a chunk and its `Arc` counters exactly fill an allocator block.
-const CHUNK_BYTES: usize = 8 * 1024 - 2 * size_of::<usize>();
+use super::spill::SpilledChunk;
 
-type Chunk = [u8; CHUNK_BYTES];
+/// Sized so that a chunk and its `Arc` counters exactly fill an allocator block.
+pub const CHUNK_BYTES: usize = 8 * 1024 - 2 * size_of::<usize>();
+
+pub type ChunkBytes = [u8; CHUNK_BYTES];
+
+#[derive(Clone)]
+enum Chunk {
+    InMemory(Arc<ChunkBytes>),
+    Spilled(Arc<SpilledChunk>),
+}
+
+impl Chunk {
+    fn read(&self, from: usize, into: &mut [u8]) {
+        match self {
+            Chunk::InMemory(bytes) => into.copy_from_slice(&bytes[from..from + into.len()]),
+            Chunk::Spilled(spilled) => spilled.read(from, into),
+        }
+    }
+
+    fn make_mut(&mut self) -> &mut ChunkBytes {
+        match self {
+            Chunk::InMemory(bytes) => Arc::make_mut(bytes),
+            Chunk::Spilled(_) => {
+                self.load();
+                self.make_mut()
+            }
+        }
+    }
+
+    #[cold]
+    fn load(&mut self) {
+        let mut bytes = [0; CHUNK_BYTES];
+        self.read(0, &mut bytes);
+        *self = Chunk::InMemory(Arc::new(bytes));
+    }
+}
+
+thread_local! {
+    static ZEROS: Chunk = Chunk::InMemory(Arc::new([0; CHUNK_BYTES]));
+}
 
 /// The contents of a file. Bytes past `len` in the last chunk are zero.
 #[derive(Clone, Default)]
 pub struct Content {
-    chunks: Vec<Arc<Chunk>>,
+    chunks: Vec<Chunk>,
     len: usize,
 }
 
@@ -35,7 +73,7 @@ impl Content {
         while done < len {
             let (chunk, from) = locate(offset + done);
             let part = (CHUNK_BYTES - from).min(len - done);
-            into[done..done + part].copy_from_slice(&self.chunks[chunk][from..from + part]);
+            self.chunks[chunk].read(from, &mut into[done..done + part]);
             done += part;
         }
         len
@@ -57,7 +95,7 @@ impl Content {
         while done < bytes.len() {
             let (chunk, from) = locate(offset + done);
             let part = (CHUNK_BYTES - from).min(bytes.len() - done);
-            let into = Arc::make_mut(&mut self.chunks[chunk]);
+            let into = self.chunks[chunk].make_mut();
             into[from..from + part].copy_from_slice(&bytes[done..done + part]);
             done += part;
         }
@@ -65,8 +103,9 @@ impl Content {
 
     fn grow(&mut self, len: usize) {
         self.len = self.len.max(len);
-        while self.chunks.len() * CHUNK_BYTES < self.len {
-            self.chunks.push(Arc::new([0; CHUNK_BYTES]));
+        let count = self.len.div_ceil(CHUNK_BYTES);
+        if count > self.chunks.len() {
+            self.chunks.resize(count, ZEROS.with(Chunk::clone));
         }
     }
 
@@ -82,6 +121,20 @@ impl Content {
         }
     }
 
+    /// Moves the chunks that cover a range out of memory. They stay if the temporary folder has no room.
+    pub fn spill(&mut self, offset: usize, len: usize) {
+        if len == 0 {
+            return;
+        }
+        for chunk in &mut self.chunks[locate(offset).0..=locate(offset + len - 1).0] {
+            if let Chunk::InMemory(bytes) = chunk
+                && let Ok(spilled) = SpilledChunk::write(bytes)
+            {
+                *chunk = Chunk::Spilled(Arc::new(spilled));
+            }
+        }
+    }
+
     /// Shortens the contents to `len`. Does nothing if they are already shorter.
     pub fn truncate(&mut self, len: usize) {
         if len >= self.len {
@@ -91,7 +144,7 @@ impl Content {
         self.chunks.truncate(len.div_ceil(CHUNK_BYTES));
         let (chunk, from) = locate(len);
         if let Some(last) = self.chunks.get_mut(chunk) {
-            Arc::make_mut(last)[from..].fill(0);
+            last.make_mut()[from..].fill(0);
         }
     }
 
@@ -99,7 +152,7 @@ impl Content {
     pub fn flip_bits(&mut self, offset: usize, bits: u8) {
         if offset < self.len {
             let (chunk, from) = locate(offset);
-            Arc::make_mut(&mut self.chunks[chunk])[from] ^= bits;
+            self.chunks[chunk].make_mut()[from] ^= bits;
         }
     }
 }
@@ -119,6 +172,27 @@ mod tests {
         assert_eq!(content.read(0, &mut bytes), content.len());
         bytes.truncate(content.len());
         bytes
+    }
+
+    #[test]
+    fn spilled_contents_are_copied_on_write() {
+        let bytes = Vec::from_iter((0..3 * CHUNK_BYTES).map(|at| (at % 251) as u8));
+        let mut content = Content::from_bytes(&bytes);
+        content.spill(0, bytes.len());
+        assert!(
+            content
+                .chunks
+                .iter()
+                .all(|it| matches!(it, Chunk::Spilled(_)))
+        );
+        let (copy, mut changed) = (content.clone(), bytes.clone());
+        for at in [5, CHUNK_BYTES - 1, 7] {
+            content.write(at, b"new");
+            changed[at..at + 3].copy_from_slice(b"new");
+            content.spill(at, 3);
+        }
+        assert_eq!(content.read_range(&(3..bytes.len())), changed[3..]);
+        assert_eq!(copy.read_range(&(0..bytes.len())), bytes);
     }
 
     #[test]

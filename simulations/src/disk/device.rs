@@ -21,6 +21,8 @@ use crate::random::SimRng;
 
 /// The size of a sector, in bytes. A power cut either keeps or loses a whole sector of a write.
 const SECTOR_BYTES: usize = 512;
+/// Synced data beyond this offset leaves memory, except in write-ahead logs, which are constantly rewritten.
+const RESIDENT_BYTES_MAX: usize = 2 * 1024 * 1024;
 
 /// A write that has not been synced. Its data normally stays in the file itself. A copy is made only if that
 /// range is overwritten before a sync.
@@ -61,8 +63,8 @@ struct File {
     /// The contents on stable storage, or `None` if the directory entry is not durable yet.
     durable: Option<Content>,
     unsynced: Vec<UnsyncedWrite>,
-    /// The highest end offset of any write in `unsynced`.
-    unsynced_end: usize,
+    /// The start and the number of each write whose data is not saved, by its end. These writes never overlap.
+    unsaved: BTreeMap<usize, (usize, u64)>,
     /// Whether a sync has failed, leaving data in `now` that will never become durable.
     has_failed_sync: bool,
 }
@@ -74,7 +76,7 @@ impl File {
             durable: Some(content.clone()),
             now: content,
             unsynced: Vec::new(),
-            unsynced_end: 0,
+            unsaved: BTreeMap::new(),
             has_failed_sync: false,
         }
     }
@@ -82,12 +84,14 @@ impl File {
     /// Records a change that is about to be made to `now`.
     fn record(&mut self, number: u64, change: Change) {
         if self.unsynced.is_empty() {
-            self.unsynced_end = 0;
+            self.unsaved.clear();
         }
         match &change {
             Change::Write(place) => {
                 self.save_overwritten(place);
-                self.unsynced_end = self.unsynced_end.max(place.end);
+                if !place.is_empty() {
+                    self.unsaved.insert(place.end, (place.start, number));
+                }
             }
             Change::Truncate(len) => self.save_overwritten(&(*len..usize::MAX)),
         }
@@ -100,16 +104,16 @@ impl File {
 
     /// Saves the data of any unsynced writes in a range that is about to be overwritten.
     fn save_overwritten(&mut self, place: &Range<usize>) {
-        if place.start >= self.unsynced_end {
-            return;
-        }
-        for write in &mut self.unsynced {
-            if let Change::Write(written) = &write.change
-                && write.saved.is_none()
-                && written.start < place.end
-                && place.start < written.end
+        while let Some((&end, &(start, number))) = self.unsaved.range(place.start + 1..).next()
+            && start < place.end
+        {
+            self.unsaved.remove(&end);
+            // The write may have been synced since.
+            if let Ok(at) = self
+                .unsynced
+                .binary_search_by_key(&number, |write| write.number)
             {
-                write.saved = Some(self.now.read_range(written));
+                self.unsynced[at].saved = Some(self.now.read_range(&(start..end)));
             }
         }
     }
@@ -362,6 +366,7 @@ impl Device {
                 return;
             }
             let PendingSync { file, up_to, .. } = self.pending.remove(0);
+            let is_log = file.ends_with("-wal");
             if let Some(file) = self.files.get_mut(&file) {
                 let later = file.unsynced.partition_point(|write| write.number <= up_to);
                 let durable = file.durable.get_or_insert_default();
@@ -372,6 +377,9 @@ impl Device {
                         // contents.
                         Change::Write(place) if is_all => {
                             let len = place.end.min(file.now.len()).saturating_sub(place.start);
+                            if place.start >= RESIDENT_BYTES_MAX && !is_log {
+                                file.now.spill(place.start, len);
+                            }
                             durable.share_chunks_from(&file.now, place.start, len);
                         }
                         _ => write.apply(&file.now, durable),

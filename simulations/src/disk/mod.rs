@@ -13,6 +13,7 @@ pub mod device;
 pub mod mount;
 #[cfg(test)]
 mod sealing_tests;
+mod spill;
 mod vfs;
 
 use std::io;

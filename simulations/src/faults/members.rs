@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::FaultDriver;
 use super::recovery::wait_until;
-use crate::checks::{Check, voter_mismatch};
+use crate::checks::{Check, planned_voter_count, voter_mismatch};
 use crate::scenario::{FaultTarget, Range};
 use crate::store::{CrashKind, LaneSlot, SimProcess};
 
@@ -69,8 +69,7 @@ impl FaultDriver {
         }
     }
 
-    /// Kills a voter, keeps it down until `end`, and checks that another lane replaces it. Does nothing if
-    /// too little time remains to expect a replacement.
+    /// Kills a voter that the quorum can spare. Keeps it down until `end`, and until it has lost its vote.
     pub(super) async fn kill_voter(&mut self, end: Instant) {
         let deadline = Instant::now() + VOTERS_READY_TIMEOUT;
         while voter_mismatch(&self.store).is_some() && Instant::now() < deadline {
@@ -79,9 +78,10 @@ impl FaultDriver {
         let Some((slot, process)) = self.pick_voter() else {
             return;
         };
-        if end.saturating_duration_since(Instant::now()) < VOTER_REPLACEMENT_TIMEOUT {
+        if !self.can_tolerate_loss_of(&slot, &process) {
             return;
         }
+        let began = Instant::now();
         let node = process.lane.identity().node;
         let fault_id = self.record_start(&[&slot], Vec::new());
         let crash_kind = if self.rng.chance_permille(500) {
@@ -91,13 +91,19 @@ impl FaultDriver {
         };
         self.store.kill_lane(&slot, crash_kind);
         let is_replaced = || {
-            let leader = self.store.leader();
-            let votes =
-                leader.is_some_and(|(_, leader)| leader.lane.raft_status().voters.contains(&node));
-            !votes && voter_mismatch(&self.store).is_none()
+            let planned = planned_voter_count(self.store.running_lanes().len());
+            let raft = self
+                .store
+                .leader()
+                .map(|(_, leader)| leader.lane.raft_status());
+            raft.is_some_and(|it| {
+                !it.is_changing && !it.voters.contains(&node) && it.voters.len() == planned
+            })
         };
         (self.store.timeline).record_judged(Check::VotersAsPlanned, 1);
-        if !wait_until(VOTER_REPLACEMENT_TIMEOUT, is_replaced).await {
+        if !wait_until(VOTER_REPLACEMENT_TIMEOUT, is_replaced).await
+            && !self.was_disturbed_since(began)
+        {
             let message = format!(
                 "is dead, but was not replaced as a voter within {VOTER_REPLACEMENT_TIMEOUT:?}"
             );
@@ -159,7 +165,7 @@ impl FaultDriver {
             raft.is_leader && raft.has_quorum && others().any(|(_, other)| is_connected(&other));
         drop(process);
         self.store.close_lane(slot).await;
-        if !must_hand_over {
+        if !must_hand_over || self.was_disturbed_since(Instant::now()) {
             return;
         }
         (self.store.timeline).record_judged(Check::LeadershipTransfer, 1);

@@ -28,6 +28,13 @@ impl FaultDriver {
     /// Kills enough voters that the store loses its quorum, then has a manager continue without them. At `end`
     /// those lanes return, and must join the new epoch by themselves.
     pub(super) async fn inject_majority_loss(&mut self, end: Instant) {
+        // A lane that has just joined has no copy of the store to continue with.
+        let has_store = |(_, it): &Running| it.lane.view().borrow().status.book_version > 0;
+        wait_until(NOTICE_TIMEOUT, || {
+            self.store.running_lanes().iter().all(has_store)
+        })
+        .await;
+        let began = Instant::now();
         let Some(((survivor, process), others)) = self.pick_survivor() else {
             return;
         };
@@ -36,14 +43,18 @@ impl FaultDriver {
         self.store.timeline.record_judged(Check::Recovers, 1);
         self.lose_majority(&survivor, &others);
         let status = |process: &SimProcess| process.lane.view().borrow().status.clone();
-        if !wait_until(NOTICE_TIMEOUT, || !status(&process).waiting_for.is_empty()).await {
+        if !wait_until(NOTICE_TIMEOUT, || !status(&process).waiting_for.is_empty()).await
+            && !self.was_disturbed_since(began)
+        {
             self.report_violation(
                 &survivor,
                 "does not say which register to switch on".to_owned(),
             );
         }
         sleep(self.random_duration(DECISION_DELAY_MS)).await;
-        if !self.store.continue_on(&process).await || !process.lane.raft_status().has_quorum {
+        let continues =
+            self.store.continue_on(&process).await && process.lane.raft_status().has_quorum;
+        if !continues && !self.was_disturbed_since(began) {
             self.report_violation(
                 &survivor,
                 "cannot continue without the lost lanes".to_owned(),

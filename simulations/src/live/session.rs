@@ -185,7 +185,7 @@ impl LiveSession {
             "seed": self.seed,
             "file": file_name(scenario),
             "replay": replay(&file_name(scenario), self.seed),
-            "selling_ms": scenario.to_virtual_ms(scenario.duration),
+            "selling_ms": scenario.duration.0,
             "is_manual": Vec::from_iter(scenario.faults.iter().map(|fault| fault.manual)),
             "revision": state.revision,
             "recorded": state.frames.len(),
@@ -197,13 +197,12 @@ impl LiveSession {
         })
     }
 
-    /// Starts a fault right after a frame. Its duration is in virtual time.
+    /// Starts a fault right after a frame.
     pub fn inject(&self, frame: usize, mut fault: FaultSpec) -> anyhow::Result<()> {
         self.edit(frame, |scenario, now_ms| {
-            let scaled = |ms: u64| ms * scenario.time_scale();
-            let lasts_ms = scaled(fault.duration.0).min(scenario.duration.0);
+            let lasts_ms = fault.duration.0.min(scenario.duration.0);
             fault.manual = true;
-            fault.at = StartTime::After(SpanRange(scaled(now_ms), scaled(now_ms)));
+            fault.at = StartTime::After(SpanRange(now_ms, now_ms));
             fault.duration = SpanRange(lasts_ms, lasts_ms);
             scenario.faults.push(fault);
             Ok(false)
@@ -217,8 +216,7 @@ impl LiveSession {
             let at = fault
                 .context("only a fault that was added by hand can be repaired")?
                 .at;
-            let lasts_ms =
-                (now_ms + 1).saturating_sub(scenario.start_range_ms(at).0) * scenario.time_scale();
+            let lasts_ms = (now_ms + 1).saturating_sub(scenario.start_range_ms(at).0);
             scenario.faults[index].duration = SpanRange(lasts_ms, lasts_ms);
             Ok(true)
         })
@@ -236,7 +234,7 @@ impl LiveSession {
         let now_ms = state.frames.get(frame).and_then(|frame| frame.open_for_ms);
         let now_ms = now_ms.context("the store has not opened yet")?;
         ensure!(
-            now_ms < old.to_virtual_ms(old.duration),
+            now_ms < old.duration.0,
             "the store has closed; rewind first"
         );
         // A fault's index seeds its random choices, so only the last faults can be removed.

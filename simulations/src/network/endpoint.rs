@@ -159,8 +159,8 @@ impl Network for SimNet {
     }
 
     fn connected_peers(&self) -> BTreeSet<PeerId> {
-        let members = self.end.lock().members.clone();
-        let connected = |peer: &PeerId| self.fabric.is_connected(&self.end, peer);
-        members.into_iter().filter(connected).collect()
+        let mut members = self.end.lock().members.clone();
+        members.retain(|peer| self.fabric.is_connected(&self.end, peer));
+        members
     }
 }

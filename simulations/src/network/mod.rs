@@ -91,6 +91,8 @@ struct Inner {
     ends: BTreeMap<PeerId, Arc<SimEndpoint>>,
     /// The directions that are currently cut.
     cuts: BTreeMap<Direction, Cut>,
+    /// See [`Fabric::set_noticed_at`].
+    notices: BTreeMap<Direction, Instant>,
     streams: Vec<Weak<Stream>>,
     /// The degradations that apply to each direction, keyed by the fault that caused them.
     qualities: BTreeMap<Direction, BTreeMap<usize, LinkQuality>>,
@@ -163,6 +165,7 @@ impl Fabric {
             delay_ms,
             ends: BTreeMap::new(),
             cuts: BTreeMap::new(),
+            notices: BTreeMap::new(),
             streams: Vec::new(),
             qualities: BTreeMap::new(),
             healed_at: BTreeMap::new(),
@@ -240,6 +243,12 @@ impl Fabric {
         }
     }
 
+    /// Fixes when `from` notices the next cut toward `to`, even if the process at `to` exits in the meantime.
+    pub fn set_noticed_at(&self, from: &PeerId, to: &PeerId, at: Instant) {
+        let direction = (from.clone(), to.clone());
+        self.lock().notices.entry(direction).or_insert(at);
+    }
+
     /// Undoes one cut in the given direction. Streams that were cut stay broken.
     pub fn heal(&self, from: &PeerId, to: &PeerId) {
         let direction = (from.clone(), to.clone());
@@ -249,6 +258,7 @@ impl Fabric {
                 cut.faults -= 1;
                 if cut.faults == 0 {
                     inner.cuts.remove(&direction);
+                    inner.notices.remove(&direction);
                     inner.healed_at.insert(direction, Instant::now());
                 }
             }
@@ -309,6 +319,11 @@ impl Fabric {
     /// Returns whether `end` believes that it is connected to `peer`.
     fn is_connected(&self, end: &Arc<SimEndpoint>, peer: &PeerId) -> bool {
         let inner = self.lock();
+        let mut notices = inner.notices.iter();
+        if let Some((_, at)) = notices.find(|((from, to), _)| from == end.location() && to == peer)
+        {
+            return Instant::now() < *at;
+        }
         let noticed = |from: &PeerId, to: &PeerId| {
             if inner.cuts.is_empty() {
                 return false;

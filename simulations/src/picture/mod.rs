@@ -23,7 +23,17 @@ const PLACEHOLDERS: [&str; 3] = ["/*STYLE*/", "/*DATA*/", "/*SCRIPT*/"];
 
 /// Writes the timeline page for a simulation.
 pub fn write_page(path: &Path, scenario: &Scenario, report: &RunReport) -> anyhow::Result<()> {
-    let page = page(scenario, report);
+    write_page_with(path, scenario, report, "")
+}
+
+/// Like [`write_page`], with more HTML sections below the header.
+pub fn write_page_with(
+    path: &Path,
+    scenario: &Scenario,
+    report: &RunReport,
+    sections: &str,
+) -> anyhow::Result<()> {
+    let page = page(scenario, report).replacen("</header>", &format!("</header>{sections}"), 1);
     fs::write(path, page).with_context(|| format!("cannot write {}", path.display()))
 }
 
@@ -56,7 +66,6 @@ fn page_data(scenario: &Scenario, report: &RunReport) -> Value {
         "replay": report.replay,
         "report": report,
         "opening_minute": scenario.opening_minute(),
-        "time_scale": scenario.time_scale(),
         "marks": report.marks,
         "cost": report.cost.to_string(),
         "cost_marks": report.cost_marks,

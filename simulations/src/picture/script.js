@@ -66,6 +66,7 @@ const marks = DATA.marks;
 const lanes = Object.keys(marks.samples).sort((a, b) => number(a) - number(b));
 const end = Math.max(1, DATA.report.virtual_ms);
 const canvas = document.getElementById("canvas"), pen = canvas.getContext("2d");
+const mostUnreplicated = Object.values(marks.samples).flat().reduce((most, [, s]) => Math.max(most, s.unreplicated_entries), 1);
 let from = 0, to = end, hits = [], picked = null, width = 0;
 
 function number(lane) { return Number(lane.replace(/\D/g, "")) || 0; }
@@ -80,7 +81,7 @@ function element(tag, text, cls) {
 function seconds(ms) { return (ms / 1000).toFixed(3) + " s"; }
 function clock(ms) {
   if (DATA.opening_minute === null || DATA.opening_minute === undefined) return "";
-  const story = DATA.opening_minute * 60 + Math.max(0, ms - marks.opened_ms) * DATA.time_scale / 1000;
+  const story = DATA.opening_minute * 60 + Math.max(0, ms - marks.opened_ms) / 1000;
   const pad = (n) => String(Math.floor(n)).padStart(2, "0");
   return pad(story / 3600 % 24) + ":" + pad(story / 60 % 60);
 }
@@ -139,7 +140,7 @@ function drawAxis() {
   for (let ms = Math.ceil(from / step) * step; ms <= to; ms += step) {
     pen.strokeStyle = "#eceff4"; line(x(ms), AXIS, x(ms), height);
     pen.fillStyle = "#667085"; pen.textAlign = "center";
-    const text = step >= 7200000 ? ms / 3600000 + " h" : step < 1000 ? (ms / 1000).toFixed(2) + " s" : ms / 1000 + " s";
+    const text = step >= 7200000 ? ms / 3600000 + " h" : step >= 120000 ? ms / 60000 + " min" : step < 1000 ? (ms / 1000).toFixed(2) + " s" : ms / 1000 + " s";
     pen.fillText(clock(ms) ? text + " · " + clock(ms) : text, x(ms), AXIS / 2);
   }
   pen.textAlign = "left"; pen.fillStyle = "#667085";
@@ -154,8 +155,7 @@ function drawLane(lane, index) {
   const sold = marks.sales.filter((sale) => sale.lane === lane);
   pen.fillText(sold.length + " sales", 6, top + 34);
   pen.save(); pen.beginPath(); pen.rect(LEFT, top, width - LEFT - RIGHT, ROW); pen.clip();
-  let most = 1;
-  for (const list of Object.values(marks.samples)) for (const [, s] of list) most = Math.max(most, s.unreplicated_entries);
+  const most = mostUnreplicated;
   samples.forEach(([ms, sample], i) => {
     const until = i + 1 < samples.length ? samples[i + 1][0] : end;
     if (until < from || ms > to) return;
@@ -163,7 +163,7 @@ function drawLane(lane, index) {
     pen.fillStyle = COLORS[sample.mode]; pen.fillRect(left, top + 4, w, 26);
     if (sample.mode === "down") {
       pen.fillStyle = "#9aa3b2";
-      for (let stripe = left - left % 8; stripe < left + w; stripe += 8) pen.fillRect(Math.max(stripe, left), top + 4, 2, 26);
+      for (let stripe = Math.max(0, left - left % 8); stripe < Math.min(width, left + w); stripe += 8) pen.fillRect(Math.max(stripe, left), top + 4, 2, 26);
     }
     if (sample.is_leader) { pen.fillStyle = COLORS.leader; pen.fillRect(left, top + 4, w, 5); }
     const tall = sample.unreplicated_entries / most * 14;
@@ -171,8 +171,11 @@ function drawLane(lane, index) {
     hit(left, top + 4, w, 42, { kind: "sample", lane, at: ms, until, sample });
   });
   pen.fillStyle = COLORS.sale;
+  // Sales that would overlap are left out until the reader zooms in.
+  let drawn = -Infinity;
   for (const sale of sold) {
-    if (sale.at_ms < from || sale.at_ms > to) continue;
+    if (sale.at_ms < from || sale.at_ms > to || x(sale.at_ms) - drawn < 3) continue;
+    drawn = x(sale.at_ms);
     pen.fillRect(x(sale.at_ms) - 1, top + 14, 2, 12);
     hit(x(sale.at_ms) - 3, top + 12, 6, 16, { kind: "sale", at: sale.at_ms, sale });
   }
@@ -461,7 +464,7 @@ function begin() {
   $("about").textContent = DATA.description;
   const settled = report.settled_after_ms === null ? "did not settle" : "settled " + seconds(report.settled_after_ms) + " after the last fault";
   $("sums").textContent = lanes.length + " lanes, " + report.sales + " sales, " + report.kills + " kills, " +
-    seconds(report.virtual_ms) + " of virtual time" + (DATA.time_scale > 1 ? " (time scale " + DATA.time_scale + "x)" : "") + ", " + settled + ".";
+    seconds(report.virtual_ms) + " of virtual time, " + settled + ".";
   for (const text of DATA.cost.split("\n")) $("costs").append(element("li", text));
   const verdict = $("verdict");
   const money = (minor) => (minor / 100).toFixed(2);

@@ -73,7 +73,7 @@ impl CustomerSpec {
                 "coupons require all_tenders = true",
             ),
             (
-                scenario.start_range_ms(self.at).1 >= scenario.to_virtual_ms(scenario.duration),
+                scenario.start_range_ms(self.at).1 >= scenario.duration.0,
                 "the customer arrives after the store has closed",
             ),
         ];

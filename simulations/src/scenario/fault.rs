@@ -2,14 +2,13 @@
 
 use std::fmt;
 
-use serde::de::{Error, Visitor};
-use serde::{Deserialize, Deserializer, Serialize};
+use scenario_format::{FaultTarget, Link, links_across};
+use serde::{Deserialize, Serialize};
 use strum::VariantArray;
 
 use super::{Range, Scenario, SpanRange, StartTime};
 
-/// A kind of fault or operator action. The `swarm` scenario seeds its RNG from the variant names, so renaming
-/// a variant changes that scenario's runs.
+/// A kind of fault or operator action.
 #[derive(
     Clone,
     Copy,
@@ -214,85 +213,12 @@ impl FaultKind {
             "io_errors_permille" | "sync_errors_permille" => self == FaultKind::DiskErrors,
             "delay_ms" => matches!(
                 self,
-                FaultKind::SlowLink | FaultKind::JitteryLink | FaultKind::HqSlow
+                FaultKind::SlowLink | FaultKind::JitteryLink | FaultKind::HqSlow | FaultKind::Split
             ),
             "bytes_per_s" => self == FaultKind::ThrottledLink,
             "lost_permille" => self == FaultKind::LossyLink,
             _ => false,
         }
-    }
-}
-
-/// The lane that a fault targets.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum FaultTarget {
-    /// A randomly chosen lane.
-    #[default]
-    Any,
-    /// The lane that is the leader when the fault starts.
-    Leader,
-    /// A randomly chosen lane that is not the leader.
-    Follower,
-    /// The lane with this number, starting from 1.
-    Lane(usize),
-}
-
-impl<'de> Deserialize<'de> for FaultTarget {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<FaultTarget, D::Error> {
-        struct TargetVisitor;
-        impl Visitor<'_> for TargetVisitor {
-            type Value = FaultTarget;
-            fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                f.write_str("`any`, `leader`, `follower` or a lane number")
-            }
-            fn visit_str<E: Error>(self, text: &str) -> Result<FaultTarget, E> {
-                match text {
-                    "any" => Ok(FaultTarget::Any),
-                    "leader" => Ok(FaultTarget::Leader),
-                    "follower" => Ok(FaultTarget::Follower),
-                    _ => Err(E::custom(format!(
-                        "'{text}' is not a lane: expected `any`, `leader`, `follower` or a lane number"
-                    ))),
-                }
-            }
-            fn visit_i64<E: Error>(self, number: i64) -> Result<FaultTarget, E> {
-                match usize::try_from(number) {
-                    Ok(number) if number > 0 => Ok(FaultTarget::Lane(number)),
-                    _ => Err(E::custom("lanes are numbered from 1")),
-                }
-            }
-        }
-        deserializer.deserialize_any(TargetVisitor)
-    }
-}
-
-/// A directed link between two lane numbers, written as `1>2`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Link {
-    pub from: usize,
-    pub to: usize,
-}
-
-impl fmt::Display for Link {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}>{}", self.from, self.to)
-    }
-}
-
-impl<'de> Deserialize<'de> for Link {
-    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Link, D::Error> {
-        let text = String::deserialize(deserializer)?;
-        let lane = |text: &str| text.trim().parse().ok().filter(|number| *number > 0);
-        text.split_once('>')
-            .and_then(|(from, to)| {
-                Some(Link {
-                    from: lane(from)?,
-                    to: lane(to)?,
-                })
-            })
-            .ok_or_else(|| {
-                D::Error::custom(format!("'{text}' is not a link: expected a value like 1>2"))
-            })
     }
 }
 
@@ -329,7 +255,8 @@ pub struct FaultSpec {
     pub io_errors_permille: Option<u64>,
     /// The fraction of syncs that fail, per thousand. Data covered by a failed sync never becomes durable.
     pub sync_errors_permille: Option<u64>,
-    /// The latency of a frame or response, in milliseconds.
+    /// The latency of a frame or response, in milliseconds. For a split, it is the time until the first lane
+    /// of each link considers the second one disconnected.
     pub delay_ms: Option<Range>,
     /// The bandwidth in each direction.
     pub bytes_per_s: Option<u64>,
@@ -395,18 +322,7 @@ impl FaultSpec {
 
     /// Returns the links specified by `links` and `groups`.
     pub fn cut_links(&self) -> Vec<Link> {
-        let mut links = self.links.clone();
-        for group in &self.groups {
-            for &to in self
-                .groups
-                .iter()
-                .flatten()
-                .filter(|lane| !group.contains(lane))
-            {
-                links.extend(group.iter().map(|&from| Link { from, to }));
-            }
-        }
-        links
+        [self.links.clone(), links_across(&self.groups)].concat()
     }
 
     /// Returns the optional settings that are present, formatted as TOML values.

@@ -73,13 +73,10 @@ impl HoursSpec {
                 "with [hours], duration is one day's trading and must be at most 20h".to_owned(),
             );
         }
-        let conflicts = scenario.time_scale.is_some()
-            || scenario.second_store
-            || scenario.shoppers
-            || scenario.workload.takeovers_permille > 0;
+        let conflicts =
+            scenario.second_store || scenario.shoppers || scenario.workload.takeovers_permille > 0;
         conflicts.then(|| {
-            "[hours] cannot be combined with time_scale, second_store, shoppers or takeovers"
-                .to_owned()
+            "[hours] cannot be combined with second_store, shoppers or takeovers".to_owned()
         })
     }
 }
@@ -149,7 +146,11 @@ mod tests {
         check("duration = '1min'", "days = 0", "between 1 and 366");
         check("duration = '1min'", "open_permille = 1001", "at most 1000");
         check("duration = '24h'", "", "at most 20h");
-        check("duration = '1h'\ntime_scale = 60", "", "cannot be combined");
+        check(
+            "duration = '1h'\nsecond_store = true",
+            "",
+            "cannot be combined",
+        );
     }
 
     #[test]

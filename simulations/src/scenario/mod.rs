@@ -9,14 +9,17 @@
 
 mod amount;
 mod customer;
-mod error;
 mod fault;
+mod generator;
 mod hours;
+mod offer_hours;
 mod pointless;
+mod recorded;
 mod risk;
-mod span;
 mod store_files;
+mod tuning;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
@@ -28,16 +31,21 @@ use toml::Spanned;
 
 use crate::head_office::WanQuality;
 use crate::own_store::OwnStore;
-use crate::random::SimRng;
+
 pub use amount::Cents;
 pub use customer::{CustomerSpec, ScriptedAction};
-pub use error::ScenarioError;
-pub use fault::{FaultKind, FaultSpec, FaultTarget, Link};
+pub use fault::{FaultKind, FaultSpec};
+pub use generator::{GeneratorExclusion, GeneratorSpec};
 pub use hours::{HoursSpec, ScenarioSize};
+pub use offer_hours::OfferHours;
 pub(crate) use pointless::needs_duration;
+pub use recorded::{RecordedSpec, VisitSpec};
 pub use risk::RiskPolicy;
-pub(crate) use span::parse_minute_of_day;
-pub use span::{CountRange, Span, SpanRange, StartTime};
+pub(crate) use scenario_format::parse_minute_of_day;
+pub use scenario_format::{
+    CountRange, FaultTarget, Link, ScenarioError, Span, SpanRange, StartTime,
+};
+pub use tuning::{Errand, TimeoutName};
 
 macro_rules! scenario {
     ($file:literal) => {
@@ -118,10 +126,13 @@ const FILES: &[(&str, &str)] = &[
     scenario!("edits-in-partitions"),
     scenario!("counts-in-partitions"),
     scenario!("black-friday"),
+    scenario!("black-friday-minute"),
+    scenario!("quiet-week"),
     scenario!("mixed"),
     scenario!("normal"),
     scenario!("playground"),
     scenario!("tutorial"),
+    scenario!("drill"),
     scenario!("four-hour-outage"),
     scenario!("twelve-lanes"),
     scenario!("thirty-lanes"),
@@ -147,9 +158,12 @@ pub struct Scenario {
     /// The time of day at which the store opens, such as `9:40`. If this is set, the `at` field of a fault or
     /// customer can be a time of day.
     pub opening_time: Option<Spanned<String>>,
-    /// The factor by which the scenario's times are compressed. With a factor of 20, one hour in the scenario
-    /// takes three minutes of virtual time. Network delays and the pace of cashiers are not affected.
-    pub time_scale: Option<Spanned<u64>>,
+    /// The times of day at which eggs are half price, such as `10:00-11:00`.
+    #[serde(default)]
+    pub timed_offers: Vec<OfferHours>,
+    /// The most that the store accepts in card payments that are not charged yet. If this is set, card terminals
+    /// reach the acquirer through the WAN. Otherwise, they have a connection of their own that never fails.
+    pub offline_cards_max: Option<Cents>,
     /// Whether each lane first runs a fictional old release, and upgrades at its next restart.
     #[serde(default)]
     pub starts_on_old_release: bool,
@@ -173,9 +187,15 @@ pub struct Scenario {
     /// The risks that offline lanes may take, unless the store has its own settings.
     #[serde(default)]
     pub offline_policy: RiskPolicy,
-    /// Whether each seed disables a random half of the faults and workload features.
+    /// Makes each seed draw a scenario of its own. See [`Scenario::for_seed`].
+    pub generator: Option<GeneratorSpec>,
     #[serde(default)]
-    pub swarm: bool,
+    pub errands: Vec<Errand>,
+    /// Overrides of the built-in store's settings.
+    #[serde(default)]
+    settings: toml::Table,
+    #[serde(default)]
+    timeouts: BTreeMap<TimeoutName, Span>,
     /// Whether there is a second store. Unless there are shoppers, both stores share one gift card and one
     /// points balance, and every customer spends from one or the other.
     #[serde(default)]
@@ -195,6 +215,7 @@ pub struct Scenario {
     pub snapshot_after: Option<u64>,
     pub expect: ScenarioExpectations,
     pub hours: Option<HoursSpec>,
+    pub recorded: Option<RecordedSpec>,
     #[serde(default)]
     pub network: NetworkSpec,
     #[serde(default)]
@@ -345,6 +366,8 @@ pub struct WorkloadSpec {
     pub takeovers_permille: u64,
     /// The fraction of sales after which a supervisor counts an item. The first one receives the items.
     pub counts_permille: u64,
+    /// The fraction of the remaining customers, after `credit_permille`, who pay by card. Needs `all_tenders`.
+    pub cards_permille: u64,
 }
 
 impl Default for WorkloadSpec {
@@ -364,6 +387,7 @@ impl Default for WorkloadSpec {
             credit_permille: 150,
             takeovers_permille: 0,
             counts_permille: 0,
+            cards_permille: 0,
         }
     }
 }
@@ -430,43 +454,27 @@ impl Scenario {
 
     /// Limits the selling period to the given number of virtual milliseconds.
     pub fn limit_duration_ms(&mut self, limit_ms: u64) {
-        self.duration = Span(self.duration.0.min(limit_ms * self.time_scale()));
+        self.duration = Span(self.duration.0.min(limit_ms));
         self.expect.sales_min = 0;
         self.expect.sells_out = false;
         let mut customers = std::mem::take(&mut self.customers);
         customers.retain(|customer| self.start_range_ms(customer.get_ref().at).1 < limit_ms);
         self.customers = customers;
+        if let Some(RecordedSpec { visits }) = &mut self.recorded {
+            visits.retain(|it| it.at.max(it.retry_at.unwrap_or_default()) < self.duration);
+        }
     }
 
     pub fn set_lane_count_range(&mut self, (low, high): Range) {
         *self.lanes.get_mut() = CountRange(low, high);
     }
 
-    /// Returns a copy of the scenario with the given lane count and faults. The copy has no time scale or
-    /// opening time, so all of its times are in virtual time, measured from when the store opens.
+    /// Returns a copy of the scenario with the given lane count and faults.
     pub fn with_faults(&self, lanes: u64, faults: Vec<FaultSpec>) -> Scenario {
         let mut scenario = self.clone();
-        scenario.duration = Span(self.to_virtual_ms(self.duration));
-        for customer in &mut scenario.customers {
-            let (low, high) = self.start_range_ms(customer.get_ref().at);
-            customer.get_mut().at = StartTime::After(SpanRange(low, high));
-        }
-        scenario.opening_time = None;
-        scenario.time_scale = None;
         scenario.set_lane_count_range((lanes, lanes));
         scenario.faults = faults;
         scenario
-    }
-
-    /// Converts a scenario duration to virtual milliseconds by applying the time scale.
-    pub fn to_virtual_ms(&self, span: Span) -> u64 {
-        span.0 / self.time_scale()
-    }
-
-    pub fn time_scale(&self) -> u64 {
-        self.time_scale
-            .as_ref()
-            .map_or(1, |time_scale| *time_scale.get_ref())
     }
 
     /// Returns the store's opening time in minutes since midnight.
@@ -479,25 +487,12 @@ impl Scenario {
     /// Converts a start time to a range of virtual milliseconds after opening.
     pub fn start_range_ms(&self, at: StartTime) -> Range {
         match (at, self.opening_minute()) {
-            (StartTime::After(SpanRange(low, high)), _) => (
-                self.to_virtual_ms(Span(low)),
-                self.to_virtual_ms(Span(high)),
-            ),
+            (StartTime::After(range), _) => range.ms(),
             (StartTime::At(ms), opens) => {
-                let ms = self.to_virtual_ms(Span(
-                    opens.map_or(0, |opens| ms.saturating_sub(opens * 60_000)),
-                ));
+                let ms = opens.map_or(0, |opens| ms.saturating_sub(opens * 60_000));
                 (ms, ms)
             }
         }
-    }
-
-    /// Converts a range of scenario durations to virtual milliseconds.
-    pub fn to_virtual_range_ms(&self, SpanRange(low, high): SpanRange) -> Range {
-        (
-            self.to_virtual_ms(Span(low)),
-            self.to_virtual_ms(Span(high)),
-        )
     }
 
     /// Returns an error message if a fault cannot refer to this lane number.
@@ -509,39 +504,6 @@ impl Scenario {
             .any(|fault| fault.get_ref().kind.adds_lane());
         (number == 0 || (number as u64 > most && !grows))
             .then(|| format!("there is no lane {number} in a store of {most}"))
-    }
-
-    /// Returns the scenario to run for a seed. In swarm mode, this disables a random half of the features so
-    /// that the rest are tested more deeply (Groce et al., "Swarm Testing", ISSTA 2012).
-    pub(crate) fn for_seed(&self, rng: &SimRng) -> Scenario {
-        let mut scenario = self.clone();
-        let is_off =
-            |name: String| self.swarm && rng.fork(&format!("swarm {name}")).chance_permille(500);
-        for fault in scenario
-            .faults
-            .iter_mut()
-            .filter(|fault| !fault.manual && is_off(fault.kind.name()))
-        {
-            fault.at = StartTime::After(SpanRange(2 * self.duration.0, 2 * self.duration.0));
-        }
-        let workload = &mut scenario.workload;
-        let kinds = [
-            &mut workload.abandoned_carts_permille,
-            &mut workload.corrections_permille,
-            &mut workload.lost_responses_permille,
-            &mut workload.suspends_permille,
-            &mut workload.returns_permille,
-            &mut workload.drawer_permille,
-            &mut workload.cashier_changes_permille,
-            &mut workload.loyalty_permille,
-            &mut workload.credit_permille,
-        ];
-        for (number, permille) in kinds.into_iter().enumerate() {
-            if is_off(number.to_string()) {
-                *permille = 0;
-            }
-        }
-        scenario
     }
 
     /// Checks the constraints that serde cannot check. Returns the byte offset of the first error and a
@@ -557,14 +519,7 @@ impl Scenario {
         {
             return wrong(opens.span().start, "expected a time of day such as 9:40");
         }
-        if let Some(time_scale) = &self.time_scale
-            && !(1..=1000).contains(time_scale.get_ref())
-        {
-            return wrong(
-                time_scale.span().start,
-                "time_scale must be between 1 and 1000",
-            );
-        }
+
         for fault in &self.spanned_faults {
             if let Some(reason) = fault.get_ref().validation_error(self) {
                 return Some((fault.span().start, reason));
@@ -596,8 +551,12 @@ impl fmt::Display for Scenario {
         if let Some(opens) = &self.opening_time {
             writeln!(f, "opening_time = {}", quoted(opens.get_ref()))?;
         }
-        if let Some(time_scale) = &self.time_scale {
-            writeln!(f, "time_scale = {}", time_scale.get_ref())?;
+        if !self.timed_offers.is_empty() {
+            let hours = OfferHours::to_toml(&self.timed_offers);
+            writeln!(f, "timed_offers = {hours}")?;
+        }
+        if let Some(max) = self.offline_cards_max {
+            writeln!(f, "offline_cards_max = \"{max}\"")?;
         }
         if self.starts_on_old_release {
             writeln!(f, "starts_on_old_release = true")?;
@@ -619,8 +578,10 @@ impl fmt::Display for Scenario {
         }
         writeln!(
             f,
-            "peripherals = {}\noffline_policy = \"{}\"\nswarm = {}",
-            self.peripherals, self.offline_policy, self.swarm
+            "peripherals = {}\noffline_policy = \"{}\"\nerrands = {:?}",
+            self.peripherals,
+            self.offline_policy,
+            Vec::from_iter(self.errands.iter().map(Errand::to_string))
         )?;
         writeln!(f, "duration = \"{}\"", self.duration)?;
         if let Some(entries) = self.snapshot_after {
@@ -630,12 +591,14 @@ impl fmt::Display for Scenario {
         let (low, high) = self.network.delay_ms;
         writeln!(f, "\n[network]\ndelay_ms = [{low}, {high}]")?;
         write!(f, "{}", self.wan)?;
+        self.write_tuning(f)?;
         self.hours.map_or(Ok(()), |hours| write!(f, "{hours}"))?;
         let (offset, drift) = (self.clocks.offset_ms_max, self.clocks.drift_ppm_max);
         writeln!(
             f,
             "\n[clocks]\noffset_ms_max = {offset}\ndrift_ppm_max = {drift}"
         )?;
+        self.recorded.iter().try_for_each(|it| write!(f, "{it}"))?;
         for customer in &self.customers {
             write!(f, "\n{}", customer.get_ref())?;
         }
@@ -728,6 +691,7 @@ impl fmt::Display for WorkloadSpec {
             credit_permille,
             takeovers_permille,
             counts_permille,
+            cards_permille,
         } = self;
         writeln!(
             f,
@@ -746,6 +710,7 @@ impl fmt::Display for WorkloadSpec {
         writeln!(f, "credit_permille = {credit_permille}")?;
         writeln!(f, "takeovers_permille = {takeovers_permille}")?;
         writeln!(f, "counts_permille = {counts_permille}")?;
+        writeln!(f, "cards_permille = {cards_permille}")?;
         Ok(())
     }
 }
@@ -811,6 +776,15 @@ fn parse_for_store(file: &str, text: &str, store: &[PathBuf]) -> Result<Scenario
         .and_then(|hours| hours.validation_error(&scenario))
     {
         let at = text.find("[hours]").unwrap_or(0);
+        return Err(ScenarioError::at_offset(file, text, at, reason));
+    }
+    if let Some((header, reason)) = scenario.tuning_error() {
+        let at = text.find(header).unwrap_or(0);
+        return Err(ScenarioError::at_offset(file, text, at, reason));
+    }
+    let recorded = scenario.recorded.as_ref();
+    if let Some(reason) = recorded.and_then(|it| it.validation_error(&scenario)) {
+        let at = text.find("[recorded]").unwrap_or(0);
         return Err(ScenarioError::at_offset(file, text, at, reason));
     }
     let error = scenario.validation_error();

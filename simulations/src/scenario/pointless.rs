@@ -71,9 +71,19 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
     let mut customers = scenario.customers.iter().map(toml::Spanned::get_ref);
     let errors = [
         (
-            scenario.to_virtual_ms(scenario.duration) == 0,
+            scenario.duration.0 == 0,
             "duration",
-            "the store would close as soon as it opens; increase duration or reduce time_scale",
+            "the store would close as soon as it opens; increase duration",
+        ),
+        (
+            scenario.offline_cards_max.is_some() && !scenario.all_tenders,
+            "offline_cards_max",
+            "the lanes have no card terminals; set all_tenders = true",
+        ),
+        (
+            scenario.workload.cards_permille > 0 && !scenario.all_tenders,
+            "cards_permille",
+            "the lanes have no card terminals; set all_tenders = true",
         ),
         (
             scenario.snapshot_after == Some(0),
@@ -177,31 +187,27 @@ fn section_error(scenario: &Scenario) -> Option<(&'static str, &'static str, &'s
 
 fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
     let kind = fault.kind;
-    let scaled = match scenario.time_scale() {
-        1 => String::new(),
-        scale => format!(" after dividing by time_scale = {scale}"),
-    };
-    if scenario.start_range_ms(fault.at).1 >= scenario.to_virtual_ms(scenario.duration) {
+
+    if scenario.start_range_ms(fault.at).1 >= scenario.duration.0 {
         return Some(format!(
             "this {kind} may never start, because the store closes after {}; move `at` earlier \
              or increase the scenario's duration",
             scenario.duration
         ));
     }
-    if needs_duration(kind) && scenario.to_virtual_range_ms(fault.duration).1 == 0 {
+    if needs_duration(kind) && fault.duration.ms().1 == 0 {
         return Some(format!(
-            "this {kind} would end as soon as it starts{scaled}; give it a duration, such as \
-             duration = \"{}\"",
-            Span(5_000 * scenario.time_scale())
+            "this {kind} would end as soon as it starts; give it a duration, such as \
+             duration = \"5s\""
         ));
     }
     if let Some(repeat_after) = fault.repeat_after
-        && scenario.to_virtual_range_ms(repeat_after).1 < REPEAT_MS_MIN
+        && repeat_after.ms().1 < REPEAT_MS_MIN
     {
         return Some(format!(
-            "this {kind} would repeat in less than {REPEAT_MS_MIN}ms{scaled}; set repeat_after \
+            "this {kind} would repeat in less than {REPEAT_MS_MIN}ms; set repeat_after \
              to at least {}",
-            Span(REPEAT_MS_MIN * scenario.time_scale())
+            Span(REPEAT_MS_MIN)
         ));
     }
     if (fault.ppm).is_some_and(|ppm| ppm.unsigned_abs() > DRIFT_PPM_MAX) {
@@ -303,20 +309,12 @@ mod tests {
         ] {
             fault(three, kind, &format!("{lasting}\n{setting}"), expected);
         }
-        let fast = "lanes = 3\ntime_scale = 1000";
-        let again = "at = \"1s\"\nrepeat_after = \"100ms\"";
+        let again = "at = \"1s\"\nrepeat_after = \"1ms\"";
         fault(
-            fast,
+            three,
             "new-prices",
             again,
-            "set repeat_after to at least 10s",
-        );
-        let brief = "at = \"1s\"\nduration = \"500ms\"";
-        fault(
-            fast,
-            "wan-down",
-            brief,
-            "after dividing by time_scale = 1000",
+            "set repeat_after to at least 10ms",
         );
     }
 

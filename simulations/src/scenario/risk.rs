@@ -59,7 +59,11 @@ impl RiskPolicy {
     pub(crate) fn allows(self, kind: ResourceKind) -> bool {
         match self {
             RiskPolicy::Default => kind != ResourceKind::Offer,
-            RiskPolicy::Refuse => false,
+            // Offline cards have their own setting.
+            RiskPolicy::Refuse => matches!(
+                kind,
+                ResourceKind::Serial | ResourceKind::Stock | ResourceKind::OfflineCards
+            ),
             RiskPolicy::Accept => true,
         }
     }

@@ -26,12 +26,7 @@ impl Scenario {
             self.name
         );
         let store = OwnStore::load(&paths)?;
-        if let Some((opens, minutes)) = store.hours {
-            ensure!(
-                self.time_scale.is_none(),
-                "{} has a time_scale, which real opening hours do not allow",
-                self.name
-            );
+        if let Some((opens, minutes)) = store.hours.filter(|_| self.recorded.is_none()) {
             let opens = format!("{}:{:02}", opens / 60, opens % 60);
             self.opening_time = Some(Spanned::new(0..0, opens));
             self.duration = Span(minutes * 60_000);
@@ -69,6 +64,14 @@ impl Scenario {
         match self.own_store.as_ref().map(|store| &store.settings) {
             Some(settings) => settings.offline.risk_limit_minor(settings.currency),
             None => self.offline_policy.daily_limit_minor(),
+        }
+    }
+
+    /// Returns the most that may wait to be charged to cards, in cents.
+    pub(crate) fn offline_cards_limit_minor(&self) -> i64 {
+        match self.own_store.as_ref().map(|store| &store.settings) {
+            Some(settings) => settings.offline_cards.total_limit_minor(settings.currency),
+            None => self.offline_cards_max.map_or(0, |max| max.0),
         }
     }
 

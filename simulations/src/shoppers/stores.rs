@@ -141,6 +141,10 @@ impl ShopperRun {
             ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded => {
                 it.settled.is_none()
             }
+            ExceptionKind::RecordsRejected
+            | ExceptionKind::RecordConflict
+            | ExceptionKind::LaneMissing
+            | ExceptionKind::ClockWrong => !checks::has_cause(store, it),
             kind => kind != ExceptionKind::StockBelowZero,
         });
         for exception in &exceptions {

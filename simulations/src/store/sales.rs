@@ -98,6 +98,10 @@ impl Store {
         sold.next().map_or(0, |line| line.quantity.milli())
     }
 
+    pub fn sale_count(&self) -> u64 {
+        self.observations().receipts.len() as u64
+    }
+
     pub fn acknowledged_sales(&self) -> Vec<AcknowledgedSale> {
         self.observations().receipts.clone()
     }

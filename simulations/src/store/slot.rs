@@ -108,7 +108,7 @@ pub struct SimProcess {
 
 impl SimProcess {
     /// Runs `work` in this process. Returns `None` if the process is killed first.
-    pub(super) async fn run_in_process<T, F>(
+    pub(crate) async fn run_in_process<T, F>(
         &self,
         work: impl FnOnce(Lane) -> F + Send + 'static,
     ) -> Option<T>

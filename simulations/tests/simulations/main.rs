@@ -5,10 +5,14 @@
 #[path = "../../../tests/office/browser.rs"]
 mod browser;
 mod common;
+mod epochs;
 mod escrow;
 mod explore;
+mod generated;
 mod histories;
 mod live;
+mod offline_cards;
+mod replay;
 mod restore;
 mod traces;
 mod verdicts;

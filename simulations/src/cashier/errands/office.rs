@@ -1,0 +1,205 @@
+//! Errands that involve no sale.
+
+use catalog::{ItemCode, Record};
+use lane::Lane;
+use ledger::{Edit, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, Proposal, StoreId};
+use model::{ChainStore, Pin, Refusal, StockTransfer, StockTransferLine, StockTransferStep};
+use money::Quantity;
+use serde_json::json;
+
+use super::{SimCashier, approved, command};
+use crate::checks::Check;
+use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
+use crate::lane_key::SimLaneKey;
+
+impl SimCashier {
+    pub(super) async fn lock_and_call_manager(&mut self) {
+        self.expect_all(vec![
+            command("lock", json!({})),
+            command(
+                "begin-manager-access",
+                json!({ "employee": MANAGER_ID, "pin": PIN }),
+            ),
+            approved("assign-drawer", json!({ "employee": CASHIER_IDS[0] })),
+            command("end-manager-access", json!({})),
+        ])
+        .await;
+    }
+
+    /// Rings up a sale in training mode. The final checks fail if it counts anywhere.
+    pub(super) async fn train(&mut self) {
+        // Every session starts at the same receipt number, so vary the sale to tell their printouts apart.
+        let quantity = model::format_milli(100 + self.commands as i64);
+        self.expect_all(vec![
+            approved("begin-training", json!({})),
+            command("scan", json!({ "code": "BANANAS", "quantity": quantity })),
+            command("tender-cash", json!({})),
+            approved("end-training", json!({})),
+        ])
+        .await;
+    }
+
+    pub(super) async fn guess_pins(&mut self) {
+        self.store.work.provoke(ExceptionKind::WrongPins);
+        let guess = command(
+            "begin-manager-access",
+            json!({ "employee": "999", "pin": PIN }),
+        );
+        let is_wrong =
+            |it: &Refusal| matches!(it, Refusal::WrongPin | Refusal::TooManyWrongPins { .. });
+        if self.try_unless(guess, is_wrong).await {
+            self.report_violation(Check::Expected, "an unknown employee got access".to_owned());
+        }
+    }
+
+    pub(super) async fn recover_pin(&mut self) {
+        let Some(process) = self.slot.process() else {
+            return;
+        };
+        self.store.work.provoke(ExceptionKind::PinRecovered);
+        // This fails if another lane issues a code at the same time.
+        let recover = async |lane: Lane| {
+            let query = api::Query::RecoverPin {
+                code: api::RecoveryCode(lane.issue_recovery_code(MANAGER_ID).await?),
+                employee: MANAGER_ID.into(),
+                pin: Pin(PIN.to_owned()),
+            };
+            lane.handle_query(query).await.map(drop)
+        };
+        let result = process.run_in_process(recover).await;
+        (self.store.timeline).record_event(&self.slot.name, format!("recovers a PIN: {result:?}"));
+    }
+
+    /// Enters the time that the lane shows, which sets its clock back to the full minute.
+    pub(super) async fn confirm_date(&mut self) {
+        let Some(now) = self.slot.process().map(|it| it.lane.view().borrow().now) else {
+            return;
+        };
+        let fields = json!({ "day": now.business_day(), "time": now.format_time() });
+        self.expect_ok(approved("confirm-date", fields)).await;
+    }
+
+    pub(super) async fn maintain_customers(&mut self) {
+        self.store.work.provoke(ExceptionKind::CustomerConflict);
+        let [one, other] = [(); 2].map(|()| format!("80{}", self.rng.between(1, 4)));
+        let fields = json!({ "name": format!("Guest {} of {}", self.commands, self.slot.name) });
+        let create = json!({ "customer": one, "fields": { "name": format!("Guest {one}") } });
+        let change = match self.rng.between(1, 4) {
+            1 => approved(
+                "merge-customers",
+                json!({ "from": one, "into": other, "reason": "same" }),
+            ),
+            2 => approved(
+                "erase-customer",
+                json!({ "customer": one, "reason": "asked to" }),
+            ),
+            _ => command(
+                "edit-customer",
+                json!({ "customer": one, "fields": fields }),
+            ),
+        };
+        self.try_unless(command("create-customer", create), |it| {
+            matches!(
+                it,
+                Refusal::CustomerExists { .. } | Refusal::CustomerNumberRetired { .. }
+            )
+        })
+        .await;
+        self.try_unless(change, |it| {
+            matches!(
+                it,
+                Refusal::UnknownCustomer { .. } | Refusal::SameCustomer { .. }
+            )
+        })
+        .await;
+    }
+
+    pub(super) async fn close_store(&mut self) {
+        self.store.work.provoke(ExceptionKind::LateReceipts);
+        let close = approved("close-store", json!({}));
+        self.try_unless(close, |it| matches!(it, Refusal::StoreClosed { .. }))
+            .await;
+    }
+
+    pub(super) async fn receive_shipment(&mut self) {
+        self.store.work.provoke(ExceptionKind::TransferDiffers);
+        let party = |store, name: &str| ChainStore {
+            store,
+            name: name.to_owned(),
+        };
+        let (from, to) = (
+            party(StoreId([7; 16]), "Depot"),
+            party(self.store.id, "Store"),
+        );
+        let number = format!("T-{}-1-000{}", from.store.mark(), self.rng.between(1, 4));
+        let mut transfer = StockTransfer::new(number, from, to);
+        transfer.shipped = Some(StockTransferStep {
+            at_ms: crate::clock::start_unix_ms(),
+            lines: vec![StockTransferLine {
+                item: SHIPPED_ITEM.into(),
+                lot: None,
+                quantity: Quantity::each(5),
+                cost: None,
+            }],
+        });
+        let action = model::StockTransferAction::ReceiveNote {
+            codes: transfer.note_codes(),
+        };
+        let lines = json!([{ "code": SHIPPED_ITEM, "quantity": "4" }]);
+        let receive = approved("transfer", json!({ "action": action, "lines": lines }));
+        self.try_unless(receive, |it| matches!(it, Refusal::TransferDone { .. }))
+            .await;
+        let operation = model::StockOperation::Adjust {
+            reason: "broken".to_owned(),
+        };
+        let fields = json!({ "code": SHIPPED_ITEM, "quantity": "-1", "operation": operation });
+        self.expect_ok(approved("stock", fields)).await;
+    }
+
+    pub(super) async fn add_item(&mut self) {
+        let Some(process) = self.slot.process() else {
+            return;
+        };
+        self.store.work.provoke(ExceptionKind::CodeMoved);
+        let mut item = fixtures::item(&format!("NEW{}", self.slot.number()), 100, "none");
+        item.codes.push(ItemCode::Plu(4011));
+        process
+            .edit(Edit::new("manager", vec![Record::Item(item)]))
+            .await;
+    }
+
+    /// Offers an entry that is not in this lane's journal. The final checks fail if the store applies it.
+    pub(super) async fn offer_forgery(&mut self) {
+        let Some(process) = self.slot.process() else {
+            return;
+        };
+        let (store, lane) = (self.store.id, process.lane.identity().lane);
+        let head = process.lane.journal().head(lane);
+        let is_signed = self.rng.chance_permille(500);
+        let mut entries = vec![Entry::from_body(&EntryBody {
+            v: ledger::CLUSTER_VERSION,
+            store,
+            lane,
+            seq: head.next_seq,
+            prev: if is_signed { Head::default() } else { head }.hash,
+            hlc: Hlc::default(),
+            fact: Fact::LaneClosed,
+        })];
+        if is_signed {
+            ledger::sign_entries(
+                store,
+                lane,
+                &SimLaneKey(self.slot.peer.0.clone()),
+                &mut entries,
+            );
+            self.store.work.provoke(ExceptionKind::BrokenChain);
+        } else {
+            self.store.work.provoke(ExceptionKind::Forged);
+        }
+        process
+            .wait_committed(head.next_seq - 1, crate::cashier::POLL_INTERVAL)
+            .await;
+        // The store may have no quorum.
+        drop(process.propose(Proposal::Ingest { entries }).await);
+    }
+}

@@ -1,0 +1,207 @@
+//! Errands that are unusual sales.
+
+use std::time::Duration;
+
+use ledger::ExceptionKind;
+use model::{Command, Event, PaymentMethod, Refusal, SaleEvent};
+use serde_json::json;
+use tokio::sync::oneshot;
+use tokio::time::{sleep, timeout};
+
+use super::{SimCashier, approved, command};
+use crate::cashier::cards::card_request_number;
+use crate::cashier::payment::{TenderOutcome, cash_tender, tender_command};
+use crate::cashier::reservations::lacks_reservation;
+use crate::cashier::{NEXT_ITEM_MS, POLL_INTERVAL};
+use crate::customers::Visit;
+use crate::fixtures::{CONTESTED_ITEM, CUSTOMER_IDS, SERIAL_ITEM, UNKNOWN_CODE};
+
+/// How long a customer waits for another lane to take over their sale.
+const TAKEOVER_PATIENCE: Duration = Duration::from_secs(4);
+
+impl SimCashier {
+    /// Makes corrections and takes them back, so the receipt must have the ordinary prices.
+    pub(super) async fn correct_sale(&mut self) {
+        let (reason, scan) = (
+            "damaged",
+            json!({ "code": UNKNOWN_CODE, "reason": "unknown" }),
+        );
+        self.expect_all(vec![
+            command("scan", json!({ "code": "MILK" })),
+            approved(
+                "override-price",
+                json!({ "line": 1, "unit_price": "1.00", "reason": reason }),
+            ),
+            approved(
+                "override-tax",
+                json!({ "line": 1, "tax": "standard", "reason": reason }),
+            ),
+            command("custom-amount", json!({ "price": "2.00", "tax": "none" })),
+            command("confirm-birth-date", json!({ "born": "1960-01-31" })),
+            command("scan", json!({ "code": "WINE" })),
+            approved("discount", json!({ "percent": "10", "reason": reason })),
+            command("set-customer", json!({ "customer": CUSTOMER_IDS[0] })),
+            command("record-refused-scan", json!({ "scan": scan })),
+            command("note", json!({ "text": "gift wrap" })),
+            command("quote", json!({ "tender": "cash" })),
+        ])
+        .await;
+        self.pause(NEXT_ITEM_MS).await;
+        self.try_unless(command("reprice", json!({})), |it| {
+            *it == Refusal::NoNewerPrices
+        })
+        .await;
+        if self.customer.take().is_some() {
+            self.expect_ok(command("unset-customer", json!({}))).await;
+        }
+        self.expect_all(vec![
+            command("quote", json!({})),
+            command("dismiss-scan", json!({})),
+            command("void-discount", json!({ "number": 1 })),
+            command("void-line", json!({ "line": 1 })),
+            command("void-line", json!({ "line": 2 })),
+        ])
+        .await;
+        self.finish().await;
+    }
+
+    pub(super) async fn save_and_resume_quote(&mut self) {
+        self.scan_eggs(2).await;
+        let saved = self
+            .expect_ok(command("save-document", json!({ "kind": "quote" })))
+            .await;
+        let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) =
+            saved.and_then(|mut it| it.events.pop())
+        else {
+            return;
+        };
+        self.pause(NEXT_ITEM_MS).await;
+        let resume = command("resume", json!({ "ticket": ticket }));
+        match self.request_with_reservation(&resume).await {
+            Ok(done) => self.track(&done),
+            Err(refusal) if lacks_reservation(&refusal) => {}
+            Err(refusal) => self.report_refusal(&resume, &refusal),
+        }
+        self.finish().await;
+    }
+
+    pub(super) async fn sell_serial_number(&mut self) {
+        let is_taken =
+            |it: &Refusal| matches!(it, Refusal::SerialSold { .. }) || lacks_reservation(it);
+        self.store.work.provoke(ExceptionKind::SerialSoldTwice);
+        let serial = format!("SN{}", self.store.timeline.elapsed_ms() / 5_000);
+        let sell = command("sell", json!({ "code": SERIAL_ITEM, "serial": serial }));
+        if self.try_unless(sell, is_taken).await && !self.pay_unless(None, is_taken).await {
+            self.void_sale().await;
+        }
+    }
+
+    /// Pays cash, which may be refused for the given reasons. Returns whether it was accepted.
+    async fn pay_unless(
+        &mut self,
+        amount: Option<&str>,
+        is_expected: fn(&Refusal) -> bool,
+    ) -> bool {
+        let tender = cash_tender(amount);
+        let TenderOutcome::Refused(refusal) =
+            self.submit_tender(&tender, &self.journal_heads()).await
+        else {
+            return true;
+        };
+        if !is_expected(&refusal) {
+            self.report_refusal(&tender, &refusal);
+        }
+        false
+    }
+
+    pub(super) async fn cancel_card(&mut self) {
+        if !self.store.scenario.all_tenders {
+            return;
+        }
+        self.scan_eggs(1).await;
+        let card = tender_command(PaymentMethod::Card { tip: None });
+        let Some(requested) = self.expect_ok(card).await else {
+            return;
+        };
+        let is_answered = |it: &Refusal| *it == Refusal::NoCardRequest;
+        self.try_unless(command("cancel-card", json!({})), is_answered)
+            .await;
+        let mut is_deferred = false;
+        if self
+            .is_outcome_unknown(card_request_number(&requested))
+            .await
+        {
+            self.store.work.provoke(ExceptionKind::CardInDoubt);
+            self.store.work.provoke(ExceptionKind::CardResolved);
+            let defer = approved("defer-card", json!({ "reason": "the customer is waiting" }));
+            is_deferred = self.try_unless(defer, is_answered).await;
+        }
+        if !is_deferred {
+            self.await_outcome(requested, &self.journal_heads()).await;
+        }
+        if self.has_cart {
+            self.pay().await;
+        }
+    }
+
+    /// Waits for the terminal's first response, and returns whether it left the outcome unknown.
+    async fn is_outcome_unknown(&self, number: Option<u64>) -> bool {
+        loop {
+            if let Some(process) = self.slot.process() {
+                let in_flight = process.lane.working_register().cards.in_flight;
+                match in_flight.filter(|it| Some(it.request.number) == number) {
+                    None => return false,
+                    Some(card) if card.unknown_reason.is_some() => return true,
+                    Some(_) => {}
+                }
+            }
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    pub(super) async fn race_takeover(&mut self) {
+        self.expect_ok(command("scan", json!({ "code": CONTESTED_ITEM })))
+            .await;
+        let take_over = self.slot.process().and_then(|process| {
+            let (lane, cart) = (
+                process.lane.identity().number,
+                process.lane.working_register().cart?.id,
+            );
+            Some(command("take-over", json!({ "lane": lane, "cart": cart })))
+        });
+        if let Some(take_over) = take_over {
+            let (done, taken) = oneshot::channel();
+            let visit = Visit::ContestedSale(Box::new(take_over), done);
+            (self.store.customers).send_to_another_lane(&self.slot.name, &mut self.rng, visit);
+            drop(timeout(TAKEOVER_PATIENCE, taken).await);
+        }
+        let is_gone = |it: &Refusal| matches!(it, Refusal::TakenOver { .. } | Refusal::NoSale);
+        if self.pay_unless(Some("1.00"), is_gone).await {
+            self.pause(NEXT_ITEM_MS).await;
+            self.pay_unless(None, is_gone).await;
+        }
+        self.cash.reset_tendered_cash();
+        (self.has_cart, self.is_paying) = (false, false);
+    }
+
+    /// Takes over a sale from a lane that may still be working on it.
+    pub(in crate::cashier) async fn take_contested_sale(
+        &mut self,
+        take_over: &Command,
+        done: oneshot::Sender<()>,
+    ) {
+        if done.is_closed() || self.has_cart {
+            return;
+        }
+        self.store.work.provoke(ExceptionKind::FinishedTwice);
+        self.store.work.provoke(ExceptionKind::PaymentsDiffer);
+        match self.request_with_reservation(take_over).await {
+            Ok(taken) => self.track(&taken),
+            Err(Refusal::NoSaleAtLane { .. }) => return,
+            Err(refusal) if lacks_reservation(&refusal) => return,
+            Err(refusal) => return self.report_refusal(take_over, &refusal),
+        }
+        drop(done);
+        self.pay_unless(None, |_| false).await;
+    }
+}

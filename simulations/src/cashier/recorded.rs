@@ -1,0 +1,230 @@
+//! Serves the customers of a `[recorded]` section. Each gets a resource of their own when the store opens, and
+//! presents it at the recorded time. The lane decides the outcome.
+
+use std::time::Duration;
+
+use api::CommandOutput;
+use catalog::ResourceKind;
+use model::{
+    CartCommand, Command, CustomerCommand, Event, ItemCommand, PaymentMethod, PricingCommand,
+    Refusal, SaleEvent, SessionCommand, TenderCommand,
+};
+use tokio::time::sleep;
+
+use super::SimCashier;
+use super::payment::{cash_tender, tender_command};
+use super::requests::with_approval;
+use super::reservations::lacks_reservation;
+use crate::cost::StoreRequest;
+use crate::fixtures;
+use crate::scenario::{Cents, RecordedSpec, Span, VisitSpec};
+
+/// How long before paying a customer's item is scanned, in milliseconds.
+const SCAN_AHEAD_MS: u64 = 100;
+/// The least time in which a person responds to a refusal. An election is usually over by then.
+const REACTION_MS: u64 = 500;
+
+impl SimCashier {
+    pub(super) async fn serve_recorded(&mut self, recorded: &RecordedSpec) {
+        self.is_scripted = true;
+        let (mut visits, lane) = (Vec::new(), self.slot.number());
+        for (index, visit) in recorded
+            .visits
+            .iter()
+            .enumerate()
+            .filter(|(_, it)| it.lane == lane)
+        {
+            let name = format!("R-{index}");
+            visits.push((
+                visit,
+                self.issue_resource(visit, &name).await.unwrap_or(name),
+            ));
+        }
+        visits.sort_by_key(|(visit, _)| visit.at);
+        for (visit, number) in visits {
+            self.wait_until(Span(visit.at.0.saturating_sub(SCAN_AHEAD_MS)))
+                .await;
+            if *self.closing.borrow() {
+                break;
+            }
+            self.serve_visit(visit, number).await;
+        }
+        drop(self.closing.wait_for(|closing| *closing).await);
+    }
+
+    async fn wait_until(&mut self, at: Span) {
+        let timeline = &self.store.timeline;
+        let left_ms =
+            (timeline.opened_ms().unwrap_or(0) + at.0).saturating_sub(timeline.elapsed_ms());
+        tokio::select! {
+            biased;
+            _ = self.closing.wait_for(|closing| *closing) => {}
+            () = sleep(Duration::from_millis(left_ms)) => {}
+        }
+    }
+
+    async fn sell_item(&mut self, code: String, serial: Option<String>) {
+        let sell = ItemCommand::Sell {
+            code,
+            quantity: None,
+            price: None,
+            serial,
+            chosen: Vec::new(),
+            lot: None,
+        };
+        self.expect_ok(Command::Item(sell)).await;
+    }
+
+    /// Creates what the customer will present, and returns its number if the lane chose one.
+    async fn issue_resource(&mut self, visit: &VisitSpec, name: &str) -> Option<String> {
+        use ResourceKind::*;
+        let kind = visit
+            .spends
+            .filter(|kind| matches!(kind, StoredValue | Points | Refund | Sale))?;
+        self.sell_item(
+            visit.item(true).0,
+            (kind == StoredValue).then(|| name.to_owned()),
+        )
+        .await;
+        if kind == Sale {
+            if visit.amount.0 > 0 {
+                self.try_tender(cash_tender(Some(&visit.amount.to_string())))
+                    .await;
+            }
+            let mut done = self.expect_ok(Command::Cart(CartCommand::Suspend)).await?;
+            let Event::Sale(SaleEvent::Suspended { ticket, .. }) = done.events.pop()? else {
+                return None;
+            };
+            self.store
+                .accounts
+                .record_suspend(&ticket, self.observed_response());
+            return Some(ticket);
+        }
+        let mut number = None;
+        if kind == Points {
+            let customer = self.sign_up_customer().await?.0;
+            self.expect_ok(set_customer(&customer)).await;
+            number = Some(customer);
+        }
+        self.try_tender(cash_tender(None)).await;
+        let receipt = self.printed.take().filter(|_| kind == Refund);
+        number.or(receipt.map(|receipt| receipt.id.to_string()))
+    }
+
+    async fn serve_visit(&mut self, visit: &VisitSpec, number: String) {
+        self.returns.clear();
+        self.coupons = 0;
+        let is_refund = visit.spends == Some(ResourceKind::Refund);
+        if !is_refund && visit.spends != Some(ResourceKind::Sale) {
+            self.sell_item(visit.item(false).0, None).await;
+        }
+        let (before, command) = commands_of(visit, number);
+        if let Some(before) = before {
+            self.expect_ok(before).await;
+        }
+        self.wait_until(visit.at).await;
+        let held = self.journal_heads();
+        self.heads_at_payment.clone_from(&held);
+        self.begin_returns();
+        if let Some(done) = self.attempt(visit, &command).await {
+            self.track(&done);
+            if let Command::Cart(CartCommand::Resume { ticket }) = &command {
+                let paid = Some((visit.amount.0, self.observed_response()));
+                self.store.accounts.finish_resume(ticket, paid);
+            }
+            self.await_outcome(done, &held).await;
+        } else {
+            self.abort_returns();
+            self.remove_refused_lines().await;
+        }
+        if self.has_cart && !is_refund {
+            self.try_tender(cash_tender(None)).await;
+        }
+        self.void_sale().await;
+    }
+
+    async fn attempt(&mut self, visit: &VisitSpec, command: &Command) -> Option<CommandOutput> {
+        let request = self
+            .store_request(command)
+            .inspect(|_| self.store.cost.record_request());
+        let request = request.unwrap_or(StoreRequest::Offer);
+        let mut response = self.send_command(command.clone()).await;
+        if response.is_err() {
+            self.wait_until(visit.retry_at.unwrap_or(Span(visit.at.0 + REACTION_MS)))
+                .await;
+            response = self.send_command(command.clone()).await;
+        }
+        if let Err(refusal @ Refusal::RiskNeeded { .. }) = &response
+            && !visit.no_manager
+        {
+            self.store
+                .record_approval(&self.slot.name, request, refusal);
+            let (command, reason) = (Box::new(command.clone()), "a regular".to_owned());
+            let at_risk = Command::Session(SessionCommand::AtRisk { command, reason });
+            response = self
+                .send_command(with_approval(fixtures::MANAGER_ID, at_risk))
+                .await;
+        }
+        match &response {
+            Ok(_) => {}
+            Err(refusal) if lacks_reservation(refusal) => {
+                self.store.record_refusal(&self.slot.name, request, refusal)
+            }
+            Err(refusal) => self.report_refusal(command, refusal),
+        }
+        response.ok()
+    }
+}
+
+fn set_customer(id: &str) -> Command {
+    Command::Customer(CustomerCommand::SetCustomer {
+        customer: id.into(),
+    })
+}
+
+/// Returns the command that prepares the cart, if any, and the one that spends the resource.
+fn commands_of(visit: &VisitSpec, number: String) -> (Option<Command>, Command) {
+    match visit.spends {
+        Some(ResourceKind::StoredValue) => {
+            (None, tender_command(PaymentMethod::GiftCard { number }))
+        }
+        Some(ResourceKind::Points) => (
+            Some(set_customer(&number)),
+            tender_command(PaymentMethod::Points),
+        ),
+        Some(ResourceKind::Account) => {
+            let customer = fixtures::CUSTOMER_IDS[visit.lane % fixtures::CUSTOMER_IDS.len()];
+            (
+                Some(set_customer(customer)),
+                tender_command(PaymentMethod::Account),
+            )
+        }
+        Some(ResourceKind::Voucher) => {
+            let (with, amount) = (
+                PaymentMethod::Voucher { number },
+                Some(Cents(visit.price_minor()).to_string()),
+            );
+            (
+                None,
+                Command::Tender(TenderCommand::Tender {
+                    with,
+                    amount,
+                    expect: None,
+                }),
+            )
+        }
+        Some(ResourceKind::Coupon) => {
+            let code = format!("{}:{number}", visit.coupon_code());
+            (
+                Some(Command::Pricing(PricingCommand::Coupon { code })),
+                cash_tender(None),
+            )
+        }
+        Some(ResourceKind::Refund) => {
+            let command = with_approval(fixtures::MANAGER_ID, fixtures::return_first_line(&number));
+            (Some(command), cash_tender(None))
+        }
+        Some(ResourceKind::Sale) => (None, Command::Cart(CartCommand::Resume { ticket: number })),
+        _ => (None, cash_tender(None)),
+    }
+}

@@ -1,0 +1,137 @@
+//! A scenario's errands, and its overrides of the store's settings and of the lanes' timeouts.
+
+use std::fmt;
+use std::time::Duration;
+
+use catalog::Settings;
+use lane::LaneTimeouts;
+use serde::{Deserialize, Serialize};
+
+use super::Scenario;
+
+/// Uncommon work that a cashier does between customers.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    Deserialize,
+    strum::VariantArray,
+    strum::Display,
+    strum::EnumString,
+)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub enum Errand {
+    /// Locks the register, and lets a manager work at it.
+    Lock,
+    Training,
+    WrongPins,
+    /// Replaces the manager's PIN with the store's recovery code.
+    RecoverPin,
+    ConfirmDate,
+    /// Applies overrides, discounts and a custom amount to a sale, and takes them back before payment.
+    Corrections,
+    /// Saves a sale as a quote, and resumes it.
+    Quote,
+    /// Creates, edits, merges or erases one of a few customers that all lanes share.
+    Customers,
+    /// Sells an item with one of a few serial numbers.
+    Serial,
+    /// Tries to cancel a card payment, and defers it if its outcome is unknown.
+    CancelCard,
+    /// Has another lane take over a sale, and then tries to take payment for it anyway.
+    Takeover,
+    CloseStore,
+    /// Adjusts stock, and receives an incomplete shipment from another store.
+    Shipment,
+    /// Gives a new item a code that other lanes use too.
+    NewItem,
+    /// Offers the store a journal entry that is unsigned, or does not continue its hash chain.
+    Forgery,
+}
+
+/// A key of the `[timeouts]` section.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Deserialize, strum::Display)]
+#[serde(rename_all = "snake_case")]
+#[strum(serialize_all = "snake_case")]
+pub enum TimeoutName {
+    Heartbeat,
+    ElectionMax,
+    AppendTimeout,
+    ProposeTimeout,
+    StableFor,
+    DeadAfter,
+    AutopilotInterval,
+    OfflineCardsPoll,
+    AdoptCardsAfter,
+}
+
+impl Scenario {
+    /// Applies the `[timeouts]` section.
+    pub(crate) fn override_timeouts(&self, mut all: LaneTimeouts) -> LaneTimeouts {
+        for (name, span) in &self.timeouts {
+            let timeout = match name {
+                TimeoutName::Heartbeat => &mut all.raft.heartbeat,
+                TimeoutName::ElectionMax => &mut all.raft.election_max,
+                TimeoutName::AppendTimeout => &mut all.raft.append_timeout,
+                TimeoutName::ProposeTimeout => &mut all.raft.propose_timeout,
+                TimeoutName::StableFor => &mut all.raft.stable_for,
+                TimeoutName::DeadAfter => &mut all.raft.dead_after,
+                TimeoutName::AutopilotInterval => &mut all.raft.autopilot_interval,
+                TimeoutName::OfflineCardsPoll => &mut all.offline_cards_poll,
+                TimeoutName::AdoptCardsAfter => &mut all.adopt_cards_after,
+            };
+            *timeout = Duration::from_millis(span.0);
+        }
+        all
+    }
+
+    /// Applies the `[settings]` section.
+    pub(crate) fn override_settings(&self, settings: &Settings) -> serde_json::Result<Settings> {
+        let mut all = serde_json::to_value(settings)?;
+        for (key, value) in &self.settings {
+            all[key] = serde_json::to_value(value)?;
+        }
+        serde_json::from_value(all)
+    }
+
+    /// Returns the start of an invalid section's header, and the reason.
+    pub(super) fn tuning_error(&self) -> Option<(&'static str, String)> {
+        if let Err(error) = self.override_settings(&Settings::default()) {
+            return Some(("[settings", error.to_string()));
+        }
+        if self.own_store.is_some() && !self.settings.is_empty() {
+            return Some((
+                "[settings",
+                "your own store has its own settings file".to_owned(),
+            ));
+        }
+        if let Some((name, _)) = self.timeouts.iter().find(|(_, span)| span.0 < 10) {
+            return Some(("[timeouts", format!("{name} must be at least 10ms")));
+        }
+        Some(("[generator", self.generator.as_ref()?.validation_error()?))
+    }
+
+    /// Writes the `[timeouts]`, `[settings]` and `[generator]` sections.
+    pub(super) fn write_tuning(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        #[derive(Serialize)]
+        struct Sections<'a> {
+            timeouts: Option<toml::Table>,
+            settings: Option<&'a toml::Table>,
+            generator: Option<&'a super::GeneratorSpec>,
+        }
+        let timeouts = self.timeouts.iter();
+        let timeouts = timeouts.map(|(name, span)| (name.to_string(), span.to_string().into()));
+        let sections = Sections {
+            timeouts: (!self.timeouts.is_empty()).then(|| timeouts.collect()),
+            settings: (!self.settings.is_empty()).then_some(&self.settings),
+            generator: self.generator.as_ref(),
+        };
+        match toml::to_string(&sections).map_err(|_| fmt::Error)?.trim() {
+            "" => Ok(()),
+            text => writeln!(f, "\n{text}"),
+        }
+    }
+}

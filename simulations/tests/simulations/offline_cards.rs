@@ -1,0 +1,34 @@
+//! Runs a store whose card terminals lose the acquirer together with the WAN.
+
+use std::time::Duration;
+
+use simulations::{Options, StoreRequest, scenario, simulate_with_progress};
+
+const SCENARIO: &str = r#"
+name = "mine"
+description = "A test."
+lanes = 2
+all_tenders = true
+offline_cards_max = "40.00"
+duration = "90s"
+expect = { settles_within = "90s" }
+workload = { scans = 2, cards_permille = 1000, credit_permille = 0 }
+fault = [{ kind = "wan-down", at = "1s", duration = "25s", repeat_after = "35s" }]
+"#;
+
+#[test]
+fn lanes_share_the_offline_limit_and_get_it_back_after_charging() {
+    let scenario = scenario::parse("mine.toml", SCENARIO).unwrap();
+    let (lines, progress) = std::sync::mpsc::channel();
+    let show = move |line| lines.send(line).unwrap();
+    let report =
+        simulate_with_progress(&scenario, 1, Options::default(), Duration::ZERO, show).unwrap();
+    assert!(report.ok, "{:#?}", report.violations);
+    let cards = report.cost.offline_cards;
+    assert!(
+        cards.peak_minor <= 4_000 && cards.accepted_minor > 4_000,
+        "{cards:?}"
+    );
+    assert!(report.cost.refusals[&StoreRequest::Card] > 0);
+    assert!(progress.try_iter().any(|line| line.starts_with(" 50%")));
+}
