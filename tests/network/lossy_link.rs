@@ -107,6 +107,8 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
         let Some(store) = Store::start(3).await else {
             return;
         };
+        // The catalog would take minutes to cross a lossy link, and the sales would queue behind it.
+        store.assert_counted(Vec::new()).await;
         let robots = Robots::start_with_pause(&store, HUMAN_PAUSE);
         let links: Vec<LossyLink> = store
             .lanes
@@ -117,6 +119,8 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
         // The sales made so far must be committed while the link is still lossy. It does not matter which
         // lane is the leader. TCP's backoff makes the duration unpredictable, so only a stall fails the test.
         let sold = robots.sale_counts();
+        // The robots can sell faster than such a link can carry, so the backlog would grow for as long as they work.
+        let receipts = robots.finish().await;
         let started = Instant::now();
         let mut progress = (0, started);
         loop {
@@ -136,6 +140,6 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
         }
         println!("committed after {:?}", started.elapsed());
         drop(links);
-        store.assert_all_counted(robots).await;
+        store.assert_counted(receipts).await;
     });
 }

@@ -106,9 +106,13 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
     );
     assert_eq!(scanned_price(other).await, 1333);
     browser.expect_at("/receipts", &format!("{}-000003", 2 - serving));
+    browser.expect_at("/lanes/timeline", "Sales: 3");
+    browser.expect("Details appear when this register is connected.");
 
     store.lanes[serving] = Lane::start(&store.lane_dir(serving + 1)).await;
     store.wait_replicated().await;
+    // The timeline refreshes itself.
+    browser.expect("Sales: 0");
     let changes = format!("{}/changes", origin(&store.lanes[serving]));
     browser.expect_at(&changes, "from $11.11 to $13.33");
     assert!(!browser.text().contains("14.44"));
@@ -173,6 +177,7 @@ async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
         "--lane-name",
         "Garden",
     ];
+    join.extend(crate::common::JOIN_OPTIONS);
     join.extend(addresses.iter().flat_map(|address| ["--peer", address]));
     let joined = run_lanemesh(&join);
     assert!(joined.status.success(), "{joined:?}");

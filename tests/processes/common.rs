@@ -16,6 +16,8 @@ use testkit::overrides;
 
 /// The timeout for any single wait, generous enough for a busy machine.
 pub const TIMEOUT: Duration = Duration::from_secs(60);
+/// Options for a `join` that is given addresses. Over multicast, it would spend its time on other tests' stores.
+pub const JOIN_OPTIONS: [&str; 3] = ["--no-mdns", "--wait", "120"];
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Returns a command for the binary under test.
@@ -426,6 +428,7 @@ impl Store {
         let name = format!("Lane {number}");
         let mut arguments = vec!["join", path_str(&dir), "--code", &invitation.code];
         arguments.extend(["--lane-name", &name]);
+        arguments.extend(JOIN_OPTIONS);
         for address in &invitation.addresses {
             arguments.extend(["--peer", address]);
         }

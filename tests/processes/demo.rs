@@ -12,8 +12,9 @@ use api::{LaneStatus, Mode};
 use lane_http::LaneClient;
 use serde_json::Value;
 
-/// The timeout for any single wait, generous enough for a machine that is busy with other tests.
-const WAIT_TIMEOUT: Duration = Duration::from_secs(120);
+/// The timeout for any single wait, generous enough for a machine that is busy with other tests. The longest wait
+/// covers a store's whole setup, plus up to a minute for its low-priority back office to start.
+const WAIT_TIMEOUT: Duration = Duration::from_secs(300);
 
 fn lanemesh(args: &[&str]) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
@@ -472,4 +473,34 @@ fn invalid_baskets_are_reported_before_anything_starts() {
     let error = json_output(&output)["error"].to_string();
     assert!(error.contains("line 2, quantity: 'x'"), "{error}");
     assert!(!demo.dir.exists());
+}
+
+#[test]
+fn a_simulator_scenario_runs_on_real_lanes() {
+    let demo = Demo::new();
+    let file = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../simulations/scenarios/drill.toml"
+    );
+    let mut command = lanemesh(&["demo", "--json", "--scenario", file, "--dir"]);
+    command.env(testkit::overrides::ENV_VAR, testkit::overrides::FAST);
+    command.envs(testkit::overrides::NO_OFFICE);
+    let output = command.arg(&demo.dir).output().unwrap();
+    let report = json_output(&output);
+    assert!(
+        output.status.success() && report["ok"] == true,
+        "{report:#}"
+    );
+    let (events, totals) = (report["events"].to_string(), &report["totals"]);
+    for kind in ["wan-down", "crash", "split", "freeze"] {
+        assert!(events.contains(&format!("{kind} ends")), "{report:#}");
+    }
+    assert!(totals["Robots"]["receipts"].as_u64() > Some(0));
+    for title in ["Lane 1", "Lane 2", "Lane 3", "Head office"] {
+        assert_eq!(totals[title], totals["Robots"], "{report:#}");
+    }
+    // The killed lane has started twice.
+    let starts = |lane: u32| demo.journal(&lane.into()).matches("LaneStarted").count();
+    assert_eq!((1..=3).map(starts).sum::<usize>(), 4);
+    demo.assert_nothing_is_left();
 }

@@ -119,6 +119,8 @@ fn commands_report_a_missing_lane_in_json() {
     );
     check_refused(&["lane", &none], FAILED, &none);
     check_refused(&["export", &none, "--out", &file], FAILED, &none);
+    check_refused(&["diagnose", &none], FAILED, &none);
+    check_refused(&["diagnose", &made], FAILED, "nothing was recorded");
     check_refused(&["hq", &file], FAILED, &file);
     check(&["verify", &none], FAILED, &["checked", "problems"]);
 

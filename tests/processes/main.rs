@@ -11,6 +11,7 @@ mod crash;
 mod customers;
 mod day;
 mod demo;
+mod diagnose;
 mod edits;
 mod employees;
 mod enrollment;

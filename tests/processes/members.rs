@@ -45,6 +45,7 @@ async fn join(member: &Lane, dir: &Path, name: &str, options: &[&str]) {
     let mut arguments = vec!["join", path_str(dir), "--code", &invitation.code];
     arguments.extend(["--lane-name", name]);
     arguments.extend(options);
+    arguments.extend(crate::common::JOIN_OPTIONS);
     for address in &invitation.addresses {
         arguments.extend(["--peer", address]);
     }

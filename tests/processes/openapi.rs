@@ -224,6 +224,7 @@ fn the_api_matches_its_openapi_description() {
             "/v1/view",
             "/v1/status",
             "/v1/outages?days=1",
+            "/v1/recordings?days=1",
             "/v1/committed?seq=1",
             "/v1/items?search=a",
             &format!("/v1/items/{item}"),

@@ -3,7 +3,7 @@
 //! to the cent.
 
 use std::path::{Path, PathBuf};
-use std::process::{Command, Stdio};
+use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use api::LaneStatus;
@@ -96,10 +96,15 @@ async fn statuses(dir: &Path) -> Vec<Option<LaneStatus>> {
     all
 }
 
-/// Waits until some lane's status satisfies `fits`, and kills that lane.
-async fn kill_a_lane(dir: &Path, fits: impl Fn(&LaneStatus) -> bool) {
+/// Waits until some lane's status satisfies `fits`, and kills that lane. Fails at once if the demo exits.
+async fn kill_a_lane(demo: &mut Child, dir: &Path, fits: impl Fn(&LaneStatus) -> bool) {
     let started = Instant::now();
     loop {
+        if let Some(exit) = demo.try_wait().expect("the demo's status") {
+            let stdout = demo.stdout.take().map(std::io::read_to_string);
+            let stderr = demo.stderr.take().map(std::io::read_to_string);
+            panic!("the demo ended early with {exit}: {stdout:?}\n{stderr:?}");
+        }
         let all = statuses(dir).await;
         let busy = all.iter().flatten().map(|s| s.receipts).sum::<u64>() > 20;
         let found = all.iter().position(|s| s.as_ref().is_some_and(&fits));
@@ -143,11 +148,11 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
         .stdin(Stdio::null())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
-    let demo = demo.spawn().expect("the demo starts");
+    let mut demo = demo.spawn().expect("the demo starts");
     let runtime = tokio::runtime::Runtime::new().expect("a runtime");
     runtime.block_on(async {
-        kill_a_lane(&dir, |status| status.is_leader).await;
-        kill_a_lane(&dir, |status| !status.is_leader).await;
+        kill_a_lane(&mut demo, &dir, |status| status.is_leader).await;
+        kill_a_lane(&mut demo, &dir, |status| !status.is_leader).await;
     });
     let started = Instant::now();
     let output = demo.wait_with_output().expect("the demo ends");

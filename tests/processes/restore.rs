@@ -362,6 +362,7 @@ fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
             "--code",
             &invitation.code,
         ];
+        join.extend(crate::common::JOIN_OPTIONS);
         join.extend(
             invitation
                 .addresses

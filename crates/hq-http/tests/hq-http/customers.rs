@@ -208,7 +208,10 @@ async fn erased_details_are_in_no_file() {
                 record.erase();
             }
         }
-        shop.sync(records.clone(), None).await;
+        // Each record costs several round trips to PostgreSQL, and a request must finish in the link's time limit.
+        for batch in records.chunks(25) {
+            shop.sync(batch.to_vec(), None).await;
+        }
     }
     office.running.hq().purge_erased_customers().await.unwrap();
     let files = testkit::files_with(&path, "Quillon");

@@ -1,0 +1,107 @@
+//! Tests that real lanes record an outage, and that `lanemesh diagnose` bundles it without personal data.
+
+use std::path::Path;
+
+use api::Mode;
+use catalog::{ResourceKind, Role};
+use model::ModeKind;
+use recording::{FlightBundle, FlightEvent, FlightOutcome, FlightPeriod};
+use serde_json::{Value, json};
+
+use crate::common::{Store, path_str, plain_items, run_json};
+
+const ALWAYS: FlightPeriod = 0..u64::MAX;
+const GIFT_CARD: &str = "SECRET-WXYZ";
+
+fn command(json: &Value) -> model::Command {
+    serde_json::from_value(json.clone()).expect("a command")
+}
+
+/// Returns the command's report and the bundle.
+fn diagnose(dir: &Path) -> (Value, FlightBundle) {
+    let out = dir.with_extension("json");
+    let (code, report) = run_json(&["diagnose", path_str(dir), "--out", path_str(&out)]);
+    assert_eq!(code, 0, "{report}");
+    let text = std::fs::read_to_string(out).expect("a bundle");
+    // Names have capitals, and codes, ids and keys have digits.
+    for string in text.split('"').skip(1).step_by(2) {
+        let is_word = string.chars().all(|c| matches!(c, 'a'..='z' | '-' | '_'));
+        assert!(is_word || string == env!("CARGO_PKG_VERSION"), "{string}");
+    }
+    (report, serde_json::from_str(&text).expect("a bundle"))
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
+    let mut store = Store::start(2, false).await;
+    let (voter, item) = (store.leader_index().await, plain_items(1).remove(0));
+    let [voter_dir, other_dir] = [voter + 1, 2 - voter].map(|number| store.lane_dir(number));
+    let lane = &store.lanes[voter];
+    lane.sign_in().await;
+    lane.execute(command(
+        &json!({ "type": "sell", "code": "20160", "serial": GIFT_CARD }),
+    ))
+    .await;
+    lane.pay_cash().await;
+    store.wait_replicated().await;
+    // Reading a recording also waits for its writes.
+    assert_eq!(diagnose(&voter_dir).1.lanes[voter].sales(&ALWAYS).len(), 1);
+
+    store.lanes[voter].process.kill();
+    let lane = &store.lanes[1 - voter];
+    lane.wait_for_status("the lane is offline", |it| {
+        matches!(it.mode, Mode::Offline { .. })
+    })
+    .await;
+    lane.sign_in_as(Role::Cashier).await;
+    let tender = json!({ "type": "tender", "with": { "kind": "gift-card", "number": GIFT_CARD }, "amount": "0.25" });
+    let at_risk = json!({ "type": "at-risk", "reason": "Ada is a regular", "command": tender });
+    let approved =
+        json!({ "type": "approved", "employee": "101", "pin": "4071", "command": at_risk });
+    for second_try in [&tender, &approved] {
+        lane.scan(&item).await;
+        assert!(lane.try_execute(command(&tender)).await.is_err());
+        assert_eq!(
+            lane.try_execute(command(second_try)).await.is_ok(),
+            *second_try == approved
+        );
+        lane.pay_cash().await;
+    }
+    let (report, bundle) = diagnose(&other_dir);
+    assert_eq!(report["missing"], json!([voter + 1]));
+    let visits = bundle.lanes[0]
+        .visits(&ALWAYS)
+        .into_iter()
+        .map(|it| (it.last.kind, it.last.minor, it.last.outcome));
+    let expected = [FlightOutcome::NeedsManager, FlightOutcome::Approved]
+        .map(|it| (Some(ResourceKind::StoredValue), 25, it));
+    assert_eq!(Vec::from_iter(visits), expected);
+    assert!(
+        !bundle
+            .anywhere(&ALWAYS, &|it| it.mode == ModeKind::Offline)
+            .is_empty()
+    );
+
+    let killed = diagnose(&voter_dir).1.lanes.remove(0);
+    assert_eq!(killed.sales(&ALWAYS).len(), 1);
+    assert_eq!(
+        killed.records.last().map(|it| &it.event),
+        Some(&FlightEvent::Died)
+    );
+
+    // The lane sells although its recording is damaged and its pulse cannot be written.
+    let folder = voter_dir.join("recorder");
+    for file in folder.read_dir().expect("a folder").flatten() {
+        let bytes = std::fs::read(file.path()).expect("a file");
+        std::fs::write(file.path(), [&b"garbage"[..], &bytes].concat()).expect("a file");
+    }
+    std::fs::remove_file(folder.join("pulse")).expect("a pulse");
+    std::fs::create_dir(folder.join("pulse")).expect("a folder");
+    store.lanes[voter] = store.start_lane(&voter_dir).await;
+    store.lanes[voter].sell(&item).await;
+    store.wait_connected().await;
+    let (report, bundle) = diagnose(&other_dir);
+    assert_eq!(report["missing"], json!([]));
+    assert_eq!(bundle.lanes[voter].sales(&ALWAYS).len(), 2);
+    assert!(bundle.lanes[voter].damaged_bytes >= 7);
+}
