@@ -19,7 +19,7 @@ pub struct RestoreRequest {
     pub language: Language,
 }
 
-/// What a restore recovered, and what may be missing.
+/// A summary of the restored data and of any data that may be missing.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestoreSummary {
     pub store_name: String,

@@ -57,7 +57,7 @@ pub(crate) fn page(cx: &Cx) -> PageResult {
     cx.page(&t!(cx, "lanes-timeline"), html! {}, body)
 }
 
-/// Says in words what the chart shows for one lane.
+/// Returns a text description of one lane's row in the chart.
 fn summary(cx: &Cx, bundle: &FlightBundle, number: u32, window: &FlightPeriod) -> Markup {
     let note = bundle.lane(number).map(|lane| {
         let periods = lane.running(window, &|status| status.mode != ModeKind::Connected);

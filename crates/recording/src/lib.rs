@@ -88,7 +88,7 @@ pub enum FlightEvent {
     Request(FlightRequest),
 }
 
-/// What a lane knows about its store. Lanes are named by number.
+/// A lane's view of the store's status. Lanes are identified by number.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct FlightStatus {
     pub mode: ModeKind,

@@ -9,7 +9,7 @@ use crate::{FlightBundle, FlightEvent, FlightRecord, FlightRequest, FlightStatus
 /// A range of Unix milliseconds.
 pub type FlightPeriod = std::ops::Range<u64>;
 
-/// What a lane was doing.
+/// A lane's state during a span of time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FlightState<'a> {
     Running(&'a FlightStatus),

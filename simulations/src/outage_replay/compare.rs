@@ -8,7 +8,7 @@ use serde::Serialize;
 
 use super::{OutageReplay, RecordedRun, format_utc};
 
-/// What customers experienced during the period.
+/// The outage's effect on customers during the period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct ReplayedCost {
     pub sales: usize,
