@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use api::{LaneProblem, Mode};
-use model::{Refusal, TenderCommand};
+use model::TenderCommand;
 
 use crate::common::{Lane, Store, path_str, plain_items, runtime, scan};
 
@@ -203,7 +203,13 @@ fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
             *lane = Lane::start(&dir).await;
             // After a crash, the write-ahead log may still have room for a few entries.
             if is_clean {
-                scan_until_stopped(lane, &item).await;
+                let mode = lane.status().await.mode;
+                assert!(mode.to_string().contains("the disk is full"), "{mode}");
+                let refused = lane.try_execute(scan(&item)).await;
+                assert!(
+                    matches!(refused, Err(LaneProblem::Stopped { .. })),
+                    "{refused:?}"
+                );
             }
             space.restore(lane);
             store.wait_connected().await;
@@ -220,28 +226,4 @@ fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
         assert_eq!(store.receipt_count().await, 3);
         store.lanes[1].stop();
     });
-}
-
-/// Checks that a lane that started on a full disk stops selling and says why. That normally happens at once, but
-/// the journal can gain a little room while another file borrows the reserved space.
-async fn scan_until_stopped(lane: &Lane, item: &str) {
-    for _ in 0..COMMANDS_MAX {
-        match lane.try_execute(scan(item)).await {
-            Ok(_) => continue,
-            // The register stays locked if the room runs out just before it is unlocked.
-            Err(
-                LaneProblem::Stopped { .. }
-                | LaneProblem::Refused {
-                    refusal: Refusal::Locked,
-                    ..
-                },
-            ) => {}
-            Err(other) => panic!("{other:?}"),
-        }
-        let mode = lane.status().await.mode;
-        if mode.to_string().contains("the disk is full") {
-            return;
-        }
-    }
-    panic!("the lane never reported the full disk");
 }

@@ -1,6 +1,7 @@
 //! `lanemesh lane`: runs a lane until it is stopped or its window is closed.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::Args;
@@ -99,7 +100,23 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         restart_process(&damage);
     }
     stop_restarting();
+    drop(runtime);
+    wait_for_databases(&args.dir);
     Ok(Report::success("Closed.", json!({ "ok": true })))
+}
+
+/// Gives the databases' threads time to merge and remove their write-ahead logs. If the process exits first,
+/// the next start has to recover those logs, as it does after a crash.
+fn wait_for_databases(dir: &Path) {
+    const TIMEOUT: Duration = Duration::from_secs(5);
+    let started = Instant::now();
+    // Each of these threads holds the directory's lock until it ends.
+    while dir.exists() && storage::FileDisk::new(dir).is_err() {
+        if started.elapsed() > TIMEOUT {
+            return tracing::warn!("exiting before the databases have closed");
+        }
+        std::thread::sleep(Duration::from_millis(10));
+    }
 }
 
 fn announce(running: &RunningLane, json: bool) {
