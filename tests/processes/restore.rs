@@ -110,7 +110,7 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
 /// Sells 4.00 at the last lane, copies it, sells 100.00 twice, stops it, and puts the copy back.
 async fn roll_back(store: &mut Store, is_in_place: bool) -> PathBuf {
     let last = store.lanes.len() - 1;
-    let (dir, old) = (store.lane_dir(last + 1), store.dir.path().join("old"));
+    let (dir, old) = (store.lanes[last].dir.clone(), store.dir.path().join("old"));
     sell(&store.lanes[last], "4.00").await;
     store.lanes[last].stop();
     copy(&dir, &old);
@@ -119,6 +119,8 @@ async fn roll_back(store: &mut Store, is_in_place: bool) -> PathBuf {
     sell(&store.lanes[last], "100.00").await;
     store.wait_uploaded().await;
     store.lanes.remove(last).stop();
+    // A leftover log would bring the newer sales back into the copy.
+    assert!(!dir.join("journal.db-wal").exists(), "an unclean exit");
     if !is_in_place {
         std::fs::rename(&dir, dir.with_extension("gone")).expect("a move");
     }
@@ -148,6 +150,21 @@ fn an_older_copy_catches_up_from_head_office() {
 #[test]
 fn an_older_copy_in_the_same_place_catches_up_from_a_peer() {
     check_catching_up(2, &[]);
+}
+
+#[test]
+fn an_older_copy_catches_up_from_a_peer_that_got_its_sales_only_through_raft() {
+    runtime().block_on(async {
+        let mut store = start_store(3, false).await;
+        store.wait_replicated().await;
+        store.lanes.remove(1).stop();
+        let dir = roll_back(&mut store, false).await;
+        let peer = Lane::start(&store.lane_dir(2)).await;
+        peer.wait_caught_up_with(&store.lanes[0]).await;
+        store.lanes[0].process.kill();
+        let lane = Lane::start_with(&dir, &["--moved"]).await;
+        assert_eq!(sell(&lane, "4.00").await, "3-000004");
+    });
 }
 
 #[test]

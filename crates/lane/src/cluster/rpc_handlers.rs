@@ -25,6 +25,10 @@ use crate::cluster::relay::is_relayable;
 use crate::cluster::rpc_server::RequestHandler;
 use crate::peripherals::print::PrintHandle;
 use crate::register::approvals::Approvals;
+use crate::replication::fork_rescue::read_applied;
+
+/// The size limit for a page of journal entries.
+const PAGE_BYTES_MAX: usize = 256 * 1024;
 
 /// How long to wait for a commit when admitting a lane.
 const ADMIT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -191,7 +195,7 @@ impl RequestHandler for RpcHandlers {
             (_, LaneRequest::Entries { lane, from })
                 if caller.is_none() && self.is_lane_of(&peer, lane) =>
             {
-                self.entries(lane, from)
+                self.held_or_applied_entries(lane, from)
             }
             (class, lane_request) => {
                 let Some(caller) = caller else {
@@ -404,10 +408,20 @@ impl RpcHandlers {
         matches!(self.records.get(lane), Ok(Some(record)) if record.peer == peer.0)
     }
 
+    /// Like [`Self::entries`], but continues in the store's state where this lane's replica ends.
+    fn held_or_applied_entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
+        match self.entries(lane, from) {
+            LaneResponse::Entries(held) if held.is_empty() => {
+                read_applied(&self.core.state, lane, from.max(1), PAGE_BYTES_MAX)
+                    .map_or_else(refused, LaneResponse::Entries)
+            }
+            response => response,
+        }
+    }
+
     fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
         const ENTRIES_MAX: usize = 500;
-        const BYTES_MAX: usize = 256 * 1024;
-        match (self.core).read_signed(lane, from.max(1), ENTRIES_MAX, BYTES_MAX) {
+        match (self.core).read_signed(lane, from.max(1), ENTRIES_MAX, PAGE_BYTES_MAX) {
             Ok(entries) => LaneResponse::Entries(entries),
             Err(error) => refused(error),
         }
