@@ -79,9 +79,14 @@ impl Autopilot {
                 tracker: CatchUpTracker::default(),
             }));
             let view = self.view(&metrics, leader_term, now);
+            let mut nodes = metrics.membership_config.nodes();
+            let rolled_back =
+                nodes.find(|(node, _)| self.liveness.acknowledged.is_rolled_back(**node, term));
             if let Some(successor) = successor(&view) {
                 // This fails only if the node has stopped.
                 drop(self.raft.trigger().transfer_leader(successor).await);
+            } else if let Some((node, member)) = rolled_back {
+                Box::pin(self.readmit(*node, member)).await;
             } else if let Some(next) = decide(&view, self.timing.stable_for, self.timing.dead_after)
             {
                 self.change_voters(next).await;
@@ -128,6 +133,26 @@ impl Autopilot {
             is_committed: metrics.membership_config == metrics.committed_membership_config,
             closed: self.control.closed_lanes(),
             health: nodes.iter().map(|node| (*node, contact(node))).collect(),
+        }
+    }
+
+    /// Takes the vote from a node whose log was rolled back, and restarts its replication. If this fails, the next
+    /// round tries again.
+    async fn readmit(&self, node: NodeId, member: &crate::Member) {
+        tracing::warn!(
+            "{} has lost log entries, and rejoins as a learner",
+            member.name
+        );
+        for change in crate::node::lost_log::readmission(node, member) {
+            if matches!(change, ChangeMembers::AddNodes(_)) {
+                self.liveness.acknowledged.forget(node);
+            }
+            let changed = Box::pin(self.raft.change_membership(change, true));
+            let Some(Ok(_)) =
+                timeout(self.clock.as_ref(), self.timing.propose_timeout, changed).await
+            else {
+                return;
+            };
         }
     }
 

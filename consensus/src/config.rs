@@ -19,6 +19,8 @@ pub struct ConsensusConfig {
     /// If true, the node follows and votes but does not start elections until
     /// [`crate::Consensus::enable_elections`] is called.
     pub defer_elections: bool,
+    /// Also defers elections if the log makes this node the only voter.
+    pub defer_if_only_voter: bool,
 }
 
 /// Limits on how far the log grows before it is compacted into a snapshot.
@@ -52,6 +54,7 @@ impl ConsensusConfig {
             limits: LogLimits::default(),
             newest_epoch: ledger::Epoch::FIRST,
             defer_elections: false,
+            defer_if_only_voter: false,
         }
     }
 

@@ -22,6 +22,7 @@ mod network;
 mod node;
 mod replay;
 mod restore;
+mod rollback;
 mod rpc;
 mod runtime;
 mod snapshots;

@@ -8,6 +8,7 @@ use providers::SharedClock;
 
 use crate::epochs::ElectionGate;
 use crate::failure_detector::FailureDetector;
+use crate::rollback::AcknowledgedLogs;
 
 /// How long a node may trail the leader's reported commit index before it counts as behind. This is longer
 /// than it takes to resend a lost append.
@@ -26,6 +27,7 @@ pub struct Liveness {
     clock: SharedClock,
     pub gate: ElectionGate,
     pub detector: FailureDetector,
+    pub acknowledged: AcknowledgedLogs,
     /// Whether this node is the leader and has recently heard from a quorum.
     leads_quorum: AtomicBool,
     /// When this node last heard from a leader that had a quorum. The stored time is offset by 1 ms so that
@@ -44,6 +46,7 @@ impl Liveness {
             clock,
             gate,
             detector: FailureDetector::default(),
+            acknowledged: AcknowledgedLogs::default(),
             leads_quorum: AtomicBool::new(false),
             leader_heard_ms: AtomicU64::new(0),
             applied: AtomicU64::new(0),

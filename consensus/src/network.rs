@@ -174,7 +174,11 @@ impl Connection {
         let limit = self.shared.timing.snapshot_install_timeout;
         let end = RaftRequest::SnapshotEnd { seal, vote };
         match self.call_snapshot(limit, end).await? {
-            RaftResponse::SnapshotInstalled(response) => Ok(response),
+            RaftResponse::SnapshotInstalled(response) => {
+                let logs = &self.shared.liveness.acknowledged;
+                logs.record(self.target, vote.leader_id.term, Some(seal.applied_index));
+                Ok(response)
+            }
             other => Err(unexpected(&other).into()),
         }
     }
@@ -203,10 +207,33 @@ impl RaftNetworkV2<Types> for Connection {
             StreamClass::Append => timing.append_timeout,
             _ => timing.rpc_timeout,
         };
+        let (logs, term) = (
+            &self.shared.liveness.acknowledged,
+            request.vote.leader_id.term,
+        );
+        let must_match = request
+            .prev_log_id
+            .is_some_and(|id| logs.includes(self.target, term, id.index()));
+        let last = request
+            .entries
+            .last()
+            .map(|entry| entry.log_id)
+            .or(request.prev_log_id);
+        // Only replication counts as progress. A heartbeat can match an entry that is not durable yet.
+        let last = last.filter(|_| self.append_class == StreamClass::Append);
         let body = RaftRequest::Append(request);
         let answer = self.call(self.append_class, RPCTypes::AppendEntries, limit, body);
         match answer.await? {
-            RaftResponse::Append(response) => Ok(response),
+            RaftResponse::Append(AppendEntriesResponse::Conflict) if must_match => {
+                logs.mark_rolled_back(self.target);
+                Err(unreachable("it has lost entries that it acknowledged"))
+            }
+            RaftResponse::Append(response) => {
+                if matches!(response, AppendEntriesResponse::Success) {
+                    logs.record(self.target, term, last.map(|id| id.index()));
+                }
+                Ok(response)
+            }
             other => Err(unexpected(&other)),
         }
     }

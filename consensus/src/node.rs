@@ -26,6 +26,7 @@ use crate::epochs::{ElectionGate, GateState};
 use crate::failure_detector::EarlyElections;
 use crate::liveness::Liveness;
 use crate::network::ConnectionFactory;
+use crate::replay::replay_committed;
 use crate::rpc::{RaftRequest, RaftResponse, Request};
 use crate::snapshots::{SnapshotActor, to_openraft_snapshot};
 use crate::state_machine::StateMachine;
@@ -180,7 +181,7 @@ impl Consensus {
     }
 
     async fn open(
-        config: ConsensusConfig,
+        mut config: ConsensusConfig,
         disk: SharedDisk,
         clock: SharedClock,
         state: StateDb,
@@ -191,7 +192,6 @@ impl Consensus {
         let snapshots = Snapshots::open(disk.clone())?;
         let free_space = WriteRetry::new(clock.clone());
         let (mut log, condition) = lost_log::open_log(&disk, &free_space, &state, &snapshots)?;
-
         let damage_detector = log.damage_detector();
         let StateDb { writer, reader } = state;
         let snapshot_actor =
@@ -204,7 +204,8 @@ impl Consensus {
             snapshot_actor.clone(),
             free_space.clone(),
         )?;
-        crate::replay::replay_committed(config.me, &mut log, &mut machine, &free_space).await;
+        let is_only_voter = replay_committed(config.me, &mut log, &mut machine, &free_space).await;
+        config.defer_elections |= is_only_voter && config.defer_if_only_voter;
         let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()), condition);
         let liveness = Arc::new(Liveness::new(clock.clone(), gate));
         let (group, me, timing) = (config.group, config.me, config.timing);
@@ -281,6 +282,11 @@ impl Consensus {
         let state = metrics.borrow_watched().running_state.clone();
         let fatal = state.err().filter(|fatal| *fatal != Fatal::Stopped);
         fatal.map(|fatal| fatal.to_string())
+    }
+
+    /// Whether this node is waiting for [`Consensus::enable_elections`].
+    pub fn defers_elections(&self) -> bool {
+        !self.inner.liveness.gate.lock().is_allowed
     }
 
     /// Allows a node that was started with `defer_elections` to start elections.

@@ -578,13 +578,10 @@ async fn leadership_is_handed_over_before_a_lane_closes() {
     );
     wait_until(&closing, "it has stopped", |s| s.failed.is_some()).await;
     commit(&nodes, "milk=129").await;
-    let status = leader(&nodes)
-        .await
-        .consensus
-        .watch_status()
-        .borrow()
-        .clone();
-    assert_eq!((status.term, status.voters), (term + 1, set(&[2, 3, 4])));
+    // If the learner was not stable yet when the lane closed, the group passes through a single voter.
+    let next = &leader(&nodes).await.consensus;
+    wait_until(next, "all open lanes vote", |s| s.voters == set(&[2, 3, 4])).await;
+    assert_eq!(next.watch_status().borrow().term, term + 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

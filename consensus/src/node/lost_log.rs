@@ -103,6 +103,15 @@ pub fn distrust_log(disk: &SharedDisk) -> Result<(), providers::DiskError> {
     disk.write(LOST_FILE, OUTDATED)
 }
 
+/// Returns the changes that remove a node and add it again as a learner.
+pub fn readmission(node: NodeId, member: &Member) -> [ChangeMembers<NodeId, Member>; 3] {
+    [
+        ChangeMembers::RemoveVoters(BTreeSet::from([node])),
+        ChangeMembers::RemoveNodes(BTreeSet::from([node])),
+        ChangeMembers::AddNodes(BTreeMap::from([(node, member.clone())])),
+    ]
+}
+
 impl Inner {
     pub(super) fn log_condition(&self) -> LogCondition {
         self.liveness.gate.lock().log
@@ -127,6 +136,12 @@ impl Consensus {
     /// [`Consensus::begin_epoch`] and [`Consensus::create_group`] end that.
     pub fn has_lost_log(&self) -> bool {
         self.inner.log_condition() != LogCondition::Intact
+    }
+
+    /// Like [`distrust_log`], but for a running node. It stays out of the group even if the write fails.
+    pub fn distrust_log(&self) -> Result<(), providers::DiskError> {
+        self.inner.update_gate(|gate| gate.log = LogCondition::Lost);
+        distrust_log(&self.inner.disk)
     }
 
     pub fn snapshots(&self) -> Snapshots {
@@ -189,14 +204,10 @@ impl Consensus {
         let Some(member) = status.members.get(&node).filter(|_| can_commit) else {
             return refused("this node cannot readmit the sender");
         };
-        let changes = [
-            ChangeMembers::RemoveVoters(BTreeSet::from([node])),
-            ChangeMembers::RemoveNodes(BTreeSet::from([node])),
-            ChangeMembers::AddNodes(BTreeMap::from([(node, member.clone())])),
-        ];
-        if let Err(error) = self.change_membership(changes).await {
+        if let Err(error) = self.change_membership(readmission(node, member)).await {
             return refused(error);
         }
+        self.inner.liveness.acknowledged.forget(node);
         let metrics = self.inner.raft.metrics().borrow_watched().clone();
         RaftResponse::Readmitted {
             term: metrics.current_term,

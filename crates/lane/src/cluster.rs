@@ -79,8 +79,8 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let router = Router::new(rpc.clone(), clock.clone(), me);
     let custody = Custody::open(disk.clone(), state.applied_index()?)?;
     let config = consensus_config(&identity, &db, &address_book, &custody)?;
-    let defer_elections = config.defer_elections;
     let consensus = start_consensus(parts, config, db, &router, &hybrid_clock).await?;
+    let defer_elections = consensus.defers_elections();
     let proposer = Proposer::new(consensus.clone(), router.clone(), parts, &identity);
     found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
     finish_setup(&mut identity, parts, &consensus, &proposer).await?;
@@ -206,6 +206,7 @@ fn consensus_config(
     let is_only_voter = voters.len() == 1 && voters.contains(&identity.node);
     let has_peers = !address_book.members().is_empty();
     config.defer_elections = (is_only_voter && has_peers) || promises.deposited.is_some();
+    config.defer_if_only_voter = has_peers;
     Ok(config)
 }
 

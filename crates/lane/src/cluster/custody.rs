@@ -143,6 +143,13 @@ impl Custody {
         lock(&self.peers).contains_key(peer)
     }
 
+    /// Whether a peer has applied an entry beyond `index`, in the same epoch.
+    pub fn is_peer_ahead_of(&self, index: u64) -> bool {
+        lock(&self.peers)
+            .values()
+            .any(|(applied, _)| *applied > index && Epoch::of(*applied) == Epoch::of(index))
+    }
+
     pub fn peers_with_quorum(&self) -> Vec<PeerId> {
         let peers = lock(&self.peers);
         let working = peers

@@ -46,8 +46,8 @@ const VOTER_POLL_INTERVAL: Duration = Duration::from_millis(50);
 /// have been retired in a newer epoch that they belong to.
 const FORMER_MEMBER_ROUNDS: u64 = 10;
 /// How long a store's only voter waits for any peer to respond before assuming that it is alone. The timer
-/// restarts when peers stop responding.
-const PEER_SEARCH_TIMEOUT: Duration = Duration::from_secs(2);
+/// restarts when peers stop responding. It allows for two refused dials.
+const PEER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 
 /// A membership problem that prevents this lane from operating normally.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -151,11 +151,15 @@ impl Heartbeat {
                 return;
             }
             let (answered, accepted) = received;
-            self.acceptance.send_replace(match (answered, accepted) {
+            let acceptance = match (answered, accepted) {
                 (0, _) => PeerAcceptance::NoResponse,
                 (_, 0) => PeerAcceptance::Pending,
                 _ => PeerAcceptance::Accepted,
-            });
+            };
+            // Each report restarts the only voter's search for its peers, so do not repeat one.
+            if acceptance != *self.acceptance.borrow() {
+                self.acceptance.send_replace(acceptance);
+            }
             let pause = if accepted < answered {
                 HELLO_RETRY_INTERVAL
             } else {
@@ -338,7 +342,21 @@ pub async fn enable_elections_when_accepted(
         }
     }
     core.custody.wait_until_vote_is_held().await;
+    // Nothing is committed without the only voter, so a peer can be ahead only if this disk was rolled back.
+    let raft = core.raft_status();
+    let is_rolled_back = raft.voters.iter().eq([&raft.me])
+        && !core.consensus.has_lost_log()
+        && core
+            .custody
+            .is_peer_ahead_of(raft.last_log.max(raft.applied));
+    if is_rolled_back && let Err(error) = core.consensus.distrust_log() {
+        tracing::warn!(%error, "failed to record that the Raft log is out of date");
+    }
     core.consensus.enable_elections();
+    if is_rolled_back {
+        tracing::warn!("this lane's Raft log is an older copy, and will be replaced");
+        Box::pin(crate::repair::raft_log::recover(core)).await;
+    }
 }
 
 /// Shuts down the Raft node and all other communication if this lane is a clone, so that it cannot affect

@@ -92,6 +92,7 @@ pub async fn open_directory(
         {
             // Nothing records the numbers that other copies of this directory took, so pick one at random.
             let offset = u32::from(providers.random.next_id()[0]) % 81;
+            recreate_unsynced_store(parts, &mut dir)?;
             appoint_successor(parts, &mut dir, offset / 9 * 10 + offset % 9 + 1)?;
         }
     }
@@ -164,6 +165,27 @@ fn sources(parts: &LaneDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
         .map(Source::Peer)
         .chain(link.map(Source::HeadOffice))
         .collect())
+}
+
+/// Gives the image of a new store a state to continue from, if its own had never reached the disk. The next
+/// epoch replays the journal into it.
+fn recreate_unsynced_store(parts: &LaneDeps, dir: &mut DataDir) -> Result<(), LaneError> {
+    let me = &dir.identity;
+    let is_only_lane = me.number == 1 && dir.journal.heads().keys().eq([&me.lane]);
+    if !is_only_lane || dir.state.writer.applied_index()? > 0 {
+        return Ok(());
+    }
+    let creation = ledger::Proposal::CreateStore {
+        store: me.store,
+        name: me.store_name.clone(),
+        lane: me.lane,
+        lane_name: me.lane_name.clone(),
+        peer: parts.providers.network.local_peer().0,
+        supports: parts.supports,
+    };
+    dir.state
+        .writer
+        .transaction(|tables| Ok(ledger::apply(tables, 0, &creation).map(drop)?))
 }
 
 /// Replaces the store's only lane with a new one that has the same key, which head office therefore accepts.
@@ -377,6 +399,10 @@ impl JournalCheck<'_> {
 
 /// Journals a recovery that has not been reported yet, so that the store raises an exception.
 pub async fn report(core: &Core, register: &RegisterHandle) {
+    // A register that is fenced or cannot write would not answer, so leave this to the next start.
+    if register.state.borrow().stopped.is_some() {
+        return;
+    }
     let reported = async {
         let marker = read_checked(core.disk.as_ref(), BEHIND_FILE)?;
         let Some(mut from) = marker
