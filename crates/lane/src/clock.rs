@@ -86,6 +86,8 @@ struct State {
     votes: BTreeMap<Witness, Vote>,
     /// An upper bound on the time that the monotonic clock is known to have missed.
     paused_ms: i64,
+    /// Whether the machine's clock has jumped since the last time report.
+    has_jumped: bool,
 }
 
 impl State {
@@ -138,6 +140,7 @@ impl State {
             // Discard the stored time reports. They are relative to the monotonic clock, which may have been
             // paused when the machine's clock jumped.
             self.votes.clear();
+            self.has_jumped = true;
             let ahead_ms_max = if self.source == Source::Guess {
                 OFF_MS_MAX
             } else {
@@ -215,6 +218,7 @@ impl LaneClock {
             floor_ms,
             votes: BTreeMap::new(),
             paused_ms: 0,
+            has_jumped: false,
         };
         let matches_journal =
             last_ms.is_some() && (state.machine_ms - floor_ms).abs() <= TOLERANCE_MS;
@@ -285,6 +289,7 @@ impl LaneClock {
             };
             state.record_gain(before.map_or(0, |before| vote.base_ms - before.base_ms));
             state.votes.insert(witness, vote);
+            state.has_jumped = false;
         }
     }
 
@@ -323,6 +328,18 @@ impl LaneClock {
             false => return None,
         };
         Some(phrase.localize(language).to_owned())
+    }
+}
+
+impl crate::Core {
+    /// Whether this lane's time may differ from its peers' without being corrected, because the vote is tied or
+    /// nobody has witnessed a jump. That stops no sale, but a count cannot be ordered by such a time.
+    pub(crate) fn is_time_unconfirmed(&self) -> bool {
+        let me = self.network.local_peer();
+        let has_peers = self.address_book.members().iter().any(|peer| *peer != me);
+        let state = self.time.state();
+        let differs = |ms: &i64| (ms - state.now_ms()).abs() > TOLERANCE_MS;
+        has_peers && (state.has_jumped || state.majority_times().iter().any(differs))
     }
 }
 

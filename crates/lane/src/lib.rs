@@ -468,6 +468,14 @@ impl Lane {
         })
     }
 
+    /// Journals facts without validating them, as a lane with a bug would. Only the simulator calls this.
+    #[doc(hidden)]
+    pub async fn append_unchecked(&self, facts: Vec<ledger::Fact>) -> Result<Seq, String> {
+        let seq = self.shared.register.append_facts(facts).await?;
+        self.shared.register.flush_signal.flush(seq);
+        Ok(seq)
+    }
+
     /// Commits a command through Raft.
     pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
         self.shared

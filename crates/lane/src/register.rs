@@ -138,6 +138,10 @@ pub async fn start(
     if failpoints::is("start-stalls") {
         task.parts.core.clock.sleep(Duration::from_secs(6)).await;
     }
+    if let jitter_ms @ 1.. = failpoints::noise("jitter-not-seeded") {
+        let jitter = Duration::from_millis(jitter_ms);
+        task.parts.core.clock.sleep(jitter).await;
+    }
     let started = Fact::LaneStarted {
         name: task.parts.core.identity.lane_name.clone(),
         release: release.to_owned(),
@@ -636,7 +640,7 @@ impl RegisterTask {
             },
             lane: self.parts.core.identity.lane,
             seq: now.head.next_seq,
-            prev: now.head.hash,
+            prev: failpoints::instead("entries-not-linked", Head::default().hash, now.head.hash),
             hlc,
             fact,
         });

@@ -35,6 +35,10 @@ pub(crate) struct CustomerMetadata {
     merged_into: Option<CustomerId>,
     #[serde(skip_serializing_if = "Option::is_none")]
     erased: Option<Hlc>,
+    /// The lane that erased the customer, unless their creation has been applied. It may still arrive from another
+    /// lane, with any timestamp, because the directory spreads independently of the journals.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    erased_early_by: Option<LaneId>,
 }
 
 /// Follows merges and returns the current id of `customer`.
@@ -89,7 +93,7 @@ impl Customers<'_> {
             } => self.save(customer, *created, base, (lane, at)),
             CustomerEvent::CustomersMerged { from, into, .. } => self.merge(from, into, at),
             CustomerEvent::CustomerErased { customer, .. } => {
-                self.erase(customer, at).map(|()| None)
+                self.erase(customer, at, Some(lane)).map(|()| None)
             }
             CustomerEvent::CustomerFlagged { customer, concern } => self.flag(customer, concern),
         }
@@ -105,6 +109,10 @@ impl Customers<'_> {
         let id = resolve_merged(self.0, customer)?;
         let mut notes = notes(self.0, &id)?;
         if let Some(erased) = notes.erased {
+            if created && notes.erased_early_by.take().is_some_and(|by| by != lane) {
+                self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
+                return Ok(None);
+            }
             return Ok((at > erased).then(|| exception::CustomerErased { customer: id }.note()));
         }
         let twice = || exception::CustomerTwice { customer: &id }.note();
@@ -145,8 +153,8 @@ impl Customers<'_> {
         }
         if notes(self.0, &into)?.erased.is_some() || notes(self.0, &from)?.erased.is_some() {
             // Both numbers belong to the person who asked to be erased.
-            self.erase(&from, at)?;
-            self.erase(&into, at)?;
+            self.erase(&from, at, None)?;
+            self.erase(&into, at, None)?;
             return Ok(Some(exception::MergedErased { from, into }.note()));
         }
         let alias = CustomerMetadata {
@@ -160,10 +168,18 @@ impl Customers<'_> {
         Ok(None)
     }
 
-    fn erase(&mut self, customer: &CustomerId, at: Hlc) -> Result<(), TableError> {
+    fn erase(
+        &mut self,
+        customer: &CustomerId,
+        at: Hlc,
+        by: Option<LaneId>,
+    ) -> Result<(), TableError> {
         let id = resolve_merged(self.0, customer)?;
+        let before = notes(self.0, &id)?;
+        let by = by.filter(|_| !before.is_created && before.erased.is_none());
         let erased = CustomerMetadata {
-            erased: notes(self.0, &id)?.erased.or(Some(at)),
+            erased: before.erased.or(Some(at)),
+            erased_early_by: before.erased_early_by.or(by),
             ..CustomerMetadata::default()
         };
         self.put(Table::CustomerMetadata, id.0.as_bytes(), &erased)?;

@@ -279,7 +279,7 @@ impl Entry {
         if self.seq != before.next_seq {
             return Err(broken(format!("expected entry {}", before.next_seq)));
         }
-        if link.prev != before.hash {
+        if link.prev != before.hash && !failpoints::is("entries-not-linked") {
             return Err(broken("its previous hash does not match".to_owned()));
         }
         Ok(Head {

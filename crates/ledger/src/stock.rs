@@ -305,7 +305,12 @@ impl Rules<'_, '_> {
             }
             let key = last_unit_key(moved.item);
             if after == 0 {
-                self.put_row(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
+                // An item that was never received or counted has no last unit. Its stock can still be
+                // positive for a while, for example if a return is applied before its sale.
+                let level = StoreView::new(self.tables).stock_level(moved.item)?;
+                if level.is_some_and(|level| level.is_stocked) {
+                    self.put_row(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
+                }
             } else if let Some((first, day)) =
                 row::<(ReceiptId, BusinessDay)>(self.tables, Table::Meta, &key)?
                 && first != receipt.id

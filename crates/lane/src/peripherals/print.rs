@@ -227,8 +227,8 @@ pub struct PrintSpooler {
     drawer_fault: Option<String>,
     /// A warning that is set if any characters have failed to print since the lane started.
     character_warning: Option<String>,
-    /// Set while a receipt waits for its signature. Events that arrive in the meantime are read from the
-    /// journal afterwards.
+    /// Set while a receipt waits for its signature, or a failed read for its retry. Events that arrive in the
+    /// meantime are read from the journal afterwards.
     signature_wait: Option<SignatureWait>,
     /// The sequence number of the last receipt that waited for a signature.
     last_waited_seq: Seq,
@@ -386,6 +386,12 @@ impl PrintSpooler {
             let page = match page {
                 Ok(page) if page.is_empty() => return,
                 Ok(page) => page,
+                Err(error @ storage::StorageError::Io { .. }) => {
+                    tracing::warn!(%error, "failed to read the journal; printing is delayed");
+                    // Processing a later event now would skip the unread ones for good.
+                    self.signature_wait = Some(self.clock.sleep(RETRY_DELAY));
+                    return;
+                }
                 Err(error) => {
                     tracing::warn!(%error, "failed to read the journal; some documents will not be printed");
                     return;
@@ -420,7 +426,7 @@ impl PrintSpooler {
             return;
         }
         self.queue.mark_processed(seq);
-        let mut documents = self.layout.documents_for(event);
+        let mut documents = self.layout.documents_for(seq, event);
         if let (Event::Drawer(model::DrawerEvent::ReportedZ { .. }), [(_, report)]) =
             (event, documents.as_mut_slice())
         {

@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use ledger::{Entry, Fact, Seq, StoreView, text_to_sign};
+use ledger::{Entry, Fact, Seq, text_to_sign};
 use model::{Event, FiscalEvent, Receipt, Signature, SignatureLink, SigningEvent};
 use providers::timeout;
 use storage::StorageError;
@@ -85,20 +85,34 @@ impl Signatures {
         timeout(self.core.clock.as_ref(), PRINT_WAIT_TIMEOUT, either).await;
     }
 
-    /// Returns the latest version of one of this lane's receipts, including its signature if it has one by
-    /// now.
-    pub fn latest_receipt(&self, receipt: &Receipt) -> Receipt {
-        let last = {
-            let state = self.register.borrow();
-            let last = state.register.active_register().last_receipt.as_deref();
-            last.filter(|last| last.id == receipt.id).cloned()
-        };
-        let known = last.or_else(|| {
-            let store = &self.core.tentative;
-            let read = store.read(|tables| StoreView::new(tables).sold_receipt(&receipt.id, None));
-            Some(read.ok()?.ok()??.receipt)
-        });
-        known.unwrap_or_else(|| receipt.clone())
+    /// Returns the receipt of the journal entry `seq` with its signature, or `None` if it has none yet. Only the
+    /// journal has every signature, because the register forgets training receipts and reuses their numbers.
+    pub fn signed_receipt(&self, seq: Seq, receipt: &Receipt) -> Option<Receipt> {
+        if self.register.borrow().register.signatures.signed_through < seq {
+            return None;
+        }
+        let (lane, mut from) = (self.core.identity.lane, seq + 1);
+        loop {
+            let page = self
+                .core
+                .journal
+                .read(lane, from, PAGE_ENTRIES, PAGE_BYTES)
+                .ok()?;
+            from = page.last()?.seq + 1;
+            for body in page.iter().flat_map(Entry::body) {
+                if let Fact::Register { event, .. } = body.fact
+                    && let Event::Fiscal(FiscalEvent::Signing { event, .. }) = event
+                    && let SigningEvent::Signed { link } = event
+                    && link.entry >= seq
+                {
+                    return (link.entry == seq).then(|| {
+                        let mut signed = receipt.clone();
+                        signed.detail.signature = Some(Signature::Signed(link));
+                        signed
+                    });
+                }
+            }
+        }
     }
 }
 

@@ -29,6 +29,15 @@ pub fn unreadable_problem(error: &dyn std::fmt::Display) -> LaneProblem {
     }
 }
 
+/// Marks the counts that need a recount because this lane's time may be wrong.
+fn doubt_counts(events: &mut [Event], core: &crate::Core) {
+    for event in events {
+        if let Event::Stock(model::StockEvent::StockCounted { count, .. }) = event {
+            count.is_clock_in_doubt |= core.is_time_unconfirmed();
+        }
+    }
+}
+
 /// The result of deciding a command.
 pub enum DecideOutcome {
     /// The command's events, and the problem if it was refused.
@@ -118,10 +127,8 @@ impl RegisterTask {
             now,
         } = snapshot;
         let store = &queries.store;
-        let pinned = match &register.active_register().cart {
-            Some(cart) => cart.book,
-            None => store.version(),
-        };
+        let cart = register.active_register().cart.as_ref();
+        let pinned = cart.map_or_else(|| store.version(), |cart| cart.book);
         let mut book_at = |version| books.get_or_compile(version, store);
         let book = book_at(pinned).map_err(|e| unreadable_problem(&e))?;
         let newest = book_at(store.version()).map_err(|e| unreadable_problem(&e))?;
@@ -153,6 +160,7 @@ impl RegisterTask {
         Ok(match decision {
             Ok(mut events) => {
                 record_customers(&parts.core, store, &mut events)?;
+                doubt_counts(&mut events, &parts.core);
                 set_signing_start(&mut events, self.current.head);
                 set_terminal_route(&mut events, terminal.as_deref());
                 parts.sources.reservations.spend_shares(&events);

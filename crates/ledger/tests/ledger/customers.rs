@@ -274,6 +274,11 @@ fn merging_moves_the_purchase_history() {
 }
 
 #[test]
+fn a_sign_up_that_is_applied_after_its_erasure_is_no_conflict() {
+    check(&["b 20: new 800 name=G", "a 10: forget 800"], &[], 0);
+}
+
+#[test]
 fn an_erased_customer_stays_erased() {
     check(&["a 10: forget 700"], &[("700", "nobody")], 0);
     // An edit from before the erasure.

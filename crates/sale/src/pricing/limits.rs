@@ -106,7 +106,10 @@ pub(crate) fn limits_update(
     }
     let ids: Vec<&str> = limited.iter().map(|(id, _)| id.0.as_str()).collect();
     let customer = cart.customer.as_ref().map(|(id, _)| id);
-    let found = ctx.queries.promotion_uses(&ids, &cart.day, customer);
+    let mut found = ctx.queries.promotion_uses(&ids, &cart.day, customer);
+    if failpoints::is("redemptions-forgotten") {
+        found.fill_with(Default::default);
+    }
     let mut remaining_uses = cart.terms.remaining_uses.clone();
     let mut redemptions = BTreeMap::new();
     for ((id, limits), found) in limited.iter().zip(found) {
@@ -170,7 +173,8 @@ fn fit_to_reservations(
     limited: &[(&PromotionId, &PromotionLimits)],
     ctx: &Context<'_>,
 ) -> Vec<Demand> {
-    if ctx.reservations.is_uncontended() || limited.is_empty() || failpoints::is("limit-ignored") {
+    let is_skipped = failpoints::is("limit-ignored") || failpoints::is("redemptions-forgotten");
+    if ctx.reservations.is_uncontended() || limited.is_empty() || is_skipped {
         return Vec::new();
     }
     let limited = Vec::from_iter(limited.iter().map(|(id, limits)| {

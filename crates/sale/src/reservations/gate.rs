@@ -70,7 +70,7 @@ impl<'a> Reservations<'a> {
             .shares
             .unwrap_or_default()
             .iter()
-            .filter(|share| share.reservation.resource == reservation.resource)
+            .filter(|share| covers(&share.reservation.resource, &reservation.resource))
         {
             let units = share.reservation.units.min(missing);
             if units > 0 {
@@ -85,6 +85,28 @@ impl<'a> Reservations<'a> {
             }
         }
         (drawn, missing)
+    }
+}
+
+/// Returns whether a share of `granted` can be spent on `needed`.
+///
+/// The right to take over a sale stays valid when this lane learns of more of its steps. The store would refuse
+/// a second request, because this lane holds the only share.
+fn covers(granted: &LimitedResource, needed: &LimitedResource) -> bool {
+    match (granted, needed) {
+        (
+            LimitedResource::OpenSale {
+                lane,
+                takeover_id,
+                steps,
+            },
+            LimitedResource::OpenSale {
+                lane: at,
+                takeover_id: id,
+                steps: known,
+            },
+        ) => (lane, takeover_id) == (at, id) && steps <= known,
+        _ => granted == needed,
     }
 }
 

@@ -101,7 +101,8 @@ impl StockDesk<'_> {
                     .into_iter()
                     .take(COUNT_LANES_MAX),
             ),
-            is_clock_in_doubt: context.queries.is_date_uncertain(),
+            is_clock_in_doubt: context.queries.is_date_uncertain()
+                || self.lane.shared.core.is_time_unconfirmed(),
             taken: Some((context.lane, self.now.unix_ms)),
             ..ShelfCount::default()
         })?;
@@ -140,6 +141,7 @@ impl StockDesk<'_> {
         if let Some(Event::Stock(StockEvent::StockCounted { lot, count, .. })) = events.pop() {
             let taken = Some((self.lane.identity().lane, self.now.unix_ms));
             (new.lot, new.count) = (lot, ShelfCount { taken, ..count });
+            new.count.is_clock_in_doubt |= self.lane.shared.core.is_time_unconfirmed();
         }
         let mut facts = Vec::new();
         if replaces {

@@ -27,13 +27,14 @@ pub struct Layout {
 }
 
 impl Layout {
-    /// Returns the documents to print for an event, with their titles.
-    pub fn documents_for(&self, event: &Event) -> Vec<(String, Document)> {
+    /// Returns the documents to print for the event of the journal entry `seq`, with their titles.
+    pub fn documents_for(&self, seq: ledger::Seq, event: &Event) -> Vec<(String, Document)> {
         match event {
-            Event::Training(TrainingEvent::Training { event }) => self.documents_for(event),
+            Event::Training(TrainingEvent::Training { event }) => self.documents_for(seq, event),
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 let signed = Signatures::is_pending(receipt)
-                    .then(|| self.signatures.latest_receipt(receipt));
+                    .then(|| self.signatures.signed_receipt(seq, receipt))
+                    .flatten();
                 let receipt = signed.as_ref().unwrap_or(receipt);
                 let settings = self.settings();
                 // A void receipt is always printed, because it must be signed.
