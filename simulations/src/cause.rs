@@ -5,15 +5,21 @@
 //! then settles and is checked as usual. If it fails even so, the failure was already inevitable. Bisection
 //! finds two consecutive polls of the monitor such that halting passes at the first and fails at the second.
 //!
+//! That moment is early if the halted store runs into the bug later by itself, and late if a fault only reveals
+//! older damage. So a second search stops the run and inspects what the lanes and head office have stored. If it
+//! finds damage that explains the failure, the mark moves to the poll at which that damage first appears.
+//!
 //! The search knows nothing about injected bugs, so [`measure`] can use them to test it.
 
+use std::collections::BTreeSet;
 use std::fmt;
 use std::ops::ControlFlow;
+use std::sync::mpsc;
 
 use anyhow::{Context as _, ensure};
 use serde::Serialize;
 
-use crate::checks::Check;
+use crate::checks::{Check, InspectedDamage, inspect};
 use crate::mutants::Mutant;
 use crate::scenario::Scenario;
 use crate::simulation::{Options, POLL_INTERVAL, RunReport, simulate, simulate_observed};
@@ -27,7 +33,12 @@ const CONTEXT_MS: u64 = 1_000;
 /// The moment at which a failure became inevitable. Times are virtual milliseconds since the run began.
 #[derive(Clone, Debug, Serialize)]
 pub struct FailureCause {
+    /// The marked moment: when the damage was done, or else `inevitable_ms`.
     pub at_ms: u64,
+    /// The moment from which halting the store no longer saves the run.
+    pub inevitable_ms: u64,
+    /// The first damage that an inspection found, if any.
+    pub damage: Option<String>,
     /// When a check first noticed the failure.
     pub noticed_ms: u64,
     /// The moment at which each rerun was halted, and whether it still failed.
@@ -38,10 +49,14 @@ pub struct FailureCause {
 
 impl fmt::Display for FailureCause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let [at, noticed] = [self.at_ms, self.noticed_ms].map(|ms| ms as f64 / 1000.0);
+        let [at, inevitable, noticed] =
+            [self.at_ms, self.inevitable_ms, self.noticed_ms].map(|ms| ms as f64 / 1000.0);
+        if let Some(damage) = &self.damage {
+            writeln!(f, "the damage was done by {at:.2} s ({damage})")?;
+        }
         write!(
             f,
-            "the failure was inevitable by {at:.2} s, and a check noticed it at {noticed:.2} s"
+            "the failure was inevitable by {inevitable:.2} s, and a check noticed it at {noticed:.2} s"
         )?;
         (self.context.iter()).try_for_each(|event| write!(f, "\n{event}"))
     }
@@ -52,7 +67,7 @@ impl fmt::Display for FailureCause {
 pub fn find(
     scenario: &Scenario,
     report: &RunReport,
-    progress: &mut dyn FnMut(u64, bool) -> anyhow::Result<()>,
+    progress: &mut dyn FnMut(&str) -> anyhow::Result<()>,
 ) -> anyhow::Result<FailureCause> {
     ensure!(
         !scenario.second_store && !scenario.shoppers,
@@ -61,17 +76,111 @@ pub fn find(
     let first = report.violations.iter().find(|it| !is_omission(it));
     let first = first.context("nothing went wrong at any particular moment of this run")?;
     let mut reruns = Vec::new();
-    let at_ms = bisect(first.at_ms, |at_ms| {
+    let mut progress = |action: &str, at_ms: u64, outcome: &str| {
+        progress(&format!(
+            "{action} at {:.2} s: {outcome}",
+            at_ms as f64 / 1000.0
+        ))
+    };
+    let inevitable_ms = bisect(first.at_ms, |at_ms| {
         let fails = fails_after(scenario, report, at_ms, |store| store.steering.halt())?;
         reruns.push((at_ms, fails));
-        progress(at_ms, fails).map(|()| fails)
+        let outcome = if fails { "still fails" } else { "passes" };
+        progress("halted", at_ms, outcome).map(|()| fails)
     })?;
+    let found = date_damage(report, inevitable_ms, first, |at_ms| {
+        let mut found = inspect_at(scenario, report.seed, at_ms)?;
+        let has_failed = |check| report.violations.iter().any(|it| it.check == check);
+        found.retain(|it| it.explains.is_none_or(has_failed));
+        let outcome = found.first().map_or("no damage".to_owned(), describe);
+        progress("inspected", at_ms, &outcome).map(|()| found)
+    })?;
+    let (at_ms, damage) = found.map_or((inevitable_ms, None), |(at_ms, it)| {
+        (at_ms, Some(describe(&it)))
+    });
+    let mark = damage.as_deref().unwrap_or("the failure is now inevitable");
     Ok(FailureCause {
         at_ms,
+        inevitable_ms,
         noticed_ms: first.at_ms,
         reruns,
-        context: events_around(report, at_ms),
+        context: events_around(report, at_ms, mark),
+        damage,
     })
+}
+
+fn describe(damage: &InspectedDamage) -> String {
+    format!("{}: {}", damage.source, damage.message)
+}
+
+/// Finds damage just before the failure became inevitable, or else when it was noticed, and returns the moment at
+/// which that same damage appeared. Older damage that has healed since then is not to blame.
+fn date_damage(
+    report: &RunReport,
+    inevitable_ms: u64,
+    violation: &Violation,
+    mut inspect: impl FnMut(u64) -> anyhow::Result<BTreeSet<InspectedDamage>>,
+) -> anyhow::Result<Option<(u64, InspectedDamage)>> {
+    // If the lane was down when it failed, look at it while it was last running.
+    let down_ms = down_since(report, &violation.source, violation.at_ms + 1);
+    let last_ms = down_ms.map_or(violation.at_ms, |ms| ms.saturating_sub(1));
+    let mut seen = None;
+    for at_ms in [inevitable_ms.saturating_sub(1), last_ms].map(|ms| ms - ms % POLL_MS) {
+        if seen.is_none() {
+            seen = Some((at_ms, inspect(at_ms)?)).filter(|(_, found)| !found.is_empty());
+        }
+    }
+    let Some((mut seen_ms, mut suspects)) = seen else {
+        return Ok(None);
+    };
+    // A damaged replica is normally repaired from a peer, so prefer any other suspect.
+    let is_likely = |it: &InspectedDamage| !it.is_replica() || it.source == violation.source;
+    if suspects.iter().any(is_likely) {
+        suspects.retain(is_likely);
+    }
+    let mut oldest = suspects.first().cloned().context("no damage was seen")?;
+    let mut is_damaged = |at_ms, oldest: &mut InspectedDamage| {
+        let found = inspect(at_ms)?.intersection(&suspects).next().cloned();
+        anyhow::Ok(found.map(|found| *oldest = found).is_some())
+    };
+    loop {
+        let first_ms = bisect(seen_ms, |at_ms| is_damaged(at_ms, &mut oldest))?;
+        // A lane that is down cannot be inspected, so damage that it starts with may be older.
+        let Some(down_ms) = down_since(report, &oldest.source, first_ms) else {
+            return Ok(Some((first_ms, oldest)));
+        };
+        seen_ms = down_ms.saturating_sub(POLL_MS);
+        if !is_damaged(seen_ms, &mut oldest)? {
+            return Ok(Some((inevitable_ms.clamp(down_ms, first_ms), oldest)));
+        }
+    }
+}
+
+/// Returns when a lane that had been running went down, if it was still down at the last poll before `at_ms`.
+fn down_since(report: &RunReport, lane: &str, at_ms: u64) -> Option<u64> {
+    let samples = report.marks.samples.get(lane)?;
+    match &samples[..samples.partition_point(|(ms, _)| *ms < at_ms)] {
+        [_, .., (since_ms, last)] if last.mode == "down" => Some(*since_ms),
+        _ => None,
+    }
+}
+
+/// Replays a run up to `at_ms`, and returns the damage that exists at that moment.
+fn inspect_at(
+    scenario: &Scenario,
+    seed: u64,
+    at_ms: u64,
+) -> anyhow::Result<BTreeSet<InspectedDamage>> {
+    let (sender, found) = mpsc::channel();
+    let observer = Box::new(move |store: &Store| {
+        if store.timeline.elapsed_ms() < at_ms {
+            return ControlFlow::Continue(());
+        }
+        drop(sender.send(inspect(store)));
+        ControlFlow::Break(())
+    });
+    simulate_observed(scenario, seed, Options::default(), observer)?;
+    Ok(found.try_recv().unwrap_or_default())
 }
 
 /// Returns whether a violation says that too little happened, as it would in any run that is halted.
@@ -120,7 +229,7 @@ fn fails_after(
     Ok(report.is_none_or(|report| report.violations.iter().any(is_same)))
 }
 
-fn events_around(report: &RunReport, at_ms: u64) -> Vec<TimelineEvent> {
+fn events_around(report: &RunReport, at_ms: u64, mark: &str) -> Vec<TimelineEvent> {
     let sales = report.marks.sales.iter().map(|sale| sale.to_event());
     let all = report.timeline.iter().cloned().chain(sales);
     let mut events = Vec::from_iter(all.filter(|it| it.at_ms.abs_diff(at_ms) <= CONTEXT_MS));
@@ -136,7 +245,7 @@ fn events_around(report: &RunReport, at_ms: u64) -> Vec<TimelineEvent> {
     events.push(TimelineEvent {
         at_ms,
         source: "=======>".to_owned(),
-        message: "the failure is now inevitable".to_owned(),
+        message: mark.to_owned(),
     });
     events.sort_by_key(|event| event.at_ms);
     events
@@ -150,6 +259,8 @@ pub struct CauseMeasurement {
     /// The moment from which removing the bug no longer saves the run.
     pub cause_ms: u64,
     pub marked_ms: u64,
+    /// The moment that halting alone would have marked.
+    pub inevitable_ms: u64,
     pub noticed_ms: u64,
 }
 
@@ -170,7 +281,7 @@ pub fn measure(mutant: &Mutant, first_seed: u64) -> anyhow::Result<CauseMeasurem
         if report.ok {
             continue;
         }
-        let found = find(&scenario, &report, &mut |_, _| Ok(()))?;
+        let found = find(&scenario, &report, &mut |_| Ok(()))?;
         let cause_ms = bisect(found.noticed_ms, |at_ms| {
             fails_after(&scenario, &report, at_ms, |_| {
                 failpoints::inject("");
@@ -181,6 +292,7 @@ pub fn measure(mutant: &Mutant, first_seed: u64) -> anyhow::Result<CauseMeasurem
             seed,
             cause_ms,
             marked_ms: found.at_ms,
+            inevitable_ms: found.inevitable_ms,
             noticed_ms: found.noticed_ms,
         });
     }

@@ -196,9 +196,8 @@ fn explain(
         "{name} does not fail with seed {seed}, so there is nothing to explain"
     );
     eprintln!("VIOLATION  {}", report.violations[0]);
-    let found = cause::find(scenario, &report, &mut |at_ms, fails| {
-        let outcome = if fails { "still fails" } else { "passes" };
-        eprintln!("  halted at {}: {outcome}", seconds(at_ms));
+    let found = cause::find(scenario, &report, &mut |line| {
+        eprintln!("  {line}");
         Ok(())
     })?;
     report.cause = Some(found.clone());
@@ -223,8 +222,9 @@ fn measure_causes(only: &[String], seed: u64, json: bool) -> anyhow::Result<bool
         !mutants.is_empty(),
         "only `histories` exposes this bug, and a history has no clock"
     );
-    let print = |name: &str, [cause, marked, noticed]: [String; 3], verdict: &str| {
-        let line = format!("{name:<36} {cause:>10} {marked:>10} {noticed:>10}{verdict}");
+    let print = |name: &str, [cause, marked, inevitable, noticed]: [String; 4], verdict: &str| {
+        let line =
+            format!("{name:<36} {cause:>10} {marked:>10} {inevitable:>10} {noticed:>10}{verdict}");
         if json {
             eprintln!("{line}")
         } else {
@@ -233,7 +233,7 @@ fn measure_causes(only: &[String], seed: u64, json: bool) -> anyhow::Result<bool
     };
     print(
         "injected bug",
-        ["cause", "marked", "noticed"].map(str::to_owned),
+        ["cause", "marked", "inevitable", "noticed"].map(str::to_owned),
         "",
     );
     let mut rows = Vec::new();
@@ -246,7 +246,13 @@ fn measure_causes(only: &[String], seed: u64, json: bool) -> anyhow::Result<bool
         };
         print(
             row.mutant,
-            [row.cause_ms, row.marked_ms, row.noticed_ms].map(seconds),
+            [
+                row.cause_ms,
+                row.marked_ms,
+                row.inevitable_ms,
+                row.noticed_ms,
+            ]
+            .map(seconds),
             verdict,
         );
         rows.push(row);

@@ -10,6 +10,7 @@ mod head_office;
 mod links;
 mod machines;
 mod members;
+mod older_copy;
 mod recovery;
 mod switches;
 
@@ -40,6 +41,8 @@ const OPERATIONS_MAX: u64 = 60;
 const POLLS_MAX: u64 = 3_000;
 /// How long after its end a fault may still delay the recovery from another one.
 const AFTEREFFECTS: Duration = Duration::from_secs(5);
+/// How long after closing time a fault may still be waiting for a lane, at a workload rate of 1 or more.
+const OVERRUN_MAX: Duration = Duration::from_secs(600);
 
 pub struct FaultDriver {
     pub store: Arc<Store>,
@@ -86,6 +89,8 @@ pub fn spawn_faults(
 
 impl FaultDriver {
     pub async fn run(mut self) {
+        let lock = (self.spec.kind != FaultKind::OlderCopy).then(|| self.store.fault_lock.clone());
+        let _in_progress = lock.map(|lock| lock.try_read_owned());
         let mut next = Instant::now() + self.random_duration(self.first_ms);
         while next < self.until {
             self.store.steering.until_halted(sleep_until(next)).await;
@@ -94,7 +99,19 @@ impl FaultDriver {
             }
             let duration = self.random_duration(self.duration_ms);
             let end = (next + duration).min(self.until);
-            self.inject(duration, end).await;
+            let overrun = OVERRUN_MAX.div_f64(self.store.scenario.workload.rate.min(1.0));
+            let injected =
+                tokio::time::timeout_at(self.until + overrun, self.inject(duration, end));
+            if injected.await.is_err() {
+                let message = format!(
+                    "{} was not over {overrun:?} after closing time",
+                    self.spec.kind
+                );
+                return self
+                    .store
+                    .timeline
+                    .record_violation(Check::Settles, "store", message);
+            }
             let Some(repeat_after_ms) = self.repeat_after_ms else {
                 return;
             };
@@ -172,6 +189,7 @@ impl FaultDriver {
             FaultKind::ClonedDisk => self.inject_cloned_disk(end).await,
             FaultKind::CloneJoins => self.inject_clone_join().await,
             FaultKind::CloneOffline => self.inject_offline_clone(end).await,
+            FaultKind::OlderCopy => Box::pin(self.restore_older_copy(end)).await,
             FaultKind::SpareMachine => self.inject_spare_machine(end).await,
         }
     }
@@ -250,15 +268,18 @@ impl FaultDriver {
     /// Returns whether another kind of fault has hit a lane or a link since shortly before `began`. The time limits
     /// for recovering from this fault then do not apply, but the store must still settle in the end.
     fn was_disturbed_since(&self, began: Instant) -> bool {
-        let faults = self
+        !self.disturbances_since(began).is_empty()
+    }
+
+    fn disturbances_since(&self, began: Instant) -> Vec<InjectedFault> {
+        let mut faults = self
             .store
             .timeline
             .faults_within(began.elapsed() + AFTEREFFECTS);
         let harmless =
             [self.spec.kind, FaultKind::NewPrices, FaultKind::LaneWanDown].map(FaultKind::name);
+        faults.retain(|it| !harmless.contains(&it.kind) && it.lanes.len() + it.links.len() > 0);
         faults
-            .iter()
-            .any(|it| !harmless.contains(&it.kind) && it.lanes.len() + it.links.len() > 0)
     }
 
     fn peers(&self) -> Vec<PeerId> {

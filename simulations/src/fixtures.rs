@@ -40,6 +40,8 @@ pub const SERIAL_ITEM: &str = "ERRAND-PHONE";
 pub const CONTESTED_ITEM: &str = "ERRAND-LAMP";
 /// The item that errands receive from another store. It is never sold.
 pub const SHIPPED_ITEM: &str = "ERRAND-CRATE";
+/// The item of which errands receive only one. Nobody returns it with a receipt.
+pub const RARE_ITEM: &str = "ERRAND-VASE";
 
 /// The items sold by the unit, as (item id, price in cents, tax category).
 const UNIT_ITEMS: [(&str, i64, &str); 10] = [
@@ -121,7 +123,7 @@ impl StoreRules {
     }
 }
 
-fn currency() -> Currency {
+pub fn currency() -> Currency {
     own_store::current().map_or(Currency::USD, |own| own.settings.currency)
 }
 
@@ -300,14 +302,20 @@ fn promotions(scenario: &Scenario) -> String {
         );
     }
     if !scenario.timed_offers.is_empty() {
-        let ((id, item), times) = (TIMED_OFFER, OfferHours::to_toml(&scenario.timed_offers));
+        let (id, item) = TIMED_OFFER;
+        let times = OfferHours::toml_line("times", &scenario.timed_offers);
         file.push_str(&format!(
             "[[promotion]]\nid = '{id}'\nname = 'Half price'\npercent_off = 50\n\
-             items = ['{item}']\ntimes = {times}\n"
+             items = ['{item}']\n{times}"
         ));
     }
     if scenario.limited_promotions {
-        file.extend(LIMITED_OFFERS.iter().map(LimitedOffer::to_toml));
+        for offer in &LIMITED_OFFERS {
+            file.push_str(&offer.to_toml());
+            if offer.is_store_wide {
+                file.push_str(&OfferHours::toml_line("times", &scenario.doorbuster_hours));
+            }
+        }
     }
     if let Some(own) = scenario
         .own_store
@@ -454,6 +462,12 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
             ]
             .map(Record::Item),
         );
+    }
+    if scenario
+        .errands
+        .contains(&crate::scenario::Errand::LastUnit)
+    {
+        records.push(Record::Item(item(RARE_ITEM, 700, "none")));
     }
     records.extend(CUSTOMER_IDS.map(customer));
     if let Some(own) = &scenario.own_store {

@@ -263,6 +263,16 @@ impl SimHeadOffice {
         self.enroll_waiting_stores();
     }
 
+    /// Reports the transfers of a store that is not enrolled. The report is lost if head office is down.
+    pub fn report_transfers(&self, store: StoreId, transfers: Vec<model::StockTransfer>) {
+        let request = wire::HqStockRequest::Report(wire::HqStockReport {
+            transfers,
+            ..Default::default()
+        });
+        let now_ms = self.clock.wall_ms();
+        drop(self.try_query(async |db| db.handle_stock(store, request, now_ms).await));
+    }
+
     fn enroll_waiting_stores(&self) {
         let mut waiting = std::mem::take(&mut self.lock().unenrolled);
         waiting.retain(|store| {
@@ -355,7 +365,7 @@ impl SimHeadOffice {
     }
 
     /// Queries the database. Returns `None` if head office is down or crashes during the request.
-    fn try_query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
+    pub(crate) fn try_query<T>(&self, query: impl AsyncFnOnce(&HeadOffice) -> T) -> Option<T> {
         let (response, crash_kind) = {
             let process = self.process();
             let process = process.as_ref()?;

@@ -17,6 +17,7 @@
 //! machine, all timers stop except openraft's.
 
 mod accounts;
+mod bad_records;
 pub mod baskets;
 mod cashier;
 pub mod cause;

@@ -350,8 +350,10 @@ fn shrink(
         return Ok(true);
     }
     println!(
-        "reduced {before} faults to {after} in {} runs; {} still fails",
-        shrunk.runs, shrunk.check
+        "reduced {before} fault{} to {after} in {} runs; {} still fails",
+        if before == 1 { "" } else { "s" },
+        shrunk.runs,
+        shrunk.check
     );
     println!("replay: {replay}");
     Ok(true)

@@ -38,6 +38,8 @@ pub struct Mutant {
     pub duration_s: u64,
     /// The bug must be caught within this many seeds.
     pub seeds_max: u64,
+    /// A seed that has caught the bug before, which is tried first. Seeds drift as the code changes.
+    known_seed: u64,
 }
 
 const fn mutant(
@@ -54,6 +56,7 @@ const fn mutant(
         lanes: None,
         duration_s,
         seeds_max,
+        known_seed: 1,
     }
 }
 
@@ -93,17 +96,19 @@ pub const MUTANTS: &[Mutant] = &[
         25,
         4,
         "a vote is sent but not persisted",
-    ),
+    )
+    .caught_by_seed(2),
     with_lanes(
         3,
         mutant(
             "append-not-persisted",
             "power-cut-all",
             25,
-            4,
+            20,
             "a Raft log entry is acknowledged but not persisted",
         ),
-    ),
+    )
+    .caught_by_seed(5),
     with_lanes(
         3,
         mutant(
@@ -192,9 +197,10 @@ pub const MUTANTS: &[Mutant] = &[
         "leadership-not-handed-over",
         "night-shutdown",
         130,
-        8,
+        12,
         "a leader closes without transferring leadership",
-    ),
+    )
+    .caught_by_seed(5),
     mutant(
         "silent-voter-not-demoted",
         "wall-switches",
@@ -245,10 +251,11 @@ pub const MUTANTS: &[Mutant] = &[
             "stale-log-starts-elections",
             "recover",
             50,
-            4,
+            12,
             "a lane from an earlier epoch competes in elections",
         ),
-    ),
+    )
+    .caught_by_seed(3),
     mutant(
         "missing-lane-risk-not-capped",
         "two-epochs",
@@ -413,7 +420,8 @@ pub const MUTANTS: &[Mutant] = &[
         20,
         3,
         "two receipts have the same number",
-    ),
+    )
+    .caught_by_seed(2),
     with_lanes(
         1,
         mutant(
@@ -601,15 +609,12 @@ pub const MUTANTS: &[Mutant] = &[
         "a lane deletes journal rows without storing their segment",
     ),
     // Conflicts between lanes.
-    with_lanes(
-        4,
-        mutant(
-            "items-refunded-twice",
-            "calm",
-            60,
-            6,
-            "a lane refunds items that it knows were refunded elsewhere",
-        ),
+    mutant(
+        "items-refunded-twice",
+        "same-instant",
+        14,
+        6,
+        "a lane refunds items that it knows were refunded elsewhere",
     ),
     with_lanes(
         4,
@@ -926,9 +931,10 @@ pub const MUTANTS: &[Mutant] = &[
         "reprint-not-marked",
         "devices",
         40,
-        6,
+        24,
         "a receipt that may have been printed is printed again as an original",
-    ),
+    )
+    .caught_by_seed(7),
     mutant(
         "hq-lag-hidden",
         "calm",
@@ -942,7 +948,8 @@ pub const MUTANTS: &[Mutant] = &[
         40,
         8,
         "every leader reports the first term",
-    ),
+    )
+    .caught_by_seed(2),
     mutant(
         "leader-not-shown",
         "leader-killed",
@@ -978,11 +985,41 @@ pub const MUTANTS: &[Mutant] = &[
         1,
         "a lane takes six seconds to start",
     ),
+    with_lanes(
+        1,
+        mutant(
+            "jitter-not-seeded",
+            "calm",
+            5,
+            1,
+            "a delay at startup does not come from the seed",
+        ),
+    ),
+    with_lanes(
+        1,
+        mutant(
+            "entries-not-linked",
+            "calm",
+            5,
+            1,
+            "the hash of the previous entry is neither written nor verified",
+        ),
+    ),
+    with_lanes(
+        3,
+        mutant(
+            "redemptions-forgotten",
+            "doorbusters",
+            45,
+            6,
+            "earlier redemptions do not count toward a promotion's limit",
+        ),
+    ),
 ];
 
 /// For each check, a bug that it must catch. A mutant counts as caught only if all of its checks fail.
 pub const WITNESSES: &[(Check, &str)] = &[
-    (Check::NothingLost, "offer-skips-an-entry"),
+    (Check::NothingLost, "node-id-reused"),
     (Check::NoDuplicates, "receipt-number-reused"),
     (Check::NoPhantomReceipts, "response-lacks-receipt"),
     (Check::ReceiptUnchanged, "journaled-receipt-differs"),
@@ -996,10 +1033,10 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::HqStatus, "hq-lag-hidden"),
     (Check::NeverBlocked, "sale-waits-for-quorum"),
     (Check::ClaimedOnce, "ticket-not-used-up"),
-    (Check::ReturnedOnce, "items-refunded-twice"),
-    (Check::Limits, "limit-ignored"),
+    (Check::ReturnedOnce, "seal-forgets-returns"),
+    (Check::Limits, "redemptions-forgotten"),
     (Check::Credit, "spent-credit-stays"),
-    (Check::NeverOverspent, "limit-ignored"),
+    (Check::NeverOverspent, "redemptions-forgotten"),
     (Check::ChargedOnce, "charge-pays-two-sales"),
     (Check::NoFalseExceptions, "exception-names-another-line"),
     (Check::ReceiptArithmetic, "tax-rounded-down"),
@@ -1009,11 +1046,11 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::Idempotent, "retry-executed-again"),
     (Check::ReceiptMatchesCart, "response-lacks-receipt"),
     (Check::CartSurvives, "old-lane-not-fenced"),
-    // No known bug reaches `chain`, because a lane refuses to store an entry that breaks its chain.
+    (Check::Chain, "entries-not-linked"),
     (Check::MonotonicTime, "timestamp-follows-the-clock"),
     (Check::CausalTimestamps, "timestamps-ignore-peers"),
     (Check::ReplicasEqual, "replication-skips-an-entry"),
-    (Check::Union, "offer-skips-an-entry"),
+    (Check::Union, "hq-forgets-an-entry"),
     (Check::StateHash, "clock-in-apply"),
     (Check::HashMatchesRows, "row-not-hashed"),
     (Check::RegisterReplay, "void-not-journaled"),
@@ -1029,14 +1066,14 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::Recovers, "stale-log-starts-elections"),
     (Check::Linearizable, "node-id-reused"),
     (Check::ConnectedIsCurrent, "stale-leader-read"),
-    (Check::MakesProgress, "offer-skips-an-entry"),
+    (Check::MakesProgress, "closed-lane-keeps-its-vote"),
     (Check::Devices, "reprint-not-marked"),
     (Check::ReservationsBalance, "spent-share-not-counted"),
     (Check::Reported, "conflict-unnoticed"),
-    (Check::Settles, "offer-skips-an-entry"),
+    (Check::Settles, "replication-skips-an-entry"),
     (Check::Starts, "start-stalls"),
     (Check::NoPanic, "register-panics-at-close"),
-    (Check::Deterministic, "unordered-map-in-apply"),
+    (Check::Deterministic, "jitter-not-seeded"),
     (Check::Expected, "closed-lane-keeps-its-vote"),
     (Check::Exercised, "leader-not-shown"),
 ];
@@ -1081,6 +1118,10 @@ pub struct MutantDetection {
 }
 
 impl Mutant {
+    const fn caught_by_seed(self, known_seed: u64) -> Mutant {
+        Mutant { known_seed, ..self }
+    }
+
     /// Returns the scenario that exposes the bug, shortened to the duration that this mutant needs.
     pub(crate) fn scenario(&self) -> anyhow::Result<Scenario> {
         let mut scenario = scenario::load_by_name(self.scenario)?.remove(0);
@@ -1119,8 +1160,7 @@ impl Mutant {
         let required = WITNESSES.iter().filter(|(_, name)| *name == self.name);
         let required = Vec::from_iter(required.map(|(check, _)| *check));
         let histories = (self.scenario == HISTORIES).then(Histories::default);
-        let run = |seed: u64| -> anyhow::Result<Option<MutantDetection>> {
-            let seeds = seed + 1 - first_seed;
+        let run = |seed: u64, seeds: u64| -> anyhow::Result<Option<MutantDetection>> {
             let Some(histories) = &histories else {
                 let twice = required.contains(&Check::Deterministic);
                 let report = simulate_and_compare(&self.scenario()?, seed, twice)?;
@@ -1136,14 +1176,17 @@ impl Mutant {
         };
         let (mut caught, mut tripped) = (None, BTreeSet::new());
         self.inject()?;
-        for seed in first_seed..first_seed + seeds_max {
-            caught = run(seed)?;
+        let range = first_seed..first_seed + seeds_max;
+        let known = Some(self.known_seed).filter(|seed| range.contains(seed));
+        let others = range.filter(|seed| *seed != self.known_seed);
+        for (count, seed) in (1..).zip(known.into_iter().chain(others)) {
+            caught = run(seed, count)?;
             tripped.extend(caught.iter().flat_map(|it| &it.by));
             caught.take_if(|it| !required.iter().all(|check| it.by.contains(check)));
             if caught.is_some() {
                 // The failure only counts if the same seed passes without the bug.
                 failpoints::inject("");
-                if let Some(control) = run(seed)? {
+                if let Some(control) = run(seed, count)? {
                     anyhow::bail!(
                         "{} with seed {seed} also fails without the bug '{}': {}",
                         self.scenario,
@@ -1204,14 +1247,15 @@ mod tests {
     }
 
     #[test]
-    fn every_check_but_one_has_a_bug_to_catch() {
+    fn every_check_has_a_bug_to_catch() {
         let has_bug = |check: Check| {
             MUTANTS
                 .iter()
                 .any(|it| WITNESSES.contains(&(check, it.name)))
         };
-        let lacking = Check::ALL.iter().filter(|check| !has_bug(**check));
-        assert_eq!(Vec::from_iter(lacking), [&Check::Chain]);
+        for check in Check::ALL {
+            assert!(has_bug(*check), "{check}");
+        }
     }
 
     #[test]

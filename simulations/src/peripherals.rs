@@ -34,6 +34,7 @@ struct Inner {
     rng: SimRng,
     printed: BTreeSet<String>,
     signed: BTreeMap<u64, String>,
+    has_signer_failed: bool,
 }
 
 impl SimPeripherals {
@@ -42,6 +43,7 @@ impl SimPeripherals {
             rng: rng.fork(&format!("peripherals of {name}")),
             printed: BTreeSet::new(),
             signed: BTreeMap::new(),
+            has_signer_failed: false,
         };
         SimPeripherals {
             name: name.to_owned(),
@@ -55,14 +57,15 @@ impl SimPeripherals {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns whether a receipt has been both printed and signed at this lane.
-    pub fn has_finished(&self, receipt: &Receipt) -> bool {
-        let (inner, barcode) = (self.lock(), receipt.barcode());
-        inner.printed.iter().any(|paper| paper.contains(&barcode))
-            && inner
-                .signed
-                .values()
-                .any(|text| text.contains(receipt.id.as_str()))
+    /// Returns whether this lane has printed a receipt, which another lane may have redirected to it.
+    pub fn has_printed(&self, receipt: &Receipt) -> bool {
+        let barcode = receipt.barcode();
+        self.lock().printed.iter().any(|it| it.contains(&barcode))
+    }
+
+    pub fn has_signed(&self, receipt: &Receipt) -> bool {
+        let id = receipt.id.as_str();
+        self.lock().signed.values().any(|it| it.contains(id))
     }
 }
 
@@ -73,7 +76,7 @@ impl ReceiptPrinter for SimPeripherals {
 
     fn print(
         &self,
-        _number: u64,
+        number: u64,
         document: Document,
     ) -> BoxFuture<'static, Result<Option<String>, PrintFailure>> {
         let mut inner = self.lock();
@@ -86,7 +89,11 @@ impl ReceiptPrinter for SimPeripherals {
         if inner.rng.chance_permille(NO_PAPER_PERMILLE) {
             return Box::pin(ready(failed("no paper", PrintProgress::Nothing)));
         }
-        let text = devices::render_text(&document);
+        let mut text = devices::render_text(&document);
+        // This slip has no number, so two refunds in one minute can look the same.
+        if text.contains("Refund of prepayment") {
+            text += &format!("job {number}");
+        }
         self.timeline.record_judged(Check::Devices, 1);
         if !text.contains("REPRINT") && inner.printed.contains(&text) {
             self.timeline.record_violation(
@@ -94,6 +101,14 @@ impl ReceiptPrinter for SimPeripherals {
                 &self.name,
                 format!("printed twice without a reprint mark:\n{text}"),
             );
+        }
+        if text.contains("Signing device failed")
+            && text.contains(&self.name)
+            && !inner.has_signer_failed
+            && !(self.timeline).had_fault_within_ms(self.timeline.elapsed_ms())
+        {
+            let message = format!("a receipt blames a signing device that works:\n{text}");
+            (self.timeline).record_violation(Check::Devices, &self.name, message);
         }
         inner.printed.insert(text);
         let takes = Duration::from_millis(inner.rng.between(PRINT_MS.0, PRINT_MS.1));
@@ -141,6 +156,7 @@ impl Signer for SimPeripherals {
         }
         let takes = Duration::from_millis(inner.rng.between(SIGN_MS.0, SIGN_MS.1));
         let response = if inner.rng.chance_permille(LOST_RESPONSE_PERMILLE) {
+            inner.has_signer_failed = true;
             Err("no response".to_owned())
         } else {
             Ok(self.key.sign(&text))

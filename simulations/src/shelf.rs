@@ -3,12 +3,14 @@
 //! Every count is correct, so the store's stock must equal the shelf in the end. The exception is a count that
 //! was so close to a sale at another lane that their clocks cannot order them, and the store must then ask for
 //! a recount. A request for a recount excuses nothing else.
+//!
+//! The store cannot know of work that was lost with a disk or done on a clone, until a later count reveals it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use model::Receipt;
+use model::{CartId, Receipt};
 
 use crate::accounts::ObservedResponse;
 
@@ -18,10 +20,110 @@ pub const DELIVERY_UNITS: i64 = 10_000;
 #[derive(Default)]
 struct ShelfItem {
     milli: i64,
-    is_ordered: bool,
-    delivery: Option<ObservedResponse>,
-    sales: Vec<ObservedResponse>,
-    counts: Vec<ObservedResponse>,
+    delivery: Option<ShelfWork>,
+    sales: Vec<(SaleKey, ObservedResponse)>,
+    counts: Vec<ShelfWork>,
+}
+
+/// A delivery or a count.
+struct ShelfWork {
+    /// The id of the command.
+    request: String,
+    milli: i64,
+    /// The number of the item's sales that had left the shelf.
+    sales: usize,
+    observed: ObservedResponse,
+    is_answered: bool,
+}
+
+impl ShelfWork {
+    fn is_close_to(&self, other: &ObservedResponse, skew: Duration) -> bool {
+        self.observed.requested_at <= other.responded_at + skew
+            && (!self.is_answered || other.requested_at <= self.observed.responded_at + skew)
+    }
+}
+
+/// Identifies a receipt by its cart and time, because a clone prints the same receipt numbers.
+type SaleKey = (CartId, u64);
+
+fn sale_key(receipt: &Receipt) -> SaleKey {
+    (receipt.cart, receipt.priced_at.unix_ms)
+}
+
+/// Returns the item of each line, and how the line changes its stock.
+fn movements(receipt: &Receipt) -> impl Iterator<Item = (String, i64)> {
+    receipt.lines.iter().map(|line| {
+        let milli = match &line.detail.returned {
+            None if line.detail.account.is_none() => -line.quantity.milli(),
+            Some(of) if of.restock => line.quantity.milli(),
+            _ => 0,
+        };
+        (line.item.to_string(), milli)
+    })
+}
+
+/// The stock that the store must have of one item.
+pub struct ExpectedStock {
+    pub milli: i64,
+    /// The results if the last count overrides some sales that were still waiting for their response. Their
+    /// items were on the shelf, although a lane may already have journaled them.
+    pub alternatives: Vec<i64>,
+    /// Whether the clocks cannot order the last count and some work at another lane.
+    pub is_order_unknowable: bool,
+    /// Whether the store has no quantity to compare a count with, and so cannot notice a wrong order.
+    pub is_delivery_lost: bool,
+}
+
+impl ShelfItem {
+    /// `sales` and `requests` are the work that has reached the store.
+    fn expected(
+        &self,
+        sales: &[(SaleKey, i64)],
+        requests: &BTreeSet<String>,
+        skew: Duration,
+    ) -> ExpectedStock {
+        let is_known = |work: &&ShelfWork| requests.contains(&work.request);
+        let delivery = self.delivery.as_ref().filter(is_known);
+        let counts = Vec::from_iter(self.counts.iter().filter(is_known));
+        let from_count = |count: Option<&ShelfWork>| {
+            let counted = &self.sales[..count.map_or(0, |it| it.sales)];
+            let later = sales
+                .iter()
+                .filter(|(key, _)| counted.iter().all(|(of, _)| of != key));
+            count.or(delivery).map_or(0, |it| it.milli) + later.map(|(_, milli)| milli).sum::<i64>()
+        };
+        let last = counts.last().copied();
+        let milli = from_count(last);
+        let is_racing = |count: &ShelfWork| {
+            let others = self.sales.iter().map(|(_, observed)| observed);
+            let mut others = others.chain(delivery.map(|it| &it.observed));
+            from_count(Some(count)) != milli
+                || others.any(|it| it.lane != count.observed.lane && count.is_close_to(it, skew))
+        };
+        let mut alternatives = vec![milli];
+        for (key, moved) in sales.iter().filter(|_| last.is_some()) {
+            let seen = self.sales.iter().find(|(of, _)| of == key);
+            // A single count during a sale must lead to a recount, but a second one confirms the first.
+            let is_waiting = seen.is_none_or(|(_, sale)| {
+                let latest = counts.iter().rev().take(2);
+                latest
+                    .filter(|it| it.is_close_to(sale, Duration::ZERO))
+                    .count()
+                    == 2
+            });
+            if is_waiting && *moved != 0 {
+                alternatives.extend(alternatives.clone().iter().map(|it| it - moved));
+            }
+        }
+        ExpectedStock {
+            milli,
+            alternatives,
+            is_order_unknowable: last.is_some_and(|last| {
+                (counts.iter()).any(|it| it.is_close_to(&last.observed, skew) && is_racing(it))
+            }),
+            is_delivery_lost: delivery.is_none(),
+        }
+    }
 }
 
 /// The next thing to do with an item.
@@ -45,73 +147,75 @@ impl Shelf {
     pub fn next_task(&self, item: &str, skew: Duration) -> ShelfTask {
         let mut items = self.items();
         let item = items.entry(item.to_owned()).or_default();
-        if !std::mem::replace(&mut item.is_ordered, true) {
-            return ShelfTask::Receive;
-        }
         match &item.delivery {
-            Some(delivery) if delivery.responded_at.elapsed() > skew => {
+            None => ShelfTask::Receive,
+            Some(it) if it.is_answered && it.observed.responded_at.elapsed() > skew => {
                 ShelfTask::Count(item.milli)
             }
-            _ => ShelfTask::Wait,
+            Some(_) => ShelfTask::Wait,
         }
     }
 
-    pub fn record_delivery(&self, item: &str, observed: ObservedResponse) {
+    /// Records that a cashier is about to enter an item's delivery, or after that a count.
+    pub fn begin(&self, item: &str, milli: i64, request: &str, observed: ObservedResponse) {
         let mut items = self.items();
         let item = items.entry(item.to_owned()).or_default();
-        item.milli += DELIVERY_UNITS * 1000;
-        item.delivery = Some(observed);
+        let work = ShelfWork {
+            request: request.to_owned(),
+            milli,
+            sales: item.sales.len(),
+            observed,
+            is_answered: false,
+        };
+        if item.delivery.is_some() {
+            item.counts.push(work);
+        } else {
+            item.milli += milli;
+            item.delivery = Some(work);
+        }
     }
 
-    pub fn record_count(&self, item: &str, observed: ObservedResponse) {
-        self.items()
-            .entry(item.to_owned())
-            .or_default()
-            .counts
-            .push(observed);
+    /// Records that a lane has executed `request`. Its id is `executed` if it had to be approved again.
+    pub fn finish(&self, item: &str, request: &str, executed: String, observed: ObservedResponse) {
+        let mut items = self.items();
+        let item = items.entry(item.to_owned()).or_default();
+        let mut all = item.delivery.iter_mut().chain(&mut item.counts);
+        if let Some(work) = all.rfind(|it| it.request == request) {
+            (work.request, work.observed, work.is_answered) = (executed, observed, true);
+        }
     }
 
     pub fn record_receipt(&self, receipt: &Receipt, observed: &ObservedResponse) {
         let mut items = self.items();
-        for line in &receipt.lines {
-            let item = items.entry(line.item.to_string()).or_default();
-            item.milli += match &line.detail.returned {
-                None => -line.quantity.milli(),
-                Some(of) if of.restock => line.quantity.milli(),
-                Some(_) => continue,
-            };
-            item.sales.push(observed.clone());
+        for (item, milli) in movements(receipt).filter(|(_, milli)| *milli != 0) {
+            let item = items.entry(item).or_default();
+            item.milli += milli;
+            item.sales.push((sale_key(receipt), observed.clone()));
         }
     }
 
-    /// Returns the quantity of an item that was delivered, in thousandths.
-    pub fn delivered_milli(&self, item: &str) -> i64 {
-        let is_delivered = self
-            .items()
-            .get(item)
-            .is_some_and(|it| it.delivery.is_some());
-        i64::from(is_delivered) * DELIVERY_UNITS * 1000
-    }
-
-    /// Returns whether a sale at another lane was within `skew` of one of the counts that may be an item's last.
-    pub fn is_order_unknowable(&self, item: &str, skew: Duration) -> bool {
-        let are_close = |one: &ObservedResponse, other: &ObservedResponse| {
-            one.requested_at <= other.responded_at + skew
-                && other.requested_at <= one.responded_at + skew
-        };
-        let items = self.items();
-        items
-            .get(item)
-            .is_some_and(|ShelfItem { sales, counts, .. }| {
-                let is_last = |count: &&ObservedResponse| {
-                    counts.last().is_some_and(|last| are_close(count, last))
-                };
-                let mut last = counts.iter().filter(is_last);
-                last.any(|count| {
-                    sales
-                        .iter()
-                        .any(|sale| sale.lane != count.lane && are_close(sale, count))
-                })
-            })
+    /// Returns the stock of the items on `receipts`. `requests` are the ids of the stock commands that have
+    /// reached the store, and `skew` is the largest difference between two clocks.
+    pub fn expected<'a>(
+        &self,
+        receipts: impl Iterator<Item = &'a Receipt>,
+        requests: &BTreeSet<String>,
+        skew: Duration,
+    ) -> BTreeMap<String, ExpectedStock> {
+        let mut sales: BTreeMap<String, Vec<_>> = BTreeMap::new();
+        for receipt in receipts {
+            for (item, milli) in movements(receipt) {
+                sales
+                    .entry(item)
+                    .or_default()
+                    .push((sale_key(receipt), milli));
+            }
+        }
+        let mut items = self.items();
+        let expected = sales.into_iter().map(|(item, sales)| {
+            let shelf = items.entry(item.clone()).or_default();
+            (item, shelf.expected(&sales, requests, skew))
+        });
+        expected.collect()
     }
 }

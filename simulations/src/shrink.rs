@@ -32,6 +32,8 @@ struct Shrinker<'a> {
     check: Check,
     runs: u64,
     runs_max: u64,
+    /// Whether to skip candidates that `run` would reject, such as one with a fault after closing time.
+    needs_valid_file: bool,
     progress: &'a mut dyn FnMut(&str),
 }
 
@@ -53,13 +55,12 @@ pub fn shrink(
         Some(_) => scenario.faults.clone(),
         None => to_fault_specs(&first.marks, &scenario.faults),
     };
-    let faults_before = specs.len();
-    progress(&format!("{check} fails with {faults_before} faults"));
     let mut shrinker = Shrinker {
         seed,
         check,
         runs: 0,
         runs_max,
+        needs_valid_file: is_valid_file(scenario),
         progress,
     };
     let fixed = scenario.with_faults(first.marks.lanes_at_opening, specs.clone());
@@ -68,6 +69,8 @@ pub fn shrink(
         specs.clone_from(&scenario.faults);
         first
     });
+    let faults_before = specs.len();
+    (shrinker.progress)(&format!("{check} fails; faults: {faults_before}"));
     let mut chunk = specs.len().div_ceil(2).max(1);
     while !specs.is_empty() && shrinker.has_runs_left() {
         let mut start = 0;
@@ -80,7 +83,7 @@ pub fn shrink(
                 Some(failed) => {
                     (specs, report, dropped_any) = (fewer, failed, true);
                     let left = specs.len();
-                    (shrinker.progress)(&format!("{left} faults remain"));
+                    (shrinker.progress)(&format!("faults left: {left}"));
                 }
                 None => start += chunk,
             }
@@ -116,6 +119,7 @@ impl Shrinker<'_> {
                 && let Some(failed) = self.reproduce(&fewer)?
             {
                 (*scenario, *report) = (fewer, failed);
+                (self.progress)(&format!("errands left: {}", scenario.errands.len()));
             }
         }
         Ok(())
@@ -127,11 +131,18 @@ impl Shrinker<'_> {
 
     /// Runs the scenario and returns its report if the same check fails.
     fn reproduce(&mut self, scenario: &Scenario) -> anyhow::Result<Option<RunReport>> {
+        if self.needs_valid_file && !is_valid_file(scenario) {
+            return Ok(None);
+        }
         self.runs += 1;
         let report = simulate(scenario, self.seed, Options::default())?;
         let seen = report.violations.iter().any(|v| v.check == self.check);
         Ok(seen.then_some(report))
     }
+}
+
+fn is_valid_file(scenario: &Scenario) -> bool {
+    crate::scenario::parse("shrunk.toml", &scenario.to_string()).is_ok()
 }
 
 /// Converts each fault injected in a run into a non-repeating fault spec.

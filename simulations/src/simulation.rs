@@ -655,7 +655,7 @@ async fn run_monitor(
     loop {
         tokio::select! {
             biased;
-            _ = stop.changed() => return monitor.check_final_state(&store),
+            _ = stop.changed() => return monitor.check_final_state(&store).await,
             () = sleep(POLL_INTERVAL) => {}
         }
         store.switches.wait_for_day().await;

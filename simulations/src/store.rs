@@ -53,6 +53,8 @@ pub use slot::{LanePhase, LaneSlot, SimProcess};
 
 /// How long a lane may take to start, even when offline.
 const START_MAX: Duration = Duration::from_secs(5);
+/// How long an older copy of a disk may take. It looks for the original, and downloads its own journal.
+const COPY_START_MAX: Duration = Duration::from_secs(45);
 /// How long a lane may take to shut down cleanly.
 const CLOSE_MAX: Duration = Duration::from_secs(20);
 /// How long a closed process is given to finish its last writes.
@@ -61,6 +63,8 @@ const FLUSH_DELAY: Duration = Duration::from_millis(50);
 const DISK_RECOVERY_MAX: Duration = Duration::from_secs(5);
 /// The delay between attempts to start a lane on a faulty disk.
 const START_RETRY_DELAY: Duration = Duration::from_secs(1);
+/// How long a lane may keep failing to start, beyond the time that a fault can last.
+const REPAIR_MAX: Duration = Duration::from_secs(60);
 /// How long a new lane searches for the store.
 const JOIN_TIMEOUT: Duration = Duration::from_secs(30);
 
@@ -168,6 +172,8 @@ pub struct Store {
     peripherals: Mutex<BTreeMap<String, Arc<SimPeripherals>>>,
     /// Held while a lane is down for a takeover, so that only one takeover runs at a time.
     pub takeover_lock: tokio::sync::Mutex<()>,
+    /// Held for reading by each fault until it is over, so that `older-copy` can wait for the others.
+    pub(crate) fault_lock: Arc<tokio::sync::RwLock<()>>,
 }
 
 #[derive(Default)]
@@ -177,6 +183,8 @@ struct Observations {
     clone_receipts: Vec<AcknowledgedSale>,
     /// The lanes whose disks were destroyed, along with their print queues.
     destroyed: BTreeSet<LaneId>,
+    /// The receipt numbers that two machines may have printed.
+    contested: BTreeSet<String>,
     history: History,
     counts: RunCounters,
 }
@@ -254,6 +262,7 @@ impl Store {
             terminals: Arc::default(),
             peripherals: Mutex::default(),
             takeover_lock: Default::default(),
+            fault_lock: Arc::default(),
         })
     }
 
@@ -261,6 +270,19 @@ impl Store {
     pub(crate) fn clock_skew_max(&self) -> std::time::Duration {
         // The extra time covers drift, and timestamps that are rounded to milliseconds.
         std::time::Duration::from_millis(2 * self.scenario.clocks.offset_ms_max + 50)
+    }
+
+    /// Like [`Store::clock_skew_max`], but includes the clocks that faults have set.
+    pub(crate) fn clock_skew_reached(&self) -> std::time::Duration {
+        let faults = self
+            .timeline
+            .faults_within(self.timeline.started_at().elapsed());
+        let jumps_ms: u64 = faults
+            .iter()
+            .filter_map(|it| it.by_ms)
+            .map(i64::unsigned_abs)
+            .sum();
+        self.clock_skew_max() + std::time::Duration::from_millis(jumps_ms)
     }
 
     fn slots_lock(&self) -> MutexGuard<'_, Vec<Arc<LaneSlot>>> {
@@ -366,13 +388,6 @@ impl Store {
         missing.unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Clones a lane's disk in its current state and starts a new machine on it.
-    pub async fn start_clone(self: &Arc<Self>, original: &LaneSlot) -> Arc<LaneSlot> {
-        let copy = self.create_clone(original);
-        self.start_lane(&copy).await;
-        copy
-    }
-
     /// Clones a lane's disk in its current state onto a new machine, without starting it.
     pub fn create_clone(&self, original: &LaneSlot) -> Arc<LaneSlot> {
         let number = self.clones().len() + self.adopted_lock().len() + 1;
@@ -390,6 +405,9 @@ impl Store {
             state: Mutex::default(),
         });
         copy.device.clone_from_device(&original.device);
+        original.state().has_rival = true;
+        original.state().contested_runs =
+            Vec::from_iter(original.process().map(|it| it.lane.incarnation()));
         self.clones_lock().push(copy.clone());
         let message = format!("starts with a clone of {}'s disk", original.name);
         self.timeline.record_event(&copy.name, message);
@@ -451,9 +469,18 @@ impl Store {
 
     /// Creates the slot for a new lane, either on a new machine or on the machine of a former lane.
     fn new_slot_on(&self, machine: Option<&LaneSlot>) -> Arc<LaneSlot> {
-        let gone = self.lost_lanes_lock().len();
+        let gone = self.lost_lanes();
         let mut slots = self.slots_lock();
-        let name = format!("lane-{}", slots.len() + gone + self.first_lane);
+        let taken = Vec::from_iter(
+            slots
+                .iter()
+                .map(|it| &it.name)
+                .chain(gone.iter().map(|it| &it.name)),
+        );
+        let mut names = (taken.len() + self.first_lane..).map(|number| format!("lane-{number}"));
+        let name = names
+            .find(|name| !taken.contains(&name))
+            .unwrap_or_default();
         let clock = machine.map(|machine| machine.clock.clone());
         let clock = clock.unwrap_or_else(|| Arc::new(self.new_clock(&name)));
         let device = machine.map(|machine| machine.device.clone());
@@ -530,11 +557,20 @@ impl Store {
 
     /// Starts a lane's next process, retrying for as long as its disk is faulty.
     pub async fn start_lane(self: &Arc<Self>, slot: &Arc<LaneSlot>) {
+        let deadline =
+            Instant::now() + Duration::from_millis(self.scenario.duration.0) + REPAIR_MAX;
         // Another fault may already have restarted or destroyed the lane.
-        while slot.state().handles.is_none() && !*slot.gone.borrow() {
+        while slot.is_off() && !slot.is_gone() && !slot.state().is_away {
             let world = self.prepare_process(slot);
             match self.start_in(slot, world).await {
                 StartOutcome::Done => return,
+                StartOutcome::DiskFaulty if Instant::now() > deadline => {
+                    return self.timeline.record_violation(
+                        Check::Starts,
+                        &slot.name,
+                        "it keeps failing to start",
+                    );
+                }
                 StartOutcome::DiskFaulty => tokio::time::sleep(START_RETRY_DELAY).await,
             }
         }
@@ -560,7 +596,7 @@ impl Store {
             pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
             log_limits: self.scenario.log_limits(),
-            timeouts: self.scenario.override_timeouts(self.lane_timeouts()),
+            timeouts: self.lane_timeouts(slot),
             supports: self.supported_version(slot),
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),
@@ -572,11 +608,24 @@ impl Store {
         let Some(started) = self.executor.run_in_process(id, Lane::start(deps)).await else {
             return StartOutcome::Done;
         };
+        self.finish_start(slot, (id, run), started_at, started)
+    }
+
+    /// Judges an attempt to start a process, and publishes the process if it is running.
+    fn finish_start(
+        &self,
+        slot: &LaneSlot,
+        (id, run): (ProcessId, u32),
+        started_at: Instant,
+        started: Result<Lane, lane::LaneError>,
+    ) -> StartOutcome {
         self.timeline.record_judged(Check::Starts, 1);
         self.timeline.record_judged(Check::NoPanic, 1);
         let took = started_at.elapsed();
         let excused = slot.was_stalled_since(started_at) || slot.device.was_faulty_within(took);
-        if took > START_MAX && !excused {
+        let is_copy = slot.is_clone() || slot.state().was_rolled_back;
+        let limit = if is_copy { COPY_START_MAX } else { START_MAX };
+        if took > limit && !excused {
             let message = format!("P2: it took {took:?} to start");
             self.timeline
                 .record_violation(Check::Starts, &slot.name, message);
@@ -584,6 +633,7 @@ impl Store {
         match started {
             Ok(lane) => {
                 slot.state().lane = Some(lane.identity().lane);
+                slot.state().contested_runs.push(lane.incarnation());
                 let since = Instant::now();
                 slot.state().phase = LanePhase::Open { since };
                 self.timeline
@@ -594,6 +644,14 @@ impl Store {
                     id,
                     executor: self.executor.clone(),
                 }));
+            }
+            Err(error @ lane::LaneError::Damaged { .. }) if slot.may_be_fenced() => {
+                slot.state().refused_as_fork = true;
+                self.terminate(slot, &format!("refuses to start: {error}"));
+            }
+            Err(lane::LaneError::AwaitingJournal) if is_copy => {
+                self.terminate(slot, "is waiting for the rest of its journal");
+                return StartOutcome::DiskFaulty;
             }
             Err(error) if slot.device.was_faulty_within(took) => {
                 self.terminate(slot, &format!("cannot start on a faulty disk: {error}"));
@@ -616,8 +674,8 @@ impl Store {
         is_recorded.then(|| self.recorders.files_of(slot.number()))
     }
 
-    fn lane_timeouts(&self) -> lane::LaneTimeouts {
-        lane::LaneTimeouts {
+    fn lane_timeouts(&self, slot: &LaneSlot) -> lane::LaneTimeouts {
+        let mut timeouts = self.scenario.override_timeouts(lane::LaneTimeouts {
             journal_check: self.scenario.journal_check(),
             scrub_interval: self.scenario.scrub_interval(),
             // Short runs should have checkpoints too.
@@ -627,7 +685,12 @@ impl Store {
                 lane::LaneTimeouts::default().checkpoint_entries
             },
             ..self.scenario.sealing_timeouts()
+        });
+        // A simulated cashier cannot continue with a register that has taken over its clone's journal.
+        if slot.state().has_rival {
+            timeouts.journal_check = Duration::ZERO;
         }
+        timeouts
     }
 
     fn peripherals_of(&self, slot: &LaneSlot) -> Option<Arc<SimPeripherals>> {
@@ -660,9 +723,13 @@ impl Store {
             .iter()
             .filter(|sale| !observations.destroyed.contains(&sale.lane))
             .map(|sale| &sale.receipt)
+            // A machine that is fenced signs nothing more, and leaves its print queue behind when it rejoins.
+            .filter(|receipt| !observations.contested.contains(receipt.id.as_str()))
             .filter(|_| !all.is_empty());
-        let unfinished =
-            receipts.find(|receipt| !all.values().any(|lane| lane.has_finished(receipt)));
+        let unfinished = receipts.find(|receipt| {
+            !all.values().any(|lane| lane.has_printed(receipt))
+                || !all.values().any(|lane| lane.has_signed(receipt))
+        });
         unfinished.map(|receipt| format!("receipt {} has not been printed and signed", receipt.id))
     }
 

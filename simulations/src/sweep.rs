@@ -224,6 +224,9 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
         thread::spawn(move || {
             while let Some((scenario, seed)) = work.next() {
                 let report = work.simulate(scenario, seed);
+                if !work.sweep.keep_going && report.as_ref().is_ok_and(|report| !report.ok) {
+                    work.stop.store(true, Ordering::Relaxed);
+                }
                 if done.send(report).is_err() {
                     return;
                 }

@@ -126,7 +126,8 @@ impl SimTerminal {
                 ..stored.card.approval.clone()
             });
             let (id, amount) = (&approval.transaction.id, approval.amount);
-            if rng.chance_permille(DECLINED_LATER_PERMILLE) {
+            let is_bad = self.accounts.with_charges(|it| it.bad_cards.contains(id));
+            if rng.chance_permille(DECLINED_LATER_PERMILLE) || is_bad {
                 self.accounts.with_charges(|charges| {
                     charges.record_late_decline(id, amount.minor(), &stored.source.receipt)
                 });
@@ -204,8 +205,15 @@ pub fn approve(request: &CardRequest, transaction: CardTransaction) -> CardAppro
         CardOperation::Reverse { .. } => None,
     };
     CardApproval {
-        amount: tip.map_or(amount, |tip| amount + tip),
         tip,
+        ..approval_of(tip.map_or(amount, |tip| amount + tip), transaction)
+    }
+}
+
+pub fn approval_of(amount: money::Money, transaction: CardTransaction) -> CardApproval {
+    CardApproval {
+        amount,
+        tip: None,
         transaction,
         brand: Some("visa".to_owned()),
         last_four: Some("1234".to_owned()),

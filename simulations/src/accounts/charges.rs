@@ -29,6 +29,8 @@ pub struct Charges {
     /// The offline payments that lanes accepted at a recorded risk, in cents.
     pub risked_minor: i64,
     pub offline: OfflineCardCost,
+    /// The transactions that the acquirer will decline if they were accepted offline.
+    pub bad_cards: Vec<String>,
 }
 
 impl Charges {
@@ -74,6 +76,21 @@ impl Charges {
     pub fn record_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
         let charge = self.by_id.entry(transaction.to_owned()).or_default();
         charge.receipts.push((receipt.to_owned(), minor.abs()));
+    }
+
+    /// Like [`Charges::record_receipt`], for a receipt from a journal that has forked. It may never have reached a
+    /// cashier, or both machines may have finished the same payment under the same number.
+    pub fn record_forked_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
+        self.record_receipt(transaction, minor, receipt);
+        self.by_id
+            .entry(transaction.to_owned())
+            .or_default()
+            .receipts
+            .dedup();
+    }
+
+    pub fn is_reversed(&self, transaction: &str) -> bool {
+        self.by_id.get(transaction).is_some_and(|it| it.is_reversed)
     }
 
     pub fn has_reports(&self) -> bool {

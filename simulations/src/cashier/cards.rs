@@ -44,7 +44,7 @@ fn events_after(process: &SimProcess, seq: u64) -> Option<CommandOutput> {
         events: Vec::new(),
     };
     for entry in entries {
-        if let Fact::Register { event, .. } = entry.body().ok()?.fact {
+        if let Fact::Register { event, .. } = entry.decode().ok()?.fact {
             result.seq = entry.seq;
             let is_over = matches!(event, Event::Sale(SaleEvent::Completed { .. }));
             result.events.push(event);

@@ -51,6 +51,12 @@ impl SimCashier {
             Errand::Shipment => self.receive_shipment().await,
             Errand::NewItem => self.add_item().await,
             Errand::Forgery => self.offer_forgery().await,
+            Errand::BadRecord => self.journal_bad_record().await,
+            Errand::BadCard => self.take_bad_card().await,
+            Errand::OnAccount => self.sell_on_account().await,
+            Errand::ErasedAccount => self.sell_to_erased_customer().await,
+            Errand::NoReceipt => self.refund_without_receipt().await,
+            Errand::LastUnit => self.sell_last_unit().await,
         }
     }
 

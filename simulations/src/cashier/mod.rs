@@ -85,6 +85,8 @@ pub struct SimCashier {
     printed: Option<Receipt>,
     /// When the most recent command was first sent.
     requested_at: Instant,
+    /// When the lane received the catalog, until it has found one of the store's initial customers.
+    new_since_ms: Option<u64>,
     cash: CashTracker,
     risks: risks::OpenRisks,
     /// The offers that the lane withheld from the open cart because it was offline when payment began.
@@ -119,6 +121,7 @@ impl SimCashier {
             is_scripted: false,
             printed: None,
             requested_at: Instant::now(),
+            new_since_ms: None,
             cash: CashTracker::default(),
             risks: Vec::new(),
             withheld_offers: Vec::new(),
@@ -138,6 +141,7 @@ impl SimCashier {
 
     async fn work(mut self) {
         self.wait_for_catalog().await;
+        self.new_since_ms = Some(self.store.timeline.elapsed_ms());
         if self.slot.is_clone() {
             return self.work_on_clone().await;
         }
@@ -497,6 +501,8 @@ impl SimCashier {
                     self.customer = None;
                 }
                 Event::Cart(CartEvent::CustomerSet { customer, .. }) => {
+                    self.new_since_ms
+                        .take_if(|_| fixtures::has_account(customer));
                     self.customer = Some(customer.clone())
                 }
                 Event::Sale(SaleEvent::Resumed { open, .. }) => {

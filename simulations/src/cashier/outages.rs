@@ -19,6 +19,8 @@ use crate::fixtures::limited_offers;
 const WALK_MS: u64 = 2_000;
 /// How long lanes may take to start, dial and catch up after a fault has ended, in milliseconds.
 const RECOVERY_MS: u64 = 10_000;
+/// How long after the catalog the customers may reach a new lane, in milliseconds.
+const CUSTOMERS_ARRIVE_MS: u64 = 1_000;
 /// How long the healthy lanes may take to adapt to a new fault or a new leader.
 const FAILOVER_TIME: Duration = Duration::from_secs(3);
 
@@ -66,9 +68,29 @@ impl SimCashier {
             && timeline
                 .steady_leader(FAILOVER_TIME)
                 .is_some_and(|leader| healthy.contains_key(&leader));
-        if is_quiet || is_unaffected {
+        if is_quiet || (is_unaffected && !self.returns_unreplicated_sale()) {
             self.report_refusal(command, refusal);
         }
+    }
+
+    /// Returns whether the open cart returns a sale that the lane knows only from head office. The store cannot
+    /// grant its refund until the lane that made it is reachable again.
+    fn returns_unreplicated_sale(&self) -> bool {
+        let held = self.journal_heads();
+        self.store.acknowledged_sales().iter().any(|sale| {
+            let (lane, seq) = (sale.lane, sale.seq);
+            (self.returns.values()).any(|((id, _), _)| sale.receipt.id.as_str() == id)
+                && !JournalPosition { lane, seq }.is_covered_by(&held)
+        })
+    }
+
+    /// Returns whether the lane is new, and may not have received the customers yet.
+    pub(super) fn may_lack_customers(&self) -> bool {
+        let timeline = &self.store.timeline;
+        self.new_since_ms.is_some_and(|ms| {
+            timeline.elapsed_ms() < ms + CUSTOMERS_ARRIVE_MS
+                || timeline.had_fault_within_ms(RECOVERY_MS)
+        })
     }
 
     /// Returns whether a resource was refused because it is reserved by a lane that is off, frozen or

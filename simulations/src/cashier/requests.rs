@@ -60,6 +60,8 @@ impl SimCashier {
             let own = process.lane.identity().lane;
             heads.retain(|id, _| *id == own || lanes.iter().any(|known| known.lane == *id));
         }
+        // A sequence number does not identify an entry of a journal that has forked.
+        heads.retain(|lane, _| !self.store.is_contested(*lane));
         heads
     }
 
@@ -76,7 +78,17 @@ impl SimCashier {
     /// Reports an unexpected refusal as a violation.
     pub(super) fn report_refusal(&self, command: &Command, refusal: &Refusal) {
         // The customers in a bad sector are missing until a peer has sent them again.
-        if matches!(refusal, Refusal::UnknownCustomer { .. }) && self.slot.device.is_corrupted() {
+        if matches!(refusal, Refusal::UnknownCustomer { .. })
+            && (self.slot.device.is_corrupted() || self.may_lack_customers())
+        {
+            return;
+        }
+        // A customer is saved before the journal entry, so a retry can find its own first attempt.
+        let is_done = matches!(
+            refusal,
+            Refusal::CustomerExists { .. } | Refusal::CustomerUnchanged { .. }
+        );
+        if is_done && self.requested_at.elapsed() >= RETRY_DELAY {
             return;
         }
         let message = format!("{command:?} was refused: {refusal}");
@@ -122,11 +134,16 @@ impl SimCashier {
         Some(with_approval(fixtures::MANAGER_ID, command.clone()))
     }
 
+    /// Returns the id of this cashier's command with this number.
+    pub(super) fn request_id(&self, number: u64) -> String {
+        format!("{}-{number}", self.slot.name)
+    }
+
     async fn send_until_answered(&mut self, command: Command) -> Result<CommandOutput, Refusal> {
         self.commands += 1;
         self.requested_at = Instant::now();
         let request = CommandRequest {
-            id: Some(format!("{}-{}", self.slot.name, self.commands)),
+            id: Some(self.request_id(self.commands)),
             command,
         };
         let mut lost_response: Option<CommandOutput> = None;
@@ -166,7 +183,7 @@ impl SimCashier {
                     ..
                 })) => self.unlock().await,
                 Some(Err(LaneProblem::Refused { refusal, .. })) => return Err(refusal),
-                Some(Err(LaneProblem::Stopped { .. })) if self.slot.is_superseded() => {
+                Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_fenced() => {
                     sleep(POLL_INTERVAL).await
                 }
                 Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_stopped() => {
@@ -226,6 +243,7 @@ impl SimCashier {
         if !self.slot.is_current_incarnation(run) {
             return None;
         }
+        tracing::trace!("{} {:?} -> {response:?}", self.slot.name, request.command);
         (self.store).check_latency(&self.slot, &request.command, sent_at);
         if response.is_ok() {
             (self.store.work).record_command(&request.command, self.store.timeline.elapsed_ms());

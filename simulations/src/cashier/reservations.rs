@@ -81,7 +81,10 @@ impl SimCashier {
     }
 
     /// Sends a command, and tries twice more if the lane asks the cashier to.
-    async fn send_until_confirmed(&mut self, command: &Command) -> Result<CommandOutput, Refusal> {
+    pub(super) async fn send_until_confirmed(
+        &mut self,
+        command: &Command,
+    ) -> Result<CommandOutput, Refusal> {
         let mut response = self.send_command(command.clone()).await;
         for _ in 0..2 {
             if let Err(Refusal::NotConfirmed { .. }) = response {

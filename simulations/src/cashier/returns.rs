@@ -32,8 +32,12 @@ impl SimCashier {
         let is_returnable = |line: &&Line| {
             line.detail.returned.is_none()
                 && !line.is_non_merchandise()
-                && ![fixtures::SERIAL_ITEM, fixtures::CONTESTED_ITEM]
-                    .contains(&line.item.0.as_str())
+                && ![
+                    fixtures::SERIAL_ITEM,
+                    fixtures::CONTESTED_ITEM,
+                    fixtures::RARE_ITEM,
+                ]
+                .contains(&line.item.0.as_str())
         };
         let sold: Vec<&Line> = sold.filter(is_returnable).collect();
         if sold.is_empty() {
@@ -75,8 +79,14 @@ impl SimCashier {
         });
         let command = with_approval(fixtures::SUPERVISOR_ID, command);
         let held = self.journal_heads();
-        match self.send_command(command.clone()).await {
+        match self.send_until_confirmed(&command).await {
             Ok(done) => self.track(&done),
+            // The receipt is sealed, and the lane has not fetched its segment yet.
+            Err(refusal @ Refusal::NotConfirmed { .. }) => {
+                self.check_outage_is_real(&command, &refusal);
+                self.store.cost.record_request();
+                (self.store).record_refusal(&self.slot.name, StoreRequest::Refund, &refusal);
+            }
             Err(refusal @ Refusal::UnknownReceipt { .. }) => {
                 self.store.cost.record_request();
                 self.record_if_unreplicated(StoreRequest::Refund, items.at, &held, &refusal);

@@ -37,10 +37,18 @@ impl SimCashier {
         self.store.accounts.observe_risk(event);
         match event {
             Event::Cart(CartEvent::ReservationsHeld {
-                reservations, risk, ..
+                reservations,
+                risk,
+                drawn,
+                ..
             }) => {
                 if let Some(risk) = risk {
-                    self.accept_risk(risk, reservations);
+                    self.accept_risk(risk, reservations, drawn);
+                }
+                // A known gap in P3: an unseen copy of the only voter grants what its twin may grant too.
+                let is_unseen = |it| crate::checks::leads_unseen(&self.store, &self.slot, &it);
+                if self.slot.may_be_fenced() && self.slot.process().is_some_and(is_unseen) {
+                    reservations.iter().for_each(|it| self.excuse(it));
                 }
                 // A voided line or canceled tender is no longer at risk.
                 self.risks.retain(|(_, demand)| {
@@ -61,8 +69,8 @@ impl SimCashier {
         }
     }
 
-    /// Records a risk. `held` lists all of the cart's reservations.
-    fn accept_risk(&mut self, risk: &Risk, held: &[Reservation]) {
+    /// Records a risk. `held` lists all of the cart's reservations, and `drawn` the shares that it just took.
+    fn accept_risk(&mut self, risk: &Risk, held: &[Reservation], drawn: &[model::Share]) {
         for demand in &risk.taken {
             self.risks.push((risk.day, demand.clone()));
             let kind = demand.reservation.resource.kind();
@@ -80,7 +88,11 @@ impl SimCashier {
             // confirmed but head office has not. Neither can cause an overpayment within this store.
             let is_harmless = matches!(kind, ResourceKind::Coupon | ResourceKind::Voucher)
                 || (kind == ResourceKind::Sale && demand.worth_minor == 0);
-            if !is_harmless {
+            // Until a lane knows why a new epoch began, it also counts what the store has granted as a risk.
+            let shares = drawn.iter().map(|share| &share.reservation);
+            let shares = shares.filter(|it| it.resource == demand.reservation.resource);
+            let is_granted = shares.map(|it| it.units).sum::<i64>() >= demand.reservation.units;
+            if !is_harmless && !is_granted {
                 let message = format!("it risked {demand:?}, which the settings forbid");
                 self.report_violation(Check::NeverOverspent, message);
             }

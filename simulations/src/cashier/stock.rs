@@ -16,18 +16,16 @@ impl SimCashier {
         }
         let counted = *self.rng.pick(&COUNTED_ITEMS);
         for item in COUNTED_ITEMS {
-            self.receive_or_count(item, item == counted).await;
+            self.receive_or_count(item, DELIVERY_UNITS, item == counted)
+                .await;
         }
     }
 
-    /// Receives an item if nobody has yet. Otherwise counts it, if `may_count` is set.
-    async fn receive_or_count(&mut self, item: &str, may_count: bool) {
+    /// Receives `units` of an item if nobody has yet. Otherwise counts it, if `may_count` is set.
+    pub(super) async fn receive_or_count(&mut self, item: &str, units: i64, may_count: bool) {
         let store = self.store.clone();
         let (operation, milli) = match store.shelf.next_task(item, store.clock_skew_max()) {
-            ShelfTask::Receive => (
-                StockOperation::Receive { reference: None },
-                DELIVERY_UNITS * 1000,
-            ),
+            ShelfTask::Receive => (StockOperation::Receive { reference: None }, units * 1000),
             ShelfTask::Count(milli) if may_count => (StockOperation::Count, milli),
             ShelfTask::Count(_) | ShelfTask::Wait => return,
         };
@@ -39,10 +37,13 @@ impl SimCashier {
             lot: None,
             cost: (!is_count).then(|| "0.4567".to_owned()),
         });
-        match self.expect_approved(fixtures::SUPERVISOR_ID, command).await {
-            Some(_) if is_count => store.shelf.record_count(item, self.observed_response()),
-            Some(_) => store.shelf.record_delivery(item, self.observed_response()),
-            None => {}
+        let request = self.request_id(self.commands + 1);
+        self.requested_at = tokio::time::Instant::now();
+        (store.shelf).begin(item, milli, &request, self.observed_response());
+        let done = self.expect_approved(fixtures::SUPERVISOR_ID, command).await;
+        if done.is_some() {
+            let executed = self.request_id(self.commands);
+            (store.shelf).finish(item, &request, executed, self.observed_response());
         }
     }
 }

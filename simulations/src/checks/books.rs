@@ -24,6 +24,8 @@ pub fn card_clearing_minor(view: &StoreView<'_>) -> Result<i64, TableError> {
 pub fn check_money_trail<'a>(store: &Store, receipts: impl Iterator<Item = &'a Receipt>) {
     let mut trail = MoneyTrail {
         terminals: store.accounts.terminal_log(),
+        // This is the limit that the product ships with.
+        unreceipted_cash_max_minor: 5_000,
         ..MoneyTrail::default()
     };
     let (rules, risks) = (StoreRules::of(&store.scenario), store.accounts.risks());

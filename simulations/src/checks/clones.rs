@@ -6,11 +6,12 @@
 //! ledger need not mention such a clone.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use lane::MembershipFault;
 use ledger::{Incarnation, LaneId};
 
-use crate::store::LaneSlot;
+use crate::store::{LanePhase, LaneSlot, SimProcess, Store};
 
 /// A machine that ran a clone of a lane's disk alongside the original.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -38,6 +39,27 @@ impl CloneStatus {
             is_fenced,
         })
     }
+}
+
+/// Returns whether a machine is the only voter while no other lane can have answered it. It cannot tell
+/// that from a store whose other lanes are off, so it must commit (P10), even if its twin does too.
+pub fn leads_unseen(store: &Store, slot: &LaneSlot, process: &SimProcess) -> bool {
+    const REDIAL_TIME: Duration = Duration::from_secs(3);
+    let raft = process.lane.raft_status();
+    let is_absent = |other: &LaneSlot| {
+        let ends = [&slot.location, &other.location];
+        let mut cuts = store.fabric.cuts_within(REDIAL_TIME).into_iter();
+        !matches!(other.phase(), LanePhase::Open { since } if since.elapsed() >= REDIAL_TIME)
+            || other.was_frozen_within(REDIAL_TIME)
+            || slot.was_frozen_within(REDIAL_TIME)
+            || cuts.any(|cut| ends.contains(&&cut.from) && ends.contains(&&cut.to))
+    };
+    // It need not lead now, because it may have been fenced or killed since the last poll.
+    raft.voters.iter().eq([&raft.me])
+        && store
+            .slots()
+            .iter()
+            .all(|other| other.peer == slot.peer || is_absent(other))
 }
 
 /// Checks that only clones were fenced and that each fenced clone has one exception. Returns a description of

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{Entry, ExceptionKind, Fact, LaneId, Seq};
-use model::{Event, Receipt, SaleEvent, Tender};
+use model::{CustomerEvent, Event, Receipt, SaleEvent, Tender};
 
 use super::credit::ExpectedBalances;
 use super::final_state::receipt_of;
@@ -17,7 +17,8 @@ pub type Conflict = (ExceptionKind, LaneId, Seq);
 
 /// The kinds of conflict that can be derived from the journal entries alone. The `exceptions` module checks
 /// every kind against what customers observed.
-pub const CONFLICT_KINDS: [ExceptionKind; 5] = [
+pub const CONFLICT_KINDS: [ExceptionKind; 6] = [
+    ExceptionKind::AccountErased,
     ExceptionKind::SoldOnClone,
     ExceptionKind::ResumedTwice,
     ExceptionKind::ReturnedTwice,
@@ -100,12 +101,19 @@ pub fn expected_conflicts<'a>(
                 for _ in 0..accounts.add_receipt(&receipt) {
                     conflict(ExceptionKind::ReturnedTwice);
                 }
+                let is_lost = |it: &Tender| matches!(it, Tender::Account { customer, .. } if credits.is_erased(customer));
+                if receipt.tenders.iter().any(is_lost) {
+                    conflict(ExceptionKind::AccountErased);
+                }
                 credits.apply_receipt(&receipt);
                 for (kind, number) in single_use_numbers(&receipt) {
                     if !used.insert(number) {
                         conflict(kind);
                     }
                 }
+            }
+            Event::Customer(CustomerEvent::CustomerErased { customer, .. }) => {
+                credits.erase(&customer)
             }
             _ => {}
         }

@@ -37,6 +37,8 @@ pub struct ExpectedBalances {
     /// Balances by ledger key. A missing key means zero.
     balances: BTreeMap<String, i64>,
     earned: BTreeMap<String, EarnedPoints>,
+    /// The customers whose points and debts are written off.
+    erased: Vec<CustomerId>,
     /// The first return that took back an impossible number of points.
     wrong_points: Option<String>,
 }
@@ -56,6 +58,19 @@ impl ExpectedBalances {
         if let Some(earned) = EarnedPoints::from_receipt(receipt) {
             self.earned.insert(receipt.id.to_string(), earned);
         }
+        if let Some(customer) = receipt.customer.as_ref().filter(|it| self.is_erased(it)) {
+            self.erase(customer);
+        }
+    }
+
+    pub fn erase(&mut self, customer: &CustomerId) {
+        self.balances.remove(&points_key(customer));
+        self.balances.remove(&account_balance_key(customer));
+        self.erased.push(customer.clone());
+    }
+
+    pub fn is_erased(&self, customer: &CustomerId) -> bool {
+        self.erased.contains(customer)
     }
 
     /// Checks that a return takes back no more points than its receipts earned, and all the points of a receipt

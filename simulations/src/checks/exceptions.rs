@@ -69,6 +69,7 @@ pub fn check_exceptions(
 ) -> u64 {
     record_card_reports(store, exceptions);
     super::offline_cards::check_offline_cards(store, exceptions);
+    let counted = super::provoked::check_counts(store, exceptions, applied);
     let is_wrong = |exception: &&ExceptionRecord| {
         let (kind, message) = (exception.kind, exception.message.to_string());
         let place = exception.lane.zip(exception.seq);
@@ -79,7 +80,10 @@ pub fn check_exceptions(
             let is_it = is_about(kind, &resource) && resource.is_named_in(&message);
             is_it && store.accounts.was_overspent(&resource)
         });
-        is_about_customers(kind) && !happened && !has_cause(store, exception)
+        is_about_customers(kind)
+            && !happened
+            && !counted.contains(&kind)
+            && !has_cause(store, exception)
     };
     let wrong: Vec<&ExceptionRecord> = exceptions.iter().filter(is_wrong).collect();
     // The store may never learn about payouts that were recorded only on a lost or cloned disk.
@@ -163,16 +167,21 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         // Sales that arrive one by one leave a variance in between. The `stock` check judges the end result.
         ExceptionKind::StockRecount => store.scenario.workload.counts_permille > 0,
         ExceptionKind::RecordConflict => {
-            // The initial prices are a local edit too, and look newer if the lane's clock was ahead.
-            let is_initial = store.scenario.clocks.offset_ms_max > 0
+            // The initial prices are a local edit too, and look newer if the lane's clock was ahead of
+            // head office's.
+            let is_initial = (store.scenario.clocks.offset_ms_max > 0
+                || faults.iter().any(|it| it.by_ms.is_some()))
                 && exception.message.to_string().contains("simulation had set");
             had_fault("hq-publishes") && (had_fault("new-prices") || is_initial)
         }
         ExceptionKind::RecordsRejected => had_fault("hq-publishes"),
+        // The machine that lost, or a peer, offered the other branch of a forked journal.
+        ExceptionKind::BrokenChain => {
+            (store.clone_statuses().iter()).any(|clone| Some(clone.lane) == exception.lane)
+        }
         ExceptionKind::LaneMissing => !store.missing_lanes().is_empty(),
-        // This exception requires stock to be positive first. Deliveries never sell out, so only a
-        // duplicate return can bring stock to one unit, and that requires offline risk.
-        ExceptionKind::StockBelowZero => store.accounts.risk_losses_minor() > 0,
+        // The `nothing-quarantined` check derives these from the journals.
+        ExceptionKind::AccountErased => true,
         _ => false,
     }
 }

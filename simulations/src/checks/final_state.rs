@@ -29,6 +29,7 @@ use super::publications;
 use super::receipts::{self, ReceiptsById};
 use super::salvaged::countable_sales;
 use super::sealed::applied_entries;
+use crate::bad_records::BadRecord;
 use crate::store::{AcknowledgedSale, Store};
 use crate::timeline::Timeline;
 
@@ -59,14 +60,28 @@ struct Applied {
     conflicts: Vec<Conflict>,
     /// The expected customer balances.
     credits: ExpectedBalances,
+    /// The ids of the commands that received or counted stock.
+    stock_requests: BTreeSet<String>,
 }
 
 impl Applied {
     fn from_entries(entries: Vec<(u64, Entry)>) -> Applied {
         let each = || entries.iter().map(|(_, entry)| entry);
         let (conflicts, credits) = conflicts::expected_conflicts(each());
+        let (mut receipts, mut stock_requests) = (Vec::new(), BTreeSet::new());
+        for body in each().flat_map(Entry::body) {
+            tracing::trace!("applied {:?}/{}: {:?}", body.lane, body.seq, body.fact);
+            if let Fact::Register { event, request } = body.fact {
+                match event {
+                    Event::Sale(SaleEvent::Completed { receipt, .. }) => receipts.push(*receipt),
+                    Event::Stock(_) => stock_requests.extend(request),
+                    _ => {}
+                }
+            }
+        }
         Applied {
-            receipts: each().filter_map(receipt_of).collect(),
+            receipts,
+            stock_requests,
             conflicts,
             credits,
             entries,
@@ -166,6 +181,7 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
         let sales = Vec::from_iter(acknowledged.iter().map(|sale| (sale.lane, &sale.receipt)));
         super::prices::check_prices(store, &applied.entries, &sales)?;
         store.accounts.record_unacknowledged(&applied.receipts);
+        super::salvaged::record_forked_payments(store, &applied.entries);
         check.tally.false_exceptions =
             exceptions::check_exceptions(store, &first.exceptions, &applied.entries);
         super::books::check_books(store)?;
@@ -251,13 +267,17 @@ fn read_snapshot(
         .iter()
         .flat_map(|a| a.receipt.lines.iter().map(|line| line.item.clone()))
         .collect();
-    let entries = applied_entries(lane)?;
+    let applied = match before {
+        Some(before) if has_applied(lane, &before.applied.entries)? => before.applied.clone(),
+        before => {
+            let entries = applied_entries(lane)?;
+            let known = before.map(|before| &before.applied);
+            let known = known.filter(|known| known.entries == entries).cloned();
+            known.unwrap_or_else(|| Arc::new(Applied::from_entries(entries)))
+        }
+    };
     let snapshot = lane.read_committed(|tables| {
         let view = StoreView::new(tables);
-        let known = before.map(|before| &before.applied);
-        let known = known.filter(|known| known.entries == entries).cloned();
-
-        let applied = known.unwrap_or_else(|| Arc::new(Applied::from_entries(entries)));
         let totals = view.daily_totals()?.into_iter();
         let lanes = view.lanes()?;
         let stock = items
@@ -295,6 +315,20 @@ fn read_snapshot(
         heads,
         ..snapshot
     })
+}
+
+/// Returns whether a lane's state holds exactly these entries, without loading a second copy of all of them.
+fn has_applied(lane: &Lane, expected: &[(u64, Entry)]) -> anyhow::Result<bool> {
+    Ok(lane.read_committed(|tables| {
+        let (view, mut after) = (StoreView::new(tables), 0);
+        for page in expected.chunks(PAGE_SIZE) {
+            if view.entries_after(after, page.len())? != page {
+                return Ok(false);
+            }
+            after = page[page.len() - 1].0;
+        }
+        Ok(view.entry_count()? == after && view.entries_after(after, 1)?.is_empty())
+    })?)
 }
 
 /// Returns the report totals for each lane and business day.
@@ -414,6 +448,12 @@ impl FinalChecker<'_> {
         let mut last = Hlc::default();
         self.timeline.record_judged(Name::Chain, entries.len());
         for entry in entries {
+            // The lanes rely on `check_follows` too, so compare the hashes without it.
+            if entry.decode().is_ok_and(|body| body.prev != head.hash) {
+                let message = format!("{entry:?} does not hold the hash of the entry before it");
+                self.timeline.record_violation(Name::Chain, who, message);
+                return false;
+            }
             match entry.check_follows(self.store.id, &head) {
                 Ok(next) => head = next,
                 Err(error) => {
@@ -551,22 +591,20 @@ impl FinalChecker<'_> {
     fn check_aggregates(&self, snapshot: &LaneSnapshot) {
         let who = &snapshot.name;
         self.check_totals(who, &snapshot.totals);
-        let mut stock: BTreeMap<String, i64> = BTreeMap::new();
-        for line in self.acknowledged.iter().flat_map(|a| &a.receipt.lines) {
-            let moved = match &line.detail.returned {
-                _ if line.detail.account.is_some() => 0,
-                None => -line.quantity.milli(),
-                Some(of) if of.restock => line.quantity.milli(),
-                Some(_) => 0,
-            };
-            *stock.entry(line.item.to_string()).or_default() += moved;
-        }
-        let (shelf, skew) = (&self.store.shelf, self.store.clock_skew_max());
-        for (item, milli) in &mut stock {
-            *milli += shelf.delivered_milli(item);
-            if snapshot.recounts.contains(item) && shelf.is_order_unknowable(item, skew) {
-                *milli = snapshot.stock.get(item).copied().unwrap_or(*milli);
-            }
+        let receipts = self.acknowledged.iter().map(|it| &it.receipt);
+        let (requests, skew) = (
+            &snapshot.applied.stock_requests,
+            self.store.clock_skew_reached(),
+        );
+        let mut stock = BTreeMap::new();
+        for (item, expected) in self.store.shelf.expected(receipts, requests, skew) {
+            let is_excused = expected.is_order_unknowable
+                && (snapshot.recounts.contains(&item) || expected.is_delivery_lost);
+            let found = snapshot
+                .stock
+                .get(&item)
+                .filter(|it| is_excused || expected.alternatives.contains(it));
+            stock.insert(item, found.copied().unwrap_or(expected.milli));
         }
         self.require(Name::Stock, who, snapshot.stock == stock, || {
             format!(
@@ -650,6 +688,7 @@ impl FinalChecker<'_> {
                         evolve(&mut register, event);
                     }
                 }
+                Err(_) if BadRecord::of(entry).is_some() => {}
                 Err(error) => {
                     let message = format!("cannot read an entry: {error}");
                     self.timeline
@@ -713,14 +752,16 @@ impl FinalChecker<'_> {
             let mut held = BTreeMap::new();
             for lane in ids {
                 let entries = read_hq_journal(db, store, lane).await?;
-                held.insert(lane, Arc::new(entries));
+                let same = own.get(&lane).filter(|own| ***own == entries).cloned();
+                held.insert(lane, same.unwrap_or_else(|| Arc::new(entries)));
             }
             let totals = db.totals(TotalsFilter::default()).await?;
             let stores = db.stores().await?;
             let quarantined = db.quarantined_entries(None).await?;
             Ok::<_, hq::HqError>((held, totals, stores, quarantined))
         });
-        let (held, totals, stores, quarantined) = held?;
+        let (held, totals, stores, mut quarantined) = held?;
+        quarantined.retain(|it| !BadRecord::is_among(&lane.applied.entries, it.lane, it.seq));
         let summary = stores.iter().find(|summary| summary.store == store);
         let count = summary.map_or(0, |summary| summary.entries);
         let entries = lane.applied.entries.len();
@@ -760,7 +801,7 @@ impl FinalChecker<'_> {
     }
 }
 
-async fn read_hq_journal(
+pub(super) async fn read_hq_journal(
     db: &HeadOffice,
     store: ledger::StoreId,
     lane: LaneId,

@@ -134,7 +134,8 @@ impl Obligations {
             let is_cloned = has_clone && clones.iter().any(|clone| clone.peer == slot.peer);
             let has_fault = slot.was_frozen_within(RECOVERY_TIME)
                 || slot.device.was_faulty_within(RECOVERY_TIME)
-                || slot.is_superseded()
+                || slot.may_be_fenced()
+                || slot.lacked_log_within(RECOVERY_TIME)
                 || is_cloned;
             if !has_fault && (since <= opened_at || since.elapsed() >= RECOVERY_TIME) {
                 health.healthy.insert(lane);

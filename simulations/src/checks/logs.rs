@@ -52,7 +52,7 @@ struct Logs(BTreeMap<LogId, SeenEntry>);
 pub fn check_log_matching(store: &Store) -> anyhow::Result<()> {
     let mut logs = Logs::default();
     for (slot, _) in store.running_lanes() {
-        let log = read_log(&slot).with_context(|| format!("the log of {}", slot.name))?;
+        let log = read_log(&slot, entries).with_context(|| format!("the log of {}", slot.name))?;
         store.timeline.record_judged(Check::LogMatching, log.len());
         if let Some(wrong) = logs.add(&slot.name, log) {
             let timeline = &store.timeline;
@@ -62,8 +62,21 @@ pub fn check_log_matching(store: &Store) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Reads a lane's log from its disk, in order.
-fn read_log(slot: &LaneSlot) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
+/// Returns the term of the vote on a lane's disk, or 0 if there is none.
+pub fn durable_term(slot: &LaneSlot) -> anyhow::Result<u64> {
+    #[derive(Deserialize)]
+    struct Vote {
+        leader_id: Leader,
+    }
+    let Some(bytes) = read_log(slot, |log| Ok(log.read_value("vote")?))? else {
+        return Ok(0);
+    };
+    let vote: Vote = cbor4ii::serde::from_slice(bytes.get(1..).unwrap_or_default())?;
+    Ok(vote.leader_id.term)
+}
+
+/// Calls `read` with a copy of the durable part of a lane's log.
+fn read_log<T>(slot: &LaneSlot, read: fn(&RaftLogDb) -> anyhow::Result<T>) -> anyhow::Result<T> {
     let copy = SimDevice::new(SimRng::new(0));
     copy.clone_from_device(&slot.device);
     let workers = Arc::default();
@@ -75,13 +88,13 @@ fn read_log(slot: &LaneSlot) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {
         || {},
     );
     let (log, _) = RaftLogDb::open(Arc::new(disk), WriteRetry::disabled())?;
-    let entries = entries(&log);
+    let result = read(&log);
     // Break the reference cycle between the workers and the disk.
     workers
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
         .clear();
-    entries
+    result
 }
 
 fn entries(log: &RaftLogDb) -> anyhow::Result<Vec<(LogId, Vec<u8>)>> {

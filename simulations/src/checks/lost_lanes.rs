@@ -32,7 +32,7 @@ pub struct LostLane {
     /// The number of receipts shown to the cashier as replicated. Reset to zero if a peer is lost too.
     shown_replicated: u64,
     /// Whether two machines forked this lane's journal. The branch that the store applied is authoritative.
-    forked: bool,
+    pub forked: bool,
 }
 
 type Journals = BTreeMap<LaneId, Vec<Entry>>;

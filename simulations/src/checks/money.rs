@@ -185,7 +185,14 @@ impl CashFlows {
 
     fn add_receipt(&mut self, receipt: &Receipt) {
         let change = i128::from(receipt.change.minor());
-        if cash(&receipt.tenders) != std::mem::take(&mut self.paid) {
+        // The void of a duplicate moves no cash. It turns cash that both receipts list back into a prepayment.
+        let is_duplicate = receipt.voids_duplicate();
+        let moved = if is_duplicate {
+            0
+        } else {
+            cash(&receipt.tenders)
+        };
+        if moved != std::mem::take(&mut self.paid) {
             let id = &receipt.id;
             self.errors.push(format!(
                 "the cash on receipt {id} differs from the cash tendered"
@@ -194,8 +201,12 @@ impl CashFlows {
         self.put_into_drawer(-change);
         let (tenders, total) = self.days.entry(receipt.day).or_default();
         for tender in &receipt.tenders {
-            *tenders.entry(tender.kind().to_owned()).or_default() +=
-                i128::from(tender.amount().minor());
+            let minor = i128::from(tender.amount().minor());
+            if is_duplicate && matches!(tender, Tender::Cash { .. }) {
+                self.moved.prepaid -= minor;
+            } else {
+                *tenders.entry(tender.kind().to_owned()).or_default() += minor;
+            }
         }
         if change != 0 {
             *tenders.entry("cash".to_owned()).or_default() -= change;

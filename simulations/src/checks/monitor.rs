@@ -9,6 +9,7 @@ use ledger::{CLUSTER_VERSION, Gate, LaneId, StateHash, StoreView, Table};
 use tokio::time::Instant;
 
 use super::Check;
+use super::clones::leads_unseen;
 use super::liveness::{StallDetector, cannot_know_epoch};
 use super::lost_lanes::applied_entry_count as applied_of;
 use super::publications::has_pending_publication;
@@ -41,6 +42,8 @@ pub struct Monitor {
     polls: BTreeMap<(String, u32), PollState>,
     timestamps: TimestampChecker,
     stalls: StallDetector,
+    /// The machines whose logs are their own. See [`leads_unseen`].
+    second_quorums: BTreeSet<String>,
     /// The applied index at which the books were last checked.
     books_checked_at: u64,
     /// One sample per poll, going back [`LAG_MAX`]. Each sample is the highest index that any lane had
@@ -149,7 +152,22 @@ impl Monitor {
         store
             .timeline
             .record_replicas(&slot.name, &process.lane.journal().heads());
+        if slot.take_rollback() {
+            self.forget_rolled_back(slot, process.lane.identity().lane);
+        }
+        let is_marked = || slot.device.file_names().iter().any(|it| it == "raft.lost");
+        if status.mode != api::Mode::Connected && is_marked() {
+            store.observe_lost_log(slot);
+        }
         self.check_status(store, slot, process, status);
+        if !slot.may_be_fenced() {
+            self.second_quorums.remove(&slot.name);
+        } else if leads_unseen(store, slot, process) {
+            self.second_quorums.insert(slot.name.clone());
+        }
+        if self.second_quorums.contains(&slot.name) {
+            return;
+        }
         if status.is_leader {
             let node = process.lane.identity().node;
             let term_leaders = self.leaders.entry(status.term).or_default();
@@ -183,6 +201,14 @@ impl Monitor {
         }
     }
 
+    /// Forgets the terms and the timestamps that a lane saw after the image of its disk was taken.
+    fn forget_rolled_back(&mut self, slot: &LaneSlot, lane: LaneId) {
+        self.timestamps.forget(lane);
+        self.lanes
+            .entry((slot.name.clone(), lane))
+            .and_modify(|history| history.term = 0);
+    }
+
     fn check_status(
         &mut self,
         store: &Store,
@@ -203,7 +229,7 @@ impl Monitor {
             stalled_at: (0, 0, Instant::now()),
         });
         if let api::Mode::Stopped { reason } = &status.mode
-            && !slot.is_superseded()
+            && !slot.may_be_fenced()
             && !slot.may_be_stopped()
             && !std::mem::replace(&mut seen.stopped, true)
         {
@@ -308,12 +334,18 @@ impl Monitor {
 
     /// Checks that if any lane ever applied an entry, all lanes have now applied it. Call this after the
     /// store has settled.
-    pub fn check_final_state(&self, store: &Store) {
+    pub async fn check_final_state(&self, store: &Store) {
         // The last key belongs to the newest epoch.
         let newest = self.hashes.keys().next_back();
         let newest = newest.map_or(0, |index| *index);
+        // Even a settled store commits seals, and a lane's status shows them a moment later.
+        let deadline = Instant::now() + Duration::from_secs(1);
         for (slot, process) in store.running_lanes() {
-            let applied = process.lane.view().borrow().status.applied_index;
+            let shown = || process.lane.view().borrow().status.applied_index;
+            while shown() < newest && Instant::now() < deadline {
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+            let applied = shown();
             store.timeline.record_judged(Check::MonotonicCommit, 1);
             if applied < newest {
                 let message = format!(
@@ -391,6 +423,9 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
             return Some(format!("{} has no leader", slot.name));
         };
         leaders.insert((status.term, leader));
+        // The status shows a commit a moment after the state has it.
+        let newer = hashes_after(&process.lane, status.applied_index).unwrap_or_default();
+        applied.extend(newer.last().map(|(index, _)| *index));
         applied.insert(status.applied_index);
         let mut held = process.lane.journal().heads();
         let own = held.get(&process.lane.identity().lane);

@@ -45,7 +45,7 @@ impl PriceWrites {
                     parts.insert((entry.lane, entry.seq), bytes);
                     None
                 }
-                Fact::ChangeSet(mut set) => {
+                Fact::ChangeSet(mut set) if set.author != crate::bad_records::MARK => {
                     let listed = set
                         .parts
                         .iter()

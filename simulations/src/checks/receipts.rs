@@ -80,7 +80,16 @@ impl Cost {
     /// that the lane had seen, by up to a cent per unit sold. The `money-trail` check verifies that the shares add
     /// up exactly.
     fn from_return(line: &Line, refund: &LineTotal, sold: &ReceiptsById<'_>) -> Option<Cost> {
-        let (id, number, milli) = line.receipted_return()?;
+        let Some((id, number, milli)) = line.receipted_return() else {
+            // Without a receipt, an item is refunded at its current price.
+            let (extended, discount) = (extended(line), minor(refund.discount));
+            return Some(Cost {
+                extended: -extended,
+                discount,
+                deposit: -deposit(line),
+                tax: -tax(line, extended + discount),
+            });
+        };
         let receipt = sold.get(id.as_str())?;
         let mut lines = receipt.lines.iter().zip(&receipt.totals.lines);
         let (source, total) = lines.find(|(source, _)| source.number == number)?;

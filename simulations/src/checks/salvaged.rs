@@ -89,3 +89,30 @@ fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
     });
     Ok(receipts.collect())
 }
+
+/// Records the card payments on both branches of each forked journal.
+pub fn record_forked_payments(store: &Store, applied: &[(u64, Entry)]) {
+    let clones = store.clone_statuses();
+    for (_, entry) in applied.iter().filter(|_| !clones.is_empty()) {
+        let original = salvaged_entry(entry);
+        let is_salvaged = original.is_some();
+        let entry = original.unwrap_or_else(|| entry.clone());
+        let is_forked = clones.iter().any(|clone| clone.lane == entry.lane);
+        let Some(receipt) = receipt_of(&entry).filter(|_| is_forked) else {
+            continue;
+        };
+        for tender in &receipt.tenders {
+            if let model::Tender::Card { amount, card } = tender {
+                let id = &card.approval.transaction.id;
+                // The other machine reversed the charge, and the store does not count this receipt. If a
+                // customer received it, it has already been recorded.
+                if is_salvaged && store.accounts.with_charges(|it| it.is_reversed(id)) {
+                    continue;
+                }
+                store
+                    .accounts
+                    .with_charges(|it| it.record_forked_receipt(id, amount.minor(), &receipt.id));
+            }
+        }
+    }
+}

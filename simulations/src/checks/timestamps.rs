@@ -39,6 +39,10 @@ struct Observed {
 }
 
 impl TimestampChecker {
+    pub fn forget(&mut self, lane: LaneId) {
+        self.lanes.remove(&lane);
+    }
+
     /// Polls incarnation `run` of a lane and describes the violation, if there is one.
     pub fn poll(
         &mut self,

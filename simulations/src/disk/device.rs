@@ -493,7 +493,11 @@ impl Device {
         let at = self.rng.pick_index(file.now.len());
         let byte = |file: &File, at: usize| file.now.read_range(&(at..at + 1));
         let flips = self.flips.entry(name.clone()).or_default();
-        flips.retain(|at, flipped| byte(file, *at) == *flipped);
+        // A power cut brings a flip back unless its correction is durable.
+        flips.retain(|at, flipped| {
+            let mut versions = file.durable.iter().chain([&file.now]);
+            versions.any(|content| content.read_range(&(*at..*at + 1)) == *flipped)
+        });
         let places = match damage {
             DiskDamage::Bit if flips.keys().any(|other| other.abs_diff(at) < FRAME_BYTES) => {
                 return None;
@@ -517,6 +521,14 @@ impl Device {
         self.files.clear();
         self.removed.clear();
         self.pending.clear();
+    }
+
+    /// Copies every file of `other` as a process would read it, including the writes that are not durable.
+    pub fn copy_files(&mut self, other: &Device) {
+        for (name, file) in &other.files {
+            self.files
+                .insert(name.clone(), File::from_durable(file.now.clone()));
+        }
     }
 
     /// Replaces this device's contents with the durable contents of `other`.

@@ -122,6 +122,13 @@ impl SimDevice {
         }
     }
 
+    /// Returns a new device with a copy of every file, as `cp` would make it.
+    pub fn copy_files(&self, rng: SimRng) -> SimDevice {
+        let copy = SimDevice::new(rng);
+        copy.lock().copy_files(&self.lock());
+        copy
+    }
+
     /// Simulates a power cut, in which unsynced writes are lost, kept or torn. The lane must already be
     /// stopped.
     pub fn cut_power(&self) {

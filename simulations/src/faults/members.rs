@@ -241,6 +241,7 @@ impl FaultDriver {
             && raft.has_quorum
             && left > raft.voters.len() / 2
             && !slot.is_frozen()
+            && !self.store.slots().iter().any(|slot| slot.may_be_fenced())
             && !slot.may_be_stopped()
     }
 

@@ -68,9 +68,11 @@ impl FaultDriver {
         for (slot, _) in &others {
             let has_joined = || {
                 let status = slot.process().map(|process| status(&process));
-                status.is_some_and(|status| {
-                    status.mode == Mode::Connected && Epoch::of(status.applied_index) >= epoch
-                })
+                slot.is_gone()
+                    || slot.is_superseded()
+                    || status.is_some_and(|status| {
+                        status.mode == Mode::Connected && Epoch::of(status.applied_index) >= epoch
+                    })
             };
             if !wait_until(RETURN_TIMEOUT, has_joined).await {
                 self.report_violation(slot, format!("returned, but did not join epoch {epoch}"));

@@ -296,7 +296,7 @@ function drawVerdict() {
     const [first] = report.violations, cause = report.cause;
     return [
       html("h2", {}, `The check “${first.check}” failed`), say(`At ${seconds(first.at_ms)}: ${first.message.slice(0, 200)}`),
-      say(cause ? `The failure was inevitable by ${seconds(cause.at_ms)}.` : error ?? "Rerunning to find when it became inevitable…"),
+      say(cause ? `The ${cause.damage ? "damage was done" : "failure was inevitable"} by ${seconds(cause.at_ms)}.` : error ?? "Rerunning to find when it became inevitable…"),
       cause ? html("button", { onclick: () => seek(cause.at_ms) }, "Go to that moment") : "", timeline,
     ];
   });
@@ -343,7 +343,7 @@ function drawHistory() {
   const cause = session.report?.cause;
   if (cause) {
     box("bad", x(cause.at_ms) - 2, 0, 4, bottom);
-    label("bad", "Failure inevitable", x(cause.at_ms) + (x(cause.at_ms) > width - 120 ? -112 : 8), below + 33);
+    label("bad", cause.damage ? "Damage done" : "Failure inevitable", x(cause.at_ms) + (x(cause.at_ms) > width - 120 ? -112 : 8), below + 33);
   }
   box("ink", x(frames[cursor].at_ms) - 1, 0, 2, bottom);
 }

@@ -122,7 +122,7 @@ impl LiveSession {
         report.replay = replay(&file_name(&scenario), self.seed);
         self.lock_run(id)?.run.report = Some(report.clone());
         if !report.ok {
-            let found = cause::find(&scenario, &report, &mut |_, _| self.lock_run(id).map(drop))?;
+            let found = cause::find(&scenario, &report, &mut |_| self.lock_run(id).map(drop))?;
             report.cause = Some(found);
             self.lock_run(id)?.run.report = Some(report);
         }

@@ -50,6 +50,7 @@ const FAULTS = {
   "cloned-disk": "A second machine runs a clone of this lane's disk, and one of the two must be fenced.",
   "clone-joins": "A clone of this lane is detected and joins as a new lane.",
   "clone-offline": "A clone of this lane sells offline and later connects to the store.",
+  "older-copy": "The lane restarts from an older copy of its disk.",
   "spare-machine": "The lane's machine fails, and a spare runs in its place until the original returns.",
   "wiped-disk": "The lane's disk is lost, and a new lane joins in its place.",
   "dead-voter": "A voter stays down for so long that another lane must replace it.",
@@ -230,7 +231,7 @@ function drawCostRow(offset, name, summary, items) {
 }
 
 function drawCause(cause) {
-  const left = x(cause.at_ms), text = "failure inevitable", w = pen.measureText(text).width + 14;
+  const left = x(cause.at_ms), text = cause.damage ? "damage done" : "failure inevitable", w = pen.measureText(text).width + 14;
   const label = Math.min(left, width - RIGHT - w);
   pen.fillStyle = COLORS.bad + "12"; pen.fillRect(left, AXIS, x(cause.noticed_ms) - left, height - 22 - AXIS);
   pen.fillStyle = COLORS.sale; pen.fillRect(left - 1, AXIS, 2, height - 22 - AXIS); pen.fillRect(label, height - 40, w, 18);
@@ -351,7 +352,7 @@ function show(what) {
     title("Exception: " + what.text); say(what.exception.message);
     list([["raised", when(what.at)]]);
   } else if (what.kind === "cause") {
-    title("The failure was inevitable by " + when(what.at));
+    title((what.cause.damage ? "The damage was done by " : "The failure was inevitable by ") + when(what.at));
     list(what.cause.context.map((event) => [seconds(event.at_ms), event.source + " " + event.message]));
     say("The run was repeated, and all new sales and faults were halted at these moments:");
     list([...what.cause.reruns].sort(([a], [b]) => a - b).map(([ms, fails]) => [seconds(ms), fails ? "still fails" : "passes"]));

@@ -148,7 +148,6 @@ impl PureCheckout {
         }
         let broken = view.check_invariants().expect(IN_MEMORY);
         let exceptions = view.exception_list().expect(IN_MEMORY).into_iter();
-        let exceptions = exceptions.filter(|it| it.kind != ledger::ExceptionKind::StockBelowZero);
         let exceptions = exceptions.map(|it| format!("false exception: {}", it.message));
         let mut faults = broken.into_iter().chain(exceptions);
         faults

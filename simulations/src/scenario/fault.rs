@@ -117,6 +117,8 @@ pub enum FaultKind {
     MajorityLost,
     /// A manager continues on a lane that is waiting for absent lanes, even if those are still running.
     ManagerContinues,
+    /// A lane's disk is copied, and the lane later restarts from that copy.
+    OlderCopy,
 }
 
 impl FaultKind {
@@ -165,6 +167,7 @@ impl FaultKind {
             | FaultKind::SpareMachine
             | FaultKind::WipedDisk
             | FaultKind::DeadVoter
+            | FaultKind::OlderCopy
             | FaultKind::MajorityLost
             | FaultKind::ClockDrift
             | FaultKind::NewPrices => true,

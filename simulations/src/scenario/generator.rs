@@ -20,8 +20,8 @@ use crate::random::SimRng;
 const ATTEMPTS_MAX: u32 = 100;
 /// Stands for every kind of fault in an exclusion and in [`GeneratorSpec::faults`].
 const ANY_FAULT: &str = "any-fault";
-/// Stands for a store with one or two lanes in an exclusion. Such a store has only one voter.
-const SMALL_STORE: &str = "small-store";
+/// Stands for a store with one lane in an exclusion.
+const SINGLE_LANE: &str = "single-lane";
 
 /// The values to choose from, by key. They are equally likely, so a value may be repeated to give it more weight.
 type Choices = BTreeMap<String, Vec<Value>>;
@@ -77,7 +77,7 @@ impl GeneratorSpec {
     pub(super) fn validation_error(&self) -> Option<String> {
         let is_fault = |name: &str| name == ANY_FAULT || name.parse::<FaultKind>().is_ok();
         let is_feature = |name: &str| {
-            name == SMALL_STORE
+            name == SINGLE_LANE
                 || is_fault(name)
                 || name.parse::<Errand>().is_ok()
                 || self.draw.contains_key(name)
@@ -115,7 +115,7 @@ impl GeneratorSpec {
             kinds.extend(companion.filter(|it| !kinds.contains(it)));
         }
         kinds.retain(|kind| admit(&kind.name()));
-        if file["lanes"].as_integer() < Some(3) && !admit(SMALL_STORE) {
+        if file["lanes"].as_integer() < Some(2) && !admit(SINGLE_LANE) {
             set(file, "lanes", 3.into());
         }
         let faults = Vec::from_iter(kinds.iter().map(|kind| self.draw_fault(*kind, rng)));

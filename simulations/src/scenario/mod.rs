@@ -161,6 +161,9 @@ pub struct Scenario {
     /// The times of day at which eggs are half price, such as `10:00-11:00`.
     #[serde(default)]
     pub timed_offers: Vec<OfferHours>,
+    /// The times of day at which the store-wide `limited_promotions` apply. By default, they apply all day.
+    #[serde(default)]
+    pub doorbuster_hours: Vec<OfferHours>,
     /// The most that the store accepts in card payments that are not charged yet. If this is set, card terminals
     /// reach the acquirer through the WAN. Otherwise, they have a connection of their own that never fails.
     pub offline_cards_max: Option<Cents>,
@@ -193,7 +196,7 @@ pub struct Scenario {
     pub errands: Vec<Errand>,
     /// Overrides of the built-in store's settings.
     #[serde(default)]
-    settings: toml::Table,
+    pub(crate) settings: toml::Table,
     #[serde(default)]
     timeouts: BTreeMap<TimeoutName, Span>,
     /// Whether there is a second store. Unless there are shoppers, both stores share one gift card and one
@@ -405,7 +408,7 @@ impl Scenario {
     }
 
     /// Returns how long a starting lane waits to hear that its disk is an older copy. Scenarios with clones skip
-    /// that check, because they test the fencing and salvage that must work when it gets no answer.
+    /// that check by default, to test the fencing and salvage that must work when it gets no answer.
     pub fn journal_check(&self) -> std::time::Duration {
         let clones = [
             FaultKind::ClonedDisk,
@@ -413,7 +416,10 @@ impl Scenario {
             FaultKind::CloneOffline,
             FaultKind::SpareMachine,
         ];
-        if self.faults.iter().any(|fault| clones.contains(&fault.kind)) {
+        let has = |kind| self.faults.iter().any(|fault| fault.kind == kind);
+        if let Some(span) = self.timeouts.get(&TimeoutName::JournalCheck) {
+            std::time::Duration::from_millis(span.0)
+        } else if clones.into_iter().any(has) && !has(FaultKind::OlderCopy) {
             std::time::Duration::ZERO
         } else {
             lane::LaneTimeouts::default().journal_check
@@ -551,10 +557,9 @@ impl fmt::Display for Scenario {
         if let Some(opens) = &self.opening_time {
             writeln!(f, "opening_time = {}", quoted(opens.get_ref()))?;
         }
-        if !self.timed_offers.is_empty() {
-            let hours = OfferHours::to_toml(&self.timed_offers);
-            writeln!(f, "timed_offers = {hours}")?;
-        }
+        f.write_str(&OfferHours::toml_line("timed_offers", &self.timed_offers))?;
+        let hours = &self.doorbuster_hours;
+        f.write_str(&OfferHours::toml_line("doorbuster_hours", hours))?;
         if let Some(max) = self.offline_cards_max {
             writeln!(f, "offline_cards_max = \"{max}\"")?;
         }

@@ -27,12 +27,15 @@ impl OfferHours {
         (self.0..self.1).contains(&(minute % (24 * 60)))
     }
 
-    /// Formats a list in the syntax of both scenario files and promotion files.
-    pub(crate) fn to_toml(all: &[OfferHours]) -> toml::Value {
+    /// Formats a list as a line of a scenario file or a promotion file. An empty list is left out.
+    pub(crate) fn toml_line(key: &str, all: &[OfferHours]) -> String {
+        if all.is_empty() {
+            return String::new();
+        }
         let time = |minute: u64| format!("{:02}:{:02}", minute / 60, minute % 60);
         let texts = all
             .iter()
             .map(|it| format!("{}-{}", time(it.0), time(it.1)));
-        Vec::from_iter(texts).into()
+        format!("{key} = {}\n", toml::Value::from(Vec::from_iter(texts)))
     }
 }

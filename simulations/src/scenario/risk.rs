@@ -59,10 +59,13 @@ impl RiskPolicy {
     pub(crate) fn allows(self, kind: ResourceKind) -> bool {
         match self {
             RiskPolicy::Default => kind != ResourceKind::Offer,
-            // Offline cards have their own setting.
+            // The policy leaves these at their defaults.
             RiskPolicy::Refuse => matches!(
                 kind,
-                ResourceKind::Serial | ResourceKind::Stock | ResourceKind::OfflineCards
+                ResourceKind::Serial
+                    | ResourceKind::Stock
+                    | ResourceKind::UnreceiptedRefund
+                    | ResourceKind::OfflineCards
             ),
             RiskPolicy::Accept => true,
         }

@@ -50,6 +50,18 @@ pub enum Errand {
     NewItem,
     /// Offers the store a journal entry that is unsigned, or does not continue its hash chain.
     Forgery,
+    /// Journals a fact that is invalid, is incomplete or overflows a total, as a lane with a bug would.
+    BadRecord,
+    /// Takes a card that the acquirer declines later, if it was accepted offline.
+    BadCard,
+    /// Charges most of a customer's credit limit, as other lanes do.
+    OnAccount,
+    /// Sells on account to a customer whom another lane erases during the payment.
+    ErasedAccount,
+    /// Refunds an item without a receipt, to a person who does the same at other lanes.
+    NoReceipt,
+    /// Sells an item of which the store has received only one.
+    LastUnit,
 }
 
 /// A key of the `[timeouts]` section.
@@ -66,6 +78,7 @@ pub enum TimeoutName {
     AutopilotInterval,
     OfflineCardsPoll,
     AdoptCardsAfter,
+    JournalCheck,
 }
 
 impl Scenario {
@@ -82,6 +95,7 @@ impl Scenario {
                 TimeoutName::AutopilotInterval => &mut all.raft.autopilot_interval,
                 TimeoutName::OfflineCardsPoll => &mut all.offline_cards_poll,
                 TimeoutName::AdoptCardsAfter => &mut all.adopt_cards_after,
+                TimeoutName::JournalCheck => &mut all.journal_check,
             };
             *timeout = Duration::from_millis(span.0);
         }

@@ -136,7 +136,6 @@ impl ShopperRun {
         };
         let mut exceptions =
             (process.lane).read_committed(|tables| StoreView::new(tables).exception_list())?;
-        // A void restocks its items, and the simulation has no deliveries to keep them above zero.
         exceptions.retain(|it| match it.kind {
             ExceptionKind::SaleStranded | ExceptionKind::ReservationsStranded => {
                 it.settled.is_none()
@@ -145,7 +144,7 @@ impl ShopperRun {
             | ExceptionKind::RecordConflict
             | ExceptionKind::LaneMissing
             | ExceptionKind::ClockWrong => !checks::has_cause(store, it),
-            kind => kind != ExceptionKind::StockBelowZero,
+            _ => true,
         });
         for exception in &exceptions {
             let message = Some(exception.message.to_string());

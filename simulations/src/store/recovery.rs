@@ -1,12 +1,18 @@
 //! Continues a store without absent lanes, and lets machines rejoin with their existing disks.
 
 use std::sync::{Arc, PoisonError};
+use std::time::Duration;
 
 use ledger::LaneId;
+use tokio::time::Instant;
 
-use super::{LaneSlot, SimProcess, Store};
+use super::{LanePhase, LaneSlot, SimProcess, Store};
 use crate::checks::{CloneStatus, LostLane};
+use crate::disk::{SimDevice, SimDisk, WorkerMode};
 use crate::fixtures;
+
+/// How long a lane that has lost its Raft log must leave the others to elect a leader.
+const OWN_EPOCH_DELAY_MIN: Duration = Duration::from_secs(7);
 
 impl Store {
     /// Simulates a manager continuing the store without the lanes that this process is waiting for. Returns
@@ -33,6 +39,37 @@ impl Store {
         true
     }
 
+    /// Records that a lane is waiting to replace its Raft log. Once it has been leaderless for a while, it may start
+    /// an epoch by itself, in which the other lanes count as missing until they have joined.
+    pub fn observe_lost_log(&self, slot: &LaneSlot) {
+        slot.state().log_lost_at = Some(Instant::now());
+        if matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= OWN_EPOCH_DELAY_MIN)
+        {
+            self.allow_own_epoch(slot);
+        }
+    }
+
+    /// Records that a lane may start an epoch without a manager.
+    pub fn allow_own_epoch(&self, slot: &LaneSlot) {
+        let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+        for other in self.slots().iter().filter(|other| other.peer != slot.peer) {
+            if let Some(lane) = other.state().lane {
+                missing.entry(lane).or_default();
+            }
+        }
+    }
+
+    /// Returns whether two machines have run as `lane`, and the original has not won.
+    pub fn is_contested(&self, lane: LaneId) -> bool {
+        self.slots_lock()
+            .iter()
+            .any(|slot| slot.may_be_fenced() && slot.state().lane == Some(lane))
+            || self
+                .lost_lanes_lock()
+                .iter()
+                .any(|lost| lost.forked && lost.lane == lane)
+    }
+
     /// Starts treating a clone as a regular lane. Call this before the clone joins with a new lane id. From
     /// now on, its sales must eventually reach all lanes.
     pub fn adopt_clone(&self, copy: &Arc<LaneSlot>, lane: LaneId) {
@@ -41,22 +78,57 @@ impl Store {
         self.adopt_clone_receipts(lane);
     }
 
-    /// Removes a spare machine that ran in place of `original`. The lane's journal has forked, and the
-    /// store's copy ends with the last entry that the spare wrote.
-    pub async fn remove_spare(
-        self: &Arc<Self>,
-        spare: &Arc<LaneSlot>,
-        original: &LaneSlot,
-        lane: LaneId,
-    ) {
-        original.superseded.send_replace(true);
-        self.close_lane(spare).await;
-        spare.gone.send_replace(true);
-        self.clones_lock()
-            .retain(|other| !Arc::ptr_eq(other, spare));
-        self.adopt_clone_receipts(lane);
-        self.lost_lanes_lock()
-            .push(LostLane::from_fork(&original.name, lane));
+    /// Records that the store has chosen a clone over `original`. The lane's journal has forked, and the branch
+    /// that the store applies is authoritative.
+    pub fn supersede(&self, original: &LaneSlot, lane: LaneId) {
+        let runs = std::mem::take(&mut original.state().contested_runs);
+        let is_fenced = false;
+        self.adopted_lock()
+            .extend(runs.into_iter().map(|run| CloneStatus {
+                lane,
+                run,
+                is_fenced,
+            }));
+        if !original.superseded.send_replace(true) {
+            self.lost_lanes_lock()
+                .push(LostLane::from_fork(&original.name, lane));
+        }
+    }
+
+    /// Replaces a stopped lane's disk with an image. If `is_visible`, the lane can see that its files were copied.
+    pub fn roll_back(&self, slot: &LaneSlot, image: &SimDevice, is_visible: bool) {
+        if is_visible {
+            let disk = SimDisk::new("image", image, WorkerMode::Manual(Arc::default()), || {});
+            lane::mark_copied(&(Arc::new(disk) as _)).expect("the image has no faults");
+        }
+        slot.device.clone_from_device(image);
+        slot.state().was_rolled_back = true;
+        let kind = if is_visible {
+            "copy of its files"
+        } else {
+            "image of its disk"
+        };
+        self.timeline
+            .record_event(&slot.name, format!("is restored from an older {kind}"));
+    }
+
+    /// Returns the slot in which a stopped machine continues as a new lane with the same key.
+    pub fn succeed(&self, machine: &Arc<LaneSlot>, former: LostLane) -> Arc<LaneSlot> {
+        machine.mark_gone();
+        let successor = Arc::new(LaneSlot {
+            name: format!("lane-{}", machine.number() + 1),
+            peer: machine.peer.clone(),
+            location: machine.location.clone(),
+            clock: machine.clock.clone(),
+            device: machine.device.clone(),
+            process: Default::default(),
+            gone: Default::default(),
+            superseded: Default::default(),
+            state: Default::default(),
+        });
+        *self.slots_lock() = vec![successor.clone()];
+        self.lost_lanes_lock().push(former);
+        successor
     }
 
     /// Rejoins a machine as a new lane, keeping its old journal. The machine's former lane, `lane`, must

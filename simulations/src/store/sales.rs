@@ -40,7 +40,13 @@ impl Store {
             },
         );
         let is_copy = self.clones().iter().any(|copy| copy.name == lane_name);
+        let is_sole =
+            |slot: &std::sync::Arc<LaneSlot>| slot.name == lane_name && !slot.may_be_fenced();
+        let is_contested = !self.slots_lock().iter().any(is_sole);
         let mut observations = self.observations();
+        observations
+            .contested
+            .extend(is_contested.then(|| acknowledged.receipt.id.to_string()));
         if is_copy {
             observations.clone_receipts.push(acknowledged)
         } else {
@@ -69,7 +75,9 @@ impl Store {
         let observations = self.observations();
         let newest =
             &observations.receipts[observations.receipts.len().saturating_sub(RETURN_WINDOW)..];
-        (!newest.is_empty()).then(|| rng.pick(newest).clone())
+        let sale = (!newest.is_empty()).then(|| rng.pick(newest).clone());
+        // The checks identify a returned line by its receipt number, so that must be unique.
+        sale.filter(|sale| !observations.contested.contains(sale.receipt.id.as_str()))
     }
 
     /// Returns the number of the gift card that paid for a receipt, if any.

@@ -16,6 +16,9 @@ use crate::clock::SimClock;
 use crate::disk::{SimDevice, SimDisk};
 use crate::executor::{Executor, ProcessId};
 
+/// Part of every message that tells a machine that another one has its lane identity.
+const FORK_TEXT: &str = "with a copy of";
+
 /// A simulated lane's machine: the state that persists across process restarts.
 pub struct LaneSlot {
     pub name: String,
@@ -62,6 +65,18 @@ pub(super) struct SlotState {
     pub(super) handles: Option<ProcessHandles>,
     /// When the process was frozen, if it is frozen.
     pub(super) frozen_at: Option<Instant>,
+    /// Whether a copy of this disk has run, and the store has yet to choose between the two.
+    pub(super) has_rival: bool,
+    /// The incarnations that ran while the machine had a rival.
+    pub(super) contested_runs: Vec<ledger::Incarnation>,
+    /// Whether the machine is away for repairs, so that no other fault can start it.
+    pub(super) is_away: bool,
+    /// Whether the lane has refused to start, because the store chose its rival.
+    pub(super) refused_as_fork: bool,
+    /// Whether the disk was rolled back since the monitor last polled the lane.
+    pub(super) was_rolled_back: bool,
+    /// When the lane was last seen without a Raft log that it can trust.
+    pub(super) log_lost_at: Option<Instant>,
     /// The start and end of the last freeze.
     pub(super) last_freeze: Option<(Instant, Instant)>,
 }
@@ -192,6 +207,40 @@ impl LaneSlot {
         self.is_clone() || *self.superseded.borrow()
     }
 
+    /// Returns whether another machine has run under this one's lane identity, and has not lost to it.
+    pub fn may_be_fenced(&self) -> bool {
+        self.is_superseded() || self.state().has_rival
+    }
+
+    /// Returns whether the machine says that another one has its lane identity.
+    pub fn shows_fork(&self) -> bool {
+        let view = self.process().map(|it| it.lane.view().borrow().clone());
+        view.is_some_and(|view| view.status.warnings.iter().any(|it| it.contains(FORK_TEXT)))
+            || self.state().refused_as_fork
+    }
+
+    /// Records that the store has chosen this machine over its clone.
+    pub fn end_rivalry(&self) {
+        self.state().has_rival = false;
+    }
+
+    pub fn set_away(&self, is_away: bool) {
+        self.state().is_away = is_away;
+    }
+
+    pub fn mark_gone(&self) {
+        self.gone.send_replace(true);
+    }
+
+    pub fn is_gone(&self) -> bool {
+        *self.gone.borrow()
+    }
+
+    /// Returns whether the disk was rolled back since the last call.
+    pub fn take_rollback(&self) -> bool {
+        std::mem::take(&mut self.state().was_rolled_back)
+    }
+
     /// Completes once the process has stopped selling because another machine has its lane identity.
     pub async fn wait_fenced(&self) {
         if !self.is_clone() {
@@ -249,6 +298,12 @@ impl LaneSlot {
     /// Returns whether the process was frozen at any time in the past `window`.
     pub fn was_frozen_within(&self, window: Duration) -> bool {
         self.is_frozen() || !self.state().recent_freeze_duration(window).is_zero()
+    }
+
+    pub fn lacked_log_within(&self, window: Duration) -> bool {
+        self.state()
+            .log_lost_at
+            .is_some_and(|at| at.elapsed() < window)
     }
 
     pub fn is_frozen(&self) -> bool {

@@ -23,3 +23,8 @@ fn a_lane_that_cannot_hear_of_a_new_epoch_may_stay_connected() {
 fn lanes_that_cannot_reach_a_new_epoch_need_not_commit() {
     check(5);
 }
+
+#[test]
+fn an_item_that_was_never_stocked_has_no_last_unit() {
+    check(6);
+}

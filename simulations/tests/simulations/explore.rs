@@ -24,6 +24,22 @@ fn the_marked_moment_is_the_first_sale_of_a_long_outage() {
 
 #[test]
 #[cfg(feature = "failpoints")]
+fn the_mark_moves_to_the_damage_that_a_halted_store_does_later() {
+    let workspace = Workspace::new("lanes = 2\nduration = '4s'", "");
+    let cause =
+        &workspace.run("explain --scenario mine.toml --seed 1 --inject clock-in-apply")["cause"];
+    assert!(
+        cause["damage"].to_string().contains("state differs"),
+        "{cause}"
+    );
+    assert!(
+        cause["at_ms"].as_u64() > cause["inevitable_ms"].as_u64(),
+        "{cause}"
+    );
+}
+
+#[test]
+#[cfg(feature = "failpoints")]
 fn a_bug_that_strikes_on_every_nth_call_is_repeatable() {
     let workspace = Workspace::new("lanes = 1\nduration = '8s'", "");
     let sweep = "sweep --scenario mine.toml --seeds 1 --twice --inject row-not-hashed";

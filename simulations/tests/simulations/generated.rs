@@ -117,3 +117,132 @@ fn seed_562_shoppers_do_not_mind_a_rejected_publication() {
         "[[fault]]\nkind = 'hq-publishes'\nat = '1s'\nrepeat_after = '200ms'",
     );
 }
+
+/// Returns a fault that copies `lane`, after which only `other` writes anything.
+fn idle_rollback(lane: u32, other: u32) -> String {
+    format!(
+        "[[fault]]\nkind = 'older-copy'\nat = '6s'\nlane = {lane}\n\
+         [[fault]]\nkind = 'new-prices'\nat = '7s'\nlane = {other}"
+    )
+}
+
+#[test]
+fn the_only_voter_notices_that_its_log_was_rolled_back() {
+    check(
+        1,
+        "lanes = 2\nduration = '9s'\nworkload = { rate = 0.3, scans = 1 }",
+        &idle_rollback(1, 2),
+    );
+}
+
+#[test]
+fn seed_24_a_copy_of_the_only_voter_asks_its_peer_before_it_leads() {
+    check(
+        1,
+        "lanes = 2\nduration = '12s'\nworkload.scans = 1",
+        "[[fault]]\nkind = 'cloned-disk'\nat = '5s'\nduration = '6s'\nlane = 1",
+    );
+}
+
+#[test]
+fn a_training_receipt_gets_its_signature_after_training_ends() {
+    check(
+        4,
+        "lanes = 1\nduration = '4s'\nperipherals = true\nerrands = ['training']\n\
+         workload = { rate = 30, scans = 1 }",
+        "",
+    );
+}
+
+#[test]
+fn a_signature_does_not_block_a_takeover() {
+    check(
+        3,
+        "lanes = 3\nduration = '9s'\nperipherals = true\nerrands = ['takeover']\n\
+         workload = { rate = 60, scans = 1 }\nnetwork.delay_ms = [5, 10]",
+        "",
+    );
+}
+
+#[test]
+fn a_failed_read_only_delays_a_receipt() {
+    check(
+        4,
+        "lanes = 1\nduration = '9s'\nperipherals = true\n\
+         workload = { rate = 60, scans = 1 }",
+        "[[fault]]\nkind = 'disk-errors'\nat = '1s'\nduration = '7s'",
+    );
+}
+
+#[test]
+fn a_count_between_tied_clocks_needs_a_recount() {
+    check(
+        4,
+        "lanes = 2\nduration = '10s'\n\
+         workload = { rate = 40, scans = 2, counts_permille = 500 }",
+        "[[fault]]\nkind = 'clock-jump'\nat = '3s'\nby_ms = 3_000_000",
+    );
+}
+
+#[test]
+fn bad_records_are_reported_and_block_nothing() {
+    let report = check(
+        1,
+        "lanes = 1\nduration = '20s'\nerrands = ['bad-record']\n\
+         workload = { rate = 60, scans = 1 }",
+        "[[fault]]\nkind = 'crash'\nat = '10s'\nduration = '1s'",
+    );
+    for kind in ["quarantined", "unreadable-fact", "not-counted"] {
+        assert!(report["cost"]["exceptions"][kind].is_u64(), "{kind}");
+    }
+}
+
+#[test]
+fn a_follower_whose_log_was_rolled_back_is_readmitted() {
+    check(
+        1,
+        "lanes = 2\nduration = '9s'\nworkload = { rate = 0.3, scans = 1 }",
+        &idle_rollback(2, 1),
+    );
+}
+
+#[test]
+fn an_older_copy_catches_up_or_continues_as_a_new_lane() {
+    for (seed, kind) in [(1, "caught-up"), (13, "restored")] {
+        let report = check(
+            seed,
+            "lanes = 1\nduration = '6s'\nworkload.scans = 1",
+            "[[fault]]\nkind = 'older-copy'\nat = '1s'\nduration = '5s'",
+        );
+        assert_eq!(report["cost"]["exceptions"][kind], 1);
+    }
+}
+
+#[test]
+fn seed_412_a_clone_may_win_while_the_original_is_cut_off() {
+    check(
+        1,
+        "lanes = 3\nduration = '12s'\nworkload.scans = 1",
+        "[[fault]]\nkind = 'clone-joins'\nat = '5s'\nlane = 2\n\
+         [[fault]]\nkind = 'isolate'\nat = '4s'\nduration = '8s'\nlane = 2",
+    );
+}
+
+#[test]
+fn seed_30_a_copy_that_is_fenced_while_it_catches_up_still_starts() {
+    check(
+        30,
+        "lanes = 3\nduration = '15500ms'\nall_tenders = true\noffline_cards_max = '30.00'\n\
+         workload = { rate = 0.5, scans = 1 }",
+        "[network]\ndelay_ms = [1, 10]\n\
+         [wan]\ndelay_ms = [10, 400]\nlost_requests_permille = 0\nlost_responses_permille = 50\n\
+         [timeouts]\nadopt_cards_after = '2s'\nappend_timeout = '10s'\nautopilot_interval = '150ms'\n\
+         dead_after = '10s'\nelection_max = '330ms'\nheartbeat = '150ms'\njournal_check = '500ms'\n\
+         offline_cards_poll = '1s'\npropose_timeout = '5s'\nstable_for = '3s'\n\
+         [[fault]]\nkind = 'clone-joins'\nat = '1s'\nduration = '12s'\n\
+         [[fault]]\nkind = 'suspend'\nat = '2500ms'\nduration = '12s'\n\
+         lane = 'leader'\n\
+         [[fault]]\nkind = 'bad-sector'\nat = '1s'\nduration = '7s'\n\
+         lane = 'leader'",
+    );
+}

@@ -8,6 +8,7 @@ use money::Quantity;
 use serde_json::json;
 
 use super::{SimCashier, approved, command};
+use crate::bad_records::BadRecord;
 use crate::checks::Check;
 use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
 use crate::lane_key::SimLaneKey;
@@ -67,10 +68,14 @@ impl SimCashier {
             lane.handle_query(query).await.map(drop)
         };
         let result = process.run_in_process(recover).await;
+        if !matches!(result, Some(Ok(()))) {
+            // A code that has just been replaced counts as a wrong guess.
+            self.store.work.provoke(ExceptionKind::WrongPins);
+        }
         (self.store.timeline).record_event(&self.slot.name, format!("recovers a PIN: {result:?}"));
     }
 
-    /// Enters the time that the lane shows, which sets its clock back to the full minute.
+    /// Enters the time that the lane shows, without its seconds.
     pub(super) async fn confirm_date(&mut self) {
         let Some(now) = self.slot.process().map(|it| it.lane.view().borrow().now) else {
             return;
@@ -142,6 +147,13 @@ impl SimCashier {
                 cost: None,
             }],
         });
+        // The depot also tells head office of this shipment, and of one that is still on its way.
+        self.store.work.provoke(ExceptionKind::TransferWaiting);
+        let next = StockTransfer {
+            number: format!("{}0", transfer.number),
+            ..transfer.clone()
+        };
+        (self.store.office).report_transfers(transfer.from.store, vec![transfer.clone(), next]);
         let action = model::StockTransferAction::ReceiveNote {
             codes: transfer.note_codes(),
         };
@@ -166,6 +178,19 @@ impl SimCashier {
         process
             .edit(Edit::new("manager", vec![Record::Item(item)]))
             .await;
+    }
+
+    pub(super) async fn journal_bad_record(&mut self) {
+        let Some(process) = self.slot.process() else {
+            return;
+        };
+        let record = *self.rng.pick(<BadRecord as strum::VariantArray>::VARIANTS);
+        let now = process.lane.view().borrow().now;
+        let facts = record.facts(process.lane.identity().number, now, fixtures::currency());
+        let append = async move |lane: Lane| lane.append_unchecked(facts).await;
+        let result = process.run_in_process(append).await;
+        let message = format!("journals a bad record ({record:?}): {result:?}");
+        self.store.timeline.record_event(&self.slot.name, message);
     }
 
     /// Offers an entry that is not in this lane's journal. The final checks fail if the store applies it.

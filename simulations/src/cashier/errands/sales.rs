@@ -14,7 +14,7 @@ use crate::cashier::payment::{TenderOutcome, cash_tender, tender_command};
 use crate::cashier::reservations::lacks_reservation;
 use crate::cashier::{NEXT_ITEM_MS, POLL_INTERVAL};
 use crate::customers::Visit;
-use crate::fixtures::{CONTESTED_ITEM, CUSTOMER_IDS, SERIAL_ITEM, UNKNOWN_CODE};
+use crate::fixtures::{CONTESTED_ITEM, CUSTOMER_IDS, RARE_ITEM, SERIAL_ITEM, UNKNOWN_CODE};
 
 /// How long a customer waits for another lane to take over their sale.
 const TAKEOVER_PATIENCE: Duration = Duration::from_secs(4);
@@ -96,13 +96,100 @@ impl SimCashier {
         }
     }
 
+    pub(super) async fn sell_last_unit(&mut self) {
+        self.receive_or_count(RARE_ITEM, 1, false).await;
+        self.expect_ok(command("scan", json!({ "code": RARE_ITEM })))
+            .await;
+        self.finish().await;
+    }
+
+    pub(super) async fn sell_on_account(&mut self) {
+        let turn = self.store.timeline.elapsed_ms() as usize / 5_000;
+        self.charge_account(CUSTOMER_IDS[turn % CUSTOMER_IDS.len()])
+            .await;
+        self.finish().await;
+    }
+
+    /// Starts a sale of 36.00, and tries to charge 30.00 of it to a customer's account.
+    async fn charge_account(&mut self, customer: &str) {
+        self.expect_all(vec![
+            command("set-customer", json!({ "customer": customer })),
+            command("scan", json!({ "code": CONTESTED_ITEM, "quantity": "3" })),
+        ])
+        .await;
+        if self.customer.is_some() {
+            let tender = command(
+                "tender",
+                json!({ "with": PaymentMethod::Account, "amount": "30.00" }),
+            );
+            let is_used_up =
+                |it: &Refusal| matches!(it, Refusal::AccountLimit { .. }) || lacks_reservation(it);
+            self.tender_unless(tender, is_used_up).await;
+        }
+    }
+
+    pub(super) async fn sell_to_erased_customer(&mut self) {
+        let customer = format!("E{}-{}", self.slot.number(), self.commands);
+        let fields = json!({ "name": "Leaving", "on_account": "yes" });
+        self.expect_ok(approved(
+            "create-customer",
+            json!({ "customer": customer, "fields": fields }),
+        ))
+        .await;
+        self.charge_account(&customer).await;
+        self.pause(NEXT_ITEM_MS).await;
+        let mut lanes = self.store.running_lanes().into_iter();
+        if let Some((_, other)) = lanes.find(|(slot, _)| slot.name != self.slot.name) {
+            let erase = approved(
+                "erase-customer",
+                json!({ "customer": customer, "reason": "asked to" }),
+            );
+            // The other lane may be frozen, or may not know the customer yet.
+            drop(timeout(POLL_INTERVAL, other.execute_command(erase)).await);
+        }
+        self.pause(NEXT_ITEM_MS).await;
+        self.pay_unless(None, |_| false).await;
+    }
+
+    pub(super) async fn refund_without_receipt(&mut self) {
+        let is_over =
+            |it: &Refusal| matches!(it, Refusal::ReturnLimit { .. }) || lacks_reservation(it);
+        let document = format!("ID {}", self.store.timeline.elapsed_ms() / 5_000);
+        let fields =
+            json!({ "code": "CARD", "quantity": "2", "document": document, "reason": "a gift" });
+        let refund = approved("return-unreceipted", fields);
+        if self.try_unless(refund, is_over).await && !self.pay_unless(None, is_over).await {
+            self.void_sale().await;
+        }
+    }
+
+    pub(super) async fn take_bad_card(&mut self) {
+        if !self.store.scenario.all_tenders {
+            return;
+        }
+        self.scan_eggs(1).await;
+        let card = tender_command(PaymentMethod::Card { tip: None });
+        if let Some(requested) = self.expect_ok(card).await {
+            let id = card_request_number(&requested)
+                .map(|number| format!("terminal-of-{}/{number}", self.slot.name));
+            self.store
+                .accounts
+                .with_charges(|it| it.bad_cards.extend(id));
+            self.await_outcome(requested, &self.journal_heads()).await;
+        }
+        self.finish().await;
+    }
+
     /// Pays cash, which may be refused for the given reasons. Returns whether it was accepted.
     async fn pay_unless(
         &mut self,
         amount: Option<&str>,
         is_expected: fn(&Refusal) -> bool,
     ) -> bool {
-        let tender = cash_tender(amount);
+        self.tender_unless(cash_tender(amount), is_expected).await
+    }
+
+    async fn tender_unless(&mut self, tender: Command, is_expected: fn(&Refusal) -> bool) -> bool {
         let TenderOutcome::Refused(refusal) =
             self.submit_tender(&tender, &self.journal_heads()).await
         else {

@@ -1,0 +1,137 @@
+//! Facts that only a lane with a bug would journal. They are signed and continue the hash chain, so the store
+//! must keep them, report them and go on (guarantee P7).
+
+use ledger::{
+    ChangeSet, ChangeSource, Entry, ExceptionKind, Fact, LaneId, Revision, Seq, StockNews, StoreId,
+};
+use model::{
+    CardApproval, CardEvent, CardPayment, CardResponse, CardTenderRef, CardTransaction, ChainStore,
+    Event, LocalTime, OfflineCardPayment, StockTransfer,
+};
+use money::{Currency, Money};
+
+/// Appears in every bad record, so that the checks can tell it from one that the product wrote.
+pub const MARK: &str = "a simulated bug";
+/// An amount that is valid in one event. Eleven of them overflow a day's turnover.
+const HUGE_MINOR: i64 = 900_000_000_000_000_000;
+/// The age of the day whose turnover overflows, so that it has no sales.
+const HUGE_DAY_AGE_MS: u64 = 10 * 86_400_000;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
+pub enum BadRecord {
+    /// A transfer from a store to itself.
+    Invalid,
+    /// A change set whose parts do not exist.
+    Incomplete,
+    /// Huge write-offs that cancel each other out.
+    Overflowing,
+}
+
+impl BadRecord {
+    pub fn of(entry: &Entry) -> Option<BadRecord> {
+        match entry.decode().ok()?.fact {
+            Fact::StockNews(news) if news.transfers.first()?.number == MARK => Some(Self::Invalid),
+            Fact::ChangeSet(set) if set.author == MARK => Some(Self::Incomplete),
+            Fact::Register {
+                event: Event::Card(CardEvent::CardCharged { payment, .. }),
+                ..
+            } if payment.card.terminal == MARK => Some(Self::Overflowing),
+            _ => None,
+        }
+    }
+
+    /// Returns whether `applied` has a bad record at this position.
+    pub fn is_among(applied: &[(u64, Entry)], lane: LaneId, seq: Seq) -> bool {
+        (applied.iter()).any(|(_, it)| (it.lane, it.seq) == (lane, seq) && Self::of(it).is_some())
+    }
+
+    /// Returns the kind and the number of the exceptions that one lane's `entries` of this sort must raise.
+    pub fn exceptions(self, entries: usize) -> (ExceptionKind, usize) {
+        match self {
+            Self::Invalid => (ExceptionKind::Quarantined, entries),
+            Self::Incomplete => (ExceptionKind::UnreadableFact, entries),
+            Self::Overflowing => (ExceptionKind::NotCounted, entries.saturating_sub(10)),
+        }
+    }
+
+    /// Returns the facts for the lane with the number `lane` to journal.
+    pub fn facts(self, lane: u32, now: LocalTime, currency: Currency) -> Vec<Fact> {
+        match self {
+            Self::Invalid => {
+                let store = ChainStore {
+                    store: StoreId([0; 16]),
+                    name: MARK.to_owned(),
+                };
+                let transfers = vec![StockTransfer::new(MARK.to_owned(), store.clone(), store)];
+                vec![Fact::StockNews(StockNews {
+                    transfers,
+                    ..StockNews::default()
+                })]
+            }
+            Self::Incomplete => vec![Fact::ChangeSet(Box::new(ChangeSet {
+                id: Revision {
+                    ms: now.unix_ms,
+                    lane,
+                    ..Revision::default()
+                },
+                author: MARK.to_owned(),
+                source: ChangeSource::Store,
+                changes: Vec::new(),
+                parts: vec![1],
+                stock_import: None,
+                credentials: Vec::new(),
+                removed_managers: Vec::new(),
+                rejected: None,
+                form: None,
+            }))],
+            Self::Overflowing => {
+                let [huge, zero] = [HUGE_MINOR, 0].map(|it| Money::from_minor(it, currency));
+                let pair = [write_off(huge, zero, now), write_off(zero, huge, now)];
+                vec![pair; 6].concat()
+            }
+        }
+    }
+}
+
+/// Returns the fact that a card payment of `accepted` was later charged with another amount.
+fn write_off(accepted: Money, charged: Money, at: LocalTime) -> Fact {
+    let approval = |amount| -> CardApproval {
+        crate::terminal::approval_of(
+            amount,
+            CardTransaction {
+                id: MARK.to_owned(),
+                time: String::new(),
+            },
+        )
+    };
+    let long_ago = LocalTime {
+        unix_ms: crate::clock::start_unix_ms() - HUGE_DAY_AGE_MS,
+        offset_minutes: 0,
+    };
+    let event = Event::Card(CardEvent::CardCharged {
+        payment: Box::new(OfflineCardPayment {
+            source: CardTenderRef {
+                receipt: "0-000000".into(),
+                tender: 1,
+            },
+            card: CardPayment {
+                number: 0,
+                terminal: MARK.to_owned(),
+                route: None,
+                approval: approval(accepted),
+                refund_of: None,
+            },
+            at,
+            reported: false,
+        }),
+        response: CardResponse::Approved {
+            approval: Box::new(approval(charged)),
+        },
+        write_off_on: Some(long_ago.business_day()),
+        at,
+    });
+    Fact::Register {
+        event,
+        request: None,
+    }
+}

@@ -1,0 +1,89 @@
+//! Counts the exceptions that errands must have raised, from the entries that the store has applied.
+
+use std::collections::BTreeMap;
+
+use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
+use model::{Event, SaleEvent, StockEvent};
+
+use super::Check;
+use crate::bad_records::BadRecord;
+use crate::fixtures::RARE_ITEM;
+use crate::store::Store;
+
+/// The daily limit on one person's returns without a receipt that the product ships with, in cents.
+const UNRECEIPTED_DAY_MAX_MINOR: i64 = 10_000;
+
+/// Requires exactly the expected number of some kinds of exception, and returns those kinds.
+pub fn check_counts(
+    store: &Store,
+    exceptions: &[ExceptionRecord],
+    applied: &[(u64, Entry)],
+) -> Vec<ExceptionKind> {
+    if store.scenario.errands.is_empty() {
+        return Vec::new();
+    }
+    let events = applied
+        .iter()
+        .filter_map(|(_, entry)| match entry.body().ok()?.fact {
+            Fact::Register { event, .. } => Some(event),
+            _ => None,
+        });
+    let events = Vec::from_iter(events);
+    let mut expected = BTreeMap::from([
+        (
+            ExceptionKind::ReturnedOverLimit,
+            people_over_limit(store, &events),
+        ),
+        (
+            ExceptionKind::StockBelowZero,
+            usize::from(is_last_unit_sold_twice(&events)),
+        ),
+    ]);
+    let mut bad: BTreeMap<_, usize> = BTreeMap::new();
+    for (_, entry) in applied {
+        if let Some(record) = BadRecord::of(entry) {
+            *bad.entry((record, entry.lane)).or_default() += 1;
+        }
+    }
+    for ((record, _), entries) in bad {
+        let (kind, count) = record.exceptions(entries);
+        *expected.entry(kind).or_default() += count;
+    }
+    expected.retain(|_, count| *count > 0);
+    for (kind, count) in &expected {
+        let found = exceptions.iter().filter(|it| it.kind == *kind).count();
+        let wrong =
+            (found != *count).then(|| format!("it raised {kind:?} {found} times, not {count}"));
+        store.timeline.judge(Check::Reported, "store", wrong);
+    }
+    expected.into_keys().collect()
+}
+
+/// Returns how many people got more refunds without a receipt on one day than the settings allow.
+fn people_over_limit(store: &Store, events: &[Event]) -> usize {
+    let limits = store.scenario.settings.get("unreceipted_returns");
+    let limit = limits.and_then(|it| it.get("day_max_minor")?.as_integer());
+    let limit = limit.unwrap_or(UNRECEIPTED_DAY_MAX_MINOR);
+    let mut sums: BTreeMap<_, i64> = BTreeMap::new();
+    for event in events {
+        if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+            for (person, minor) in receipt.unreceipted_refunds() {
+                *sums.entry((receipt.day, person)).or_default() += minor;
+            }
+        }
+    }
+    sums.values().filter(|sum| **sum > limit).count()
+}
+
+/// Returns whether the only unit of [`RARE_ITEM`] was received, and then sold twice on one day.
+fn is_last_unit_sold_twice(events: &[Event]) -> bool {
+    // A sale is its day, and the delivery is `None`.
+    let mut steps = events.iter().filter_map(|event| match event {
+        Event::Stock(StockEvent::StockMoved { item, .. }) if item.0 == RARE_ITEM => Some(None),
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+            (receipt.lines.first()?.item.0 == RARE_ITEM).then_some(Some(receipt.day))
+        }
+        _ => None,
+    });
+    steps.next() == Some(None) && steps.next().is_some_and(|day| steps.next() == Some(day))
+}

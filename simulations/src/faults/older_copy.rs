@@ -1,0 +1,154 @@
+//! A fault in which a lane restarts from an older copy of its disk.
+//!
+//! The copy is taken when the fault starts, and may miss whatever the other faults cause. It is restored once those
+//! are over and the lane's journal is safe elsewhere, so nothing may be lost. The faults with clones cover a copy
+//! that finds nobody to ask.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use ledger::{ExceptionKind, Proposal, Settlement, StoreView};
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::FaultDriver;
+use super::members::REPLACEMENT_TIMEOUT;
+use super::recovery::wait_until;
+use crate::checks::{Check, LostLane, unsettled_reason};
+use crate::fixtures;
+use crate::store::{CrashKind, LaneSlot, SimProcess};
+use crate::switches::ClosedLane;
+
+const GOSSIP_TIME: Duration = Duration::from_secs(3);
+const RESTORING_TIME: Duration = Duration::from_secs(1);
+/// How long the store stays open afterward, to show that no receipt number is reused.
+const SELLING_TIME: Duration = Duration::from_secs(4);
+
+impl FaultDriver {
+    pub(super) async fn restore_older_copy(&mut self, end: Instant) {
+        let Some((mut slot, process)) = self.pick_target() else {
+            return;
+        };
+        let (store, lane) = (self.store.clone(), process.lane.identity().lane);
+        let written = |process: &SimProcess| process.lane.journal().head(lane).next_seq - 1;
+        let (image, copied) = (
+            slot.device.copy_files(self.rng.fork("image")),
+            written(&process),
+        );
+        if self.rng.fork("only durable data").chance_permille(500) {
+            image.clone_from_device(&slot.device);
+        }
+        let mut known_peers = store.slots();
+        known_peers.retain(|other| other.peer != slot.peer);
+        let (was_alone, is_damaged) = (known_peers.is_empty(), slot.device.is_corrupted());
+        drop(process);
+        sleep_until(end).await;
+        let _alone = store.fault_lock.write().await;
+        let closed = ClosedLane::close(store.clone(), slot.clone()).await;
+        let is_safe = |process: SimProcess| {
+            let last = written(&process);
+            store.office.acknowledged_of_lane(lane) >= last
+                && store
+                    .running_lanes()
+                    .iter()
+                    .all(|(_, peer)| written(peer) >= last)
+                && process.lane.working_register().cards.uncharged.is_empty()
+                && store.unfinished_receipt().is_none()
+        };
+        // A copy that knows none of the store's lanes trusts nobody, and has to join again.
+        let is_stranded = !was_alone && known_peers.iter().all(|peer| peer.is_gone());
+        if is_damaged
+            || is_stranded
+            || slot.is_gone()
+            || !wait_until(REPLACEMENT_TIMEOUT, || slot.process().is_some_and(is_safe)).await
+        {
+            return;
+        }
+        let fault_id = self.record_start(&[&slot], Vec::new());
+        // The image may already hold an entry that was being written.
+        let is_behind = slot.process().is_some_and(|it| written(&it) > copied + 8);
+        let is_offline = was_alone && store.slots().len() == 1 && self.rng.chance_permille(500);
+        let former = slot.process().filter(|_| is_offline);
+        let former = former.and_then(|it| LostLane::from_rejoin(&slot, lane, &slot, &it));
+        store.kill_lane(&slot, CrashKind::PowerCut);
+        sleep(RESTORING_TIME).await;
+        if let Some(former) = former {
+            slot = store.succeed(&slot, former);
+            store.roll_back(&slot, &image, true);
+            self.continue_as_new_lane(&slot).await;
+        } else {
+            // A lane that suspects nothing does not wait long enough for a distant head office.
+            store.roll_back(&slot, &image, was_alone || self.rng.chance_permille(500));
+            store.work.provoke(ExceptionKind::CaughtUp);
+            store.start_lane(&slot).await;
+            self.wait_until_connected(&slot).await;
+            drop(closed);
+            if is_behind {
+                self.expect_exception(&slot, ExceptionKind::CaughtUp).await;
+            }
+        }
+        store.timeline.end_fault(fault_id);
+        sleep(SELLING_TIME).await;
+    }
+
+    /// Waits until the lane knows again what its cashier remembers, such as new customers.
+    async fn wait_until_connected(&mut self, slot: &LaneSlot) {
+        let is_connected = || {
+            slot.process()
+                .is_some_and(|it| it.lane.raft_status().has_quorum)
+        };
+        // The copy may be waiting for a lane that has been retired since.
+        if !wait_until(REPLACEMENT_TIMEOUT / 5, is_connected).await
+            && !self.store.lost_lanes().is_empty()
+        {
+            self.continue_where_waiting().await;
+        }
+        sleep(GOSSIP_TIME).await;
+    }
+
+    /// Starts the only lane without head office. Once the old journal is back, a manager settles the exception.
+    async fn continue_as_new_lane(&self, slot: &Arc<LaneSlot>) {
+        let store = &self.store;
+        store.work.provoke(ExceptionKind::Restored);
+        store.office.cut_wan();
+        store.start_lane(slot).await;
+        store.office.restore_wan();
+        let number = self.expect_exception(slot, ExceptionKind::Restored).await;
+        wait_until(REPLACEMENT_TIMEOUT, || unsettled_reason(store).is_none()).await;
+        if let Some((number, process)) = number.zip(slot.process()) {
+            let unix_ms = process.lane.providers().clock.wall_ms();
+            let settlement = Settlement {
+                by: fixtures::MANAGER_ID.to_owned(),
+                at: model::LocalTime {
+                    unix_ms,
+                    offset_minutes: 0,
+                },
+                decision: "no sale is missing".to_owned(),
+            };
+            // If this fails, the cashier reports the refusals that follow.
+            drop(
+                process
+                    .propose(Proposal::Settle { number, settlement })
+                    .await,
+            );
+        }
+        drop(self.joined.send(slot.clone()));
+    }
+
+    /// Waits for an exception that the store must raise, and returns its number.
+    async fn expect_exception(&self, slot: &LaneSlot, kind: ExceptionKind) -> Option<u64> {
+        let find = || {
+            let all = slot
+                .process()?
+                .lane
+                .read_committed(|tables| StoreView::new(tables).exception_list());
+            Some(all.ok()?.iter().find(|it| it.kind == kind)?.number)
+        };
+        let is_raised = wait_until(REPLACEMENT_TIMEOUT, || find().is_some()).await;
+        let wrong =
+            (!is_raised).then(|| format!("ran from an older copy, but {kind:?} was not raised"));
+        self.store
+            .timeline
+            .judge(Check::Reported, &slot.name, wrong);
+        find()
+    }
+}
