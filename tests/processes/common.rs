@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
 use api::{CommandOutput, CommandRequest, LaneProblem, LaneStatus, LaneView, Mode};
@@ -73,6 +74,20 @@ pub fn start(dir: &Path, arguments: &[&str]) -> Process {
     let mut program = lanemesh_command();
     program.args(arguments);
     Process::start(program, &dir.with_extension("out")).expect("the binary runs")
+}
+
+/// Returns an unused address for a server that will be restarted. Its port is below the ephemeral range, so the
+/// system cannot give it to another process while the server is down.
+fn reusable_address() -> String {
+    static TAKEN: AtomicU32 = AtomicU32::new(0);
+    loop {
+        // Test programs that run at the same time start at different ports.
+        let offset = std::process::id() % 47 * 250 + TAKEN.fetch_add(1, Ordering::Relaxed);
+        let address = format!("127.0.0.1:{}", 20_000 + offset % 12_000);
+        if std::net::TcpStream::connect(&address).is_err() {
+            return address;
+        }
+    }
 }
 
 /// Sends SIGTERM and waits for the process to exit.
@@ -396,7 +411,7 @@ impl Store {
         let dir = self.hq_dir();
         let listen = match &self.hq {
             Some((_, url)) => url.trim_start_matches("http://").to_owned(),
-            None => "127.0.0.1:0".to_owned(),
+            None => reusable_address(),
         };
         let arguments = ["hq", path_str(&dir), "--listen", &listen, "--json"];
         let process = start(&dir, &arguments);
