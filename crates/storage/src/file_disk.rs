@@ -229,7 +229,7 @@ impl Disk for FileDisk {
     }
 
     fn retry_with_reserve(&self, retry: &mut dyn FnMut()) {
-        reserve::lend(&self.dir, retry);
+        reserve::lend(&self.dir, reserve::LOAN_BYTES_MAX, retry);
     }
 
     fn spawn_worker(&self, name: &str, worker: BoxFuture<'static, ()>) -> WorkerHandle {

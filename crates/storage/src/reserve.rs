@@ -1,8 +1,8 @@
 //! Disk space that is kept in reserve so that a lane can start on a full disk.
 //!
 //! SQLite cannot even read a database without creating its shared-memory file, and clients find a lane through
-//! small files that it writes at startup. These writes may borrow from the reserve. Journal entries never do,
-//! so the reserve lasts for many starts.
+//! small files that it writes at startup. These writes may borrow from the reserve. Any other writer can take
+//! space while it is lent, so only a small part is lent at a time.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Write};
@@ -16,6 +16,8 @@ const RESERVE_FILE: &str = "reserved-space";
 const RESERVE_BYTES: u64 = 1024 * 1024;
 /// The size of each write, which is the most that a nearly full disk leaves unreserved.
 const BLOCK_BYTES: usize = 4096;
+/// The largest loan, which is enough to open a database.
+pub(crate) const LOAN_BYTES_MAX: u64 = RESERVE_BYTES / 4;
 
 /// Held while the reserve is changed, so that one borrower cannot refill it while another needs the space.
 static CHANGING: Mutex<()> = Mutex::new(());
@@ -26,17 +28,23 @@ pub fn fill_reserve(dir: &Path) -> io::Result<()> {
     fill(&open(dir, true)?)
 }
 
-/// Runs `write`. If it fails, runs it again with the space of the directory's reserve, and then reserves the
-/// space that is left.
+/// Runs `write`. If it fails, runs it again with more and more of the directory's reserve, and then reserves
+/// the space that is left.
 pub fn borrow_reserve<T, E>(dir: &Path, mut write: impl FnMut() -> Result<T, E>) -> Result<T, E> {
-    write().or_else(|error| lend(dir, write).unwrap_or(Err(error)))
+    let (mut written, mut bytes) = (write(), BLOCK_BYTES as u64);
+    while written.is_err() && bytes <= LOAN_BYTES_MAX {
+        written = lend(dir, bytes, &mut write).unwrap_or(written);
+        bytes *= 4;
+    }
+    written
 }
 
-/// Runs `write` while the reserve is empty. Returns `None` if there is no reserve, or if it is already lent.
-pub(crate) fn lend<T>(dir: &Path, write: impl FnOnce() -> T) -> Option<T> {
+/// Runs `write` with `bytes` of the reserve. Returns `None` if there is no reserve, or if it is already lent.
+pub(crate) fn lend<T>(dir: &Path, bytes: u64, write: impl FnOnce() -> T) -> Option<T> {
     let _changing = CHANGING.try_lock().ok()?;
     let file = open(dir, false).ok()?;
-    file.set_len(0).ok()?;
+    let kept = file.metadata().ok()?.len().saturating_sub(bytes);
+    file.set_len(kept).ok()?;
     let written = write();
     if let Err(error) = fill(&file) {
         tracing::warn!(%error, "the lane is using its reserved disk space");
@@ -67,4 +75,22 @@ pub fn is_disk_full(dir: &Path) -> bool {
             io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded
         )
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_borrower_exposes_little_of_the_reserve_to_other_writers() {
+        let dir = tempfile::tempdir().unwrap();
+        fill_reserve(dir.path()).unwrap();
+        let file = dir.path().join(RESERVE_FILE);
+        let lent = || RESERVE_BYTES - file.metadata().unwrap().len();
+        for (needed, expected) in [(1, Ok(4096)), (5000, Ok(16_384)), (RESERVE_BYTES, Err(()))] {
+            let write = || (lent() >= needed).then(lent).ok_or(());
+            assert_eq!(borrow_reserve(dir.path(), write), expected);
+            assert_eq!(lent(), 0);
+        }
+    }
 }
