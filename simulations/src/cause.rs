@@ -5,7 +5,7 @@
 //! then settles and is checked as usual. If it fails even so, the failure was already inevitable. Bisection
 //! finds two consecutive polls of the monitor such that halting passes at the first and fails at the second.
 //!
-//! That moment is early if the halted store runs into the bug later by itself, and late if a fault only reveals
+//! That moment is early if background work triggers the bug after the halt, and late if a fault only reveals
 //! older damage. So a second search stops the run and inspects what the lanes and head office have stored. If it
 //! finds damage that explains the failure, the mark moves to the poll at which that damage first appears.
 //!

@@ -42,7 +42,7 @@ pub struct Monitor {
     polls: BTreeMap<(String, u32), PollState>,
     timestamps: TimestampChecker,
     stalls: StallDetector,
-    /// The machines whose logs are their own. See [`leads_unseen`].
+    /// The machines that may have formed a second quorum. See [`leads_unseen`].
     second_quorums: BTreeSet<String>,
     /// The applied index at which the books were last checked.
     books_checked_at: u64,

@@ -40,7 +40,7 @@ impl Store {
     }
 
     /// Records that a lane is waiting to replace its Raft log. Once it has been leaderless for a while, it may start
-    /// an epoch by itself, in which the other lanes count as missing until they have joined.
+    /// an epoch automatically. The other lanes then count as missing until they have joined.
     pub fn observe_lost_log(&self, slot: &LaneSlot) {
         slot.state().log_lost_at = Some(Instant::now());
         if matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= OWN_EPOCH_DELAY_MIN)

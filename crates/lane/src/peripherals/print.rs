@@ -388,7 +388,7 @@ impl PrintSpooler {
                 Ok(page) => page,
                 Err(error @ storage::StorageError::Io { .. }) => {
                     tracing::warn!(%error, "failed to read the journal; printing is delayed");
-                    // Processing a later event now would skip the unread ones for good.
+                    // Processing a later event now would permanently skip the unread ones.
                     self.signature_wait = Some(self.clock.sleep(RETRY_DELAY));
                     return;
                 }
