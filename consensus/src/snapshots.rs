@@ -26,7 +26,7 @@ pub const MEMBERSHIP_KEY: &str = "membership";
 /// The key for the proposal that begins an epoch. It is part of the epoch's first snapshot, and is applied
 /// together with the first leader's first entry. The value is empty afterward.
 pub const EPOCH_PROPOSAL_KEY: &str = "epoch-proposal";
-/// The key for the applied index of the state from which the epoch's first snapshot was copied.
+/// The key for the version of the state from which the epoch's first snapshot was copied.
 pub const EPOCH_SOURCE_KEY: &str = "epoch-source";
 
 type Reply<T> = oneshot::Sender<Result<T, StorageError>>;

@@ -3,6 +3,9 @@
 //!
 //! Invariant: the rows that an entry writes are committed in the same transaction as the last applied log id
 //! and the membership. Responses are sent only after that transaction commits.
+//!
+//! Most transactions are not synced, because the log can repeat them. Those that create the store or change its
+//! members are, so that a node that loses its log still has a state from which to start an epoch.
 
 use std::io;
 
@@ -70,6 +73,7 @@ impl StateMachine {
             snapshots,
             applied,
             free_space,
+            has_synced_proposal: false,
         };
         disk.spawn_worker(
             "apply",
@@ -103,6 +107,8 @@ struct Worker {
     snapshots: Snapshots,
     applied: watch::Sender<u64>,
     free_space: WriteRetry,
+    /// Whether this process has durably applied a proposal. Its first one may be the store's creation.
+    has_synced_proposal: bool,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -137,7 +143,7 @@ impl Worker {
 
     async fn apply(&mut self, batch: Vec<EntryResponder<Types>>) -> io::Result<()> {
         let answers = loop {
-            match self.apply_all(&batch) {
+            match self.apply_and_sync(&batch) {
                 Err(ApplyError::Storage(error)) if self.free_space.wait_to_retry(&error).await => {}
                 applied => break applied.map_err(io::Error::other)?,
             }
@@ -152,6 +158,27 @@ impl Worker {
             self.applied.send_replace(last);
         }
         Ok(())
+    }
+
+    /// Applies a batch, durably if it may create the store or change its members.
+    fn apply_and_sync(
+        &mut self,
+        batch: &[EntryResponder<Types>],
+    ) -> Result<Vec<ApplyResult>, ApplyError> {
+        let payloads = || batch.iter().map(|(entry, _)| &entry.payload);
+        let is_first =
+            !self.has_synced_proposal && payloads().any(|it| matches!(it, EntryPayload::Normal(_)));
+        if !is_first && !payloads().any(|it| matches!(it, EntryPayload::Membership(_))) {
+            return self.apply_all(batch);
+        }
+        self.writer.set_sync_on_commit(true)?;
+        let answers = self.apply_all(batch);
+        self.has_synced_proposal |= is_first && answers.is_ok();
+        // Returning this error could make the caller apply the batch twice.
+        if let Err(error) = self.writer.set_sync_on_commit(false) {
+            tracing::warn!(%error, "failed to stop syncing every commit of the state");
+        }
+        answers
     }
 
     /// Applies a batch atomically in one transaction.
@@ -203,8 +230,11 @@ impl Worker {
     /// state, only the metadata differs.
     fn replace_state(&mut self, file: &SnapshotFile) -> Result<(), StorageError> {
         let index = file.seal().applied_index;
-        let own = self.writer.applied_index()?.to_be_bytes().to_vec();
-        if index != Epoch::of(index).base() || file.read_private(EPOCH_SOURCE_KEY)? != Some(own) {
+        let own = self.writer.version();
+        if index != Epoch::of(index).base()
+            || own.is_none()
+            || file.read_private(EPOCH_SOURCE_KEY)? != own
+        {
             return self.writer.replace_with(file);
         }
         self.writer.transaction(|state| {

@@ -127,7 +127,8 @@ impl Snapshots {
     }
 
     /// Copies the current state into a snapshot that has another applied index and other private values. The
-    /// state's own applied index is kept under the private name `source_key`. The snapshot is not adopted.
+    /// state's own [version](crate::StateWriter::version) is kept under the private name `source_key`. The snapshot
+    /// is not adopted.
     pub fn build_relabeled(
         &self,
         state: &StateReader,
@@ -139,15 +140,9 @@ impl Snapshots {
             let set = |name: &str, value: Option<&[u8]>| {
                 state::put(connection, PRIVATE_TABLE, name.as_bytes(), value)
             };
-            let key = state::APPLIED_INDEX_KEY;
-            let source = state::get(
-                connection,
-                NeighborCheck::BothSides,
-                PRIVATE_TABLE,
-                key.as_bytes(),
-            )?;
+            let source = state::View::new(state.database(), connection).version();
             set(source_key, source.as_deref())?;
-            set(key, Some(&applied_index.to_be_bytes()))?;
+            set(state::APPLIED_INDEX_KEY, Some(&applied_index.to_be_bytes()))?;
             values
                 .iter()
                 .try_for_each(|(name, value)| set(name, Some(value)))

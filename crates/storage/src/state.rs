@@ -99,6 +99,21 @@ impl StateWriter {
         })
     }
 
+    /// Sets whether each commit makes itself and all earlier ones durable. Unlike
+    /// [`StateWriter::make_durable`], this never waits for a reader.
+    pub fn set_sync_on_commit(&self, is_enabled: bool) -> Result<(), StorageError> {
+        let level = if is_enabled { "FULL" } else { "NORMAL" };
+        self.connection
+            .pragma_update(None, "synchronous", level)
+            .map_err(|error| self.database.classify_error("write", &error))
+    }
+
+    /// Returns bytes that identify the state by its applied index and its hash, or `None` if it cannot be read.
+    /// The index alone is not enough, because states may have diverged.
+    pub fn version(&self) -> Option<Vec<u8>> {
+        self.view().version()
+    }
+
     /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         self.view().applied_index()
@@ -287,6 +302,11 @@ impl<'a> View<'a> {
             name.as_bytes(),
         )
         .map_err(|error| self.failed("read", &error))
+    }
+
+    pub fn version(&self) -> Option<Vec<u8>> {
+        let (index, hash) = (self.applied_index().ok()?, ledger::stored_hash(self).ok()?);
+        Some([&index.to_be_bytes()[..], &hash.to_bytes()].concat())
     }
 
     pub fn applied_index(&self) -> Result<u64, StorageError> {
