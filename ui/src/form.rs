@@ -273,6 +273,9 @@ impl FormKind {
             FormKind::EraseCustomer { .. } => "action-erase-customer",
             FormKind::PayAccount => "action-pay-account",
             FormKind::PriceForTender => "action-price-by-tender",
+            FormKind::AtRisk { command } if matches!(**command, Command::Return(_)) => {
+                "accept-risk"
+            }
             FormKind::AtRisk { .. } => "prompt-at-risk",
             FormKind::RefundToOtherTender => "action-refund-to-other-tender",
             FormKind::AbandonCardPayment => "action-resolve-card-later",

@@ -362,7 +362,7 @@ impl<'a> Ingestion<'a> {
             }
         }
         for (lane, head) in &batch.header.committed {
-            self.switch_branch(store, (*lane, *head), upload.now_ms)?;
+            self.switch_branch(store, *lane, *head, upload.now_ms)?;
         }
         if let Some(heartbeat) = &batch.header.heartbeat {
             health::heartbeat(self.tx, store, heartbeat, upload.now_ms)?;

@@ -28,6 +28,7 @@ use wire::Hello;
 use crate::peripherals::print::PrintHandle;
 use crate::register::RegisterHandle;
 use crate::register::approvals::Approvals;
+use crate::repair::divergence;
 use crate::repair::raft_log::found_again_if_needed;
 use crate::replication::fork_rescue;
 use crate::replication::hybrid_clock::HybridClock;
@@ -257,7 +258,10 @@ pub fn start(
         started,
         fault: fault.clone(),
         acceptance,
+        digests: watch::Sender::default(),
     };
+    let digests = heartbeat_task.digests.subscribe();
+    tasks.spawn(divergence::run(core.clone(), digests, fault.subscribe()));
     tasks.spawn(heartbeat_task.run());
     let fencing_poll = FencingPoll {
         since: core.clock.monotonic_time(),

@@ -5,21 +5,21 @@ pub mod chain;
 pub mod gossip;
 mod review;
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::channel::oneshot;
-use ledger::{CustomerRecord, Epoch, StoreView};
-use model::Event;
-use providers::{SharedDisk, timeout};
+use ledger::{CustomerRecord, Epoch, Incarnation, StoreView};
+use providers::{PeerId, SharedDisk, timeout};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use storage::{CustomerDb, StorageError};
 use tokio::sync::{Notify, watch};
 
+use crate::Core;
 use crate::register::RegisterHandle;
 use crate::start::Tasks;
-use crate::{Core, LaneError};
 
 /// The number of records in one write. A customer command waits for at most one such write.
 const RECORDS_PER_WRITE: usize = 1000;
@@ -30,7 +30,17 @@ pub struct Directory {
     pub db: CustomerDb,
     disk: SharedDisk,
     /// Notified when the directory has changes that no peer can have yet.
-    news: Notify,
+    pub news: Notify,
+    /// Held during a scrub, so that a change from the back office never makes the register wait for one.
+    pub scrub_turn: tokio::sync::Mutex<()>,
+    /// The peers that have had the same records as this lane at some moment since this process started.
+    matched: watch::Sender<BTreeSet<PeerId>>,
+    /// The process of each peer that last offered its records.
+    offerers: watch::Sender<BTreeMap<PeerId, Incarnation>>,
+    /// The peers that have restarted with other records than this lane's, and may have lost what they were sent.
+    restarted: watch::Sender<BTreeSet<PeerId>>,
+    /// Whether this process found the database damaged.
+    was_damaged: bool,
     /// The summary of the directory when all connected peers last had all of it.
     shared: watch::Sender<Option<u64>>,
 }
@@ -38,13 +48,24 @@ pub struct Directory {
 impl Directory {
     pub fn open(disk: &SharedDisk) -> Result<Arc<Directory>, StorageError> {
         let (db, quarantined) = CustomerDb::open(disk)?;
+        let was_damaged = quarantined.is_some();
         quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
         Ok(Arc::new(Directory {
             db,
             disk: disk.clone(),
             news: Notify::new(),
+            scrub_turn: Default::default(),
+            was_damaged,
+            offerers: Default::default(),
+            restarted: Default::default(),
+            matched: Default::default(),
             shared: watch::Sender::new(None),
         }))
+    }
+
+    fn mark_matched(&self, peer: &PeerId) {
+        self.matched
+            .send_if_modified(|all| all.insert(peer.clone()));
     }
 
     /// Runs a write on a worker, because it blocks on the disk.
@@ -91,22 +112,14 @@ impl Directory {
 }
 
 impl Core {
-    /// Makes the directory reflect a register's events. This blocks on the disk if any concerns a customer
-    /// record. It must happen before the events are journaled, because the journal omits the details.
-    pub(crate) fn record_customer_events(
-        &self,
-        store: &StoreView<'_>,
-        events: &mut [Event],
-    ) -> Result<(), LaneError> {
-        for event in events {
-            if let Event::Customer(event) = event {
-                let now_ms = self.hybrid_clock.next_timestamp().wall_ms;
-                let records = store.records_for_event(event, self.identity.store, now_ms)?;
-                self.customers.db.merge(records)?;
-                self.customers.news.notify_one();
-            }
-        }
-        Ok(())
+    /// Whether this process has compared its customers with those of every open lane. If all other lanes are closed,
+    /// it must have done so with one of them.
+    pub(crate) fn has_synced_customers(&self, store: &StoreView<'_>) -> bool {
+        let mut peers = store.defer_error(store.lanes()).unwrap_or_default();
+        peers.retain(|peer| peer.is_member() && peer.lane != self.identity.lane);
+        let matched = self.customers.matched.borrow();
+        (peers.is_empty() || !matched.is_empty())
+            && (peers.into_iter()).all(|it| it.closed || matched.contains(&PeerId(it.peer)))
     }
 
     /// Waits up to `limit` until the connected peers have this lane's customers.
@@ -151,7 +164,10 @@ async fn scrub(core: Core) {
     let mut changes = directory.db.watch_buckets();
     loop {
         let scrubbed = match directory.db.needs_scrub() {
-            Ok(true) => directory.on_worker(CustomerDb::scrub).await,
+            Ok(true) => {
+                let _turn = directory.scrub_turn.lock().await;
+                directory.on_worker(CustomerDb::scrub).await
+            }
             other => other.map(drop),
         };
         if let Err(error) = &scrubbed {

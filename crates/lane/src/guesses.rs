@@ -61,6 +61,7 @@ pub fn is_miss(refusal: &Refusal) -> bool {
         Refusal::UnknownGiftCard { .. }
             | Refusal::BalanceAtOtherStore { .. }
             | Refusal::UnknownCredit { .. }
+            | Refusal::ReceiptFromCopy { .. }
             | Refusal::InvalidBarcode
     )
 }

@@ -93,7 +93,7 @@ pub use replies::LookupError;
 pub use reports::XReport;
 pub use restore::{
     RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore, mark_copied,
-    restore_store,
+    mark_new_hardware, restore_store,
 };
 pub use start::LaneDeps;
 pub use store_day::{LaneDayData, StoreDay};

@@ -43,6 +43,11 @@ impl<'a> LaneQueries<'a> {
         self.tables.is_behind()
     }
 
+    /// Whether a customer who was not found may be one that this lane has yet to receive from a peer.
+    pub(crate) fn may_lack_customer(&self, id: &CustomerId) -> bool {
+        !self.is_customer_erased(id) && !self.sources.core.has_synced_customers(&self.store)
+    }
+
     /// Looks up a receipt in the state, in this lane's segments, and finally in head office's response.
     fn sold_receipt(
         &self,
@@ -100,6 +105,10 @@ impl StoreQueries for LaneQueries<'_> {
 
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
         self.store.reserved_by_orders(item)
+    }
+
+    fn is_issued_by_clone(&self, receipt: &str) -> bool {
+        self.store.is_issued_by_clone(receipt)
     }
 
     fn may_be_spent(&self, resource: &LimitedResource) -> bool {

@@ -18,6 +18,7 @@ pub mod reservations;
 pub mod search;
 
 mod decide;
+mod outbox;
 mod rebuild;
 mod response_cache;
 
@@ -50,6 +51,7 @@ use crate::store_time::StoreTime;
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
 use handle::{FactWrite, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
+use outbox::CustomerOutbox;
 use response_cache::ResponseCache;
 
 /// The capacity of the register's command queue. Callers wait when it is full.
@@ -192,6 +194,7 @@ struct RegisterTask {
     /// The format version for new entries. This is the latest cluster version known to this lane.
     cluster_version: u16,
     responses: ResponseCache,
+    outbox: CustomerOutbox,
     stopped: Option<JournalFailure>,
     /// The fact that records this process's startup, and the channel that announces it, until it is durable.
     /// The lane is stopped in the meantime.
@@ -271,13 +274,17 @@ impl RegisterTask {
             if arrived == 0 {
                 break;
             }
-            if let Some((facts, reply)) = fact_write {
-                let written = self.write(facts).await;
-                // The caller may have stopped waiting.
-                let _ = reply.send(written);
+            // The caller may have stopped waiting.
+            match fact_write {
+                Some(FactWrite::Plain(facts, reply)) => drop(reply.send(self.write(facts).await)),
+                Some(FactWrite::Customers(facts, reply)) => {
+                    drop(reply.send(self.change_customers(facts).await))
+                }
+                None => {}
             }
             self.write_start(&state).await;
-            match self.fence_reason().or_else(|| self.unstarted_reason()) {
+            self.drain_outbox(&state).await;
+            match self.fence_reason().or_else(|| self.backlog_reason()) {
                 Some(reason) => {
                     refuse_all(&mut group, &reason);
                     state.send_replace(Arc::new(self.snapshot()));
@@ -339,10 +346,11 @@ impl RegisterTask {
         }
     }
 
-    /// Returns the reason that this process's startup is not journaled yet, if it is not.
-    fn unstarted_reason(&self) -> Option<String> {
-        self.unwritten_start.as_ref()?;
-        self.stopped.as_ref().map(|failure| failure.reason.clone())
+    /// Returns the reason that this process's startup or the outbox is not journaled yet, if it is not.
+    fn backlog_reason(&self) -> Option<String> {
+        let has_backlog = self.unwritten_start.is_some() || !self.outbox.facts.is_empty();
+        let failure = self.stopped.as_ref().filter(|_| has_backlog);
+        failure.map(|failure| failure.reason.clone())
     }
 
     fn snapshot(&self) -> RegisterState {
@@ -373,14 +381,40 @@ impl RegisterTask {
         fencing.map(|fault| fault.localize(self.parts.core.locale()))
     }
 
+    /// Journals the outbox, followed by `facts`.
     async fn write(&mut self, facts: Vec<Fact>) -> Result<Seq, StorageError> {
         let before = self.current.clone();
-        let entries = facts.into_iter().map(|fact| self.seal_fact(fact)).collect();
-        let written = self.parts.core.journal.append(entries).await;
-        if written.is_err() {
+        let facts = self.outbox.facts.clone().into_iter().chain(facts);
+        let entries = facts.map(|fact| self.seal_fact(fact)).collect();
+        if let Err(error) = self.parts.core.journal.append(entries).await {
             self.current = before;
+            return Err(error);
         }
-        written.map(|()| self.current.head.next_seq - 1)
+        for (seq, fact) in (before.head.next_seq..).zip(self.outbox.facts.drain(..)) {
+            if let Fact::Register { event, request } = fact {
+                evolve(&mut self.current.register, &event);
+                if let Some(id) = request {
+                    self.responses.insert_event(id, seq, event);
+                }
+            }
+        }
+        Ok(self.current.head.next_seq - 1)
+    }
+
+    async fn change_customers(&mut self, facts: Vec<Fact>) -> Result<Seq, crate::LaneError> {
+        let (core, outbox) = (&self.parts.core, &mut self.outbox);
+        (core.tentative).read(|tables| outbox.save(core, &StoreView::new(tables), facts))??;
+        Ok(self.write(Vec::new()).await?)
+    }
+
+    /// Journals the facts that a failed write has left in the outbox. If that fails too, the lane stops.
+    async fn drain_outbox(&mut self, state: &watch::Sender<Arc<RegisterState>>) {
+        if !self.outbox.facts.is_empty()
+            && self.fence_reason().is_none()
+            && let Err(error) = self.write(Vec::new()).await
+        {
+            self.stop(self.current.clone(), Vec::new(), &error, state);
+        }
     }
 
     async fn commit_group(
@@ -423,6 +457,7 @@ impl RegisterTask {
             self.stop(before, decided, &error, state);
             return;
         }
+        self.outbox.facts.clear();
         self.stopped = None;
         let is_approval = |event: &Event| {
             matches!(

@@ -3,6 +3,7 @@
 //! `storage` corrects a damaged byte or small file as it reads it. A database with worse damage makes the lane
 //! ask for a restart, which quarantines the file. The lane then rebuilds it and keeps its number.
 
+pub mod divergence;
 pub mod journal;
 pub mod raft_log;
 mod scrub;

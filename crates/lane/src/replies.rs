@@ -56,7 +56,7 @@ impl Lane {
             Query::Item { code } => self.item_details(&code)?,
             Query::Tiles => self.tiles().await?,
             Query::SetTiles { page, codes } => self.set_tiles(page, codes).await?,
-            Query::Customers { text } => QueryReply::Customers(self.find_customers(&text).await?),
+            Query::Customers { text } => self.customers_reply(&text).await?,
             Query::Customer { customer } => {
                 QueryReply::Customer(Box::new(self.customer_profile(&customer).await?))
             }
@@ -408,6 +408,16 @@ impl Lane {
         self.audit_customer_access(vec![number.clone()]).await?;
         let known = self.read_customer_profile(number).map_err(unavailable)?;
         known.ok_or_else(|| LookupError::NotFound(self.localized_problem(missing::CUSTOMER)))
+    }
+
+    /// Searches for customers, unless this lane has none because it has not received them yet.
+    async fn customers_reply(&self, words: &str) -> Result<QueryReply, LaneProblem> {
+        let core = &self.shared.core;
+        let is_synced = || self.query(|queries| Ok(core.has_synced_customers(&queries.store)));
+        if core.customers.db.summary() == 0 && !is_synced().map_err(unavailable)? {
+            return Err(self.refusal_problem(Refusal::CustomersNotSynced));
+        }
+        Ok(QueryReply::Customers(self.find_customers(words).await?))
     }
 
     /// Searches for customers on behalf of the signed-in employee.

@@ -28,7 +28,7 @@ use sync::{HqLink, HqLinkError};
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
 use crate::{EnrollAttempt, EnrollError, HqConnector, LANE_FILE, LaneError};
-pub use catch_up::mark_copied;
+pub use catch_up::{mark_copied, mark_new_hardware};
 use founding::{Founder, local_time, remove_files};
 
 /// Marks an unfinished restore, and holds the new lane's id. Head office accepts an enrollment code again only

@@ -137,17 +137,13 @@ impl Lane {
                 at,
             })
         });
-        let (mut erasures, core) = (Vec::from_iter(erasures), &self.shared.core);
-        let recorded = (core.tentative)
-            .read(|tables| core.record_customer_events(&StoreView::new(tables), &mut erasures));
-        recorded.map_err(unavailable)?.map_err(unavailable)?;
         let fact = |event| Fact::Register {
             event,
             request: None,
         };
-        let erasures = Vec::from_iter(erasures.into_iter().map(fact));
+        let erasures = Vec::from_iter(erasures.map(fact));
         if !erasures.is_empty() {
-            let written = self.shared.register.append_facts(erasures).await;
+            let written = self.shared.register.change_customers(erasures).await;
             written.map_err(unavailable)?;
         }
         let edited = self.edit(Edit::new(manager.0, records)).await;

@@ -56,6 +56,19 @@ impl WarningSources {
         Some(i18n::register::NoDiscovery { reason }.localize(self.core.locale()))
     }
 
+    /// Returns a warning if the only lanes nearby joined while this one was away. It cannot trust them until a
+    /// member that it knows has listed them.
+    fn unknown_peers(&self) -> Option<String> {
+        let core = &self.core;
+        let is_stranded = core.address_book.has_unknown_peers()
+            && !core.custody.status.borrow().waiting_for.is_empty()
+            && !(core.address_book.members().iter()).any(|peer| core.custody.has_answered(peer));
+        is_stranded.then(|| {
+            let rejoin = i18n::membership::REJOIN.localize(core.locale());
+            i18n::membership::UnknownPeers { rejoin }.localize(core.locale())
+        })
+    }
+
     /// Keeps the list of warnings up to date.
     async fn watch(self, warnings: watch::Sender<Vec<String>>) {
         const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -66,6 +79,7 @@ impl WarningSources {
                 .chain(self.stuck())
                 .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
                 .chain(self.discovery())
+                .chain(self.unknown_peers())
                 .chain(self.unsigned())
                 .chain(self.clock())
                 .chain(crate::backups::warning(&self.core))

@@ -6,7 +6,7 @@ use i18n::exception;
 use model::{Event, FiscalEvent, LaneId, SaleEvent, SessionEvent};
 
 use crate::book::RecordScope;
-use crate::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode, salvaged_key};
+use crate::store::{ENTRY_COUNT_KEY, STORE_KEY, cloned_receipt_key, counter, encode, salvaged_key};
 use crate::{
     Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord, Outcome,
     Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
@@ -390,6 +390,7 @@ impl Rules<'_, '_> {
         let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return Ok(());
         };
+        self.put_row(Table::Meta, &cloned_receipt_key(&receipt.id), &true)?;
         let lane = StoreView::new(self.tables).lane(original.lane)?;
         let lane = lane.map_or_else(
             || original.lane.short(),

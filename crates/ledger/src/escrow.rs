@@ -193,12 +193,12 @@ impl StoreView<'_> {
 
     /// Returns a supply that decreases with every return, and whenever the receipt leaves this store. A lane that
     /// has not seen the latest change requests the old, larger supply, which is more than is available.
+    ///
+    /// The receipt need not have been applied: a lane may have it from head office while the lane that issued it is
+    /// cut off. That lane can refund it only at a recorded risk, like any other receipt.
     fn refundable_units(&self, receipt: &model::ReceiptId) -> Result<i64, TableError> {
         let record = self.receipt(receipt)?.unwrap_or_default();
-        if !model::ReceiptCode::is_from_other_store(receipt)
-            && (record.voided_by.is_some()
-                || (record.entry.is_none() && !self.is_receipt_sealed(receipt)?))
-        {
+        if !model::ReceiptCode::is_from_other_store(receipt) && record.voided_by.is_some() {
             return Ok(0);
         }
         let returned = record.returned_milli.values().copied();

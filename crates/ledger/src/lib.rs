@@ -124,7 +124,7 @@ pub use stock::{
 pub use store::StoreView;
 pub use tables::{
     HASHES_KEPT, HashedTables, MemoryTables, Row, StateHash, Table, TableError, Tables,
-    compute_hash, recent_hashes, stored_hash,
+    compute_hash, hash_at, recent_hashes, stored_hash,
 };
 pub use tentative::{Journals, TentativeState, TentativeTables};
 pub use tentative_book::TentativeBook;

@@ -337,6 +337,12 @@ impl sale::StoreQueries for StoreView<'_> {
             && self.defer_error(self.has_custody(resource)) != Some(true)
     }
 
+    fn is_issued_by_clone(&self, receipt: &str) -> bool {
+        let key = crate::store::cloned_receipt_key(receipt);
+        let found = self.defer_error(self.tables.get(crate::Table::Meta, &key));
+        found.flatten().is_some()
+    }
+
     fn may_be_spent(&self, resource: &LimitedResource) -> bool {
         self.defer_error(self.is_in_doubt(resource)).unwrap_or(true)
     }

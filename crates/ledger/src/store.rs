@@ -78,6 +78,11 @@ pub(crate) fn offline_card_key(tender: &CardTenderRef) -> Vec<u8> {
     format!("{}/{}", tender.receipt, tender.tender).into_bytes()
 }
 
+/// Returns the key that marks a receipt number as issued by a clone.
+pub(crate) fn cloned_receipt_key(id: &str) -> Vec<u8> {
+    [b"cloned-receipt/", id.as_bytes()].concat()
+}
+
 /// Returns the key that marks an entry as salvaged.
 pub(crate) fn salvaged_key(hash: EntryHash) -> Vec<u8> {
     let mut key = b"salvaged/".to_vec();

@@ -257,6 +257,11 @@ impl Tables for MemoryTables {
 pub struct StateHash([u64; 4]);
 
 impl StateHash {
+    /// Returns 64 bits of the hash, which are enough to detect an accidental difference.
+    pub fn fingerprint(self) -> u64 {
+        self.0[0]
+    }
+
     fn from_row(table: Table, key: &[u8], value: &[u8]) -> StateHash {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&[table as u8]);
@@ -408,6 +413,12 @@ pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
         .and_then(|bytes| <[u8; 32]>::try_from(bytes).ok())
         .map(|bytes| StateHash::from_bytes(&bytes))
         .unwrap_or_default())
+}
+
+/// Returns the state hash after the proposal at `index`, if that hash is still retained.
+pub fn hash_at(tables: &dyn Tables, index: u64) -> Result<Option<StateHash>, TableError> {
+    let row = tables.get(Table::HashAt, &index.to_be_bytes())?;
+    Ok(row.and_then(|bytes| Some(StateHash::from_bytes(&bytes.try_into().ok()?))))
 }
 
 /// Returns the retained state hashes by applied index.

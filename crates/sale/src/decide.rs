@@ -676,10 +676,13 @@ pub(crate) fn decide_at_risk(
         },
     )?;
     // Refuse any other command, so that approving a risk cannot be used to approve something else.
-    if events
-        .iter()
-        .any(|event| moves_money(event) || matches!(event, Event::Sale(SaleEvent::Resumed { .. })))
-    {
+    let is_risky = |event: &Event| match event {
+        Event::Sale(SaleEvent::Resumed { .. }) => true,
+        Event::Cart(model::CartEvent::LineAdded { line, .. }) => (line.receipted_return())
+            .is_some_and(|(receipt, ..)| ctx.queries.is_issued_by_clone(receipt)),
+        _ => moves_money(event),
+    };
+    if events.iter().any(is_risky) {
         Ok(events)
     } else {
         Err(Refusal::NothingToPay)

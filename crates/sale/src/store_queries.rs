@@ -46,6 +46,11 @@ pub trait StoreQueries {
     /// orders, in thousandths.
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)>;
 
+    /// Whether a clone of a lane also issued a receipt with this number. That sale is not in the store's books.
+    fn is_issued_by_clone(&self, _receipt: &str) -> bool {
+        false
+    }
+
     /// Whether a sale that was lost before the store was restored may have spent this resource.
     fn may_be_spent(&self, _resource: &LimitedResource) -> bool {
         false

@@ -329,13 +329,25 @@ impl CustomerDb {
     }
 
     /// Merges records into the directory, atomically and durably.
-    pub fn merge(&self, mut records: Vec<CustomerRecord>) -> Result<(), StorageError> {
+    pub fn merge(&self, records: Vec<CustomerRecord>) -> Result<(), StorageError> {
         if records.is_empty() {
             return Ok(());
         }
+        self.merge_with_note(records, None)
+    }
+
+    /// Merges records, and saves a note with this name and value in the same transaction.
+    pub fn merge_with_note(
+        &self,
+        mut records: Vec<CustomerRecord>,
+        note: Option<(&str, &[u8])>,
+    ) -> Result<(), StorageError> {
         let writer = lock(&self.0.writer);
         let mut changes = Vec::new();
         transact(&self.0.database, &writer, |connection| {
+            if let Some((name, value)) = note {
+                self.execute(connection, SET_NOTE, params![name, value])?;
+            }
             // This terminates because more records are added only for numbers that are not erased yet.
             while let Some(record) = records.pop() {
                 changes.extend(self.merge_one(connection, record, &mut records)?);

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ledger::{Entry, Fact, Head, Hlc, LaneId, Seq};
+use ledger::{Entry, Epoch, Fact, Head, Hlc, LaneId, Seq};
 use model::{Event, SaleEvent};
 use wire::{HQ_BATCH_ENTRIES_MAX, HQ_PROBES_MAX, Heads, HqJournal, HqJournals};
 
@@ -299,9 +299,13 @@ impl Track {
         self.position.is_some_and(|position| position.is_forked)
     }
 
-    /// Whether head office may still switch to the local branch.
-    fn is_contested(&self) -> bool {
-        self.is_forked() && self.remote.forks.iter().any(|fork| !fork.is_displaced)
+    /// Returns the committed head of this journal if head office may still switch to the local branch.
+    fn contested_head(&self, lane: LaneId, source: &dyn UploadSource) -> Option<(Epoch, Head)> {
+        let (epoch, head) = self.is_forked().then(|| source.committed_head(lane))??;
+        let mut forks = self.remote.forks.iter();
+        forks
+            .any(|fork| fork.is_eligible(epoch))
+            .then_some((epoch, head))
     }
 
     fn skip(&mut self, lane: LaneId, reason: String, now: Duration) {
@@ -374,7 +378,8 @@ impl Backlog {
             if is_due && !track.has_work(now, true) {
                 track.stuck = None;
             }
-            let is_waiting = track.has_work(now, false) || (!is_own && track.is_contested());
+            let is_waiting = track.has_work(now, false)
+                || (!is_own && track.contested_head(lane, source).is_some());
             track.waiting_since = is_waiting.then(|| track.waiting_since.unwrap_or(now));
         }
         has_more
@@ -470,11 +475,11 @@ impl Backlog {
     }
 
     /// Returns the committed heads of the other lanes' journals for which head office counts another branch.
-    pub fn committed_heads(&self, source: &dyn UploadSource) -> Heads {
+    pub fn committed_heads(&self, source: &dyn UploadSource) -> BTreeMap<LaneId, (Epoch, Head)> {
         let tracks = self.tracks.iter();
         tracks
-            .filter(|(lane, track)| **lane != self.me && track.is_contested())
-            .filter_map(|(lane, _)| Some((*lane, source.committed_head(*lane)?)))
+            .filter(|(lane, _)| **lane != self.me)
+            .filter_map(|(lane, track)| Some((*lane, track.contested_head(*lane, source)?)))
             .collect()
     }
 

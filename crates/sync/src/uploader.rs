@@ -84,8 +84,8 @@ pub trait UploadSource: Send + Sync + 'static {
     }
     /// Signs those of `entries` that are this lane's own. See [`ledger::sign_entries`].
     fn sign(&self, entries: &mut [Entry]);
-    /// Returns the head of a journal in the committed state, if it is known.
-    fn committed_head(&self, lane: LaneId) -> Option<Head>;
+    /// Returns the head of a journal in the committed state and that state's epoch, if they are known.
+    fn committed_head(&self, lane: LaneId) -> Option<(ledger::Epoch, Head)>;
     fn roster(&self) -> HqRoster;
     /// Returns the store's health, if the lane knows it.
     fn heartbeat(&self) -> Option<HqHeartbeat> {

@@ -131,6 +131,15 @@ pub struct RelayedRequest {
     pub request: LaneRequest,
 }
 
+/// Identifies a lane's committed state, so that its peers can compare it with their own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StateDigest {
+    /// The last applied log index.
+    pub index: u64,
+    /// The [fingerprint](ledger::StateHash::fingerprint) of the state hash at that index.
+    pub hash: u64,
+}
+
 /// What a lane knows about the store's voters and about the routes to its members.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterReport {
@@ -256,6 +265,8 @@ pub struct HelloResponse {
     /// The responding lane.
     pub lane: LaneId,
     pub cluster: ClusterReport,
+    /// The responder's state, unless it cannot be read.
+    pub state: Option<StateDigest>,
     pub verdict: MembershipVerdict,
     /// A value to echo in the next [`Hello`]. An incarnation never issues the same nonce twice.
     pub nonce: u64,

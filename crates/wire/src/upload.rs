@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{EntryHash, Head, LaneId, StoreId};
+use ledger::{EntryHash, Epoch, Head, LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
 use crate::{Heads, HqHeartbeat, PackedEntries, encode};
@@ -43,10 +43,10 @@ pub struct HqBatch {
     /// Positions in the sender's journals for head office to look up. See [`HqAck::found`].
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub probes: Vec<(LaneId, Head)>,
-    /// The heads that the store has committed for forked journals. Head office switches to the fork that
-    /// contains such a head. A lane never lists its own journal, because it could be the clone.
+    /// The heads that the store has committed for forked journals, each with its epoch. Head office switches to the
+    /// fork that contains such a head. A lane never lists its own journal, because it could be the clone.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub committed: Heads,
+    pub committed: BTreeMap<LaneId, (Epoch, Head)>,
     /// The [`journals_digest`] of what the sender expects head office to hold after this batch.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<u64>,
@@ -62,7 +62,7 @@ impl HqBatch {
             roster: None,
             entries: PackedEntries::default(),
             probes: Vec::new(),
-            committed: Heads::new(),
+            committed: BTreeMap::new(),
             expected: None,
             heartbeat: None,
         }
@@ -92,9 +92,17 @@ pub struct HqFork {
     /// The position just after the first entry that differs from the main branch.
     pub first: Head,
     pub head: Head,
-    /// Whether this was the main branch until the store committed another one. It never becomes the main
-    /// branch again.
-    pub is_displaced: bool,
+    /// If this was the main branch, the epoch in which the store committed another one.
+    pub displaced_in: Option<Epoch>,
+}
+
+impl HqFork {
+    /// Whether a store in `epoch` can make this the main branch. A displaced branch returns only in a later epoch,
+    /// because two diverged halves of a store would otherwise take turns forever.
+    pub fn is_eligible(&self, epoch: Epoch) -> bool {
+        self.displaced_in
+            .is_none_or(|displaced_in| displaced_in < epoch)
+    }
 }
 
 /// Every journal of which head office holds at least one entry.

@@ -209,6 +209,10 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Hello(HelloResponse {
             lane: LANE,
             cluster: cluster_report(),
+            state: Some(wire::StateDigest {
+                index: 7,
+                hash: 0x5e1f,
+            }),
             verdict,
             nonce: 4712,
             applied: 90_000,
@@ -283,7 +287,7 @@ fn journals() -> HqJournals {
     let forks = vec![HqFork {
         first: HEAD,
         head: HEAD,
-        is_displaced: true,
+        displaced_in: Some(epoch()),
     }];
     let journal = HqJournal {
         head: HEAD,
@@ -317,7 +321,7 @@ fn batch() -> HqBatch {
         }),
         entries: PackedEntries::pack(STORE, &[entry()]).unwrap(),
         probes: vec![(LANE, HEAD)],
-        committed: [(LANE, HEAD)].into(),
+        committed: [(LANE, (epoch(), HEAD))].into(),
         expected: Some(wire::journals_digest(&journals())),
         heartbeat: Some(wire::HqHeartbeat {
             time_zone: "UTC".to_owned(),

@@ -8,8 +8,11 @@
 //! A directory counts as a copy only if every available attribute differs. Some file systems have unstable
 //! inode numbers, and a false alarm would keep a lane from selling.
 //!
-//! A block-level clone of the whole disk cannot be detected here. The lane's peers detect that case.
+//! A block-level clone of the whole disk has the same files, so the lane also records the computer's permanent MAC
+//! addresses. If all of them have changed, the disk was cloned or moved, or the network adapter was replaced. The
+//! lane cannot tell which, so it sells but gives up its vote. Without such addresses, only peers detect a clone.
 
+use std::collections::BTreeSet;
 use std::fs::Metadata;
 use std::path::Path;
 use std::time::UNIX_EPOCH;
@@ -23,6 +26,9 @@ const ANCHOR_FILE: &str = "place.anchor";
 
 /// The file that records the identity of the anchor file when the directory was bound.
 pub const BINDING_FILE: &str = "place.json";
+
+/// Lists the network interfaces on Linux. It does not exist on other systems.
+const INTERFACES_DIR: &str = "/sys/class/net";
 
 /// Specifies whether a data directory is expected to be in its original location.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -64,6 +70,37 @@ pub enum DirBindingError {
          Without either it would reuse receipt numbers, so use `lanemesh restore` instead"
     )]
     Copied,
+}
+
+/// The contents of [`BINDING_FILE`].
+#[derive(PartialEq, Serialize, Deserialize)]
+struct Binding {
+    #[serde(flatten)]
+    anchor: FileIdentity,
+    mac_addresses: BTreeSet<String>,
+}
+
+/// Returns the MAC addresses that manufacturers gave to this computer's network adapters. Virtual interfaces are
+/// left out, as are addresses that are random or set by software.
+fn permanent_mac_addresses(interfaces: &Path) -> BTreeSet<String> {
+    let interfaces = std::fs::read_dir(interfaces)
+        .into_iter()
+        .flatten()
+        .flatten();
+    let addresses = interfaces.filter_map(|interface| {
+        let path = interface.path();
+        let read = |file| {
+            Some(
+                std::fs::read_to_string(path.join(file))
+                    .ok()?
+                    .trim()
+                    .to_owned(),
+            )
+        };
+        let is_permanent = path.join("device").exists() && read("addr_assign_type")? == "0";
+        read("address").filter(|address| is_permanent && address.contains(|c| c != '0' && c != ':'))
+    });
+    addresses.collect()
 }
 
 /// The attributes that distinguish one file from another.
@@ -127,6 +164,20 @@ fn inode(_metadata: &Metadata) -> Option<u64> {
 
 /// Checks that `dir` is in its original location, and binds it if it is not bound yet.
 pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), DirBindingError> {
+    bind(
+        dir,
+        disk,
+        dir_check,
+        permanent_mac_addresses(Path::new(INTERFACES_DIR)),
+    )
+}
+
+fn bind(
+    dir: &Path,
+    disk: &SharedDisk,
+    dir_check: DirCheck,
+    mac_addresses: BTreeSet<String>,
+) -> Result<(), DirBindingError> {
     if disk.read(ANCHOR_FILE)?.is_none() {
         disk.write(ANCHOR_FILE, &[])?;
     }
@@ -136,19 +187,36 @@ pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), D
         source,
     };
     let metadata = std::fs::metadata(dir.join(ANCHOR_FILE)).map_err(failed)?;
-    let found = FileIdentity::from_metadata(&metadata);
+    let anchor = FileIdentity::from_metadata(&metadata);
+    let mut found = Binding {
+        anchor,
+        mac_addresses,
+    };
     let bound = storage::read_checked(disk.as_ref(), BINDING_FILE)?;
     // A binding file that cannot be parsed is no evidence of a copy, so it is overwritten.
-    let bound = bound.and_then(|bytes| serde_json::from_slice::<FileIdentity>(&bytes).ok());
-    match bound {
-        Some(bound) if dir_check == DirCheck::Original && bound.is_different_file(found) => {
+    if let Some(bound) = bound.and_then(|bytes| serde_json::from_slice::<Binding>(&bytes).ok()) {
+        let is_copy = bound.anchor.is_different_file(anchor);
+        let is_expected = dir_check == DirCheck::Moved;
+        if is_copy && !is_expected {
             return Err(DirBindingError::Copied);
         }
-        Some(bound) if bound == found => return Ok(()),
-        Some(bound) if bound.changed != found.changed || bound.is_different_file(found) => {
-            lane::mark_copied(disk)?
+        // The network adapter may be unplugged, or its driver may not be loaded yet.
+        if found.mac_addresses.is_empty() {
+            found.mac_addresses.clone_from(&bound.mac_addresses);
         }
-        _ => {}
+        if bound == found {
+            return Ok(());
+        }
+        let is_new_hardware = !bound.mac_addresses.is_empty()
+            && bound.mac_addresses.is_disjoint(&found.mac_addresses);
+        if is_new_hardware && !is_expected && disk.read(lane::LANE_FILE)?.is_some() {
+            tracing::warn!(
+                "this disk last ran in another computer: the lane will not vote until the store has accepted it"
+            );
+            lane::mark_new_hardware(disk)?;
+        } else if is_copy || is_new_hardware || bound.anchor.changed != anchor.changed {
+            lane::mark_copied(disk)?;
+        }
     }
     let mark = serde_json::to_vec(&found).unwrap_or_default();
     Ok(storage::write_checked(disk.as_ref(), BINDING_FILE, &mark)?)
@@ -183,6 +251,55 @@ mod tests {
         check((None, Some(10)), (Some(2), Some(20)), true);
         check((None, None), (Some(2), Some(20)), false);
         check((Some(1), None), (None, Some(20)), false);
+    }
+
+    #[test]
+    fn only_permanent_addresses_of_physical_adapters_identify_a_computer() {
+        let root = tempfile::tempdir().unwrap();
+        for (name, assign_type, address) in [
+            ("eth0/device", 0, "00:00:5e:00:53:01"),
+            ("wlan0/device", 3, "00:00:5e:00:53:02"),
+            ("wwan0/device", 0, "00:00:00:00:00:00"),
+            ("bridge0/queues", 0, "00:00:5e:00:53:03"),
+        ] {
+            let path = root.path().join(name);
+            std::fs::create_dir_all(&path).unwrap();
+            std::fs::write(
+                path.with_file_name("addr_assign_type"),
+                format!("{assign_type}\n"),
+            )
+            .unwrap();
+            std::fs::write(path.with_file_name("address"), format!("{address}\n")).unwrap();
+        }
+        assert_eq!(
+            Vec::from_iter(permanent_mac_addresses(root.path())),
+            ["00:00:5e:00:53:01"]
+        );
+    }
+
+    #[test]
+    fn a_lane_gives_up_its_vote_if_every_mac_address_changes() {
+        // Each start is a string with one character for each address.
+        for (starts, dir_check, loses_vote) in [
+            (&["ab", "bc", "c"][..], DirCheck::Original, false),
+            (&["", "a", "", "a"], DirCheck::Original, false),
+            (&["a", "b"], DirCheck::Moved, false),
+            (&["ab", "cd"], DirCheck::Original, true),
+            (&["a", "", "b"], DirCheck::Original, true),
+        ] {
+            let dir = tempfile::tempdir().unwrap();
+            let disk: SharedDisk = Arc::new(FileDisk::new(dir.path()).unwrap());
+            disk.write(lane::LANE_FILE, &[]).unwrap();
+            for addresses in starts {
+                let addresses = addresses.chars().map(String::from).collect();
+                bind(dir.path(), &disk, dir_check, addresses).unwrap();
+            }
+            assert_eq!(
+                dir.path().join("raft.lost").exists(),
+                loses_vote,
+                "{starts:?}"
+            );
+        }
     }
 
     #[test]

@@ -397,6 +397,7 @@ fn react_to_refusal(
             command,
             Refusal::RiskNeeded { .. }
             | Refusal::OtherStoreRiskNeeded { .. }
+            | Refusal::ReceiptNumberShared { .. }
             | Refusal::RestoreRiskNeeded { .. }
             | Refusal::SerialSold { .. }
             | Refusal::ReservedForOrder { .. },
@@ -485,6 +486,7 @@ fn concerns_an_item(refusal: &Refusal) -> bool {
             | Refusal::CouponNotIssued { .. }
             | Refusal::CouponItemsReturned { .. }
             | Refusal::UnknownTicket { .. }
+            | Refusal::ReceiptFromCopy { .. }
             | Refusal::InvalidBarcode
             | Refusal::CardData
             | Refusal::DateUncertain { .. }

@@ -27,6 +27,15 @@ pub(super) fn apply_reply(
         .take_if(|awaited| *awaited == ticket)
         .is_some();
     match reply {
+        // The list stays open, so that the cashier can still sign the customer up.
+        Err(LaneProblem::Refused {
+            refusal: model::Refusal::CustomersNotSynced,
+            message,
+            hint,
+        }) => {
+            fill_list(model, ticket, Vec::new(), customer_row);
+            notify(model, NoticeKind::Info, &message, &hint);
+        }
         Err(problem) => handle_failure(model, ticket, is_awaited, &problem),
         Ok(QueryReply::Items(found)) => {
             fill_list(model, ticket, found, |_, item| self::item_row(item))

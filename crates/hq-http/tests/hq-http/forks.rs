@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use hq::{EntryPage, ForkSummary};
-use ledger::{Entry, Head, LaneId, Seq};
+use ledger::{Entry, Epoch, Head, LaneId, Seq};
 use providers::{Clock, Random};
 use sync::{
     CommittedStateError, SyncProblem, SyncRole, UploadSource, UploadStatus, Uploader, UploaderDeps,
@@ -65,8 +65,8 @@ impl UploadSource for TestStore {
         }
     }
 
-    fn committed_head(&self, lane: LaneId) -> Option<Head> {
-        self.heads().get(&lane).copied()
+    fn committed_head(&self, lane: LaneId) -> Option<(Epoch, Head)> {
+        Some((Epoch::FIRST, *self.heads().get(&lane)?))
     }
 
     fn roster(&self) -> HqRoster {
@@ -154,7 +154,7 @@ async fn a_fork_is_kept_and_reported_until_another_lane_confirms_it() {
             real.journal(0)
         );
 
-        // The displaced branch still grows as evidence, but never counts again.
+        // The displaced branch still grows as evidence, but does not count again in this epoch.
         clone.sell(0, DAY, 1_000);
         assert!(!flush(&office, &clone, 1).await.0);
         assert_eq!(summary(&office).await.0, expected);
@@ -206,10 +206,39 @@ async fn a_lane_cannot_confirm_a_branch_of_its_own_journal() {
     thief.sell(0, DAY, 5);
     office.deliver(&real.full_batch()).await;
     let mut batch = thief.full_batch();
-    batch.committed = thief.heads();
+    batch
+        .committed
+        .insert(real.lane(0), (Epoch::FIRST, thief.lanes[0].1));
     for (lane, totals) in [(0, vec![1, 1_000]), (1, vec![6])] {
         let link = office.lane_link(real.store, real.lane(lane)).await;
         sync::HqLink::deliver(&link, batch.clone()).await.unwrap();
         assert_eq!(summary(&office).await.0, totals, "confirmed by lane {lane}");
+    }
+}
+
+#[tokio::test]
+async fn a_displaced_branch_returns_only_in_a_later_epoch() {
+    let office = TestHq::open().await;
+    let mut real = TestStore::new(1, 2);
+    real.sell(0, DAY, 1);
+    let mut clone = real.clone();
+    real.sell(0, DAY, 10);
+    clone.sell(0, DAY, 100);
+    office.deliver(&real.full_batch()).await;
+    let link = office.lane_link(real.store, real.lane(1)).await;
+    let (first, second) = (Epoch::FIRST, Epoch::FIRST.next(2));
+    for (side, epoch, total) in [
+        (&clone, first, 101),
+        (&real, first, 101),
+        (&real, second, 11),
+        (&clone, first, 11),
+        (&clone, second, 11),
+    ] {
+        let mut batch = side.full_batch();
+        batch
+            .committed
+            .insert(side.lane(0), (epoch, side.lanes[0].1));
+        sync::HqLink::deliver(&link, batch).await.unwrap();
+        assert_eq!(summary(&office).await.0, [total], "in epoch {epoch}");
     }
 }

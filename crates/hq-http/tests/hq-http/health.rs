@@ -393,7 +393,9 @@ async fn a_fork_leaves_the_day_partial_and_raises_one_alert() {
     assert_eq!(chain.day(&store, DAY).await, forked);
     // After a switch to the other branch, its Z report is compared with its own receipts.
     let mut batch = store.batch_of(&[]);
-    batch.committed.insert(store.lane(0), store.lanes[0].1);
+    batch
+        .committed
+        .insert(store.lane(0), (ledger::Epoch::FIRST, store.lanes[0].1));
     chain.hq.ingest(batch, chain.now_ms).await.unwrap();
     assert_eq!(chain.day(&store, DAY).await, forked);
     let days = DaysQuery {

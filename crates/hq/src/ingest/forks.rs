@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use ledger::{DayTotal, Entry, Head, LaneId, Seq, StoreId};
+use ledger::{DayTotal, Entry, Epoch, Head, LaneId, Seq, StoreId};
 use model::{BusinessDay, Event, SaleEvent};
 use serde::{Deserialize, Serialize};
 use wire::HqFork;
@@ -163,7 +163,7 @@ impl Journal {
             let position = HqFork {
                 first: head_after(&entries[0]),
                 head,
-                is_displaced: false,
+                displaced_in: None,
             };
             self.forks.push(StoredFork {
                 id,
@@ -177,11 +177,14 @@ impl Journal {
 
     /// Returns the fork that should become the main branch because the store has committed `head`, and the
     /// position at which it leaves the main branch.
-    ///
-    /// A displaced branch never returns. Otherwise two diverged halves of a store would take turns forever.
-    fn candidate(&self, tx: &Tx<'_>, head: Head) -> Result<Option<(StoredFork, Head)>, HqError> {
+    fn candidate(
+        &self,
+        tx: &Tx<'_>,
+        epoch: Epoch,
+        head: Head,
+    ) -> Result<Option<(StoredFork, Head)>, HqError> {
         let fork = self.find_fork(tx, head.next_seq, |at| *at == head)?;
-        let Some(fork) = fork.filter(|fork| !fork.position.is_displaced) else {
+        let Some(fork) = fork.filter(|fork| fork.position.is_eligible(epoch)) else {
             return Ok(None);
         };
         if self.main_position(tx, head.next_seq)? == Some(head) {
@@ -195,14 +198,19 @@ impl Journal {
     }
 
     /// Moves the main branch's entries after `base` to a new fork. Returns the days of their receipts.
-    fn displace(&mut self, tx: &Tx<'_>, base: Head) -> Result<BTreeSet<BusinessDay>, HqError> {
+    fn displace(
+        &mut self,
+        tx: &Tx<'_>,
+        epoch: Epoch,
+        base: Head,
+    ) -> Result<BTreeSet<BusinessDay>, HqError> {
         let (main, id, mut days) = (self.main, self.unused_fork_id(), BTreeSet::new());
         main.for_each_page(tx, (base.next_seq, self.head.next_seq), |page| {
             days.extend(page.iter().filter_map(posting_day));
             self.extend_fork(tx, id, &page)
         })?;
         if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
-            fork.position.is_displaced = true;
+            fork.position.displaced_in = Some(epoch);
         }
         main.truncate(tx, base.next_seq)?;
         tx.execute(
@@ -221,20 +229,21 @@ impl Ingestion<'_> {
     pub(super) fn switch_branch(
         &mut self,
         store: StoreId,
-        (lane, committed): (LaneId, Head),
+        lane: LaneId,
+        (epoch, committed): (Epoch, Head),
         now_ms: u64,
     ) -> Result<(), HqError> {
         let tx = self.tx;
         let Some(journal) = self.journals.get_mut(&(store, lane)) else {
             return Ok(());
         };
-        let Some((fork, base)) = journal.candidate(tx, committed)? else {
+        let Some((fork, base)) = journal.candidate(tx, epoch, committed)? else {
             return Ok(());
         };
         tracing::warn!(
             "store {store} committed another branch of the journal of lane {lane}: switching to it"
         );
-        let days = journal.displace(tx, base)?;
+        let days = journal.displace(tx, epoch, base)?;
         journal.forks.retain(|other| other.id != fork.id);
         let main = journal.main;
         sharing::forget(tx, store, lane, base.next_seq)?;

@@ -144,6 +144,12 @@ impl AddressBook {
         lock(&self.members).clone()
     }
 
+    /// Whether discovery has found a lane that claims to be in this store, but is not a known or former member.
+    pub fn has_unknown_peers(&self) -> bool {
+        let allowed = self.allowed_peers();
+        lock(&self.known).keys().any(|peer| !allowed.contains(peer))
+    }
+
     pub fn save(&self) {
         write(&self.disk, &self.contacts()[1..]);
     }

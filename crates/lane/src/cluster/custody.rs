@@ -25,6 +25,7 @@ use wire::{ClusterReport, HelloResponse, LaneRequest, LaneResponse};
 
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::replay;
+use crate::repair::raft_log::replace_outdated_voter;
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::{Core, LaneError};
 
@@ -148,6 +149,28 @@ impl Custody {
         lock(&self.peers)
             .values()
             .any(|(applied, _)| *applied > index && Epoch::of(*applied) == Epoch::of(index))
+    }
+
+    /// Whether a voter has applied less than this lane, and disagrees with it about who votes.
+    pub fn has_outdated_voter(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> bool {
+        let (peers, ours) = (lock(&self.peers), voter_numbers(raft, lanes));
+        let voters = lanes.iter().filter(|lane| ours.contains(&lane.number));
+        voters
+            .filter_map(|lane| peers.get(&PeerId(lane.peer.clone())))
+            .any(|(applied, report)| {
+                *applied < raft.applied
+                    && report.voters.as_ref().is_some_and(|theirs| *theirs != ours)
+            })
+    }
+
+    /// Whether head office knows of an entry beyond `index`, in the same epoch.
+    pub fn is_witness_ahead_of(&self, index: u64) -> bool {
+        let witness = lock(&self.witness);
+        // A lane takes its vote back by reporting the next index before it has written that entry.
+        let known = witness
+            .index
+            .saturating_sub(witness.closing.is_none().into());
+        known > index && Epoch::of(witness.index) == Epoch::of(index)
     }
 
     pub fn peers_with_quorum(&self) -> Vec<PeerId> {
@@ -394,8 +417,12 @@ impl Custodian {
     pub async fn watch(self) {
         let core = &self.core;
         let mut worked_at = core.clock.monotonic_time();
+        let mut outdated_since = None;
         loop {
             self.record_newest_epoch();
+            if self.fault.borrow().is_none() {
+                outdated_since = replace_outdated_voter(core, outdated_since).await;
+            }
             let (raft, now) = (core.raft_status(), core.clock.monotonic_time());
             let (mut is_unconfirmed, mut waiting_for) = (false, Vec::new());
             if raft.has_quorum || core.custody.transfer.try_read().is_err() {

@@ -20,6 +20,7 @@ use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, MembershipVerdict, S
 use crate::Core;
 use crate::clock::Witness;
 use crate::cluster::incarnations::FencingCheck;
+use crate::repair::divergence::PeerDigests;
 use crate::replication::journal_mirror::JournalMirror;
 
 const HELLO_INTERVAL: Duration = Duration::from_secs(1);
@@ -98,6 +99,7 @@ pub struct Heartbeat {
     pub started: Head,
     pub fault: watch::Sender<Option<MembershipFault>>,
     pub acceptance: watch::Sender<PeerAcceptance>,
+    pub digests: watch::Sender<PeerDigests>,
 }
 
 /// Whether peers have accepted this process.
@@ -129,6 +131,7 @@ impl Heartbeat {
             let mut received = (0_usize, 0_usize);
             let answers = join_all(requests).await;
             self.core.time.adopt_majority_time();
+            self.publish_digests(&peers, &answers);
             for (peer, hello_response) in peers.iter().zip(answers) {
                 let Some(hello_response) = hello_response else {
                     continue;
@@ -167,6 +170,20 @@ impl Heartbeat {
             };
             self.core.clock.sleep(pause).await;
         }
+    }
+
+    fn publish_digests(&self, peers: &BTreeSet<PeerId>, responses: &[Option<HelloResponse>]) {
+        let digests = peers.iter().zip(responses).filter_map(|(peer, response)| {
+            let response = response.as_ref()?;
+            let is_trusted = response.active
+                && self
+                    .core
+                    .incarnations
+                    .accepts(response.lane, response.incarnation)
+                && !self.core.address_book.has_left(peer);
+            Some((peer.clone(), response.state.filter(|_| is_trusted)?))
+        });
+        self.digests.send_replace(digests.collect());
     }
 
     async fn send_hello(&self, peer: &PeerId, nonce: u64) -> Option<HelloResponse> {
@@ -342,13 +359,12 @@ pub async fn enable_elections_when_accepted(
         }
     }
     core.custody.wait_until_vote_is_held().await;
-    // Nothing is committed without the only voter, so a peer can be ahead only if this disk was rolled back.
+    // Nothing is committed without the only voter, so others can be ahead only if this disk was rolled back.
     let raft = core.raft_status();
+    let last = raft.last_log.max(raft.applied);
     let is_rolled_back = raft.voters.iter().eq([&raft.me])
         && !core.consensus.has_lost_log()
-        && core
-            .custody
-            .is_peer_ahead_of(raft.last_log.max(raft.applied));
+        && (core.custody.is_peer_ahead_of(last) || core.custody.is_witness_ahead_of(last));
     if is_rolled_back && let Err(error) = core.consensus.distrust_log() {
         tracing::warn!(%error, "failed to record that the Raft log is out of date");
     }
@@ -421,6 +437,7 @@ mod tests {
                 let hello_response = HelloResponse {
                     lane: LANE,
                     cluster: wire::ClusterReport::default(),
+                    state: None,
                     verdict,
                     nonce: 1,
                     applied: theirs.base(),

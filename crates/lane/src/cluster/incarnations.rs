@@ -27,7 +27,8 @@
 //! Limitation: if the original and the clone are on opposite sides of a network partition, no lane hears from
 //! both, and each side accepts the incarnation it can reach. Both sides may then have a majority that
 //! includes the cloned lane's vote (two of three voters, or three of five). In that case both sides can
-//! commit and their states diverge. This module does not repair the divergence. In any other partition, at
+//! commit, and their states differ until [`crate::repair::divergence`] rebuilds them. This requires a clone that
+//! cannot tell that it runs on other hardware (see [`crate::mark_new_hardware`]). In any other partition, at
 //! most one side can commit, and the second incarnation is detected once the network heals. Each process
 //! keeps its own sales on its own disk.
 //!

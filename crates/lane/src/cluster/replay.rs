@@ -325,11 +325,20 @@ async fn review(
 /// been collected. Every other lane counts as missing until it has joined the epoch, because any of them may
 /// get the old vote before it hears of the new epoch.
 pub async fn force_epoch(core: &Core, by: &str) -> Result<bool, LaneError> {
+    force_epoch_if(core, by, || !core.raft_status().has_quorum).await
+}
+
+/// Like [`force_epoch`], but `is_needed` decides whether to go ahead once the journals have been collected.
+pub async fn force_epoch_if(
+    core: &Core,
+    by: &str,
+    is_needed: impl Fn() -> bool,
+) -> Result<bool, LaneError> {
     let lanes = core.lanes()?;
     let download = fetch_journals(core, lanes.iter().map(|lane| lane.lane));
     timeout(core.clock.as_ref(), COLLECT_TIMEOUT, download).await;
     let is_closing = core.custody.transfer.write().await;
-    if *is_closing || core.raft_status().has_quorum {
+    if *is_closing || !is_needed() {
         return Ok(false);
     }
     let members = lanes.iter().filter(|lane| lane.is_member());

@@ -1,7 +1,7 @@
 //! Handles requests from peers, as well as join requests from invited non-members.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -23,8 +23,10 @@ use crate::cluster::incarnations::{IncarnationConflict, StreamGuard};
 use crate::cluster::invitation::{Side, compute_proof, proof_matches};
 use crate::cluster::relay::is_relayable;
 use crate::cluster::rpc_server::RequestHandler;
+use crate::customers::gossip;
 use crate::peripherals::print::PrintHandle;
 use crate::register::approvals::Approvals;
+use crate::repair::divergence::read_digest;
 use crate::replication::fork_rescue::read_applied;
 
 /// The size limit for a page of journal entries.
@@ -53,8 +55,8 @@ pub struct RpcHandlers {
     pub records: LaneRecordCache,
 }
 
-/// A cache of the store's lane records, which are needed for every hello. It is invalidated whenever an entry
-/// is applied.
+/// A cache of the store's lane records and state digest, which are needed for every hello. It is invalidated
+/// whenever an entry is applied.
 pub struct LaneRecordCache {
     state: StateReader,
     applied: watch::Receiver<u64>,
@@ -65,6 +67,7 @@ pub struct LaneRecordCache {
 #[derive(Default)]
 struct CachedRecords {
     applied: u64,
+    digest: Option<wire::StateDigest>,
     records: BTreeMap<LaneId, Option<Arc<LaneRecord>>>,
 }
 
@@ -77,7 +80,7 @@ impl LaneRecordCache {
         }
     }
 
-    fn get(&self, lane: LaneId) -> Result<Option<Arc<LaneRecord>>, String> {
+    fn current(&self) -> MutexGuard<'_, CachedRecords> {
         // Read the index first, so that entries applied in the meantime invalidate the cache at the next
         // hello.
         let applied = *self.applied.borrow();
@@ -85,9 +88,20 @@ impl LaneRecordCache {
         if read.applied != applied {
             *read = CachedRecords {
                 applied,
-                records: BTreeMap::new(),
+                ..CachedRecords::default()
             };
         }
+        read
+    }
+
+    fn digest(&self) -> Option<wire::StateDigest> {
+        let mut read = self.current();
+        read.digest = read.digest.or_else(|| read_digest(&self.state));
+        read.digest
+    }
+
+    fn get(&self, lane: LaneId) -> Result<Option<Arc<LaneRecord>>, String> {
+        let mut read = self.current();
         if let Some(record) = read.records.get(&lane) {
             return Ok(record.clone());
         }
@@ -147,6 +161,7 @@ impl RequestHandler for RpcHandlers {
         let hello_response = HelloResponse {
             lane: self.core.identity.lane,
             cluster: self.core.cluster_report(),
+            state: self.records.digest(),
             verdict: if self
                 .core
                 .incarnations
@@ -284,7 +299,7 @@ impl RpcHandlers {
                 Err(reason) => refused(reason),
             },
             LaneRequest::Customers(offer) => {
-                let received = Box::pin(crate::customers::gossip::receive(&self.core, offer));
+                let received = Box::pin(gossip::receive(&self.core, &peer, lane, offer));
                 received.await.map_or_else(refused, LaneResponse::Customers)
             }
             LaneRequest::OfficeAccess(call) => {

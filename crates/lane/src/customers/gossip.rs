@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
+use ledger::LaneId;
 use providers::{PeerId, StreamClass};
 use storage::{CUSTOMER_BUCKETS, StorageError};
 use wire::{
@@ -23,6 +24,8 @@ use crate::Core;
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How often an unchanged directory is offered again, in case a peer has lost its own.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
+/// How long a lane without customers waits for an offer before it checks that its peers have none either.
+const EMPTY_OFFER_DELAY: Duration = Duration::from_secs(5);
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 pub async fn run(core: Core) {
@@ -32,15 +35,20 @@ pub async fn run(core: Core) {
     // The peers with an offer in flight, or with one that has failed since the last poll.
     let (mut busy, mut failed) = (BTreeSet::new(), BTreeSet::new());
     let mut offers = FuturesUnordered::new();
+    let ask_at = core.clock.monotonic_time() + EMPTY_OFFER_DELAY;
     let mut poll = core.clock.sleep(POLL_INTERVAL);
     loop {
         let (summary, now) = (directory.db.summary(), core.clock.monotonic_time());
         let peers = &core.network.connected_peers() & &core.address_book.members();
         offered.retain(|peer, (_, at)| peers.contains(peer) && now < *at + REPEAT_INTERVAL);
+        for peer in directory.restarted.send_replace(BTreeSet::new()) {
+            offered.remove(&peer);
+        }
         let mut is_shared = true;
         for peer in peers {
-            let is_empty = summary == 0;
-            if is_empty
+            let must_ask = (directory.was_damaged || now >= ask_at)
+                && !directory.matched.borrow().contains(&peer);
+            if (summary == 0 && !must_ask)
                 || offered
                     .get(&peer)
                     .is_some_and(|(known, _)| *known == summary)
@@ -98,6 +106,7 @@ async fn offer(core: &Core, peer: &PeerId, summary: u64) -> Result<(), String> {
     let CustomerOfferReply::Buckets(theirs) =
         call(core, peer, CustomerOffer::Summary(summary)).await?
     else {
+        core.customers.mark_matched(peer);
         return Ok(());
     };
     let db = &core.customers.db;
@@ -154,17 +163,35 @@ async fn send_wanted(
     Ok(())
 }
 
+/// Compares a peer's summary with this lane's. A restart can be too quick for the poll to notice it.
+fn compare(core: &Core, peer: &PeerId, lane: LaneId, summary: u64) -> CustomerOfferReply {
+    let (directory, mut has_restarted) = (&core.customers, false);
+    if let Some(live) = core.incarnations.live_incarnation(lane) {
+        directory.offerers.send_modify(|all| {
+            let before = all.insert(peer.clone(), live.incarnation);
+            has_restarted = before.is_some_and(|before| before != live.incarnation);
+        });
+    }
+    if summary == directory.db.summary() {
+        directory.mark_matched(peer);
+        return CustomerOfferReply::Done;
+    }
+    if has_restarted {
+        (directory.restarted).send_if_modified(|all| all.insert(peer.clone()));
+    }
+    CustomerOfferReply::Buckets(directory.db.watch_buckets().borrow().clone())
+}
+
 /// Handles one step of a peer's offer.
 pub async fn receive(
     core: &Core,
+    peer: &PeerId,
+    lane: LaneId,
     offer: CustomerOffer,
 ) -> Result<CustomerOfferReply, StorageError> {
     let db = &core.customers.db;
     Ok(match offer {
-        CustomerOffer::Summary(summary) if summary == db.summary() => CustomerOfferReply::Done,
-        CustomerOffer::Summary(_) => {
-            CustomerOfferReply::Buckets(db.watch_buckets().borrow().clone())
-        }
+        CustomerOffer::Summary(summary) => compare(core, peer, lane, summary),
         CustomerOffer::Digests(digests) => {
             let mut wanted = Vec::new();
             for (id, digest) in digests.into_iter().take(CUSTOMERS_PER_MESSAGE_MAX) {

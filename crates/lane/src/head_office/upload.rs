@@ -109,12 +109,12 @@ impl UploadSource for LocalJournals {
         self.core.sign_own_entries(entries);
     }
 
-    fn committed_head(&self, lane: LaneId) -> Option<Head> {
-        let record = self
-            .core
-            .state
-            .read(|tables| StoreView::new(tables).lane(lane));
-        Some(record.ok()?.ok()??.head)
+    fn committed_head(&self, lane: LaneId) -> Option<(ledger::Epoch, Head)> {
+        let found = self.core.state.read_with_index(|index, tables| {
+            let record = StoreView::new(tables).lane(lane).ok()??;
+            Some((ledger::Epoch::of(index), record.head))
+        });
+        found.ok()?
     }
 
     fn roster(&self) -> HqRoster {

@@ -231,19 +231,10 @@ impl Desk<'_> {
     }
 
     /// Writes an event's details to the directory, and the event itself to the journal.
-    async fn journal(&self, mut event: CustomerEvent) -> Result<(), OfficeFault> {
-        let core = &self.lane.shared.core;
-        let now_ms = core.hybrid_clock.next_timestamp().wall_ms;
-        let records = self.lane.read_tentative(|tables| {
-            StoreView::new(tables).records_for_event(&mut event, core.identity.store, now_ms)
-        })?;
-        core.customers
-            .add(records)
-            .await
-            .map_err(crate::LaneError::from)?;
+    async fn journal(&self, event: CustomerEvent) -> Result<(), OfficeFault> {
         let (event, request) = (Event::Customer(event), None);
         let facts = vec![Fact::Register { event, request }, self.caller.form_fact()];
-        let written = self.lane.shared.register.append_facts(facts).await;
+        let written = self.lane.shared.register.change_customers(facts).await;
         written.map(drop).map_err(OfficeFault::Failed)
     }
 }

@@ -158,8 +158,9 @@ impl RegisterTask {
             .check_read_errors()
             .map_err(|e| unreadable_problem(&e))?;
         Ok(match decision {
-            Ok(mut events) => {
-                record_customers(&parts.core, store, &mut events)?;
+            Ok(events) => {
+                let saved = (self.outbox).save_events(&parts.core, store, events, input.id());
+                let mut events = saved.map_err(|error| unsaved_problem(&error, settings))?;
                 doubt_counts(&mut events, &parts.core);
                 set_signing_start(&mut events, self.current.head);
                 set_terminal_route(&mut events, terminal.as_deref());
@@ -175,10 +176,8 @@ impl RegisterTask {
                 let refusal = unless_outdated(refusal, queries, settings);
                 crate::outages::log_refusal(&refusal);
                 let events = input.events_of_refusal(register, &refusal, &context);
-                DecideOutcome::Made(
-                    events,
-                    Some(LaneProblem::from_refusal(refusal, settings.locale())),
-                )
+                let problem = LaneProblem::from_refusal(refusal, settings.locale());
+                DecideOutcome::Made(events, Some(problem))
             }
             Err(DecideError::Needs(needs)) => DecideOutcome::Needs(needs),
         })
@@ -259,8 +258,13 @@ fn unless_receipt_unavailable(
     Err(DecideError::Refused(Refusal::NotConfirmed { what }))
 }
 
-/// Replaces a refusal that may be wrong, because the lane is still applying its peers' entries.
+/// Replaces a refusal that may be wrong, because the lane is still receiving its peers' entries or customers.
 fn unless_outdated(refusal: Refusal, queries: &LaneQueries<'_>, settings: &Settings) -> Refusal {
+    if let Refusal::UnknownCustomer { customer } = &refusal
+        && queries.may_lack_customer(&customer.as_str().into())
+    {
+        return Refusal::CustomersNotSynced;
+    }
     let missing = missing_resource(&refusal).filter(|_| queries.is_behind());
     missing.map_or(refusal, |what| Refusal::NotConfirmed {
         what: what.display_name().localize(settings.locale()),
@@ -271,6 +275,9 @@ fn unless_outdated(refusal: Refusal, queries: &LaneQueries<'_>, settings: &Setti
 fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
     match refusal {
         Refusal::UnknownTicket { slip } => Some(LimitedResource::SuspendedSale(slip.clone())),
+        Refusal::UnknownReceipt { receipt } => {
+            Some(LimitedResource::Refund(receipt.as_str().into()))
+        }
         Refusal::UnknownGiftCard { number } => {
             Some(LimitedResource::GiftCard(number.as_str().into()))
         }
@@ -281,18 +288,9 @@ fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
     }
 }
 
-/// Writes the customers' details in `events` to the directory, because the journal omits them.
-fn record_customers(
-    core: &crate::Core,
-    store: &StoreView<'_>,
-    events: &mut [Event],
-) -> Result<(), LaneProblem> {
-    let recorded = core.record_customer_events(store, events);
-    recorded.map_err(|error| {
-        let message =
-            i18n::register::CannotSave { reason: &error }.localize(store.settings().locale());
-        LaneProblem::Unavailable { message }
-    })
+fn unsaved_problem(reason: &crate::LaneError, settings: &Settings) -> LaneProblem {
+    let message = i18n::register::CannotSave { reason }.localize(settings.locale());
+    LaneProblem::Unavailable { message }
 }
 
 fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {

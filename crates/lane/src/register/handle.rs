@@ -68,7 +68,11 @@ pub(super) enum Reply {
 pub(super) type Request = (RegisterRequest, oneshot::Sender<Reply>);
 /// A request to journal facts from outside the register. The channel receives the last sequence number once
 /// the facts are durable.
-pub(super) type FactWrite = (Vec<Fact>, oneshot::Sender<Result<Seq, StorageError>>);
+pub(super) enum FactWrite {
+    Plain(Vec<Fact>, oneshot::Sender<Result<Seq, StorageError>>),
+    /// The customer events among these facts are also carried out in the directory.
+    Customers(Vec<Fact>, oneshot::Sender<Result<Seq, crate::LaneError>>),
+}
 
 /// A handle to the register. Cloning returns another handle to the same register. The register closes when
 /// the last handle is dropped.
@@ -153,6 +157,25 @@ impl RegisterHandle {
     /// Appends facts in one write and returns the last entry's sequence number once it is durable. Fails if
     /// the lane has stopped or is closing.
     pub(crate) async fn append_facts(&self, facts: Vec<Fact>) -> Result<Seq, String> {
+        self.unless_stopped(self.write_facts(facts)).await
+    }
+
+    /// Like [`RegisterHandle::append_facts`], but also carries out the facts' customer events, atomically.
+    pub(crate) async fn change_customers(&self, facts: Vec<Fact>) -> Result<Seq, String> {
+        let _turn = self.sources.core.customers.scrub_turn.lock().await;
+        let (reply, written) = oneshot::channel();
+        let request = FactWrite::Customers(facts, reply);
+        let write = async {
+            self.fact_writes.send(request).await.ok()?;
+            written.await.ok()
+        };
+        self.unless_stopped(write).await
+    }
+
+    async fn unless_stopped<E: ToString>(
+        &self,
+        write: impl Future<Output = Option<Result<Seq, E>>>,
+    ) -> Result<Seq, String> {
         let mut state = self.state.clone();
         let stopped = async move {
             state
@@ -165,7 +188,7 @@ impl RegisterHandle {
         let written = tokio::select! {
             biased;
             reason = stopped => reason.map(Err),
-            written = self.write_facts(facts) => written.map(|done| done.map_err(|error| error.to_string())),
+            written = write => written.map(|done| done.map_err(|error| error.to_string())),
         };
         written.unwrap_or_else(|| Err(self.closing_message()))
     }
@@ -177,7 +200,10 @@ impl RegisterHandle {
 
     pub(crate) async fn write_facts(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
         let (reply, written) = oneshot::channel();
-        self.fact_writes.send((facts, reply)).await.ok()?;
+        self.fact_writes
+            .send(FactWrite::Plain(facts, reply))
+            .await
+            .ok()?;
         written.await.ok()
     }
 

@@ -1,12 +1,13 @@
 //! Replaces a lost Raft log. The lane sells in the meantime, as it does whenever it has no quorum.
 //!
 //! The leader readmits the lane if the store works without it. Otherwise, the lane starts a new epoch once every
-//! lane is present, because no journal is missing then. Without them, that is a manager's decision as usual.
+//! lane is present, because no journal is missing then. Without them, that is a manager's decision as usual. If the
+//! lane has lost its state too, or runs from an image that predates its vote, a peer starts that epoch.
 
 use std::time::Duration;
 
 use consensus::{Consensus, Member};
-use ledger::LaneId;
+use ledger::{LaneId, LaneRecord};
 use storage::Journal;
 
 use crate::cluster::address_book::AddressBook;
@@ -69,24 +70,54 @@ pub async fn recover(core: Core) {
             core.lanes().unwrap_or_default(),
             core.clock.monotonic_time(),
         );
-        let members = lanes.iter().filter(|lane| lane.is_member());
-        let (own, others): (Vec<_>, Vec<_>) =
-            members.partition(|lane| lane.lane == core.identity.lane);
-        // The state may be too old to list every lane that the address book knows.
-        let are_all_present = !own.is_empty()
-            && others.iter().all(|lane| core.can_reach(lane))
-            && peers.iter().all(|peer| core.custody.has_answered(peer));
-        // If several lanes lost their logs, the lowest number goes first.
-        let patience = LEADER_TIMEOUT + 2 * RETRY_INTERVAL * core.identity.number;
-        let is_alone = others.is_empty() && peers.is_empty();
-        if !are_all_present {
+        let is_other = |lane: &LaneRecord| lane.is_member() && lane.lane != core.identity.lane;
+        let is_alone = peers.is_empty() && !lanes.iter().any(is_other);
+        if !are_all_present(&core, &lanes) {
             leaderless_since = now;
         } else if core.consensus.has_lost_log()
-            && (is_alone || now.saturating_sub(leaderless_since) >= patience)
+            && (is_alone || now.saturating_sub(leaderless_since) >= patience(&core))
             && let Err(error) = force_epoch(&core, model::SYSTEM_EMPLOYEE_ID).await
         {
             tracing::warn!(%error, "failed to replace the Raft log");
         }
     }
     super::scrub::collect_notes(&core);
+}
+
+/// Starts an epoch if the store has no quorum because a voter has forgotten who votes. Call this periodically.
+/// `since` is the result of the previous call: the time at which this lane first noticed that.
+pub async fn replace_outdated_voter(core: &Core, since: Option<Duration>) -> Option<Duration> {
+    if core.consensus.watch_status().borrow().has_quorum {
+        return None;
+    }
+    let lanes = core.lanes().ok()?;
+    let is_needed = core.custody.has_outdated_voter(&core.raft_status(), &lanes)
+        && core.custody.peers_with_quorum().is_empty()
+        && are_all_present(core, &lanes);
+    let now = core.clock.monotonic_time();
+    let since = is_needed.then(|| since.unwrap_or(now))?;
+    if now.saturating_sub(since) < patience(core) {
+        return Some(since);
+    }
+    if let Err(error) = Box::pin(force_epoch(core, model::SYSTEM_EMPLOYEE_ID)).await {
+        tracing::warn!(%error, "failed to replace an outdated voter");
+    }
+    None
+}
+
+/// Returns how long this lane waits before it starts an epoch. If several could, the lowest number goes first.
+fn patience(core: &Core) -> Duration {
+    LEADER_TIMEOUT + 2 * RETRY_INTERVAL * core.identity.number
+}
+
+/// Whether `lanes` includes this lane, and every other member is reachable.
+fn are_all_present(core: &Core, lanes: &[LaneRecord]) -> bool {
+    let members = lanes.iter().filter(|lane| lane.is_member());
+    let (own, others): (Vec<_>, Vec<_>) = members.partition(|lane| lane.lane == core.identity.lane);
+    // The state may be too old to list every lane that the address book knows.
+    let mut peers = core.address_book.members();
+    peers.remove(&core.network.local_peer());
+    !own.is_empty()
+        && others.iter().all(|lane| core.can_reach(lane))
+        && peers.iter().all(|peer| core.custody.has_answered(peer))
 }

@@ -221,16 +221,18 @@ impl ForkRescue {
         loop {
             self.core.clock.sleep(POLL_INTERVAL).await;
             let index = *self.core.consensus.watch_applied_index().borrow();
+            // A new epoch may have applied another branch.
+            let epoch = ledger::Epoch::of(index);
             let doubted = self.core.journal.unverified_lanes();
             for (lane, end) in self.core.journal.heads() {
                 let is_unchanged = undecided.get(&lane) == Some(&(end, index));
-                let is_settled =
-                    (is_unchanged || settled.get(&lane) == Some(&end)) && !doubted.contains(&lane);
+                let is_settled = (is_unchanged || settled.get(&lane) == Some(&(end, epoch)))
+                    && !doubted.contains(&lane);
                 if lane == self.core.identity.lane || is_settled {
                     continue;
                 }
                 match self.check_replica(lane, end).await {
-                    Ok(ReplicaStatus::Matches) => drop(settled.insert(lane, end)),
+                    Ok(ReplicaStatus::Matches) => drop(settled.insert(lane, (end, epoch))),
                     Ok(ReplicaStatus::Undecided) => drop(undecided.insert(lane, (end, index))),
                     Err(error) => {
                         tracing::warn!(lane = %lane.short(), %error, "failed to salvage a forked branch");

@@ -18,6 +18,7 @@ use crate::Core;
 use crate::cluster::rpc_client::RpcClient;
 use crate::replication::batch::BatchSizer;
 use crate::replication::flush_signal::FlushSignal;
+use crate::replication::fork_rescue::has_foreign_entries;
 
 /// The maximum number of entries in one batch.
 const BATCH_ENTRIES_MAX: usize = 500;
@@ -163,12 +164,20 @@ impl JournalMirror {
             LaneRequest::Heads,
             RESPONSE_TIMEOUT,
         );
-        let mut next = match response.await.map_err(|e| text(&e))? {
-            LaneResponse::Heads(heads) => heads.get(&self.lane).map_or(1, |head| head.next_seq),
+        let head = match response.await.map_err(|e| text(&e))? {
+            LaneResponse::Heads(heads) => heads.get(&self.lane).copied().unwrap_or_default(),
             other => return Err(format!("unexpected response: {other:?}")),
         };
-        next += u64::from(failpoints::is("replication-skips-an-entry"));
-        self.set_progress(target.lane, next);
+        let mut next = head.next_seq + u64::from(failpoints::is("replication-skips-an-entry"));
+        let own = self.journal.head(self.lane);
+        // A clone's branch is no replica. If it is shorter, the next batch makes the peer notice the fork.
+        if head == own
+            || !has_foreign_entries(&self.journal, self.lane, head).map_err(|e| text(&e))?
+        {
+            self.set_progress(target.lane, next);
+        } else if next >= own.next_seq {
+            return Err("the peer holds another branch of this journal".to_owned());
+        }
         loop {
             commits.mark_unchanged();
             let end = self.journal.head(self.lane).next_seq;

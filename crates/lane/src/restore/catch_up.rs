@@ -46,6 +46,15 @@ pub fn mark_copied(disk: &SharedDisk) -> Result<(), DiskError> {
     disk.write(COPIED_FILE, &[])
 }
 
+/// Records that the directory last ran on another computer, which may still be running as this lane.
+///
+/// The lane sells, but treats its Raft log as lost. It therefore cannot cast the other computer's vote, and grants
+/// nothing until the leader readmits it, every lane is present, or a manager continues the store.
+pub fn mark_new_hardware(disk: &SharedDisk) -> Result<(), DiskError> {
+    mark_copied(disk)?;
+    consensus::distrust_log(disk)
+}
+
 enum Source {
     HeadOffice(Arc<dyn HqLink>),
     Peer(PeerId),
@@ -92,7 +101,6 @@ pub async fn open_directory(
         {
             // Nothing records the numbers that other copies of this directory took, so pick one at random.
             let offset = u32::from(providers.random.next_id()[0]) % 81;
-            recreate_unsynced_store(parts, &mut dir)?;
             appoint_successor(parts, &mut dir, offset / 9 * 10 + offset % 9 + 1)?;
         }
     }
@@ -165,27 +173,6 @@ fn sources(parts: &LaneDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
         .map(Source::Peer)
         .chain(link.map(Source::HeadOffice))
         .collect())
-}
-
-/// Gives the image of a new store a state to continue from, if its own had never reached the disk. The next
-/// epoch replays the journal into it.
-fn recreate_unsynced_store(parts: &LaneDeps, dir: &mut DataDir) -> Result<(), LaneError> {
-    let me = &dir.identity;
-    let is_only_lane = me.number == 1 && dir.journal.heads().keys().eq([&me.lane]);
-    if !is_only_lane || dir.state.writer.applied_index()? > 0 {
-        return Ok(());
-    }
-    let creation = ledger::Proposal::CreateStore {
-        store: me.store,
-        name: me.store_name.clone(),
-        lane: me.lane,
-        lane_name: me.lane_name.clone(),
-        peer: parts.providers.network.local_peer().0,
-        supports: parts.supports,
-    };
-    dir.state
-        .writer
-        .transaction(|tables| Ok(ledger::apply(tables, 0, &creation).map(drop)?))
 }
 
 /// Replaces the store's only lane with a new one that has the same key, which head office therefore accepts.

@@ -47,6 +47,7 @@ impl StoreQueries for Queries<'_> {
     from_ledger! {
         customer(reference: &dyn Reference, id: &CustomerId) -> Option<Customer>;
         is_date_uncertain() -> bool;
+        is_issued_by_clone(receipt: &str) -> bool;
         unspent_units(resource: &LimitedResource) -> i64;
         is_serial_returned(unit: &LimitedResource, receipt: Option<&str>) -> bool;
         reserved_by_orders(item: &ItemId) -> Option<(String, i64)>;
@@ -613,4 +614,60 @@ fn a_closed_day_keeps_its_books_when_more_is_posted_to_it() {
         lines(&books.changes.since(&closed)),
         [("other-store", -10_000), ("gift-card", 10_000)]
     );
+}
+
+/// Returns the receipt of a sale that another machine made in the first store, which has not applied it.
+fn unseen_receipt(commands: &str) -> Receipt {
+    let mut twin = Chain::open();
+    twin.sell(A, commands);
+    *twin.shops[A].register.last_receipt.take().unwrap()
+}
+
+#[test]
+fn a_receipt_that_only_head_office_has_is_refunded_once() {
+    let mut receipt = unseen_receipt("scan lamp / cash");
+    receipt.id = "2-000001".into();
+    let remote = BTreeMap::from([(receipt.id.to_string(), receipt)]);
+    let mut chain = Chain::open();
+    chain.shops[A].remote = remote.clone();
+    chain.run(A, "return 2-000001 1");
+    // The lane restarts, and forgets head office's response.
+    chain.shops[A].remote.clear();
+    let refusal = chain.submit(A, "cash");
+    assert!(matches!(refusal, Err(Refusal::NotConfirmed { .. })));
+    chain.shops[A].remote = remote;
+    chain.sell(A, "cash");
+    let refusal = chain.submit(A, "return 2-000001 1");
+    assert!(matches!(refusal, Err(Refusal::AlreadyReturned { .. })));
+    assert_eq!(chain.refunds["cash"], 5_000);
+}
+
+#[test]
+fn a_number_that_a_clone_also_issued_needs_the_barcode_or_a_manager() {
+    let mut cloned = unseen_receipt("scan lamp / cash");
+    cloned.detail.secret = Some("9XW2M4TB".to_owned());
+    let mut chain = Chain::open();
+    let number = chain.sell(A, "scan radio x 2 / cash");
+    let shop = &mut chain.shops[A];
+    let barcode = shop.register.last_receipt.as_ref().unwrap().barcode();
+    let mut events = shop.journal.entries.iter().filter_map(ledger::Entry::event);
+    let mut event = events
+        .find(|it| matches!(it, Event::Sale(SaleEvent::Completed { .. })))
+        .unwrap();
+    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = &mut event {
+        **receipt = cloned.clone();
+    }
+    let request = None;
+    let entry = shop
+        .journal
+        .clone()
+        .write(Fact::Register { event, request });
+    shop.write(Fact::Salvaged { entry });
+
+    let refusal = chain.submit(A, &format!("scan {}", cloned.barcode()));
+    assert!(matches!(refusal, Err(Refusal::ReceiptFromCopy { .. })));
+    let refusal = chain.submit(A, &format!("return {number} 1"));
+    assert!(matches!(refusal, Err(Refusal::ReceiptNumberShared { .. })));
+    chain.sell(A, &format!("return {barcode} 1 x 1 / cash"));
+    chain.sell(A, &format!("risk return {number} 1 x 1 / cash"));
 }

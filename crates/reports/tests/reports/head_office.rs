@@ -54,7 +54,7 @@ async fn upload(hq: &HeadOffice, journal: &Journal) {
         .await
         .unwrap();
     }
-    let committed = [(lane, head)].into();
+    let committed = [(lane, (ledger::Epoch::FIRST, head))].into();
     hq.ingest(
         HqBatch {
             committed,

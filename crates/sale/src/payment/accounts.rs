@@ -35,8 +35,14 @@ pub(crate) fn amount_owed(cart: Option<&Cart>, customer: &CustomerId, ctx: &Cont
 
 /// Returns the sale's customer if they are allowed to buy on account.
 fn account_holder(cart: &Cart, ctx: &Context<'_>) -> Result<Customer, Refusal> {
-    let customer = cart.customer.as_ref().map(|(id, _)| id);
-    let found = customer.and_then(|id| ctx.queries.customer(ctx.reference, id));
+    let (id, _) = cart.customer.as_ref().ok_or(Refusal::NoAccount)?;
+    let found = ctx.queries.customer(ctx.reference, id);
+    if found.is_none() && !ctx.queries.is_customer_erased(id) {
+        // The sale has arrived at this lane before its customer.
+        return Err(Refusal::UnknownCustomer {
+            customer: id.to_string(),
+        });
+    }
     let found = found.filter(|customer| customer.detail.on_account);
     found.ok_or(Refusal::NoAccount)
 }

@@ -136,6 +136,9 @@ impl Allocation {
         let is_unconfirmed = check_coupon_unused(resource, ctx)
             .and_then(|()| chain::check(demand, self.risk_left(ctx), ctx))
             .map_err(|refusal| (more, refusal))?;
+        if !is_unconfirmed && !ctx.reservations.is_offline {
+            check_receipt_known(resource, ctx).map_err(|refusal| (more, refusal))?;
+        }
         let is_in_doubt = check_restored(demand, ctx).map_err(|refusal| (more, refusal))?;
         if let Some(refusal) = stock_conflict(&demand.reservation, more, ctx) {
             ctx.reservations.risked_by.ok_or((more, refusal))?;
@@ -301,6 +304,20 @@ fn check_restored(demand: &Demand, ctx: &Context<'_>) -> Result<bool, Refusal> {
         });
     }
     Ok(is_in_doubt)
+}
+
+/// Refuses to reserve a receipt that the lane cannot compare with earlier returns. Head office's copy is missing
+/// after a restart, and at a lane that resumes the sale.
+fn check_receipt_known(resource: &LimitedResource, ctx: &Context<'_>) -> Result<(), Refusal> {
+    if let LimitedResource::Refund(receipt) = resource
+        && ctx.queries.receipt(receipt).is_none()
+    {
+        ctx.request_receipt(receipt);
+        let locale = ctx.reference.settings().locale();
+        let what = resource.display_name().localize(locale);
+        return Err(Refusal::NotConfirmed { what });
+    }
+    Ok(())
 }
 
 fn check_coupon_unused(resource: &LimitedResource, ctx: &Context<'_>) -> Result<(), Refusal> {

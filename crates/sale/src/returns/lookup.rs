@@ -60,9 +60,29 @@ pub(crate) fn find_receipt(
 ) -> Result<(String, SoldReceipt), Refusal> {
     let (name, sold) = find_by_local_id(ReceiptCode::to_local_id(text, ctx.store), ctx)?;
     if let Some(presented) = ReceiptCode::parse(text).and_then(|code| code.secret) {
-        check_secret(presented, sold.receipt.detail.secret.as_deref())?;
+        let checked = check_secret(presented, sold.receipt.detail.secret.as_deref());
+        if checked.is_err() && ctx.queries.is_issued_by_clone(&name) {
+            return Err(Refusal::ReceiptFromCopy { receipt: name });
+        }
+        checked?;
     }
     Ok((name, sold))
+}
+
+/// Like [`find_receipt`], but a number that two machines have printed needs the barcode or a manager. The refund
+/// could otherwise be for another customer's items, and go to their card.
+pub(crate) fn find_receipt_to_refund(
+    text: &str,
+    ctx: &Context<'_>,
+) -> Result<(String, SoldReceipt), Refusal> {
+    let (receipt, sold) = find_receipt(text, ctx)?;
+    let is_identified = ctx.reservations.risked_by.is_some()
+        || ReceiptCode::parse(text).is_some_and(|code| code.secret.is_some());
+    if !is_identified && ctx.queries.is_issued_by_clone(&receipt) {
+        let total = sold.receipt.totals.total;
+        return Err(Refusal::ReceiptNumberShared { receipt, total });
+    }
+    Ok((receipt, sold))
 }
 
 pub(crate) fn check_secret(presented: &str, issued: Option<&str>) -> Result<(), Refusal> {

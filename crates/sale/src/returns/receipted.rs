@@ -101,7 +101,7 @@ fn return_line(
     ctx: &Context<'_>,
 ) -> Result<Line, Refusal> {
     let reason = require_reason(args.reason)?;
-    let (name, mut sold) = lookup::find_receipt(args.receipt, ctx)?;
+    let (name, mut sold) = lookup::find_receipt_to_refund(args.receipt, ctx)?;
     let id = name.as_str();
     if let Some(by) = &sold.receipt.detail.voided_by {
         return Err(Refusal::ReceiptVoided {

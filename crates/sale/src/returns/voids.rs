@@ -80,7 +80,7 @@ pub(crate) fn void(
         by: operator.id(),
         reason: require_reason(reason)?,
     };
-    let (_, sold) = lookup::find_receipt(receipt, ctx)?;
+    let (_, sold) = lookup::find_receipt_to_refund(receipt, ctx)?;
     check_voidable(&day::today(register, ctx), &sold, ctx)?;
     let receipt = &sold.receipt;
     operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;

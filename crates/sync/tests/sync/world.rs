@@ -400,7 +400,7 @@ impl UploadSource for FakeLane {
         }
     }
 
-    fn committed_head(&self, _: LaneId) -> Option<Head> {
+    fn committed_head(&self, _: LaneId) -> Option<(ledger::Epoch, Head)> {
         None
     }
 
