@@ -354,6 +354,13 @@ pub const MUTANTS: &[Mutant] = &[
         3,
         "a process with a cloned disk is not fenced",
     ),
+    mutant(
+        "divergence-not-repaired",
+        "split-brain",
+        22,
+        2,
+        "lanes whose states have diverged start no new epoch",
+    ),
     // Determinism.
     with_lanes(
         3,

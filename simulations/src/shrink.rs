@@ -196,12 +196,15 @@ fn to_fault_spec(
             })
             .collect(),
         by_ms: fault.by_ms,
+        lost_files: source.and_then(|part| part.lost_files.clone()),
         ppm: source.and_then(|part| part.ppm),
         io_errors_permille: source.and_then(|part| part.io_errors_permille),
         sync_errors_permille: source.and_then(|part| part.sync_errors_permille),
         delay_ms: source.and_then(|part| part.delay_ms),
         bytes_per_s: source.and_then(|part| part.bytes_per_s),
         lost_permille: source.and_then(|part| part.lost_permille),
+        new_hardware: source.and_then(|part| part.new_hardware),
+        companion: source.and_then(|part| part.companion),
     })
 }
 

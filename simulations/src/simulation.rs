@@ -230,6 +230,11 @@ thread_local! {
     static PANICS: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
 }
 
+/// Returns the oldest recorded panic in openraft, which then no longer fails the run.
+pub(crate) fn take_raft_panic() -> Option<String> {
+    PANICS.with_borrow_mut(|panics| panics.extract_if(.., |it| it.contains("openraft")).next())
+}
+
 /// Installs a panic hook that records panics. A panic in a lane's task ends only that task and would
 /// otherwise go unnoticed.
 fn catch_panics() {

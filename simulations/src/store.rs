@@ -185,6 +185,8 @@ struct Observations {
     destroyed: BTreeSet<LaneId>,
     /// The receipt numbers that two machines may have printed.
     contested: BTreeSet<String>,
+    /// The print queues of the spares that were taken away.
+    abandoned_queues: Vec<String>,
     history: History,
     counts: RunCounters,
 }
@@ -596,7 +598,7 @@ impl Store {
             pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
             log_limits: self.scenario.log_limits(),
-            timeouts: self.lane_timeouts(slot),
+            timeouts: self.lane_timeouts(),
             supports: self.supported_version(slot),
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),
@@ -623,7 +625,7 @@ impl Store {
         self.timeline.record_judged(Check::NoPanic, 1);
         let took = started_at.elapsed();
         let excused = slot.was_stalled_since(started_at) || slot.device.was_faulty_within(took);
-        let is_copy = slot.is_clone() || slot.state().was_rolled_back;
+        let is_copy = slot.may_be_fenced() || slot.state().was_rolled_back;
         let limit = if is_copy { COPY_START_MAX } else { START_MAX };
         if took > limit && !excused {
             let message = format!("P2: it took {took:?} to start");
@@ -634,6 +636,7 @@ impl Store {
             Ok(lane) => {
                 slot.state().lane = Some(lane.identity().lane);
                 slot.state().contested_runs.push(lane.incarnation());
+                self.observe_catch_up(slot, &lane);
                 let since = Instant::now();
                 slot.state().phase = LanePhase::Open { since };
                 self.timeline
@@ -674,8 +677,8 @@ impl Store {
         is_recorded.then(|| self.recorders.files_of(slot.number()))
     }
 
-    fn lane_timeouts(&self, slot: &LaneSlot) -> lane::LaneTimeouts {
-        let mut timeouts = self.scenario.override_timeouts(lane::LaneTimeouts {
+    fn lane_timeouts(&self) -> lane::LaneTimeouts {
+        self.scenario.override_timeouts(lane::LaneTimeouts {
             journal_check: self.scenario.journal_check(),
             scrub_interval: self.scenario.scrub_interval(),
             // Short runs should have checkpoints too.
@@ -685,12 +688,7 @@ impl Store {
                 lane::LaneTimeouts::default().checkpoint_entries
             },
             ..self.scenario.sealing_timeouts()
-        });
-        // A simulated cashier cannot continue with a register that has taken over its clone's journal.
-        if slot.state().has_rival {
-            timeouts.journal_check = Duration::ZERO;
-        }
-        timeouts
+        })
     }
 
     fn peripherals_of(&self, slot: &LaneSlot) -> Option<Arc<SimPeripherals>> {
@@ -727,7 +725,9 @@ impl Store {
             .filter(|receipt| !observations.contested.contains(receipt.id.as_str()))
             .filter(|_| !all.is_empty());
         let unfinished = receipts.find(|receipt| {
-            !all.values().any(|lane| lane.has_printed(receipt))
+            let mut queues = observations.abandoned_queues.iter();
+            let is_left_behind = queues.any(|queue| queue.contains(&receipt.barcode()));
+            !(is_left_behind || all.values().any(|lane| lane.has_printed(receipt)))
                 || !all.values().any(|lane| lane.has_signed(receipt))
         });
         unfinished.map(|receipt| format!("receipt {} has not been printed and signed", receipt.id))

@@ -125,6 +125,13 @@ impl Charges {
         }
     }
 
+    /// Excuses an unfinished payment whose only record was on a disk that was lost.
+    pub fn excuse_lost(&mut self, transaction: &str) {
+        if let Some(charge) = self.by_id.get_mut(transaction) {
+            charge.is_reported |= charge.receipts.is_empty();
+        }
+    }
+
     /// Describes each incorrect charge. A correct charge is reversed, reported, or recorded on exactly one
     /// receipt with the right amount.
     pub fn mismatches(&self) -> Vec<String> {

@@ -68,29 +68,33 @@ impl SimCashier {
             && timeline
                 .steady_leader(FAILOVER_TIME)
                 .is_some_and(|leader| healthy.contains_key(&leader));
-        if is_quiet || (is_unaffected && !self.returns_unreplicated_sale()) {
+        if is_quiet || is_unaffected {
             self.report_refusal(command, refusal);
         }
     }
 
-    /// Returns whether the open cart returns a sale that the lane knows only from head office. The store cannot
-    /// grant its refund until the lane that made it is reachable again.
-    fn returns_unreplicated_sale(&self) -> bool {
-        let held = self.journal_heads();
-        self.store.acknowledged_sales().iter().any(|sale| {
-            let (lane, seq) = (sale.lane, sale.seq);
-            (self.returns.values()).any(|((id, _), _)| sale.receipt.id.as_str() == id)
-                && !JournalPosition { lane, seq }.is_covered_by(&held)
-        })
+    /// Returns whether a customer is gone, because every lane that had them lost its disk or the sector.
+    pub(super) fn is_customer_lost(&self, customer: &str) -> bool {
+        let store = &self.store;
+        let has_lost_data = !store.lost_lanes().is_empty()
+            || store
+                .slots()
+                .iter()
+                .any(|it| it.device.was_ever_corrupted());
+        has_lost_data
+            && store.running_lanes().iter().all(|(_, process)| {
+                let found = (process.lane).query(|it| it.store.resolve_customer(&customer.into()));
+                !matches!(found, Ok(Some(_)))
+            })
     }
 
-    /// Returns whether the lane is new, and may not have received the customers yet.
+    /// Returns whether the lane is new or has had a bad sector, and its peers may not have sent the customers yet.
     pub(super) fn may_lack_customers(&self) -> bool {
         let timeline = &self.store.timeline;
-        self.new_since_ms.is_some_and(|ms| {
-            timeline.elapsed_ms() < ms + CUSTOMERS_ARRIVE_MS
-                || timeline.had_fault_within_ms(RECOVERY_MS)
-        })
+        let had_none = self.new_since_ms.is_some() || self.slot.device.was_ever_corrupted();
+        (had_none && timeline.had_fault_within_ms(RECOVERY_MS))
+            || (self.new_since_ms)
+                .is_some_and(|ms| timeline.elapsed_ms() < ms + CUSTOMERS_ARRIVE_MS)
     }
 
     /// Returns whether a resource was refused because it is reserved by a lane that is off, frozen or

@@ -158,6 +158,7 @@ impl SimCashier {
     pub(super) async fn pay(&mut self) {
         self.note_withheld_offers();
         let mut tenders = self.choose_tenders();
+        let mut is_card_unknown = false;
         for _ in 0..TENDERS_MAX {
             let rest = cash_tender(None);
             let command = tenders.pop().unwrap_or_else(|| rest.clone());
@@ -193,11 +194,26 @@ impl SimCashier {
                     self.allow_cash_refund("the card has not been charged")
                         .await;
                 }
+                TenderOutcome::Refused(
+                    refusal @ (Refusal::CustomersNotSynced | Refusal::UnknownCustomer { .. }),
+                ) => {
+                    self.report_refusal(&command, &refusal);
+                    if !self.returns.is_empty() {
+                        self.allow_cash_refund("the account is missing").await;
+                    }
+                }
                 TenderOutcome::Refused(Refusal::RefundFirst { tender, .. }) => {
-                    tenders.extend(self.refund_tender_for(&tender).await.map(tender_command));
+                    let with = self.refund_tender_for(&tender, is_card_unknown).await;
+                    tenders.extend(with.map(tender_command));
                 }
                 TenderOutcome::Refused(refusal)
-                    if self.is_expected_refusal(&command, &refusal, &held) => {}
+                    if self.is_expected_refusal(&command, &refusal, &held) =>
+                {
+                    is_card_unknown |= matches!(
+                        refusal,
+                        Refusal::UnknownGiftCard { .. } | Refusal::TooManyWrongNumbers { .. }
+                    );
+                }
                 TenderOutcome::Refused(refusal) => return self.report_refusal(&command, &refusal),
             }
         }
@@ -260,12 +276,18 @@ impl SimCashier {
 
     /// Returns the payment method for refunding a tender of the given type. If the original gift card is
     /// unavailable, this asks a manager to approve a cash refund and returns `None`.
-    async fn refund_tender_for(&mut self, tender: &str) -> Option<PaymentMethod> {
+    async fn refund_tender_for(
+        &mut self,
+        tender: &str,
+        is_card_unknown: bool,
+    ) -> Option<PaymentMethod> {
         let with = match tender {
             "card" => Some(PaymentMethod::Card { tip: None }),
             "account" => Some(PaymentMethod::Account),
             "points" => Some(PaymentMethod::Points),
             "store-credit" => Some(new_store_credit()),
+            // The lane that sold the gift card may be cut off.
+            _ if is_card_unknown => None,
             _ => {
                 let mut receipts = self.returns.values().map(|((receipt, _), _)| receipt);
                 let number = receipts.find_map(|receipt| self.store.gift_card_for_receipt(receipt));

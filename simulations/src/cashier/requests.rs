@@ -77,18 +77,12 @@ impl SimCashier {
 
     /// Reports an unexpected refusal as a violation.
     pub(super) fn report_refusal(&self, command: &Command, refusal: &Refusal) {
-        // The customers in a bad sector are missing until a peer has sent them again.
-        if matches!(refusal, Refusal::UnknownCustomer { .. })
-            && (self.slot.device.is_corrupted() || self.may_lack_customers())
-        {
-            return;
-        }
-        // A customer is saved before the journal entry, so a retry can find its own first attempt.
-        let is_done = matches!(
-            refusal,
-            Refusal::CustomerExists { .. } | Refusal::CustomerUnchanged { .. }
-        );
-        if is_done && self.requested_at.elapsed() >= RETRY_DELAY {
+        let is_justified = match refusal {
+            Refusal::CustomersNotSynced => self.may_lack_customers(),
+            Refusal::UnknownCustomer { customer } => self.is_customer_lost(customer),
+            _ => false,
+        };
+        if is_justified {
             return;
         }
         let message = format!("{command:?} was refused: {refusal}");

@@ -81,7 +81,7 @@ impl SimCashier {
         let held = self.journal_heads();
         match self.send_until_confirmed(&command).await {
             Ok(done) => self.track(&done),
-            // The receipt is sealed, and the lane has not fetched its segment yet.
+            // The lane has not fetched the receipt's segment, or applied its replica, yet.
             Err(refusal @ Refusal::NotConfirmed { .. }) => {
                 self.check_outage_is_real(&command, &refusal);
                 self.store.cost.record_request();

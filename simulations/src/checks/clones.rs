@@ -56,10 +56,29 @@ pub fn leads_unseen(store: &Store, slot: &LaneSlot, process: &SimProcess) -> boo
     };
     // It need not lead now, because it may have been fenced or killed since the last poll.
     raft.voters.iter().eq([&raft.me])
+        && !slot.is_new_hardware()
         && store
             .slots()
             .iter()
             .all(|other| other.peer == slot.peer || is_absent(other))
+}
+
+/// Returns whether a clone that cannot tell that it is one holds a vote while a link between two lanes is cut. The
+/// clone and the original can then each form a quorum, which Raft cannot prevent.
+pub fn may_vote_twice(store: &Store) -> bool {
+    let has_vote = |copy: &std::sync::Arc<LaneSlot>| {
+        let raft = copy.process().map(|it| it.lane.raft_status());
+        !copy.is_new_hardware()
+            && !copy.shows_fork()
+            && raft.is_some_and(|raft| raft.voters.contains(&raft.me))
+    };
+    let is_lane = |end| store.slots().iter().any(|slot| slot.location == end);
+    store.clones().iter().any(has_vote)
+        && store
+            .fabric
+            .cuts_within(Duration::from_secs(1))
+            .into_iter()
+            .any(|cut| is_lane(cut.from) && is_lane(cut.to))
 }
 
 /// Checks that only clones were fenced and that each fenced clone has one exception. Returns a description of

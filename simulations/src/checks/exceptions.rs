@@ -124,6 +124,11 @@ fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
             .accounts
             .with_charges(|it| it.excuse_clone(&clone.name));
     }
+    for lost in store.lost_lanes() {
+        for id in lost.lost_card_transactions(store) {
+            store.accounts.with_charges(|it| it.excuse_lost(&id));
+        }
+    }
     let kinds = [ExceptionKind::SaleStranded, ExceptionKind::CardInDoubt];
     for exception in exceptions {
         if exception.settled.is_none() && kinds.contains(&exception.kind) {

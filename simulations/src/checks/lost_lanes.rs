@@ -13,7 +13,7 @@ use std::collections::BTreeMap;
 
 use lane::{Lane, LaneError};
 use ledger::{Entry, LaneId, Seq, StoreView};
-use model::Receipt;
+use model::{CardEvent, Event, Receipt};
 
 use super::Check;
 use super::final_state::{read_journal, receipt_of};
@@ -33,6 +33,8 @@ pub struct LostLane {
     shown_replicated: u64,
     /// Whether two machines forked this lane's journal. The branch that the store applied is authoritative.
     pub forked: bool,
+    /// Whether the original machine continued its clone's journal, so that two cashiers left a sale unfinished.
+    pub returned: bool,
 }
 
 type Journals = BTreeMap<LaneId, Vec<Entry>>;
@@ -111,7 +113,23 @@ impl LostLane {
             replicated: held.collect(),
             shown_replicated,
             forked: false,
+            returned: false,
         })
+    }
+
+    /// Returns the card transactions whose requests were only on the lost disk.
+    pub fn lost_card_transactions(&self, store: &Store) -> Vec<String> {
+        let lanes = store.running_lanes().into_iter();
+        let applied = lanes.filter_map(|(_, it)| applied_entry_count(&it.lane, self.lane).ok());
+        let kept = applied.fold(self.entries_min() as Seq, Seq::max);
+        let lost = self.entries.iter().filter(|entry| entry.seq > kept);
+        let ids = lost.filter_map(|entry| match entry.event()? {
+            Event::Card(CardEvent::CardRequested { request }) if request.inherited.is_none() => {
+                Some(format!("{}/{}", request.terminal, request.number))
+            }
+            _ => None,
+        });
+        ids.collect()
     }
 
     /// Describes the loss for the timeline.
@@ -143,12 +161,13 @@ impl LostLane {
             replicated,
             shown_replicated: 0,
             forked: false,
+            returned: false,
         })
     }
 
     /// Creates the record for a lane whose journal forked because a second machine later ran a clone of its
     /// disk.
-    pub fn from_fork(name: &str, lane: LaneId) -> LostLane {
+    pub fn from_fork(name: &str, lane: LaneId, returned: bool) -> LostLane {
         LostLane {
             name: name.to_owned(),
             lane,
@@ -156,6 +175,7 @@ impl LostLane {
             replicated: BTreeMap::new(),
             shown_replicated: 0,
             forked: true,
+            returned,
         }
     }
 
@@ -215,7 +235,7 @@ impl LostLane {
         }
         let unacknowledged = had.iter().filter(|receipt| !given.contains(receipt));
         let unacknowledged: Vec<&str> = unacknowledged.map(|receipt| receipt.id.as_str()).collect();
-        if unacknowledged.len() > 1 {
+        if unacknowledged.len() > 1 + usize::from(self.returned) {
             let message = format!("receipts {unacknowledged:?} were never given to a customer");
             wrong(Check::NoPhantomReceipts, message);
         }

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lane::{Lane, LaneError};
-use ledger::{CLUSTER_VERSION, Gate, LaneId, StateHash, StoreView, Table};
+use ledger::{CLUSTER_VERSION, Epoch, Gate, LaneId, StateHash, StoreView, Table};
 use tokio::time::Instant;
 
 use super::Check;
-use super::clones::leads_unseen;
+use super::clones::{leads_unseen, may_vote_twice};
 use super::liveness::{StallDetector, cannot_know_epoch};
 use super::lost_lanes::applied_entry_count as applied_of;
 use super::publications::has_pending_publication;
@@ -44,6 +44,8 @@ pub struct Monitor {
     stalls: StallDetector,
     /// The machines that may have formed a second quorum. See [`leads_unseen`].
     second_quorums: BTreeSet<String>,
+    /// The epochs in which states may diverge. See [`may_vote_twice`]. They must still be equal in the end.
+    split_epochs: BTreeSet<Epoch>,
     /// The applied index at which the books were last checked.
     books_checked_at: u64,
     /// One sample per poll, going back [`LAG_MAX`]. Each sample is the highest index that any lane had
@@ -108,6 +110,13 @@ impl Monitor {
         while (self.applied.front()).is_some_and(|(at, _)| at.elapsed() > LAG_MAX) {
             self.applied.pop_front();
         }
+        if may_vote_twice(store) {
+            self.split_epochs.extend(
+                running
+                    .iter()
+                    .map(|(_, process)| Epoch::of(applied(process))),
+            );
+        }
         for (slot, process) in &running {
             self.poll_lane(store, slot, process);
         }
@@ -168,7 +177,7 @@ impl Monitor {
         if self.second_quorums.contains(&slot.name) {
             return;
         }
-        if status.is_leader {
+        if status.is_leader && !self.split_epochs.contains(&Epoch::of(status.term)) {
             let node = process.lane.identity().node;
             let term_leaders = self.leaders.entry(status.term).or_default();
             let is_new = !term_leaders.0.contains_key(&node);
@@ -261,7 +270,9 @@ impl Monitor {
                 wrong(Check::PromotedCaughtUp, message);
             }
         }
-        let may_stall = status.mode != api::Mode::Connected || slot.is_clone();
+        let may_stall = status.mode != api::Mode::Connected
+            || slot.is_clone()
+            || self.split_epochs.contains(&Epoch::of(status.applied_index));
         judged(Check::ConnectedIsCurrent, !may_stall);
         let (run, held) = (process.run, status.applied_index);
         if may_stall || (run, held) != (seen.stalled_at.0, seen.stalled_at.1) {
@@ -322,7 +333,12 @@ impl Monitor {
                     let (first, by) = known.or_insert_with(|| (hash, slot.name.clone()));
                     let is_compared = *by != slot.name;
                     (store.timeline).record_judged(Check::StateHash, is_compared.into());
-                    if *first != hash {
+                    if *first != hash && self.split_epochs.contains(&Epoch::of(index)) {
+                        store
+                            .slots()
+                            .iter()
+                            .for_each(|it| store.allow_own_epoch(it));
+                    } else if *first != hash {
                         wrong(format!("its state at index {index} differs from {by}'s"));
                     }
                 }
@@ -457,6 +473,15 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     }
     if applied.len() != 1 {
         return Some(format!("the lanes have applied up to {applied:?}"));
+    }
+    let hash =
+        |(_, process): &(_, SimProcess)| process.lane.read_committed(ledger::stored_hash).ok();
+    if !store.clone_statuses().is_empty()
+        && running
+            .windows(2)
+            .any(|pair| hash(&pair[0]) != hash(&pair[1]))
+    {
+        return Some("the lanes' states have diverged".to_owned());
     }
     if heads.len() != 1 {
         return Some("a lane's replica of a peer's journal is incomplete".to_owned());

@@ -183,6 +183,8 @@ pub struct Device {
     pub unreliable_at: Option<Instant>,
     /// Whether the device has a flipped bit that has not been repaired.
     pub has_rot: bool,
+    /// Whether the device has ever been corrupted.
+    pub had_rot: bool,
     /// When the device last became faulty or recovered. A device is faulty while it is failing, full or
     /// corrupted.
     faulty_at: Option<Instant>,
@@ -218,6 +220,7 @@ impl Device {
             slow_until: None,
             unreliable_at: None,
             has_rot: false,
+            had_rot: false,
             flips: BTreeMap::new(),
             faulty_at: None,
             counters: DeviceCounters::default(),
@@ -514,6 +517,11 @@ impl Device {
         }
         flips.insert(at, byte(file, at));
         Some((name, at))
+    }
+
+    /// Erases these files, if they exist.
+    pub fn lose_files(&mut self, names: &[String]) {
+        self.files.retain(|name, _| !names.contains(name));
     }
 
     /// Erases all files.

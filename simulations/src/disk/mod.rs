@@ -97,8 +97,16 @@ impl SimDevice {
         self.lock().damage_random_file(damage)
     }
 
+    pub fn lose_files(&self, names: &[String]) {
+        self.lock().lose_files(names);
+    }
+
     pub fn is_corrupted(&self) -> bool {
         self.lock().has_rot
+    }
+
+    pub fn was_ever_corrupted(&self) -> bool {
+        self.lock().had_rot
     }
 
     /// Sets whether the device has unrepaired corruption. A corrupted device counts as faulty.
@@ -106,6 +114,7 @@ impl SimDevice {
         let mut device = self.lock();
         device.mark_faulty();
         device.unreliable_at = Some(Instant::now());
+        device.had_rot |= has_rot;
         device.has_rot = has_rot;
     }
 
@@ -142,6 +151,10 @@ impl SimDevice {
             CrashKind::PowerCut => self.cut_power(),
             CrashKind::TornPowerCut => self.lock().cut_power(PowerCutMode::TornWrites),
         }
+    }
+
+    pub fn read_text(&self, file: &str) -> Option<String> {
+        String::from_utf8(self.lock().read_file(file).ok()?).ok()
     }
 
     pub fn file_names(&self) -> Vec<String> {

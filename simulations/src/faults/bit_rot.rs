@@ -50,14 +50,16 @@ impl FaultDriver {
         };
         let fault_id = self.record_start(&[&slot], Vec::new());
         slot.device.set_corrupted(true);
-        let is_running = self.rng.chance_permille(500);
-        if is_running {
+        if let Some(files) = &self.spec.lost_files {
+            self.store.kill_lane(&slot, CrashKind::PowerCut);
+            slot.device.lose_files(files);
+        } else if self.rng.chance_permille(500) {
             self.damage(&slot, DiskDamage::Sector);
             self.restart_on_request(&slot, DETECTION_TIMEOUT).await;
-        }
-        // Closing reads the write-ahead logs, so no damage stays hidden in them.
-        self.store.close_lane(&slot).await;
-        if !is_running {
+            // Closing reads the write-ahead logs, so no damage stays hidden in them.
+            self.store.close_lane(&slot).await;
+        } else {
+            self.store.close_lane(&slot).await;
             self.damage(&slot, DiskDamage::Sector);
         }
         self.store.start_lane(&slot).await;

@@ -28,6 +28,8 @@ struct Rivals {
     copy: Arc<LaneSlot>,
     lane: LaneId,
     began: Instant,
+    /// The number of other lanes when the clone started.
+    peers: usize,
     /// A sequence number from which on their journals differ.
     fork_seq: Seq,
 }
@@ -84,6 +86,8 @@ impl FaultDriver {
         lane: LaneId,
     ) -> Rivals {
         let began = Instant::now();
+        self.store
+            .set_clone_hardware(&copy, self.spec.new_hardware == Some(true));
         if !self.store.scenario.journal_check().is_zero() {
             sleep(self.random_duration(COPYING_MS)).await;
             self.store.work.provoke(ExceptionKind::CaughtUp);
@@ -91,14 +95,16 @@ impl FaultDriver {
         self.store.start_lane(&copy).await;
         // The receiver is gone once the store has closed.
         drop(self.joined.send(copy.clone()));
-        let fork_seq = copy
-            .process()
-            .map_or(0, |it| it.lane.journal().head(lane).next_seq - 1);
+        let head = copy.process().map(|it| it.lane.journal().head(lane));
+        // A copy that stopped at once may have written nothing of its own.
+        original.set_rival_start(head.filter(|_| !copy.shows_fork()));
+        let fork_seq = head.map_or(0, |head| head.next_seq - 1);
         Rivals {
             original,
             copy,
             lane,
             began,
+            peers: self.store.slots().len().saturating_sub(1),
             fork_seq,
         }
     }
@@ -115,6 +121,10 @@ impl FaultDriver {
         if self.wait_for_winner(&rivals).await == Some(Winner::Copy) {
             self.store.adopt_clone(&rivals.copy, lane);
             self.replace_original(&rivals, true).await;
+        } else if rivals.copy.shows_unknown_peers() {
+            // No lane can fence this clone, so it sells until someone follows its advice.
+            self.store.adopt_clone(&rivals.copy, lane);
+            self.join_as_new_lane(&rivals.copy, lane).await;
         }
         self.store.timeline.end_fault(fault_id);
     }
@@ -139,7 +149,18 @@ impl FaultDriver {
         };
         let fault_id = self.record_start(&[&slot], Vec::new());
         let copy = self.store.create_clone(&slot);
-        let cuts = links_between(&copy.location, &self.peers());
+        let mut slots = self.store.slots().into_iter();
+        let companion =
+            slots.find(|it| Some(it.number()) == self.spec.companion && it.peer != slot.peer);
+        let side = Vec::from_iter(
+            companion
+                .iter()
+                .chain([&copy])
+                .map(|it| it.location.clone()),
+        );
+        let mut others = self.peers();
+        others.retain(|peer| !side.contains(peer));
+        let cuts = Vec::from_iter(side.iter().flat_map(|it| links_between(it, &others)));
         for (from, to) in &cuts {
             self.store.fabric.cut(from, to);
         }
@@ -156,8 +177,32 @@ impl FaultDriver {
         let note = |message| self.store.timeline.record_event(&copy.name, message);
         note("is no longer partitioned".to_owned());
         self.store.repeat_announcements();
+        self.supervise_split_brain(&rivals).await;
         self.join_after_warning(&rivals).await;
         self.store.timeline.end_fault(fault_id);
+    }
+
+    /// Waits while some lanes have applied the original's journal and others the clone's. openraft may panic when
+    /// their logs meet. Such a lane restarts, as the real program does.
+    async fn supervise_split_brain(&self, rivals: &Rivals) {
+        let (store, deadline) = (&self.store, Instant::now() + WARNING_TIMEOUT);
+        let is_split =
+            || rivals.is_chosen(store, &rivals.original) && rivals.is_chosen(store, &rivals.copy);
+        while self.spec.companion.is_some() && is_split() && Instant::now() < deadline {
+            sleep(RETRY_DELAY).await;
+            for slot in store.slots().iter().chain([&rivals.copy]) {
+                let has_failed = slot
+                    .process()
+                    .is_some_and(|it| it.lane.raft_status().failed.is_some());
+                if has_failed && crate::simulation::take_raft_panic().is_some() {
+                    store
+                        .timeline
+                        .record_event(&slot.name, "restarts after a panic in openraft");
+                    store.kill_lane(slot, CrashKind::Killed);
+                    store.start_lane(slot).await;
+                }
+            }
+        }
     }
 
     async fn join_after_warning(&mut self, rivals: &Rivals) {
@@ -218,6 +263,7 @@ impl FaultDriver {
             raft.voters.iter().eq([&raft.me])
         });
         self.store.close_lane(&spare).await;
+        self.store.abandon_print_queue(&spare);
         spare.mark_gone();
         let is_drained = is_accepted
             && self
@@ -256,10 +302,10 @@ impl FaultDriver {
     /// Waits until the store has chosen one machine, and the other one says so or is gone.
     async fn wait_for_winner(&mut self, rivals: &Rivals) -> Option<Winner> {
         let (Rivals { original, copy, .. }, store) = (rivals, self.store.clone());
+        let is_unanimous = || rivals.is_chosen(&store, original) && !rivals.is_chosen(&store, copy);
         let is_decided = || {
-            let has_lost = copy.is_gone() || copy.shows_fork();
-            original.shows_fork()
-                || (has_lost && (!self.may_lose(rivals) || rivals.is_chosen(&store, original)))
+            let has_lost = copy.is_gone() || copy.shows_fork() || copy.shows_unknown_peers();
+            original.shows_fork() || (has_lost && (!self.may_lose(rivals) || is_unanimous()))
         };
         let was_decided = wait_until(WARNING_TIMEOUT, is_decided).await
             || (self.was_disturbed_since(rivals.began)
@@ -289,14 +335,15 @@ impl FaultDriver {
         Some(winner)
     }
 
-    /// Returns whether a fault has hit the original, its links or several of its peers. The store may then
+    /// Returns whether a fault has hit the original, its links, its only peer or several peers. The store may then
     /// have met the clone first.
     fn may_lose(&self, rivals: &Rivals) -> bool {
         let number = rivals.original.number();
         let faults = self.disturbances_since(rivals.began);
         let hit = std::collections::BTreeSet::from_iter(faults.iter().flat_map(|it| &it.lanes));
         self.spec.kind == FaultKind::SpareMachine
-            || hit.len() > 1
+            || self.spec.companion.is_some()
+            || hit.len() > usize::from(rivals.peers > 1)
             || faults.iter().any(|it| {
                 it.lanes.contains(&number)
                     || it
@@ -306,7 +353,7 @@ impl FaultDriver {
             })
     }
 
-    async fn join_as_new_lane(&mut self, machine: &Arc<LaneSlot>, lane: LaneId) {
+    pub(super) async fn join_as_new_lane(&mut self, machine: &Arc<LaneSlot>, lane: LaneId) {
         machine.set_away(true);
         self.store.close_lane(machine).await;
         // Another fault may be starting or closing the machine.

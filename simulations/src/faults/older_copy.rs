@@ -4,10 +4,11 @@
 //! are over and the lane's journal is safe elsewhere, so nothing may be lost. The faults with clones cover a copy
 //! that finds nobody to ask.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{ExceptionKind, Proposal, Settlement, StoreView};
+use ledger::{ExceptionKind, LaneId, Proposal, Settlement, StoreView};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::FaultDriver;
@@ -44,20 +45,10 @@ impl FaultDriver {
         sleep_until(end).await;
         let _alone = store.fault_lock.write().await;
         let closed = ClosedLane::close(store.clone(), slot.clone()).await;
-        let is_safe = |process: SimProcess| {
-            let last = written(&process);
-            store.office.acknowledged_of_lane(lane) >= last
-                && store
-                    .running_lanes()
-                    .iter()
-                    .all(|(_, peer)| written(peer) >= last)
-                && process.lane.working_register().cards.uncharged.is_empty()
-                && store.unfinished_receipt().is_none()
-        };
+        let is_safe = |process| self.is_safe_elsewhere(&process);
         // A copy that knows none of the store's lanes trusts nobody, and has to join again.
         let is_stranded = !was_alone && known_peers.iter().all(|peer| peer.is_gone());
         if is_damaged
-            || is_stranded
             || slot.is_gone()
             || !wait_until(REPLACEMENT_TIMEOUT, || slot.process().is_some_and(is_safe)).await
         {
@@ -69,18 +60,24 @@ impl FaultDriver {
         let is_offline = was_alone && store.slots().len() == 1 && self.rng.chance_permille(500);
         let former = slot.process().filter(|_| is_offline);
         let former = former.and_then(|it| LostLane::from_rejoin(&slot, lane, &slot, &it));
+        let before = slot.process().map(|it| it.lane.raft_status().voters);
         store.kill_lane(&slot, CrashKind::PowerCut);
         sleep(RESTORING_TIME).await;
         if let Some(former) = former {
             slot = store.succeed(&slot, former);
             store.roll_back(&slot, &image, true);
             self.continue_as_new_lane(&slot).await;
+        } else if is_stranded {
+            store.roll_back(&slot, &image, true);
+            store.work.provoke(ExceptionKind::CaughtUp);
+            store.start_lane(&slot).await;
+            self.rejoin_when_told(&slot, lane).await;
         } else {
             // A lane that suspects nothing does not wait long enough for a distant head office.
             store.roll_back(&slot, &image, was_alone || self.rng.chance_permille(500));
             store.work.provoke(ExceptionKind::CaughtUp);
             store.start_lane(&slot).await;
-            self.wait_until_connected(&slot).await;
+            self.wait_until_connected(&slot, before).await;
             drop(closed);
             if is_behind {
                 self.expect_exception(&slot, ExceptionKind::CaughtUp).await;
@@ -90,11 +87,49 @@ impl FaultDriver {
         sleep(SELLING_TIME).await;
     }
 
-    /// Waits until the lane knows again what its cashier remembers, such as new customers.
-    async fn wait_until_connected(&mut self, slot: &LaneSlot) {
+    /// Returns whether the lane's disk holds nothing that a rollback would lose.
+    fn is_safe_elsewhere(&self, process: &SimProcess) -> bool {
+        let (store, lane) = (&self.store, process.lane.identity().lane);
+        let written = |process: &SimProcess| process.lane.journal().head(lane).next_seq - 1;
+        let last = written(process);
+        store.office.acknowledged_of_lane(lane) >= last
+            && store
+                .running_lanes()
+                .iter()
+                .all(|(_, peer)| written(peer) >= last)
+            && process.lane.working_register().cards.uncharged.is_empty()
+            && store.unfinished_receipt().is_none()
+    }
+
+    /// Checks that a copy that knows none of the store's lanes says so, and follows its advice.
+    async fn rejoin_when_told(&mut self, slot: &Arc<LaneSlot>, lane: LaneId) {
+        let is_told = || slot.shows_unknown_peers();
+        let wrong = (!wait_until(REPLACEMENT_TIMEOUT, is_told).await)
+            .then(|| "knows none of the store's lanes, but does not say so".to_owned());
+        self.store
+            .timeline
+            .judge(Check::Recovers, &slot.name, wrong);
+        self.join_as_new_lane(slot, lane).await;
+        self.retire_lane(lane).await;
+    }
+
+    /// Waits until the lane knows again what its cashier remembers, such as new customers. `before` holds
+    /// the voters before the rollback.
+    async fn wait_until_connected(&mut self, slot: &LaneSlot, before: Option<BTreeSet<u64>>) {
         let is_connected = || {
-            slot.process()
-                .is_some_and(|it| it.lane.raft_status().has_quorum)
+            let raft = slot
+                .process()
+                .map(|it| it.lane.raft_status())
+                .unwrap_or_default();
+            // A voter that has forgotten who votes has lost its log, even if it cannot tell.
+            if !raft.has_quorum
+                && before
+                    .as_ref()
+                    .is_some_and(|it| it.contains(&raft.me) && *it != raft.voters)
+            {
+                self.store.observe_lost_log(slot);
+            }
+            raft.has_quorum
         };
         // The copy may be waiting for a lane that has been retired since.
         if !wait_until(REPLACEMENT_TIMEOUT / 5, is_connected).await

@@ -122,6 +122,17 @@ pub enum FaultKind {
 }
 
 impl FaultKind {
+    /// Returns whether a second machine runs from a clone of a lane's disk.
+    pub fn clones_disk(self) -> bool {
+        matches!(
+            self,
+            FaultKind::ClonedDisk
+                | FaultKind::CloneJoins
+                | FaultKind::CloneOffline
+                | FaultKind::SpareMachine
+        )
+    }
+
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
 
     /// Returns the name used in scenario files.
@@ -212,6 +223,7 @@ impl FaultKind {
                 self,
                 FaultKind::ClockJump | FaultKind::Suspend | FaultKind::WrongDay
             ),
+            "lost_files" => self == FaultKind::BadSector,
             "ppm" => self == FaultKind::ClockDrift,
             "io_errors_permille" | "sync_errors_permille" => self == FaultKind::DiskErrors,
             "delay_ms" => matches!(
@@ -219,6 +231,8 @@ impl FaultKind {
                 FaultKind::SlowLink | FaultKind::JitteryLink | FaultKind::HqSlow | FaultKind::Split
             ),
             "bytes_per_s" => self == FaultKind::ThrottledLink,
+            "new_hardware" => self.clones_disk(),
+            "companion" => self == FaultKind::CloneOffline,
             "lost_permille" => self == FaultKind::LossyLink,
             _ => false,
         }
@@ -258,6 +272,8 @@ pub struct FaultSpec {
     pub io_errors_permille: Option<u64>,
     /// The fraction of syncs that fail, per thousand. Data covered by a failed sync never becomes durable.
     pub sync_errors_permille: Option<u64>,
+    /// The files that a bad sector in the directory destroys.
+    pub lost_files: Option<Vec<String>>,
     /// The latency of a frame or response, in milliseconds. For a split, it is the time until the first lane
     /// of each link considers the second one disconnected.
     pub delay_ms: Option<Range>,
@@ -265,6 +281,10 @@ pub struct FaultSpec {
     pub bytes_per_s: Option<u64>,
     /// The fraction of frames that must be retransmitted, per thousand.
     pub lost_permille: Option<u64>,
+    /// Whether a clone can tell that it runs on another computer. By default, it cannot.
+    pub new_hardware: Option<bool>,
+    /// The number of a lane that is cut off together with an offline clone.
+    pub companion: Option<usize>,
 }
 
 impl FaultSpec {
@@ -284,6 +304,7 @@ impl FaultSpec {
         };
         if let Some(reason) = named
             .chain([hit])
+            .chain(self.companion)
             .find_map(|number| scenario.check_lane_number(number))
         {
             return Some(reason);
@@ -344,10 +365,16 @@ impl FaultSpec {
             "sync_errors_permille",
             self.sync_errors_permille.map(|n| n.to_string()),
         );
+        add(
+            "lost_files",
+            self.lost_files.as_ref().map(|it| format!("{it:?}")),
+        );
         let delay = self.delay_ms.map(|(low, high)| format!("[{low}, {high}]"));
         add("delay_ms", delay);
         add("bytes_per_s", self.bytes_per_s.map(|n| n.to_string()));
         add("lost_permille", self.lost_permille.map(|n| n.to_string()));
+        add("new_hardware", self.new_hardware.map(|is| is.to_string()));
+        add("companion", self.companion.map(|n| n.to_string()));
         settings
     }
 }

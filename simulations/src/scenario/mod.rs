@@ -96,6 +96,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("clone-joins"),
     scenario!("clone-offline"),
     scenario!("spare-machine"),
+    scenario!("split-brain"),
     scenario!("wiped-disk"),
     scenario!("voters-change"),
     scenario!("night-shutdown"),
@@ -410,16 +411,11 @@ impl Scenario {
     /// Returns how long a starting lane waits to hear that its disk is an older copy. Scenarios with clones skip
     /// that check by default, to test the fencing and salvage that must work when it gets no answer.
     pub fn journal_check(&self) -> std::time::Duration {
-        let clones = [
-            FaultKind::ClonedDisk,
-            FaultKind::CloneJoins,
-            FaultKind::CloneOffline,
-            FaultKind::SpareMachine,
-        ];
+        let has_clone = self.faults.iter().any(|fault| fault.kind.clones_disk());
         let has = |kind| self.faults.iter().any(|fault| fault.kind == kind);
         if let Some(span) = self.timeouts.get(&TimeoutName::JournalCheck) {
             std::time::Duration::from_millis(span.0)
-        } else if clones.into_iter().any(has) && !has(FaultKind::OlderCopy) {
+        } else if has_clone && !has(FaultKind::OlderCopy) {
             std::time::Duration::ZERO
         } else {
             lane::LaneTimeouts::default().journal_check

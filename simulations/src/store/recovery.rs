@@ -35,17 +35,20 @@ impl Store {
         let Some(Ok(numbers)) = self.executor.run_in_process(process.id, request).await else {
             return false;
         };
-        record(&numbers);
+        // The decision is lost with this machine's branch of the journal, if its rival wins.
+        if !self.is_contested(process.lane.identity().lane) {
+            record(&numbers);
+        }
         true
     }
 
-    /// Records that a lane is waiting to replace its Raft log. Once it has been leaderless for a while, it may start
-    /// an epoch automatically. The other lanes then count as missing until they have joined.
+    /// Records that a lane is waiting to replace its Raft log. Once it has been leaderless for a while, it or a peer
+    /// may start an epoch automatically. The other lanes then count as missing until they have joined.
     pub fn observe_lost_log(&self, slot: &LaneSlot) {
         slot.state().log_lost_at = Some(Instant::now());
         if matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= OWN_EPOCH_DELAY_MIN)
         {
-            self.allow_own_epoch(slot);
+            self.slots().iter().for_each(|it| self.allow_own_epoch(it));
         }
     }
 
@@ -90,8 +93,50 @@ impl Store {
                 is_fenced,
             }));
         if !original.superseded.send_replace(true) {
-            self.lost_lanes_lock()
-                .push(LostLane::from_fork(&original.name, lane));
+            self.lost_lanes_lock().push(LostLane::from_fork(
+                &original.name,
+                lane,
+                original.state().follows_rival,
+            ));
+        }
+    }
+
+    /// Decides whether a clone that has not started yet can tell that it runs on another computer.
+    pub fn set_clone_hardware(&self, copy: &LaneSlot, is_new: bool) {
+        copy.state().is_new_hardware = is_new;
+        if is_new {
+            let disk = SimDisk::new(
+                "image",
+                &copy.device,
+                WorkerMode::Manual(Arc::default()),
+                || {},
+            );
+            lane::mark_new_hardware(&(Arc::new(disk) as _)).expect("the image has no faults");
+        }
+    }
+
+    /// Notices that an original has continued its clone's journal at startup, so that the clone's branch has won.
+    /// The cashier's shift ends, because the register now holds another cashier's sale and drawer.
+    pub(super) fn observe_catch_up(&self, slot: &LaneSlot, lane: &lane::Lane) {
+        let Some(ledger::Head {
+            next_seq: seq,
+            hash,
+        }) = slot.state().rival_start
+        else {
+            return;
+        };
+        if lane
+            .journal()
+            .hash_before(lane.identity().lane, seq)
+            .is_ok_and(|own| own == Some(hash))
+        {
+            self.timeline
+                .record_event(&slot.name, "has continued its clone's journal");
+            slot.state().follows_rival = true;
+            for lost in self.lost_lanes_lock().iter_mut() {
+                lost.returned |= lost.name == slot.name;
+            }
+            slot.mark_gone();
         }
     }
 

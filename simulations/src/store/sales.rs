@@ -54,6 +54,14 @@ impl Store {
         }
     }
 
+    /// Records the print jobs that leave with a spare. A lane that continues its journal does not print them.
+    pub fn abandon_print_queue(&self, spare: &LaneSlot) {
+        if self.scenario.peripherals {
+            let queue = spare.device.read_text("print-queue.json");
+            self.observations().abandoned_queues.extend(queue);
+        }
+    }
+
     pub fn clone_sales(&self) -> Vec<AcknowledgedSale> {
         self.observations().clone_receipts.clone()
     }

@@ -18,6 +18,8 @@ use crate::executor::{Executor, ProcessId};
 
 /// Part of every message that tells a machine that another one has its lane identity.
 const FORK_TEXT: &str = "with a copy of";
+/// Part of the warning on a lane that knows none of the lanes that it finds.
+const UNKNOWN_PEERS_TEXT: &str = "added while it was away";
 
 /// A simulated lane's machine: the state that persists across process restarts.
 pub struct LaneSlot {
@@ -67,6 +69,12 @@ pub(super) struct SlotState {
     pub(super) frozen_at: Option<Instant>,
     /// Whether a copy of this disk has run, and the store has yet to choose between the two.
     pub(super) has_rival: bool,
+    /// Whether this is a clone that can tell that it runs on another computer.
+    pub(super) is_new_hardware: bool,
+    /// The head of the rival's journal once it had started.
+    pub(super) rival_start: Option<ledger::Head>,
+    /// Whether the machine has downloaded its rival's entries into its own journal.
+    pub(super) follows_rival: bool,
     /// The incarnations that ran while the machine had a rival.
     pub(super) contested_runs: Vec<ledger::Incarnation>,
     /// Whether the machine is away for repairs, so that no other fault can start it.
@@ -212,11 +220,28 @@ impl LaneSlot {
         self.is_superseded() || self.state().has_rival
     }
 
-    /// Returns whether the machine says that another one has its lane identity.
+    /// Returns whether this is a clone that can tell that it runs on another computer.
+    pub fn is_new_hardware(&self) -> bool {
+        self.state().is_new_hardware
+    }
+
+    /// Returns whether the machine says that another one has its lane identity, or has continued that one's journal.
     pub fn shows_fork(&self) -> bool {
+        self.shows_warning(FORK_TEXT) || self.state().refused_as_fork || self.state().follows_rival
+    }
+
+    /// Returns whether the machine asks to join again, because it knows none of the lanes that it finds.
+    pub fn shows_unknown_peers(&self) -> bool {
+        self.shows_warning(UNKNOWN_PEERS_TEXT)
+    }
+
+    fn shows_warning(&self, text: &str) -> bool {
         let view = self.process().map(|it| it.lane.view().borrow().clone());
-        view.is_some_and(|view| view.status.warnings.iter().any(|it| it.contains(FORK_TEXT)))
-            || self.state().refused_as_fork
+        view.is_some_and(|view| view.status.warnings.iter().any(|it| it.contains(text)))
+    }
+
+    pub fn set_rival_start(&self, head: Option<ledger::Head>) {
+        self.state().rival_start = head;
     }
 
     /// Records that the store has chosen this machine over its clone.

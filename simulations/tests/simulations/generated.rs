@@ -246,3 +246,147 @@ fn seed_30_a_copy_that_is_fenced_while_it_catches_up_still_starts() {
          lane = 'leader'",
     );
 }
+
+#[test]
+fn a_receipt_from_head_office_is_refunded_while_its_lane_is_cut_off() {
+    check(
+        5,
+        "lanes = 3\nduration = '20s'\nwan.delay_ms = [2, 5]\n\
+         workload = { rate = 20, scans = 1, returns_permille = 800 }",
+        "[[fault]]\nkind = 'isolate'\nat = '4s'\nduration = '16s'\nlane = 3",
+    );
+}
+
+#[test]
+fn a_saved_customer_is_journaled_after_a_crash_or_a_failed_write() {
+    for fault in [
+        "kind = 'crash-midway'\nduration = '300ms'\nrepeat_after = '100ms'",
+        "kind = 'disk-errors'\nduration = '11s'",
+    ] {
+        check(
+            5,
+            "lanes = 1\nduration = '12s'\nerrands = ['erased-account']\n\
+             workload = { rate = 60, scans = 1 }",
+            &format!("[[fault]]\nat = '1s'\n{fault}"),
+        );
+    }
+}
+
+const LOSE_CUSTOMERS: &str =
+    "[[fault]]\nkind = 'bad-sector'\nlane = 2\nlost_files = ['customers.db', 'customers.db-wal']";
+
+#[test]
+fn a_lane_without_the_customers_does_not_deny_that_they_exist() {
+    check(
+        3,
+        "lanes = 2\nduration = '9s'\nworkload = { rate = 20, scans = 1, loyalty_permille = 1000 }",
+        &format!(
+            "[[fault]]\nkind = 'isolate'\nat = '3s'\nduration = '6s'\nlane = 2\n{LOSE_CUSTOMERS}\nat = '4s'"
+        ),
+    );
+}
+
+#[test]
+fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
+    let workspace = Workspace::new(
+        "lanes = 2\nduration = '27s'\nerrands = ['corrections']\n\
+         workload = { rate = 6, scans = 1, loyalty_permille = 0 }",
+        &format!("{LOSE_CUSTOMERS}\nat = '2200ms'"),
+    );
+    let mut run = workspace.command("run --scenario mine.toml --seed 3 --verbose");
+    let output = run.env("RUST_LOG", "simulations::cashier=trace").output();
+    let trace = String::from_utf8(output.unwrap().stdout).unwrap();
+    assert!(trace.contains("lane-2 Customer(SetCustomer"));
+    assert!(!trace.contains("CustomersNotSynced"));
+}
+
+#[test]
+fn seed_7627_a_clone_on_other_hardware_casts_no_vote() {
+    // The checks excuse a second quorum only for a clone that cannot recognize itself.
+    for (lanes, companion) in [(2, ""), (3, "companion = 3")] {
+        check(
+            1,
+            &format!("lanes = {lanes}\nduration = '15s'\nworkload = {{ rate = 6, scans = 1 }}"),
+            &format!(
+                "[[fault]]\nkind = 'clone-offline'\nat = '6s'\nduration = '8s'\nlane = 1\n\
+                 new_hardware = true\n{companion}"
+            ),
+        );
+    }
+}
+
+#[test]
+fn the_only_voter_of_a_new_store_sells_without_its_log() {
+    let report = check(
+        1,
+        "lanes = 2\nduration = '6s'\nworkload = { rate = 3, scans = 1 }",
+        "[[fault]]\nkind = 'bad-sector'\nat = '4s'\nlane = 1\nlost_files = ['raft.db']",
+    );
+    assert_eq!(report["cost"]["exceptions"]["lane-missing"], 1);
+}
+
+#[test]
+fn a_peer_replaces_a_voter_that_lost_its_log_and_state() {
+    let report = check(
+        1,
+        "lanes = 2\nduration = '6s'\nworkload = { rate = 0.3, scans = 1 }",
+        "[[fault]]\nkind = 'bad-sector'\nat = '4s'\nlane = 1\nlost_files = ['raft.db', 'store.db']",
+    );
+    assert_eq!(report["cost"]["exceptions"]["lane-missing"], 1);
+}
+
+#[test]
+fn a_peer_replaces_a_voter_whose_image_predates_its_vote() {
+    let report = check(
+        1,
+        "lanes = 2\nduration = '6s'\nworkload = { rate = 1, scans = 1 }",
+        "[[fault]]\nkind = 'older-copy'\nat = '3s'\nduration = '1s'\nlane = 2\n\
+         [[fault]]\nkind = 'restart'\nat = '3500ms'\nduration = '100ms'\nlane = 1",
+    );
+    assert_eq!(report["cost"]["exceptions"]["lane-missing"], 1);
+}
+
+#[test]
+fn a_copy_that_knows_none_of_its_peers_says_so() {
+    let report = check(
+        1,
+        "lanes = 2\nduration = '8s'\nworkload = { rate = 3, scans = 1 }",
+        "[[fault]]\nkind = 'older-copy'\nat = '3s'\nduration = '3s'\nlane = 1\n\
+         [[fault]]\nkind = 'wiped-disk'\nat = '4s'\nduration = '1s'\nlane = 2",
+    );
+    assert_eq!(report["cost"]["exceptions"]["caught-up"], 1);
+}
+
+#[test]
+fn an_original_continues_the_journal_of_its_spare() {
+    let report = check(
+        1,
+        "lanes = 3\nduration = '14s'\nworkload.scans = 1\ntimeouts.journal_check = '500ms'",
+        "[[fault]]\nkind = 'spare-machine'\nat = '4s'\nduration = '9s'",
+    );
+    assert_eq!(report["cost"]["exceptions"]["caught-up"], 1);
+}
+
+#[test]
+fn the_only_voter_learns_from_head_office_that_a_spare_has_led() {
+    check(
+        1,
+        "lanes = 2\nduration = '8s'\nworkload = { rate = 10, scans = [1, 2] }\n\
+         network.delay_ms = [1, 10]\nwan.delay_ms = [10, 400]\ntimeouts.journal_check = '10ms'",
+        "[[fault]]\nkind = 'spare-machine'\nat = '4s'\nduration = '3s'\nlane = 1",
+    );
+}
+
+#[test]
+fn a_receipt_among_unapplied_replicas_is_not_unknown() {
+    let workspace = Workspace::new("", "");
+    workspace.write("drawn.toml", include_str!("swarm-20601.toml"));
+    workspace.run("run --scenario drawn.toml --seed 20601");
+}
+
+#[test]
+fn a_fork_of_the_same_length_is_no_replica() {
+    let workspace = Workspace::new("", "");
+    workspace.write("drawn.toml", include_str!("swarm-30508.toml"));
+    workspace.run("run --scenario drawn.toml --seed 30508");
+}

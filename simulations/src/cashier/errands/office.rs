@@ -113,7 +113,9 @@ impl SimCashier {
         self.try_unless(change, |it| {
             matches!(
                 it,
-                Refusal::UnknownCustomer { .. } | Refusal::SameCustomer { .. }
+                Refusal::UnknownCustomer { .. }
+                    | Refusal::CustomersNotSynced
+                    | Refusal::SameCustomer { .. }
             )
         })
         .await;
