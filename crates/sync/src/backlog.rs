@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use ledger::{Entry, Epoch, Fact, Head, Hlc, LaneId, Seq};
-use model::{Event, SaleEvent};
+use model::{CardEvent, Event, SaleEvent};
 use wire::{HQ_BATCH_ENTRIES_MAX, HQ_PROBES_MAX, Heads, HqJournal, HqJournals};
 
 use crate::{CommittedStateError, SyncProblem, UploadSource, UploadStatus};
@@ -90,6 +90,8 @@ impl Mark {
         let body = entry.body().ok();
         let is_sale = match body.as_ref().map(|body| &body.fact) {
             Some(Fact::Register { event, .. }) => match event {
+                // An offline payment is charged long after its sale has ended.
+                Event::Card(CardEvent::CardCharged { .. }) => false,
                 Event::Cart(_) | Event::Card(_) | Event::Sale(SaleEvent::CartOpened { .. }) => {
                     return None;
                 }
