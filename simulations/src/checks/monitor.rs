@@ -270,10 +270,25 @@ impl Monitor {
                 wrong(Check::PromotedCaughtUp, message);
             }
         }
+        self.check_progress(store, slot, process, status);
+    }
+
+    /// Checks that a lane that reports being connected keeps up with the store.
+    fn check_progress(
+        &mut self,
+        store: &Store,
+        slot: &LaneSlot,
+        process: &SimProcess,
+        status: &api::LaneStatus,
+    ) {
+        let key = (slot.name.clone(), process.lane.identity().lane);
+        let Some(seen) = self.lanes.get_mut(&key) else {
+            return;
+        };
         let may_stall = status.mode != api::Mode::Connected
             || slot.is_clone()
             || self.split_epochs.contains(&Epoch::of(status.applied_index));
-        judged(Check::ConnectedIsCurrent, !may_stall);
+        (store.timeline).record_judged(Check::ConnectedIsCurrent, (!may_stall).into());
         let (run, held) = (process.run, status.applied_index);
         if may_stall || (run, held) != (seen.stalled_at.0, seen.stalled_at.1) {
             seen.stalled_at = (run, held, Instant::now());
@@ -287,7 +302,7 @@ impl Monitor {
         {
             seen.stalled_at.2 = Instant::now();
             let message = format!("it reports being connected at index {held} of {store_had}");
-            wrong(Check::ConnectedIsCurrent, message);
+            (store.timeline).record_violation(Check::ConnectedIsCurrent, &slot.name, message);
         }
     }
 
