@@ -317,6 +317,10 @@ impl TestLane {
             }
             let by_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
             if cart.tenders.iter().any(by_card) && self.rng.chance_percent(20) {
+                // Random loss alone rarely leaves a reversal in doubt, and some runs would flag none.
+                if self.rng.chance_percent(60) {
+                    self.network_down.store(true, Ordering::SeqCst);
+                }
                 self.submit_ok(&Command::Tender(TenderCommand::VoidTender { number: 1 }));
                 continue;
             }
