@@ -12,6 +12,7 @@
 
 mod autopilot;
 mod autopilot_task;
+mod batch;
 mod codec;
 mod config;
 mod epochs;
@@ -34,6 +35,7 @@ mod transport;
 mod types;
 
 pub use autopilot::{GroupView, PeerHealth, decide as next_voters};
+pub use batch::BatchSizer;
 pub use config::{ConsensusConfig, LogLimits, Timing};
 pub use epochs::read_voters;
 pub use node::lost_log::distrust_log;

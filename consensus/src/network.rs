@@ -19,16 +19,16 @@ use openraft::raft::{
     TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::SnapshotOf;
-use openraft::{OptionalSend, RPCTypes};
+use openraft::{EntryPayload, OptionalSend, RPCTypes};
 use providers::StreamClass;
 use storage::SnapshotFile;
 
 use crate::codec::{decode, encode};
 use crate::liveness::Liveness;
-use crate::rpc::{RaftRequest, RaftResponse, Request};
+use crate::rpc::{FollowerLogEnd, RaftRequest, RaftResponse, Request};
 use crate::snapshots::{SnapshotActor, TransferProgress};
-use crate::types::{Types, Vote};
-use crate::{Member, NodeId, Timing, Transport, TransportError};
+use crate::types::{LogEntry, Types, Vote};
+use crate::{BatchSizer, Member, NodeId, Timing, Transport, TransportError};
 
 /// The number of attempts per snapshot chunk before the transfer fails and openraft backs off. The receiver
 /// keeps the chunks it has, so the next transfer resumes from there.
@@ -54,6 +54,8 @@ impl RaftNetworkFactory<Types> for ConnectionFactory {
             target,
             member: node.clone(),
             append_class: StreamClass::Append,
+            batch: BatchSizer::small(),
+            log_end: None,
         }
     }
 
@@ -70,6 +72,9 @@ pub struct Connection {
     target: NodeId,
     member: Member,
     append_class: StreamClass,
+    /// Starts small in every term. On a bad link terms are short, and a batch that outlasts its term is rejected.
+    batch: BatchSizer,
+    log_end: Option<FollowerLogEnd>,
 }
 
 type RpcResult<T> = Result<T, RPCError<Types>>;
@@ -112,6 +117,38 @@ impl Connection {
             // An immediate retry would not help. Reporting the node as unreachable makes openraft back off.
             Err(error) => Err(unreachable(error)),
         }
+    }
+
+    /// Removes the entries that the follower already has, except the request's last one. Returns whether there
+    /// were any. Without this, openraft's binary search would resend up to half of the log in every term.
+    async fn skip_known_entries(
+        &mut self,
+        request: &mut AppendEntriesRequest<Types>,
+    ) -> RpcResult<bool> {
+        let count = request.entries.len();
+        if count < 2 {
+            return Ok(false);
+        }
+        if self.log_end.is_none() {
+            let (term, limit) = (
+                request.vote.leader_id.term,
+                self.shared.timing.append_timeout,
+            );
+            let body = RaftRequest::LogEnd { term };
+            let answer = self.call(StreamClass::Append, RPCTypes::AppendEntries, limit, body);
+            match Box::pin(answer).await? {
+                RaftResponse::LogEnd(end) => self.log_end = Some(end),
+                other => return Err(unexpected(&other)),
+            }
+        }
+        let is_known =
+            |entry: &LogEntry| self.log_end.is_some_and(|end| end.includes(&entry.log_id));
+        let Some(known) = request.entries[..count - 1].iter().rposition(is_known) else {
+            return Ok(false);
+        };
+        request.prev_log_id = Some(request.entries[known].log_id);
+        request.entries.drain(..=known);
+        Ok(true)
     }
 
     async fn call_control(&self, kind: RPCTypes, body: RaftRequest) -> RpcResult<RaftResponse> {
@@ -184,6 +221,22 @@ impl Connection {
     }
 }
 
+/// Drops the entries beyond `bytes_max`, except the first one. Returns the size of the remaining payloads.
+fn truncate_batch(entries: &mut Vec<LogEntry>, bytes_max: usize) -> usize {
+    let (mut count, mut bytes) = (0, 0);
+    for entry in entries.iter() {
+        if let EntryPayload::Normal(payload) = &entry.payload {
+            if count > 0 && bytes + payload.0.len() > bytes_max {
+                break;
+            }
+            bytes += payload.0.len();
+        }
+        count += 1;
+    }
+    entries.truncate(count);
+    bytes
+}
+
 fn unreachable(reason: impl ToString) -> RPCError<Types> {
     RPCError::Unreachable(Unreachable::from_string(reason))
 }
@@ -197,9 +250,10 @@ impl RaftNetworkV2<Types> for Connection {
 
     async fn append_entries(
         &mut self,
-        request: AppendEntriesRequest<Types>,
+        mut request: AppendEntriesRequest<Types>,
         _option: RPCOption,
     ) -> RpcResult<AppendEntriesResponse<Types>> {
+        let has_skipped = self.skip_known_entries(&mut request).await?;
         // openraft's own timeout is one heartbeat interval, which is too short for a node with a slow disk.
         // Use the longer timeouts from `Timing` instead.
         let timing = &self.shared.timing;
@@ -214,6 +268,9 @@ impl RaftNetworkV2<Types> for Connection {
         let must_match = request
             .prev_log_id
             .is_some_and(|id| logs.includes(self.target, term, id.index()));
+        let count = request.entries.len();
+        let bytes = truncate_batch(&mut request.entries, self.batch.bytes_max());
+        let is_partial = request.entries.len() < count;
         let last = request
             .entries
             .last()
@@ -223,7 +280,12 @@ impl RaftNetworkV2<Types> for Connection {
         let last = last.filter(|_| self.append_class == StreamClass::Append);
         let body = RaftRequest::Append(request);
         let answer = self.call(self.append_class, RPCTypes::AppendEntries, limit, body);
-        match answer.await? {
+        match answer.await.inspect_err(|_| self.batch.record_failure())? {
+            // openraft would attribute the conflict to the entry that it asked about, so make it ask again.
+            RaftResponse::Append(AppendEntriesResponse::Conflict) if has_skipped => {
+                self.log_end = Some(FollowerLogEnd::default());
+                Err(unreachable("its log does not end where it said"))
+            }
             RaftResponse::Append(AppendEntriesResponse::Conflict) if must_match => {
                 logs.mark_rolled_back(self.target);
                 Err(unreachable("it has lost entries that it acknowledged"))
@@ -231,6 +293,10 @@ impl RaftNetworkV2<Types> for Connection {
             RaftResponse::Append(response) => {
                 if matches!(response, AppendEntriesResponse::Success) {
                     logs.record(self.target, term, last.map(|id| id.index()));
+                    self.batch.record_success(bytes);
+                    if is_partial {
+                        return Ok(AppendEntriesResponse::PartialSuccess(last));
+                    }
                 }
                 Ok(response)
             }

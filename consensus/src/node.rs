@@ -27,7 +27,7 @@ use crate::failure_detector::EarlyElections;
 use crate::liveness::Liveness;
 use crate::network::ConnectionFactory;
 use crate::replay::replay_committed;
-use crate::rpc::{RaftRequest, RaftResponse, Request};
+use crate::rpc::{FollowerLogEnd, RaftRequest, RaftResponse, Request};
 use crate::snapshots::{SnapshotActor, to_openraft_snapshot};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
@@ -513,6 +513,7 @@ impl Consensus {
         let response = match request.ask {
             RaftRequest::Readmit(_) => Ok(Box::pin(self.readmit(request.from)).await),
             RaftRequest::Append(append) => inner.append(append, leads_quorum).await,
+            RaftRequest::LogEnd { .. } => Ok(RaftResponse::LogEnd(inner.log_end())),
             RaftRequest::Vote(vote) => inner
                 .raft
                 .vote(vote)
@@ -661,6 +662,15 @@ impl Inner {
             self.liveness.record_leader_contact(leads_quorum, committed);
         }
         Ok(RaftResponse::Append(response))
+    }
+
+    fn log_end(&self) -> FollowerLogEnd {
+        let metrics = self.raft.data_metrics();
+        let log = metrics.borrow_watched();
+        FollowerLogEnd {
+            last: log.last_log,
+            applied: log.last_applied,
+        }
     }
 
     async fn install(

@@ -10,7 +10,7 @@ use storage::{RowKey, SnapshotSeal};
 
 use crate::NodeId;
 use crate::snapshots::TransferProgress;
-use crate::types::{Types, Vote};
+use crate::types::{LogId, Types, Vote};
 
 #[derive(Serialize, Deserialize)]
 pub struct Request {
@@ -25,6 +25,10 @@ pub struct Request {
 #[derive(Serialize, Deserialize)]
 pub enum RaftRequest {
     Append(AppendEntriesRequest<Types>),
+    /// The leader of this term asks how much of the log the receiver has.
+    LogEnd {
+        term: u64,
+    },
     Vote(VoteRequest<Types>),
     PreVote(VoteRequest<Types>),
     TransferLeader(TransferLeaderRequest<Types>),
@@ -45,6 +49,7 @@ pub enum RaftRequest {
 #[derive(Debug, Serialize, Deserialize)]
 pub enum RaftResponse {
     Append(AppendEntriesResponse<Types>),
+    LogEnd(FollowerLogEnd),
     Vote(VoteResponse<Types>),
     TransferLeader(TransferLeaderResponse<Types>),
     /// The leader's term, and a log index by which the sender was removed and added again.
@@ -58,6 +63,23 @@ pub enum RaftResponse {
     Refused(String),
 }
 
+/// Where a follower's log ends. This is only a hint: the follower still checks the entry before each append.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+pub struct FollowerLogEnd {
+    pub last: Option<LogId>,
+    pub applied: Option<LogId>,
+}
+
+impl FollowerLogEnd {
+    /// Whether the follower has this entry of the leader's log.
+    pub fn includes(&self, id: &LogId) -> bool {
+        let precedes = |end: &LogId| id.index() <= end.index();
+        // Entries that are not applied yet may be left over from a deposed leader.
+        let last = self.last.filter(|last| last.leader_id == id.leader_id);
+        self.applied.iter().chain(&last).any(precedes)
+    }
+}
+
 impl RaftRequest {
     /// Returns a term or a log index from the sender's epoch.
     pub fn position(&self) -> u64 {
@@ -65,6 +87,7 @@ impl RaftRequest {
             RaftRequest::Append(append) => append.vote.leader_id.term,
             RaftRequest::Vote(vote) | RaftRequest::PreVote(vote) => vote.vote.leader_id.term,
             RaftRequest::TransferLeader(transfer) => transfer.from_leader().leader_id.term,
+            RaftRequest::LogEnd { term } => *term,
             RaftRequest::Readmit(epoch) => epoch.base(),
             RaftRequest::SnapshotBegin(seal)
             | RaftRequest::SnapshotRows { seal, .. }

@@ -780,3 +780,38 @@ async fn a_malformed_request_is_rejected_and_changes_nothing() {
     assert_eq!(*node.watch_status().borrow(), before);
     commit(&nodes, "milk=129").await;
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_catches_up_over_a_link_that_is_too_slow_for_a_full_batch() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::new(folder.path(), stable_leader);
+    let nodes = start_group(&store, 2).await;
+    store.links.isolate(&[2]);
+    let mut last = 0;
+    for number in 0..40 {
+        last = commit(&nodes, &format!("{number}={number:01000}")).await;
+    }
+    store.links.limit_requests(6_000);
+    store.links.isolate(&[]);
+    wait_until_applied(&nodes[1], last).await;
+    assert_eq!(nodes[1].proposals.load(Ordering::Relaxed), 40);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_leader_does_not_resend_the_entries_that_its_followers_have() {
+    let folder = tempfile::tempdir().unwrap();
+    let store = Store::new(folder.path(), stable_voters);
+    let mut nodes = start_group(&store, 3).await;
+    for number in 0..30 {
+        commit(&nodes, &format!("{number}={number:05000}")).await;
+    }
+    let last = commit(&nodes, "before=1").await;
+    for node in &nodes {
+        wait_until_applied(node, last).await;
+    }
+    assert!(store.links.take_largest_request() > 5_000);
+    let old = leader(&nodes).await.id;
+    take(&mut nodes, old).kill();
+    commit(&nodes, "after=1").await;
+    assert!(store.links.take_largest_request() < 5_000);
+}

@@ -117,12 +117,12 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
             .collect();
         robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
         // The sales made so far must be committed while the link is still lossy. It does not matter which
-        // lane is the leader. TCP's backoff makes the duration unpredictable, so only a stall fails the test.
+        // lane is the leader. Random loss makes the duration unpredictable, so only a stall fails the test.
         let sold = robots.sale_counts();
         // The robots can sell faster than such a link can carry, so the backlog would grow for as long as they work.
         let receipts = robots.finish().await;
         let started = Instant::now();
-        let mut progress = (0, started);
+        let (mut progress, mut longest_stall) = ((0, started), Duration::ZERO);
         loop {
             let applied = store.lanes[0].applied_receipt_counts().await;
             let all = (1_u64..).zip(&sold);
@@ -135,10 +135,14 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
             if done > progress.0 {
                 progress = (done, Instant::now());
             }
-            assert!(progress.1.elapsed() < TIMEOUT, "{sold:?} sold, {applied:?}");
+            longest_stall = longest_stall.max(progress.1.elapsed());
+            assert!(longest_stall < TIMEOUT, "{sold:?} sold, {applied:?}");
             tokio::time::sleep(POLL_INTERVAL).await;
         }
-        println!("committed after {:?}", started.elapsed());
+        println!(
+            "committed after {:?}, longest stall {longest_stall:?}",
+            started.elapsed()
+        );
         drop(links);
         store.assert_counted(receipts).await;
     });

@@ -53,7 +53,9 @@ impl LogCondition {
             (LogCondition::Readmitted { .. }, request) => {
                 matches!(
                     request,
-                    RaftRequest::SnapshotBegin(_) | RaftRequest::SnapshotRows { .. }
+                    RaftRequest::LogEnd { .. }
+                        | RaftRequest::SnapshotBegin(_)
+                        | RaftRequest::SnapshotRows { .. }
                 )
             }
         }

@@ -58,6 +58,8 @@ struct State {
     nodes: BTreeMap<String, Consensus>,
     isolated: BTreeSet<String>,
     drops_snapshots: bool,
+    request_bytes_max: Option<usize>,
+    largest_request: usize,
 }
 
 impl Links {
@@ -69,6 +71,21 @@ impl Links {
     /// Sets whether snapshot transfers fail while other requests arrive.
     pub fn drop_snapshots(&self, is_dropping: bool) {
         self.0.lock().unwrap().drops_snapshots = is_dropping;
+    }
+
+    /// Makes larger requests time out, as they would on a slow link.
+    pub fn limit_requests(&self, bytes_max: usize) {
+        self.0.lock().unwrap().request_bytes_max = Some(bytes_max);
+    }
+
+    /// Returns the size of the largest request that was delivered since the last call.
+    pub fn take_largest_request(&self) -> usize {
+        std::mem::take(&mut self.0.lock().unwrap().largest_request)
+    }
+
+    fn record_request(&self, bytes: usize) {
+        let largest = &mut self.0.lock().unwrap().largest_request;
+        *largest = bytes.max(*largest);
     }
 
     fn find(&self, from: &str, to: &str) -> Option<Consensus> {
@@ -96,8 +113,13 @@ impl Transport for LinkTransport {
         if class == StreamClass::Snapshot && self.links.0.lock().unwrap().drops_snapshots {
             return Err(unreachable());
         }
+        let bytes_max = self.links.0.lock().unwrap().request_bytes_max;
+        if bytes_max.is_some_and(|bytes_max| request.len() > bytes_max) {
+            return Err(TransportError::Timeout);
+        }
         let node = self.links.find(&self.from, &to.peer);
         let node = node.ok_or_else(unreachable)?;
+        self.links.record_request(request.len());
         let answer = tokio::time::timeout(limit, node.handle_request(class, request)).await;
         let answer = answer.map_err(|_| TransportError::Timeout)?;
         // Drop the response if the node was killed or partitioned in the meantime.

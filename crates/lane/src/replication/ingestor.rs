@@ -8,6 +8,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use consensus::BatchSizer;
 use ledger::{Entry, Epoch, Head, LaneId, Outcome, Proposal, Seq, StoreView};
 use providers::{PeerId, StreamClass};
 use storage::StorageError;
@@ -16,7 +17,6 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::Core;
 use crate::cluster::propose::ProposeFailure;
-use crate::replication::batch::BatchSizer;
 use crate::replication::flush_signal::{
     DEFERRAL_MAX, DEFERRED_ENTRIES_MAX, FlushSignal, is_deferrable,
 };
@@ -69,7 +69,7 @@ impl Ingestor {
     /// Offers this lane's entries to the store's log as they become durable.
     pub async fn offer_own_entries(self, mut commits: watch::Receiver<u64>) {
         let mut next = self.applied_next();
-        let mut batch = BatchSizer::new();
+        let mut batch = BatchSizer::large();
         let mut applied = self.core.consensus.watch_applied_index();
         let mut epoch = Epoch::of(*applied.borrow());
         loop {
@@ -104,7 +104,7 @@ impl Ingestor {
                     continue;
                 }
             };
-            match self.offer(entries).await {
+            match self.offer(entries, &mut batch).await {
                 // If a clone of this lane's disk is running, the store may have more entries for this lane
                 // than the local journal does.
                 Ok(wanted)
@@ -114,7 +114,6 @@ impl Ingestor {
                             && *seq <= self.core.journal.head(self.core.identity.lane).next_seq
                     }) =>
                 {
-                    batch.record_success();
                     self.committed_seq
                         .send_replace(wanted[&self.core.identity.lane] - 1);
                     next = wanted[&self.core.identity.lane]
@@ -127,7 +126,6 @@ impl Ingestor {
                     next = self.applied_next();
                 }
                 Err(ProposeFailure::NoQuorum) => {
-                    batch.record_failure();
                     self.core.clock.sleep(RETRY_DELAY).await;
                     next = self.skip_applied(next);
                 }
@@ -197,7 +195,7 @@ impl Ingestor {
     /// Offers replicas of other lanes' entries that have been unapplied for too long.
     pub async fn offer_overdue_replicas(self) {
         let mut waiting_since = BTreeMap::new();
-        let mut batch = BatchSizer::new();
+        let mut batch = BatchSizer::large();
         let mut held = BTreeMap::new();
         for round in 0_u64.. {
             self.core.clock.sleep(POLL_INTERVAL).await;
@@ -216,10 +214,7 @@ impl Ingestor {
                 }
                 match self.offer_replicas(lane, from, &mut batch).await {
                     Ok(()) => {}
-                    Err(ProposeFailure::NoQuorum) => {
-                        batch.record_failure();
-                        break;
-                    }
+                    Err(ProposeFailure::NoQuorum) => break,
                     Err(ProposeFailure::Closing) => return,
                 }
             }
@@ -234,6 +229,7 @@ impl Ingestor {
     ) -> Vec<(LaneId, Seq)> {
         let held = self.core.journal.heads();
         let connected = self.core.network.connected_peers();
+        let has_quorum = self.core.consensus.watch_status().borrow().has_quorum;
         let mut overdue = Vec::new();
         for (lane, applied) in self.applied_lanes() {
             let next = applied.head.next_seq;
@@ -258,6 +254,10 @@ impl Ingestor {
                 || (examined < end && !self.are_deferrable(lane, examined))
             {
                 waiting.deadline = waiting.deadline.min(now + PEER_GRACE_PERIOD);
+            }
+            // The peer needs a leader too. Otherwise, every lane would offer every backlog after an election.
+            if !has_quorum {
+                waiting.deadline = waiting.deadline.max(now + PEER_GRACE_PERIOD);
             }
             if !connected.contains(&applied.peer) || now > waiting.deadline {
                 overdue.push((lane, next));
@@ -318,11 +318,8 @@ impl Ingestor {
                 }
             };
             let count = entries.len();
-            match self.offer(entries).await?.get(&lane) {
-                Some(wanted) if *wanted > next => {
-                    batch.record_success();
-                    next = *wanted;
-                }
+            match self.offer(entries, batch).await?.get(&lane) {
+                Some(wanted) if *wanted > next => next = *wanted,
                 _ => return Ok(()),
             }
             tracing::info!(lane = %lane.short(), count, "offered replicas on behalf of their lane");
@@ -339,10 +336,19 @@ impl Ingestor {
             .read_signed(lane, from, OFFER_ENTRIES_MAX, batch.bytes_max())
     }
 
-    async fn offer(&self, entries: Vec<Entry>) -> Result<BTreeMap<LaneId, Seq>, ProposeFailure> {
+    async fn offer(
+        &self,
+        entries: Vec<Entry>,
+        batch: &mut BatchSizer,
+    ) -> Result<BTreeMap<LaneId, Seq>, ProposeFailure> {
+        let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
         let command = Proposal::Ingest { entries };
-        match self.core.proposer.propose(&command, OFFER_TIMEOUT).await? {
-            Outcome::Ingested { next } => Ok(next),
+        let outcome = self.core.proposer.propose(&command, OFFER_TIMEOUT).await;
+        match outcome.inspect_err(|_| batch.record_failure())? {
+            Outcome::Ingested { next } => {
+                batch.record_success(bytes);
+                Ok(next)
+            }
             other => {
                 tracing::warn!(?other, "an offer was not accepted");
                 Ok(BTreeMap::new())

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use consensus::BatchSizer;
 use ledger::{LaneId, LaneRecord, LaneSigner, Seq, StoreId, sign_entries};
 use providers::{AbortHandle, PeerId, SharedClock, StreamClass, timeout};
 use storage::Journal;
@@ -16,7 +17,6 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::Core;
 use crate::cluster::rpc_client::RpcClient;
-use crate::replication::batch::BatchSizer;
 use crate::replication::flush_signal::FlushSignal;
 use crate::replication::fork_rescue::has_foreign_entries;
 
@@ -138,7 +138,7 @@ impl JournalMirror {
     async fn send_to(self: Arc<Self>, target: LaneRecord) {
         let peer = PeerId(target.peer.clone());
         let mut commits = self.journal.subscribe();
-        let mut batch = BatchSizer::new();
+        let mut batch = BatchSizer::large();
         loop {
             let sent = self.bring_up_to_date(&target, &peer, &mut commits, &mut batch);
             if let Err(reason) = sent.await {
@@ -203,6 +203,7 @@ impl JournalMirror {
                 .read_cached(self.lane, next, BATCH_ENTRIES_MAX, batch.bytes_max())
                 .map_err(|e| text(&e))?;
             sign_entries(self.store, self.lane, self.key.as_ref(), &mut entries);
+            let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
             let request = LaneRequest::Replicate { entries };
             let response = self
                 .rpc
@@ -215,7 +216,7 @@ impl JournalMirror {
                 Some(held) if held > next => next = held,
                 _ => return Err("the peer did not store the batch".to_owned()),
             }
-            batch.record_success();
+            batch.record_success(bytes);
             self.set_progress(target.lane, next);
         }
     }
