@@ -51,7 +51,7 @@ use crate::store_time::StoreTime;
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
 use handle::{FactWrite, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
-use outbox::CustomerOutbox;
+use outbox::RegisterOutbox;
 use response_cache::ResponseCache;
 
 /// The capacity of the register's command queue. Callers wait when it is full.
@@ -194,7 +194,7 @@ struct RegisterTask {
     /// The format version for new entries. This is the latest cluster version known to this lane.
     cluster_version: u16,
     responses: ResponseCache,
-    outbox: CustomerOutbox,
+    outbox: RegisterOutbox,
     stopped: Option<JournalFailure>,
     /// The fact that records this process's startup, and the channel that announces it, until it is durable.
     /// The lane is stopped in the meantime.
@@ -597,10 +597,9 @@ impl RegisterTask {
         error: &StorageError,
         state: &watch::Sender<Arc<RegisterState>>,
     ) {
-        // Wrong PINs count even if they cannot be journaled.
-        let wrong_pins = std::mem::take(&mut self.current.register.wrong_pins);
         self.current = before;
-        self.current.register.wrong_pins = wrong_pins;
+        let events = decided.iter().flat_map(|pending| &pending.done.events);
+        self.outbox.keep_wrong_pins(events);
         let message =
             i18n::register::CannotSave { reason: &error }.localize(self.parts.core.locale());
         let already = self.stopped.take();

@@ -7,7 +7,7 @@
 //! pending only while the journal ends where it did when the note was saved, and never has to be cleared.
 
 use ledger::{Fact, Head, StoreView};
-use model::Event;
+use model::{Event, SessionEvent};
 use serde::{Deserialize, Serialize};
 use storage::StorageError;
 
@@ -21,13 +21,13 @@ struct OutboxNote {
     facts: Vec<Fact>,
 }
 
-/// The facts of the changes that the directory has and the journal lacks.
-pub(super) struct CustomerOutbox {
+/// The facts that the journal lacks and that cannot be rolled back: changes to the directory, and wrong PINs.
+pub(super) struct RegisterOutbox {
     pub facts: Vec<Fact>,
 }
 
-impl CustomerOutbox {
-    pub fn load(core: &Core) -> Result<CustomerOutbox, StorageError> {
+impl RegisterOutbox {
+    pub fn load(core: &Core) -> Result<RegisterOutbox, StorageError> {
         let bytes = match core.customers.db.note(NOTE) {
             // A damaged directory must not keep the lane from selling.
             Err(StorageError::Damaged { .. }) => None,
@@ -36,7 +36,18 @@ impl CustomerOutbox {
         let note = bytes.and_then(|bytes| cbor4ii::serde::from_slice::<OutboxNote>(&bytes).ok());
         let pending = note.filter(|note| note.head == core.journal.head(core.identity.lane));
         let facts = pending.map_or(Vec::new(), |note| note.facts);
-        Ok(CustomerOutbox { facts })
+        Ok(RegisterOutbox { facts })
+    }
+
+    /// Keeps the wrong PINs among `events`, which could not be journaled, in memory. The register decides nothing
+    /// until they are journaled, so a full disk allows no further guesses.
+    pub fn keep_wrong_pins<'a>(&mut self, events: impl Iterator<Item = &'a Event>) {
+        let wrong =
+            events.filter(|it| matches!(it, Event::Session(SessionEvent::SignInFailed { .. })));
+        self.facts.extend(wrong.map(|event| Fact::Register {
+            event: event.clone(),
+            request: None,
+        }));
     }
 
     /// Carries out the customer events among `facts`, and adds all of the facts to the outbox. Returns them as they
@@ -72,7 +83,7 @@ impl CustomerOutbox {
         Ok(facts)
     }
 
-    /// Like [`CustomerOutbox::save`], for the events of the command `request`. Does nothing unless one of them
+    /// Like [`RegisterOutbox::save`], for the events of the command `request`. Does nothing unless one of them
     /// changes a customer.
     pub fn save_events(
         &mut self,

@@ -42,7 +42,7 @@ impl RegisterTask {
             books: BookCache::default(),
             cluster_version: 0,
             responses: ResponseCache::default(),
-            outbox: super::CustomerOutbox::load(&parts.core)?,
+            outbox: super::RegisterOutbox::load(&parts.core)?,
             stopped: None,
             unwritten_start: None,
             priced: None,
