@@ -50,8 +50,8 @@ pub struct Risk {
     pub seen: Vec<(LaneId, u64)>,
 }
 
-/// The value of the resources that a lane used without confirmation from the store. Covers only the most
-/// recent day on which the lane did so.
+/// The value of the resources that a lane used without confirmation from the store. Covers only the last
+/// two days on which the lane did so.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct DayRisk {
     pub day: BusinessDay,
@@ -60,6 +60,19 @@ pub struct DayRisk {
     /// The unconfirmed resources that the open sale uses. An entry is removed when the sale releases its
     /// reservation.
     pub open: Vec<Demand>,
+    /// The day that was current before `day`, with its amount. A lane returns to it if it closes a day that it
+    /// started early, or if its clock is corrected.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub previous: Option<(BusinessDay, i64)>,
+}
+
+impl DayRisk {
+    /// Returns the amount risked in completed or suspended sales on `day`, in minor units.
+    pub fn minor_on(&self, day: BusinessDay) -> i64 {
+        let mut days = self.previous.into_iter().chain([(self.day, self.minor)]);
+        days.find(|(known, _)| *known == day)
+            .map_or(0, |(_, minor)| minor)
+    }
 }
 
 impl Reservation {

@@ -483,16 +483,17 @@ pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
         risk: Some(risk), ..
     }) = event
     {
-        let today = risked.take().filter(|risked| risked.day == risk.day);
-        let new = || DayRisk {
-            day: risk.day,
-            minor: 0,
-            open: Vec::new(),
+        let today = match risked.take() {
+            Some(last) if last.day == risk.day => last,
+            last => DayRisk {
+                day: risk.day,
+                minor: last.as_ref().map_or(0, |last| last.minor_on(risk.day)),
+                open: Vec::new(),
+                previous: last
+                    .map(|last| (last.day, last.minor.saturating_add(total_value(&last.open)))),
+            },
         };
-        risked
-            .insert(today.unwrap_or_else(new))
-            .open
-            .extend_from_slice(&risk.taken);
+        risked.insert(today).open.extend_from_slice(&risk.taken);
     }
     let Some(risked) = risked else { return };
     match event {

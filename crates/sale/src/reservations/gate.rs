@@ -48,11 +48,15 @@ impl<'a> Reservations<'a> {
     }
 
     pub(crate) fn with_daily_risk(register: &Register, ctx: &Context<'a>) -> Reservations<'a> {
-        let risked = register.risked.as_ref();
-        let today = risked.filter(|risked| risked.day == day::today(register, ctx));
         Reservations {
-            risked_minor: today.map_or(0, |risked| {
-                risked.minor.saturating_add(total_value(&risked.open))
+            risked_minor: register.risked.as_ref().map_or(0, |risked| {
+                let today = day::today(register, ctx);
+                let open = if risked.day == today {
+                    total_value(&risked.open)
+                } else {
+                    0
+                };
+                risked.minor_on(today).saturating_add(open)
             }),
             ..ctx.reservations
         }

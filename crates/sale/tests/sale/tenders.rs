@@ -295,3 +295,24 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
         );
     }
 }
+
+#[test]
+fn returning_to_a_business_day_does_not_renew_its_risk_limit() {
+    let mut lane = Lane::after("in 101 7391 / sell card-25 no G-1 / cash");
+    lane.reference.settings.offline.risk_max_minor = Some(500);
+    (lane.is_offline, lane.is_risk_accepted) = (true, true);
+    let today = lane.register.last_receipt.as_ref().unwrap().day;
+    for round in 1..=3 {
+        for day in [today, today.next()] {
+            lane.register.day = Some(day);
+            lane.run("scan yogurt x 2");
+            let paid = lane.submit("with gift-card G-1");
+            if round < 3 {
+                paid.unwrap();
+            } else {
+                assert!(matches!(paid, Err(Refusal::RiskLimit { .. })), "{paid:?}");
+                lane.run("cash");
+            }
+        }
+    }
+}
