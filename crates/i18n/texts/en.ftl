@@ -817,6 +817,7 @@ exception-returned-in-two-stores = More was refunded from receipt { $receipt } t
 exception-account-over-limit = Customer { $customer } owes { $owed } on account, over the limit of { $most }. The last purchase was at register { $lane }. Ask them to pay.
 exception-overspent = was overspent by { $amount } with receipt { $receipt } at register { $lane }. Check who used it.
 exception-lane-missing = Manager { $by } continued the store without register { $number } ({ $name }). Its last sales are added when it is switched on again. Until then, balances that it spent can be spent again, up to each register's daily offline limit. If it is gone for good, retire it or resolve this exception to lift the limit.
+exception-repair-unconfirmed = The registers repaired their shared data automatically, and register { $number } ({ $name }) has not confirmed the repair yet. Keep it switched on and connected. Until it confirms, each register's daily offline limit applies to balances.
 exception-lane-copied = Two computers ran as register { $number } ({ $name }) at the same time because its disk was copied. The second one was stopped and still has its sales. Have it rejoin the store as a new register.
 exception-broken-chain = Register { $lane } sent a journal that does not continue the one it synced before. Its later sales stay on that register until someone resolves this.
     .details = { $reason }

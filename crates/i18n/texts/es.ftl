@@ -789,6 +789,7 @@ exception-returned-in-two-stores = Del ticket { $receipt } se reembolsó más de
 exception-account-over-limit = El cliente { $customer } debe { $owed } en su cuenta, cuando el máximo es { $most }; compró por última vez en la caja { $lane }. Pídale que pague.
 exception-overspent = superó su saldo en { $amount } con el ticket { $receipt }, en la caja { $lane }. Compruebe quién pagó así.
 exception-lane-missing = El encargado { $by } continuó la tienda sin la caja { $number } ({ $name }). Sus últimas ventas se añadirán cuando vuelva a encenderse. Hasta entonces, los saldos gastados allí pueden gastarse otra vez, hasta el límite diario sin conexión de cada caja. Si no va a volver, retírela o resuelva esta incidencia para quitar el límite.
+exception-repair-unconfirmed = Las cajas repararon automáticamente sus datos compartidos y la caja { $number } ({ $name }) aún no ha confirmado la reparación. Manténgala encendida y conectada. Hasta que la confirme, se aplica a los saldos el límite diario sin conexión de cada caja.
 exception-lane-copied = Dos máquinas trabajaron a la vez como caja { $number } ({ $name }): se copió su disco. La segunda se detuvo. Lo que vendió se queda en ella; haga que se una como caja nueva.
 exception-broken-chain = La caja { $lane } envió un diario que no continúa el ya sincronizado. Sus ventas posteriores se quedan en esa caja hasta que se resuelva.
 exception-forged = Otra máquina envió registros en nombre de la caja { $lane } sin su firma. No se contaron. Compruebe si falta alguna caja o su disco, y retire esa caja.

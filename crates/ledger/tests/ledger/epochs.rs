@@ -305,6 +305,23 @@ fn a_share_is_not_restored_if_its_lane_has_closed_since() {
 }
 
 #[test]
+fn an_automatic_repair_is_not_attributed_to_a_manager() {
+    for (by, expected) in [
+        ("102", "Manager 102 "),
+        (model::SYSTEM_EMPLOYEE_ID, "The registers repaired "),
+    ] {
+        let mut store = TestStore::with_lanes("ab");
+        let (by, missing) = (by.to_owned(), lanes("b"));
+        store.begin_epoch(EpochCause::Manager { by, missing });
+        store.finish_replay(&[]);
+        let message = store.view().exception_list().unwrap()[0]
+            .message
+            .to_string();
+        assert!(message.starts_with(expected), "{message}");
+    }
+}
+
+#[test]
 fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
     let mut store = TestStore::with_lanes("abcd");
     store.apply(&transfer(Some(1000)));
