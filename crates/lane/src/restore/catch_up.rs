@@ -12,6 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
+use futures::future::select_all;
 use futures::stream::FuturesUnordered;
 use ledger::{Entry, Epoch, EpochCause, Fact, LaneId, Seq, StoreView, authenticate_entries};
 use providers::{DiskError, PeerId, SharedDisk, StreamClass, timeout};
@@ -35,6 +36,8 @@ const BEHIND_FILE: &str = "behind";
 const COPY_TIMEOUT: Duration = Duration::from_secs(4);
 /// How long the other sources get once one has answered, unless there is a reason for suspicion.
 const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(100);
+/// How long a request may stay unanswered before a copy of it is sent.
+const HEDGE_DELAY: Duration = Duration::from_secs(1);
 const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
 const PAGE_TRIES_MAX: usize = 3;
 const RETRY_DELAY: Duration = Duration::from_millis(250);
@@ -271,11 +274,12 @@ impl JournalCheck<'_> {
         let mut answers = FuturesUnordered::new();
         for source in sources {
             answers.push(async move {
-                (
-                    source,
-                    self.next_page(source, if is_copy { PAGE_TRIES_MAX } else { 1 })
-                        .await,
-                )
+                let page = if is_copy {
+                    self.next_page_hedged(source).await
+                } else {
+                    self.next_page(source, 1).await
+                };
+                (source, page)
             });
         }
         let mut found = None;
@@ -296,6 +300,19 @@ impl JournalCheck<'_> {
             }
         }
         found
+    }
+
+    /// Like [`JournalCheck::next_page`], but one lost response does not use up the time that a copy may wait.
+    async fn next_page_hedged(&self, source: &Source) -> Option<Vec<Entry>> {
+        let requests = (0..PAGE_TRIES_MAX as u32).map(|turn| {
+            Box::pin(async move {
+                if turn > 0 {
+                    self.parts.providers.clock.sleep(turn * HEDGE_DELAY).await;
+                }
+                self.next_page(source, PAGE_TRIES_MAX).await
+            })
+        });
+        select_all(requests).await.0
     }
 
     /// Returns the entries that continue the journal and that this lane signed, or `None` without an answer.
