@@ -82,6 +82,7 @@ impl Thief {
             timestamp: Hlc::default(),
             started: Some(head(stolen, lane)),
             uptime_ms: 0,
+            founded: None,
         };
         let stream = stream.expect("the stolen key is a member's");
         Thief {

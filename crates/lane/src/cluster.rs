@@ -151,6 +151,7 @@ fn first_hello(
         timestamp: hybrid_clock.latest_timestamp(),
         started: None,
         uptime_ms: 0,
+        founded: None,
     }
 }
 

@@ -245,6 +245,10 @@ pub struct Hello {
     /// started from the same journal position, peers accept the one that has been running longer.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub uptime_ms: u64,
+    /// The last epoch that this incarnation started, if any. Peers that have yet to join that epoch prefer this
+    /// incarnation, because no other one can lead it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub founded: Option<Epoch>,
 }
 
 fn is_zero(value: &u64) -> bool {

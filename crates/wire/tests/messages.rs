@@ -64,6 +64,7 @@ fn requests() -> Vec<LaneRequest> {
         timestamp: TIMESTAMP,
         started: Some(HEAD),
         uptime_ms: 1_500,
+        founded: Some(ledger::Epoch::FIRST.next(2)),
     };
     let approver = Approver {
         employee: "102".into(),
@@ -94,6 +95,7 @@ fn requests() -> Vec<LaneRequest> {
         LaneRequest::Hello(Hello {
             started: None,
             uptime_ms: 0,
+            founded: None,
             ..hello
         }),
         LaneRequest::WhichIncarnation { lane: LANE },

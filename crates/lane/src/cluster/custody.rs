@@ -492,12 +492,18 @@ impl Custodian {
         }
     }
 
-    /// Starts another epoch if this lane announced one and crashed before it began. Nobody can lead such an
-    /// epoch. No manager is needed if every lane is present, because then no journal is missing.
+    /// Starts another epoch if this lane announced one and crashed before it began, or if a copy that the peers
+    /// ignore announced it. Nobody can lead such an epoch.
+    ///
+    /// No manager is needed if every lane is present, because then no journal is missing.
     async fn repeat_interrupted_epoch(&self, raft: &RaftStatus, lanes: &[LaneRecord]) {
         let (core, newest) = (&self.core, self.core.consensus.newest_epoch());
-        let is_present =
-            |lane: &LaneRecord| lane.lane == core.identity.lane || core.can_reach(lane);
+        // A lane that answers but is not accepted has forked, and only a working store can tell it so.
+        let is_present = |lane: &LaneRecord| {
+            lane.lane == core.identity.lane
+                || core.can_reach(lane)
+                || core.custody.has_answered(&PeerId(lane.peer.clone()))
+        };
         if newest.founder() == core.identity.number
             && raft.applied < newest.base()
             && lanes.iter().filter(|lane| lane.is_member()).all(is_present)

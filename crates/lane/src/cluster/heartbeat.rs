@@ -194,6 +194,7 @@ impl Heartbeat {
             timestamp: self.core.hybrid_clock.latest_timestamp(),
             started: Some(self.started),
             uptime_ms: self.core.incarnations.uptime_ms(),
+            founded: self.core.incarnations.founded_epoch(),
         };
         let request = LaneRequest::Hello(hello);
         let asked = self
@@ -411,12 +412,13 @@ pub fn publish_fault(shown: &watch::Sender<Option<MembershipFault>>, fault: Memb
 }
 
 fn detect_fault(epoch: Epoch, hello_response: &HelloResponse) -> Option<MembershipFault> {
-    // Ignore the verdict of a lane from an earlier epoch.
     match &hello_response.verdict {
+        // Every later epoch replays the decision to fence a process.
+        MembershipVerdict::Cloned => Some(MembershipFault::Cloned),
+        // Ignore any other verdict of a lane from an earlier epoch.
         _ if Epoch::of(hello_response.applied) < epoch => None,
         MembershipVerdict::Member => None,
         MembershipVerdict::Left { reason } => Some(MembershipFault::Left(reason.clone())),
-        MembershipVerdict::Cloned => Some(MembershipFault::Cloned),
         MembershipVerdict::Forked => Some(MembershipFault::Forked),
     }
 }
@@ -465,6 +467,11 @@ mod tests {
             Some(MembershipFault::Forked),
         );
         check(Epoch::FIRST, left(), None);
+        check(
+            Epoch::FIRST,
+            MembershipVerdict::Cloned,
+            Some(MembershipFault::Cloned),
+        );
         check(
             ours.next(1),
             left(),

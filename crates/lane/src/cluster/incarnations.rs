@@ -24,6 +24,9 @@
 //! not a delayed message from a dead process. The first incarnation must then present an even later ticket.
 //! After that, an entry in the Raft log permanently fences one of the two.
 //!
+//! An incarnation that has started a newer epoch replaces the active one at once, unless it has been fenced. It is
+//! that epoch's only voter, so nothing could be committed while it was ignored.
+//!
 //! Limitation: if the original and the clone are on opposite sides of a network partition, no lane hears from
 //! both, and each side accepts the incarnation it can reach. Both sides may then have a majority that
 //! includes the cloned lane's vote (two of three voters, or three of five). In that case both sides can
@@ -42,7 +45,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use ledger::{Head, Incarnation, LaneId, Seq};
+use ledger::{Epoch, Head, Incarnation, LaneId, Seq};
 use providers::{SharedClock, timeout};
 use tokio::sync::{mpsc, watch};
 use wire::{Hello, SeenIncarnation};
@@ -125,6 +128,8 @@ struct LaneIncarnations {
     waiting: BTreeMap<Incarnation, WaitingIncarnation>,
     /// The incarnation whose journal has forked from the store's.
     forked: Option<Incarnation>,
+    /// The newest epoch that this lane is known to have started, and the incarnation that said so first.
+    founder: Option<(Epoch, Incarnation)>,
     /// The number of open streams from each incarnation to this lane.
     streams: BTreeMap<Incarnation, u32>,
 }
@@ -224,6 +229,7 @@ pub struct IncarnationRegistry {
     first_ticket: u64,
     /// When this process started, on the monotonic clock.
     since: Duration,
+    founded: Mutex<Option<Epoch>>,
     fencing_checks: mpsc::Sender<FencingCheck>,
     /// Incremented whenever a fencing check completes.
     decisions: watch::Sender<u64>,
@@ -251,6 +257,7 @@ impl IncarnationRegistry {
             lanes: Mutex::default(),
             tickets: Mutex::new(first_ticket),
             first_ticket,
+            founded: Mutex::default(),
             fencing_checks,
             decisions: watch::Sender::new(0),
         };
@@ -261,6 +268,32 @@ impl IncarnationRegistry {
     pub fn uptime_ms(&self) -> u64 {
         let uptime = self.clock.monotonic_time().saturating_sub(self.since);
         u64::try_from(uptime.as_millis()).unwrap_or(u64::MAX)
+    }
+
+    /// Returns the last epoch that this process started. See [`Hello::founded`].
+    pub fn founded_epoch(&self) -> Option<Epoch> {
+        *lock(&self.founded)
+    }
+
+    pub fn set_founded_epoch(&self, epoch: Epoch) {
+        *lock(&self.founded) = Some(epoch);
+    }
+
+    /// Accepts the incarnation that started `epoch`, which this lane has yet to join, in place of its rival.
+    pub fn prefer_founder(&self, lane: LaneId, incarnation: Incarnation, epoch: Epoch) {
+        let (now, given) = (self.clock.monotonic_time(), *lock(&self.tickets));
+        let mut lanes = lock(&self.lanes);
+        let known = lanes.entry(lane).or_default();
+        known.founder.take_if(|(before, _)| *before < epoch);
+        let is_founder = *known.founder.get_or_insert((epoch, incarnation)) == (epoch, incarnation);
+        if !is_founder || known.is_active(incarnation) || known.fenced.contains(&incarnation) {
+            return;
+        }
+        // The new epoch replaces the state that its journal was compared with.
+        let was_forked = known.forked.take_if(|it| *it == incarnation).is_some();
+        if was_forked || known.has_live_active(now) {
+            known.activate(incarnation, now, given);
+        }
     }
 
     fn issue_ticket(&self) -> u64 {
@@ -578,6 +611,7 @@ mod tests {
             timestamp: Hlc::default(),
             started: Some(start(incarnation)),
             uptime_ms: 0,
+            founded: None,
         }
     }
 
@@ -855,6 +889,28 @@ mod tests {
         check(&[(3, 7, 2), (4, 3, 1), (4, 7, 0), (5, 3, 2), (5, 7, 0)], 7);
         // The earlier incarnation has exited.
         check(&[(2, 7, 1), (4, 3, 0), (5, 3, 1)], 3);
+    }
+
+    #[test]
+    fn the_first_founder_of_the_newest_epoch_replaces_its_rival() {
+        let mut fixture = Fixture::new();
+        fixture.hello(0, 1, 0, &[]);
+        fixture.hello(0, 9, 0, &[]);
+        fixture.registry.set_fenced(LANE, &[Incarnation(4)]);
+        let second = Epoch::FIRST.next(1);
+        let third = second.next(1);
+        for (founder, epoch, expected) in [
+            (2, second, 2),
+            (3, second, 2),
+            (9, third, 9),
+            (2, second, 9),
+            (4, third.next(1), 9),
+        ] {
+            fixture
+                .registry
+                .prefer_founder(LANE, Incarnation(founder), epoch);
+            assert!(fixture.hello(1, expected, 0, &[]).accepted, "{founder}");
+        }
     }
 
     #[test]

@@ -72,7 +72,8 @@ pub enum JoinError {
     #[error("{0}")]
     Refused(String),
     #[error(
-        "a lane was found but could not be reached ({0}). Check the cable and the firewall: lanes \
+        "a lane was found but could not be reached ({0}). The code may have expired: get a new one \
+         with `lanemesh invite`. Otherwise, check the cable and the firewall: lanes \
          talk on the UDP and TCP port that `lanemesh status` shows"
     )]
     Unreachable(String),

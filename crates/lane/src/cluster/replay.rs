@@ -40,7 +40,9 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
         }
     }
     let proposal = core.proposer.sign(&Proposal::BeginEpoch(cause));
-    Ok(core.consensus.begin_epoch(epoch, proposal).await?)
+    core.consensus.begin_epoch(epoch, proposal).await?;
+    core.incarnations.set_founded_epoch(epoch);
+    Ok(())
 }
 
 /// Downloads the entries of `lane` that this lane lacks, up to `end` or until no source has more. Peers are

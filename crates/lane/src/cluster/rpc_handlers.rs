@@ -154,6 +154,15 @@ impl RequestHandler for RpcHandlers {
                 .set_fenced(record.lane, &record.fenced);
         }
         self.core.hybrid_clock.observe(hello.timestamp);
+        let applied = *self.core.consensus.watch_applied_index().borrow();
+        if let Some(epoch) = hello.founded
+            && record.is_some_and(|record| record.is_member() && record.number == epoch.founder())
+            && applied < epoch.base()
+            && epoch >= self.core.consensus.newest_epoch()
+        {
+            let registry = &self.core.incarnations;
+            registry.prefer_founder(hello.lane, hello.incarnation, epoch);
+        }
         let result = self.core.incarnations.record_hello(hello);
         if let Some(conflict) = result.conflict {
             self.resolve_conflict(hello, conflict, record);
@@ -172,7 +181,7 @@ impl RequestHandler for RpcHandlers {
                 verdict(&self.core, hello, record)
             },
             nonce: result.ticket,
-            applied: *self.core.consensus.watch_applied_index().borrow(),
+            applied,
             timestamp: self.core.hybrid_clock.latest_timestamp(),
             incarnation: self.core.incarnation,
             active: result.accepted,
