@@ -225,7 +225,7 @@ const POINTS_WORTH: PointsValue = PointsValue {
 #[derive(Debug)]
 pub struct LimitedOffer {
     pub promotion: &'static str,
-    item: &'static str,
+    pub item: &'static str,
     price: &'static str,
     pub times: u32,
     /// Whether the limit is store-wide rather than per customer.

@@ -872,6 +872,8 @@ impl Store {
         inviter: &(Arc<LaneSlot>, SimProcess),
     ) -> Option<Arc<LaneSlot>> {
         let (host, process) = inviter;
+        let clock = process.lane.providers().clock.clone();
+        let expires_ms = clock.wall_ms() + u64::from(lane::INVITATION_MINUTES) * 60_000;
         let code = match process.create_invitation().await {
             Ok(code) => code,
             Err(failure) => {
@@ -880,8 +882,12 @@ impl Store {
                 return None;
             }
         };
-        let slot = self.new_slot();
-        self.join_as(slot, inviter, code).await
+        let joined = self.join_as(self.new_slot(), inviter, code).await;
+        if joined.is_some() || clock.wall_ms() < expires_ms {
+            return joined;
+        }
+        // The store corrected its time, so the code has expired. The error tells the owner to get a new one.
+        Box::pin(self.join_new_lane(inviter)).await
     }
 
     /// Joins a machine to the store as a new lane. Its disk may still hold a former lane's data.

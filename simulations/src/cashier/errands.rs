@@ -56,6 +56,7 @@ impl SimCashier {
             Errand::OnAccount => self.sell_on_account().await,
             Errand::ErasedAccount => self.sell_to_erased_customer().await,
             Errand::NoReceipt => self.refund_without_receipt().await,
+            Errand::Doorbuster => self.sell_doorbusters().await,
             Errand::LastUnit => self.sell_last_unit().await,
         }
     }

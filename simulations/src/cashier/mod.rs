@@ -226,6 +226,7 @@ impl SimCashier {
 
     /// Sells on a cloned lane until the clone is stopped.
     async fn work_on_clone(&mut self) {
+        self.excuse_cloned_reservations();
         self.reset_cloned_register().await;
         while !*self.closing.borrow() {
             self.ring_up_sale().await;

@@ -99,6 +99,15 @@ impl SimCashier {
         }
     }
 
+    /// Excuses the reservations of the sale that was open on the cloned disk. This is a known gap in P3: one machine
+    /// can release them while the other, which cannot know that yet, completes the sale.
+    pub(super) fn excuse_cloned_reservations(&self) {
+        let process = self.slot.process();
+        if let Some(cart) = process.and_then(|it| it.lane.working_register().cart) {
+            cart.reservations.iter().for_each(|it| self.excuse(it));
+        }
+    }
+
     /// Allows the accounts behind a reservation to be overdrawn by its amount.
     fn excuse(&self, Reservation { resource, units }: &Reservation) {
         let accounts = &self.store.accounts;

@@ -102,6 +102,16 @@ impl Monitor {
     pub fn poll(&mut self, store: &Store) {
         let mut running = store.running_lanes();
         for copy in store.clones() {
+            let mode = copy
+                .process()
+                .map(|it| it.lane.view().borrow().status.mode.clone());
+            if matches!(mode, Some(api::Mode::Partial { .. }))
+                && !running
+                    .iter()
+                    .any(|(_, it)| it.lane.raft_status().has_quorum)
+            {
+                store.observe_outdated_log(&copy);
+            }
             running.extend(copy.process().map(|process| (copy, process)));
         }
         let applied = |process: &SimProcess| process.lane.view().borrow().status.applied_index;

@@ -62,6 +62,8 @@ pub enum Errand {
     NoReceipt,
     /// Sells an item of which the store has received only one.
     LastUnit,
+    /// Sells most of a limited offer to one customer, as other lanes do.
+    Doorbuster,
 }
 
 /// A key of the `[timeouts]` section.

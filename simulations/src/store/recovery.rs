@@ -42,10 +42,15 @@ impl Store {
         true
     }
 
-    /// Records that a lane is waiting to replace its Raft log. Once it has been leaderless for a while, it or a peer
-    /// may start an epoch automatically. The other lanes then count as missing until they have joined.
+    /// Records that a lane is waiting to replace its Raft log.
     pub fn observe_lost_log(&self, slot: &LaneSlot) {
         slot.state().log_lost_at = Some(Instant::now());
+        self.observe_outdated_log(slot);
+    }
+
+    /// Records that a machine with a lost or cloned Raft log has no leader. After a while, it or a peer may start an
+    /// epoch automatically. The other lanes then count as missing until they have joined.
+    pub fn observe_outdated_log(&self, slot: &LaneSlot) {
         if matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= OWN_EPOCH_DELAY_MIN)
         {
             self.slots().iter().for_each(|it| self.allow_own_epoch(it));
@@ -133,6 +138,8 @@ impl Store {
             self.timeline
                 .record_event(&slot.name, "has continued its clone's journal");
             slot.state().follows_rival = true;
+            // The clone wrote those entries from an image, which may lack timestamps that the original had seen.
+            slot.state().was_rolled_back = true;
             for lost in self.lost_lanes_lock().iter_mut() {
                 lost.returned |= lost.name == slot.name;
             }

@@ -295,13 +295,15 @@ fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
     );
     let mut run = workspace.command("run --scenario mine.toml --seed 3 --verbose");
     let output = run.env("RUST_LOG", "simulations::cashier=trace").output();
-    let trace = String::from_utf8(output.unwrap().stdout).unwrap();
+    let output = output.unwrap();
+    let trace = String::from_utf8(output.stdout).unwrap();
+    assert!(output.status.success(), "{trace}");
     assert!(trace.contains("lane-2 Customer(SetCustomer"));
     assert!(!trace.contains("CustomersNotSynced"));
 }
 
 #[test]
-fn seed_7627_a_clone_on_other_hardware_casts_no_vote() {
+fn a_clone_on_other_hardware_casts_no_vote() {
     // The checks excuse a second quorum only for a clone that cannot recognize itself.
     for (lanes, companion) in [(2, ""), (3, "companion = 3")] {
         check(
@@ -389,4 +391,31 @@ fn a_fork_of_the_same_length_is_no_replica() {
     let workspace = Workspace::new("", "");
     workspace.write("drawn.toml", include_str!("swarm-30508.toml"));
     workspace.run("run --scenario drawn.toml --seed 30508");
+}
+
+#[test]
+fn a_wrong_pin_is_journaled_once_a_full_disk_has_space_again() {
+    // The PIN must be the first write that fails, which happens in about one seed in eight.
+    let workspace = Workspace::new(
+        "lanes = 1\nduration = '6s'\nerrands = ['wrong-pins']\nworkload = { rate = 60, scans = 1 }",
+        "[[fault]]\nkind = 'disk-full'\nat = '200ms'\nduration = '3s'",
+    );
+    workspace.run("sweep --scenario mine.toml --seeds 15..23");
+}
+
+#[test]
+fn a_store_reunites_after_a_manager_continues_on_a_lane_with_a_clone() {
+    let workspace = Workspace::new("", "");
+    workspace.write("drawn.toml", include_str!("swarm-71179.toml"));
+    // The peers used to fence the manager's lane unnoticed with the first seed, and to ignore it with the second.
+    for seed in [71156, 71174] {
+        workspace.run(&format!("run --scenario drawn.toml --seed {seed}"));
+    }
+}
+
+#[test]
+fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
+    let workspace = Workspace::new("", "");
+    workspace.write("drawn.toml", include_str!("swarm-75751.toml"));
+    workspace.run("run --scenario drawn.toml --seed 75751");
 }

@@ -14,7 +14,9 @@ use crate::cashier::payment::{TenderOutcome, cash_tender, tender_command};
 use crate::cashier::reservations::lacks_reservation;
 use crate::cashier::{NEXT_ITEM_MS, POLL_INTERVAL};
 use crate::customers::Visit;
-use crate::fixtures::{CONTESTED_ITEM, CUSTOMER_IDS, RARE_ITEM, SERIAL_ITEM, UNKNOWN_CODE};
+use crate::fixtures::{
+    CONTESTED_ITEM, CUSTOMER_IDS, LIMITED_OFFERS, RARE_ITEM, SERIAL_ITEM, UNKNOWN_CODE,
+};
 
 /// How long a customer waits for another lane to take over their sale.
 const TAKEOVER_PATIENCE: Duration = Duration::from_secs(4);
@@ -100,6 +102,17 @@ impl SimCashier {
         self.receive_or_count(RARE_ITEM, 1, false).await;
         self.expect_ok(command("scan", json!({ "code": RARE_ITEM })))
             .await;
+        self.finish().await;
+    }
+
+    pub(super) async fn sell_doorbusters(&mut self) {
+        let offer = self.rng.pick(&LIMITED_OFFERS);
+        let quantity = (offer.times * 2 / 3).to_string();
+        self.expect_ok(command(
+            "scan",
+            json!({ "code": offer.item, "quantity": quantity }),
+        ))
+        .await;
         self.finish().await;
     }
 
