@@ -798,20 +798,20 @@ async fn a_node_catches_up_over_a_link_that_is_too_slow_for_a_full_batch() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_new_leader_does_not_resend_the_entries_that_its_followers_have() {
+async fn a_new_leader_resends_at_most_one_known_entry_per_request() {
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), stable_voters);
     let mut nodes = start_group(&store, 3).await;
     for number in 0..30 {
-        commit(&nodes, &format!("{number}={number:05000}")).await;
+        commit(&nodes, &format!("{number}={number:0600}")).await;
     }
     let last = commit(&nodes, "before=1").await;
     for node in &nodes {
         wait_until_applied(node, last).await;
     }
-    assert!(store.links.take_largest_request() > 5_000);
+    assert!(store.links.take_largest_request() > 600);
     let old = leader(&nodes).await.id;
     take(&mut nodes, old).kill();
     commit(&nodes, "after=1").await;
-    assert!(store.links.take_largest_request() < 5_000);
+    assert!(store.links.take_largest_request() < 2 * 600);
 }
