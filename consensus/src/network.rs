@@ -120,7 +120,7 @@ impl Connection {
     }
 
     /// Removes the entries that the follower already has, except the request's last one. Returns whether there
-    /// were any. Without this, openraft's binary search would resend up to half of the log in every term.
+    /// were any. Without this, each probe of openraft's binary search would resend up to eight known entries.
     async fn skip_known_entries(
         &mut self,
         request: &mut AppendEntriesRequest<Types>,
