@@ -102,7 +102,11 @@ impl RefundPlan {
             let is_ordered = fund.origin.is_payment() && !self.allows_any_method;
             if !self.accepts(fund, method) {
                 is_waiting |= is_ordered;
-            } else if !(is_ordered && is_waiting) {
+            } else if is_ordered && is_waiting {
+                // A refund must not reach this payment yet. `apply_tender` takes it before any later fund, and
+                // before all others if it is the method's own.
+                return if self.method(fund) == method { 0 } else { sum };
+            } else {
                 if is_ordered && method.is_personal() && self.method(fund) == method {
                     return fund.minor;
                 }
