@@ -114,6 +114,10 @@ fn tender_amounts(
     if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
         return Err(Refusal::OverTender { left: max });
     }
+    // A voucher may exceed the amount due, but must not be used up for nothing.
+    if max.is_zero() {
+        return Err(Refusal::bad_amount(Reason::NothingToCharge));
+    }
     Ok(TenderAmounts {
         requested,
         left,
