@@ -173,6 +173,12 @@ impl Custody {
         known > index && Epoch::of(witness.index) == Epoch::of(index)
     }
 
+    /// Whether head office names a voter that is not among `lanes`.
+    pub fn has_witness_seen_other_voters(&self, lanes: &[LaneRecord]) -> bool {
+        let is_unknown = |voter: &u32| lanes.iter().all(|lane| lane.number != *voter);
+        lock(&self.witness).voters.iter().any(is_unknown)
+    }
+
     pub fn peers_with_quorum(&self) -> Vec<PeerId> {
         let peers = lock(&self.peers);
         let working = peers

@@ -22,7 +22,8 @@
 //! increasing number that a peer receives in a response and presents in its next hello. The contender must
 //! present a ticket that was issued after the first incarnation became active. This shows that its hello is
 //! not a delayed message from a dead process. The first incarnation must then present an even later ticket.
-//! After that, an entry in the Raft log permanently fences one of the two.
+//! After that, an entry in the Raft log permanently fences one of the two. Until then, a contender may only exchange
+//! contacts, because it may be the only process that knows the lanes that can commit that entry.
 //!
 //! An incarnation that has started a newer epoch replaces the active one at once, unless it has been fenced. It is
 //! that epoch's only voter, so nothing could be committed while it was ignored.
@@ -492,6 +493,13 @@ impl IncarnationRegistry {
             .get(&lane)
             .is_some_and(|known| known.is_active(incarnation))
             || failpoints::is("clone-not-fenced")
+    }
+
+    /// Whether the incarnation is ignored only because this lane met another one first.
+    pub fn is_contender(&self, lane: LaneId, incarnation: Incarnation) -> bool {
+        let lanes = lock(&self.lanes);
+        let contender = lanes.get(&lane).and_then(|known| known.contender.as_ref());
+        contender.is_some_and(|contender| contender.incarnation == incarnation)
     }
 
     /// Whether a fencing check for the incarnation is in progress.

@@ -147,15 +147,25 @@ impl MembershipTracker {
                 .set_closed_lanes(applied, closed_nodes(&lanes));
             self.apply_lane_list(&lanes, joining);
         }
+        // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this
+        // guard ensures that the clone does not withdraw in the middle of the update.
+        let fault = self.fault.borrow();
+        if fault.iter().any(MembershipFault::stops_communication) {
+            return Ok(lanes);
+        }
         let known_lanes = self.core.address_book.allowed_peers();
-        if known_lanes != *admitted {
+        let has_changed = known_lanes != *admitted;
+        if has_changed {
             self.core.network.set_members(known_lanes.clone());
             *admitted = known_lanes;
-            self.core.address_book.save();
         }
         if is_new && memberships(&lanes) != *known {
             self.mirror.set_peers(&lanes);
             *known = memberships(&lanes);
+        }
+        drop(fault);
+        if has_changed {
+            self.core.address_book.save();
         }
         Ok(lanes)
     }

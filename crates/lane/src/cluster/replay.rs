@@ -1,6 +1,7 @@
 //! Starts epochs, and brings the state of a new epoch up to date from the journals.
 //!
-//! The leader also copies the store's decisions into its journal, so that a later epoch can restore them.
+//! The leader also copies the store's decisions into its journal, so that a later epoch can restore them. If it
+//! fails before it has copied an admission, the followers do so. The new lane would otherwise be locked out.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -28,6 +29,8 @@ const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a manager waits for the missing lanes' last entries to be downloaded.
 const COLLECT_TIMEOUT: Duration = Duration::from_secs(4);
+/// How long a follower waits for the leader to journal an admission.
+const ADMISSION_DELAY: Duration = Duration::from_secs(3);
 
 pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result<(), LaneError> {
     match &cause {
@@ -255,10 +258,10 @@ async fn replay(core: &Core, epoch: Epoch, cause: &EpochCause) -> Result<bool, L
 /// Performs this lane's duties whenever the state changes. Runs until the lane closes.
 pub async fn run(core: Core, register: RegisterHandle) {
     let mut applied = core.consensus.watch_applied_index();
-    let mut written = 0;
+    let (mut written, mut unjournaled_since) = (0, None);
     loop {
         applied.mark_unchanged();
-        let is_done = review(&core, &register, &mut written)
+        let is_done = review(&core, &register, &mut written, &mut unjournaled_since)
             .await
             .unwrap_or_else(|error| {
                 tracing::warn!(%error, "failed to bring the store's state up to date");
@@ -280,11 +283,12 @@ pub async fn run(core: Core, register: RegisterHandle) {
 }
 
 /// Returns whether there is nothing left to do for the current state. `written` is the sequence number of the
-/// last fact that this function journaled.
+/// last fact that this function journaled, and `unjournaled_since` is when it first saw an unjournaled admission.
 async fn review(
     core: &Core,
     register: &RegisterHandle,
     written: &mut Seq,
+    unjournaled_since: &mut Option<Duration>,
 ) -> Result<bool, LaneError> {
     let me = core.identity.lane;
     let (epoch, cause, decisions, is_missing, own_next) =
@@ -307,9 +311,15 @@ async fn review(
     let is_missing = is_missing
         && epoch == core.consensus.newest_epoch()
         && core.custody.transfer.try_read().is_ok();
+    // A follower's copy may be applied much later. Unlike other decisions, an admission then undoes nothing.
+    let is_admission = |decision: &Decision| matches!(decision, Decision::Admitted(_));
+    let now = core.clock.monotonic_time();
+    *unjournaled_since =
+        (decisions.iter().any(is_admission)).then_some(unjournaled_since.unwrap_or(now));
+    let is_overdue = unjournaled_since.is_some_and(|since| now >= since + ADMISSION_DELAY);
     let decided = decisions
         .into_iter()
-        .filter(|_| is_leader)
+        .filter(|decision| is_leader || (is_overdue && is_admission(decision)))
         .map(Fact::Decided);
     let facts: Vec<Fact> = decided
         .chain(is_missing.then_some(Fact::Rejoined { epoch }))

@@ -225,11 +225,10 @@ impl RequestHandler for RpcHandlers {
                 let Some(caller) = caller else {
                     return refused("the caller must identify itself first");
                 };
-                if self
-                    .core
-                    .incarnations
-                    .wait_until_accepted(caller.lane, caller.incarnation)
-                    .await
+                let (registry, lane) = (&self.core.incarnations, caller.lane);
+                let is_gossip = matches!(lane_request, LaneRequest::Contacts { .. });
+                if (is_gossip && registry.is_contender(lane, caller.incarnation))
+                    || registry.wait_until_accepted(lane, caller.incarnation).await
                 {
                     match lane_request {
                         LaneRequest::Relay(relayed) => {

@@ -117,7 +117,12 @@ fn are_all_present(core: &Core, lanes: &[LaneRecord]) -> bool {
     // The state may be too old to list every lane that the address book knows.
     let mut peers = core.address_book.members();
     peers.remove(&core.network.local_peer());
+    // The address book may be too old as well. A lane without peers can only learn more by replaying its journal.
+    let is_list_outdated = !others.is_empty()
+        && peers.len() <= others.len()
+        && core.custody.has_witness_seen_other_voters(lanes);
     !own.is_empty()
+        && !is_list_outdated
         && others.iter().all(|lane| core.can_reach(lane))
         && peers.iter().all(|peer| core.custody.has_answered(peer))
 }
