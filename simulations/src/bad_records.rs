@@ -10,6 +10,8 @@ use model::{
 };
 use money::{Currency, Money};
 
+use crate::checks::salvaged_entry;
+
 /// Appears in every bad record, so that the checks can tell it from one that the product wrote.
 pub const MARK: &str = "a simulated bug";
 /// An amount that is valid in one event. Eleven of them overflow a day's turnover.
@@ -40,9 +42,10 @@ impl BadRecord {
         }
     }
 
-    /// Returns whether `applied` has a bad record at this position.
+    /// Returns whether `applied` has a bad record at this position, on either branch of a forked journal.
     pub fn is_among(applied: &[(u64, Entry)], lane: LaneId, seq: Seq) -> bool {
-        (applied.iter()).any(|(_, it)| (it.lane, it.seq) == (lane, seq) && Self::of(it).is_some())
+        let is_bad = |it: &Entry| (it.lane, it.seq) == (lane, seq) && Self::of(it).is_some();
+        (applied.iter()).any(|(_, it)| is_bad(salvaged_entry(it).as_ref().unwrap_or(it)))
     }
 
     /// Returns the kind and the number of the exceptions that one lane's `entries` of this sort must raise.

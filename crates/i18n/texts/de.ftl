@@ -838,6 +838,7 @@ exception-card-request = Es ist Anfrage { $request } am Kartenterminal { $termin
 exception-card-transaction = Eine Kartenzahlung über { $amount } ist Transaktion { $transaction } am Kartenterminal { $terminal }.
 exception-card-on-copy = Ein zweiter Computer, der mit einer Kopie der Festplatte als Kasse { $lane } lief, hat ein Kartenterminal benutzt.
 exception-card-after-takeover = Kasse { $lane } ist nicht erreichbar. Sie hat ihr Kartenterminal für einen Verkauf benutzt, den Kasse { $to } übernommen hatte.
+exception-card-uncharged = Sie wurde offline angenommen und wird vielleicht nie abgebucht. Sehen Sie am Terminal nach. Wurde sie nicht abgebucht, fordern Sie das Geld nach oder schreiben Sie es ab.
 exception-card-look-up = Sehen Sie am Terminal nach. Wurde der Vorgang ausgeführt und steht er auf keinem Bon, korrigieren Sie ihn dort.
 exception-posted-twice = Eine Zahlung über { $amount } steht auf beiden und wurde nur einmal geleistet: nicht erstatten.
 exception-sale-stranded = Kasse { $lane } ist nicht erreichbar und hat einen offenen Verkauf, auf den { $paid } bezahlt sind. Den Verkauf an einer anderen Kasse übernehmen und abschließen oder das Geld zurückgeben.

@@ -870,6 +870,7 @@ exception-card-request = It is request { $request } at the card terminal { $term
 exception-card-transaction = A card payment of { $amount } is transaction { $transaction } at the card terminal { $terminal }.
 exception-card-on-copy = A second computer that ran as register { $lane } with a copy of its disk used a card terminal.
 exception-card-after-takeover = Register { $lane } cannot be reached. It used its card terminal for a sale that register { $to } had taken over.
+exception-card-uncharged = It was accepted offline and may never be charged. Look it up at the terminal. If it was not charged, ask the customer for the money, or write it off.
 exception-card-look-up = Look it up at the terminal. If it went through and is not on any receipt, correct it there.
 exception-posted-twice = A payment of { $amount } is on both receipts but was made only once: do not refund it.
 exception-sale-stranded = Register { $lane } cannot be reached and has an open sale with { $paid } paid. Take over the sale at another register, then complete it or refund the payment.

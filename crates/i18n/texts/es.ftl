@@ -838,6 +838,7 @@ exception-card-request = Es la petición { $request } en el datáfono { $termina
 exception-card-transaction = Un pago con tarjeta de { $amount } es la transacción { $transaction } en el datáfono { $terminal }.
 exception-card-on-copy = Un segundo ordenador que funcionó como caja { $lane } con una copia de su disco usó un datáfono.
 exception-card-after-takeover = La caja { $lane } no responde. Usó su datáfono para una venta que la caja { $to } ya había retomado.
+exception-card-uncharged = Se aceptó sin conexión y puede que nunca se cobre. Consúltelo en el datáfono. Si no se cobró, pida el dinero al cliente o delo por perdido.
 exception-card-look-up = Consulte la operación en el datáfono. Si se realizó y no figura en ningún ticket, corríjala allí.
 exception-posted-twice = Un pago de { $amount } figura en ambos y solo se hizo una vez: no lo reembolse.
 exception-sale-stranded = La caja { $lane } no responde y tiene una venta abierta con { $paid } pagados. Retome la venta en otra caja y termínela o devuelva el dinero.

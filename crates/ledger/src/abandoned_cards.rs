@@ -5,10 +5,12 @@
 //! the customer left with the items. It raises an exception that identifies the payment at the terminal.
 
 use i18n::{Note, exception};
-use model::{CardEvent, CardRequest, CardResponse, Event, LocalTime, SaleEvent, Tender};
+use model::{
+    CardEvent, CardPayment, CardRequest, CardResponse, Event, LocalTime, SaleEvent, Tender,
+};
 
 use crate::apply::Rules;
-use crate::cards::in_doubt_note;
+use crate::cards::{in_doubt_note, unpaid_note};
 use crate::store::row;
 use crate::{Entry, ExceptionKind, Settlement, Table, TableError};
 
@@ -49,7 +51,8 @@ impl Rules<'_, '_> {
     ///
     /// The store cannot tell where a fork ends, so every request raises an exception. The exception is
     /// settled if a later entry of the fork shows that the request was declined or is on a receipt. A
-    /// salvaged receipt has its own exception.
+    /// salvaged receipt has its own exception. So does each of its offline payments, until the fork shows the
+    /// result, because no lane charges the cards on a receipt that the store does not count.
     pub(crate) fn track_salvaged_cards(
         &mut self,
         entry: &Entry,
@@ -78,10 +81,45 @@ impl Rules<'_, '_> {
                         self.settle_salvaged_request(&key, receipt.priced_at, &decision)?;
                     }
                 }
-                Ok(())
+                (receipt.offline_card_payments())
+                    .try_for_each(|it| self.report_uncharged_card(entry, original, &it.card))
+            }
+            Event::Card(CardEvent::CardCharged {
+                payment,
+                response: response @ (CardResponse::Approved { .. } | CardResponse::Declined { .. }),
+                at,
+                ..
+            }) => {
+                let key =
+                    salvaged_request_key(original, &payment.card.terminal, payment.card.number);
+                // The original lane reports on the payments from before the fork.
+                if self.tables.get(Table::Meta, &key)?.is_some()
+                    && let Some(message) = unpaid_note(payment, response)
+                {
+                    self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
+                }
+                self.settle_salvaged_request(&key, *at, "the card processor responded")
             }
             _ => Ok(()),
         }
+    }
+
+    fn report_uncharged_card(
+        &mut self,
+        entry: &Entry,
+        original: &Entry,
+        card: &CardPayment,
+    ) -> Result<(), TableError> {
+        let key = salvaged_request_key(original, &card.terminal, card.number);
+        let identified = exception::CardTransaction {
+            amount: card.approval.amount,
+            transaction: card.approval.transaction.original_id(),
+            terminal: &card.terminal,
+        };
+        let details = identified
+            .note()
+            .followed_by(exception::CARD_UNCHARGED.note());
+        self.report_salvaged_card(entry, original, &key, details)
     }
 
     fn report_salvaged_request(
@@ -91,19 +129,28 @@ impl Rules<'_, '_> {
         request: &CardRequest,
     ) -> Result<(), TableError> {
         let key = salvaged_request_key(original, &request.terminal, request.number);
-        if self.tables.get(Table::Meta, &key)?.is_some()
+        let details = request_note(request).followed_by(exception::CARD_LOOK_UP.note());
+        self.report_salvaged_card(entry, original, &key, details)
+    }
+
+    /// Raises an exception and stores its number under `key`, unless that key already has one.
+    fn report_salvaged_card(
+        &mut self,
+        entry: &Entry,
+        original: &Entry,
+        key: &[u8],
+        details: Note,
+    ) -> Result<(), TableError> {
+        if self.tables.get(Table::Meta, key)?.is_some()
             || failpoints::is("salvaged-card-unreported")
         {
             return Ok(());
         }
         let lane = self.lane_number(original.lane)?;
-        let message = exception::CardOnCopy { lane }
-            .note()
-            .followed_by(request_note(request))
-            .followed_by(exception::CARD_LOOK_UP.note());
+        let message = exception::CardOnCopy { lane }.note().followed_by(details);
         let (lane, seq) = (Some(entry.lane), Some(entry.seq));
         let number = self.raise_exception(ExceptionKind::CardInDoubt, lane, seq, message)?;
-        self.put_row(Table::Meta, &key, &number)
+        self.put_row(Table::Meta, key, &number)
     }
 
     fn settle_salvaged_request(

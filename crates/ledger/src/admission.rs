@@ -177,7 +177,14 @@ impl Rules<'_, '_> {
             head: Head::default(),
             ..record.clone()
         };
-        self.put_row(Table::Lane, &record.lane.0, &record)
+        self.put_row(Table::Lane, &record.lane.0, &record)?;
+        // The epoch's founder did not know this lane, so it neither collected its journal nor listed it as missing.
+        match StoreView::new(self.tables).replay_in_progress()? {
+            Some(crate::EpochCause::Manager { by, .. }) if record.is_member() => {
+                self.continue_without([record.lane].into(), &by)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Restores a departure from an earlier epoch, unless the store would be left without a lane.

@@ -127,7 +127,7 @@ impl Rules<'_, '_> {
 }
 
 /// Returns the exception message for an offline card payment that was not charged in full.
-fn unpaid_note(stored: &OfflineCardPayment, response: &CardResponse) -> Option<Note> {
+pub(crate) fn unpaid_note(stored: &OfflineCardPayment, response: &CardResponse) -> Option<Note> {
     let CardPayment {
         approval, terminal, ..
     } = &stored.card;

@@ -203,18 +203,25 @@ impl Rules<'_, '_> {
                 }
             }
             EpochCause::Restore(restoration) => self.begin_restoration(restoration)?,
-            EpochCause::Manager { by, missing } => {
-                let decision = Decision::ContinuedWithout {
-                    epoch: Epoch::of(self.index),
-                    lanes: missing.clone(),
-                    by: by.clone(),
-                };
-                self.restore(&decision)?;
-                self.record_decision(decision)?;
-            }
+            EpochCause::Manager { by, missing } => self.continue_without(missing.clone(), by)?,
         }
         self.put_row(Table::Meta, REPLAY_KEY, cause)?;
         Ok(Outcome::Done)
+    }
+
+    /// Records that `by` started the current epoch without `lanes`.
+    pub(crate) fn continue_without(
+        &mut self,
+        lanes: BTreeSet<LaneId>,
+        by: &str,
+    ) -> Result<(), TableError> {
+        let decision = Decision::ContinuedWithout {
+            epoch: Epoch::of(self.index),
+            lanes,
+            by: by.to_owned(),
+        };
+        self.restore(&decision)?;
+        self.record_decision(decision)
     }
 
     /// Removes the previous epoch's state hashes. They would never expire, because the log index has jumped.

@@ -1,6 +1,7 @@
 //! Reconciles the charges and refunds made by card terminals with the receipts that record them.
 
 use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
 
 use crate::cost::OfflineCardCost;
 
@@ -66,6 +67,14 @@ impl Charges {
     /// Returns the receipts whose offline payments were declined.
     pub fn unpaid_receipts(&self) -> Vec<String> {
         self.declined.values().cloned().collect()
+    }
+
+    /// Returns how many exceptions must and may report a declined card under this receipt number. A clone reuses
+    /// numbers, and a decline that it never journaled can only be reported as in doubt.
+    pub fn expected_unpaid_reports(&self, receipt: &str) -> RangeInclusive<usize> {
+        let declined = self.declined.iter().filter(|(_, it)| *it == receipt);
+        let is_in_doubt = |id: &str| self.by_id.get(id).is_some_and(|it| it.is_reported);
+        declined.clone().filter(|(id, _)| !is_in_doubt(id)).count()..=declined.count()
     }
 
     pub fn record_reversal(&mut self, transaction: &str) {
@@ -140,9 +149,9 @@ impl Charges {
                 [] => charge.is_reversed || charge.is_reported,
                 // The `reported` check requires an exception for this receipt.
                 [_] if self.declined.contains_key(transaction) => charge.origin.is_none(),
-                [(_, minor)] => {
-                    !charge.is_reversed && charge.origin.is_some() && *minor == charge.minor
-                }
+                // No lane charges the offline payments of a clone, so a manager must hear of them.
+                [_] if charge.origin.is_none() => charge.is_reported,
+                [(_, minor)] => !charge.is_reversed && *minor == charge.minor,
                 _ => false,
             };
             (!is_right).then(|| {

@@ -430,7 +430,7 @@ impl Accounts {
     pub fn record_unacknowledged(&self, receipts: &[Receipt]) {
         let mut inner = self.lock();
         for receipt in receipts {
-            if !inner.history.contains(&receipt.id) {
+            if !inner.history.contains(receipt) {
                 inner.record_receipt(receipt, None);
             }
         }

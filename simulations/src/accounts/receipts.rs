@@ -12,15 +12,20 @@ use crate::fixtures::{COUPON_CODE, limited_offers, tax_rate_millionths};
 /// Data from past receipts that is needed to process later returns.
 #[derive(Default)]
 pub struct ReceiptHistory {
-    receipts: BTreeSet<String>,
+    /// The number and time of each receipt. A clone and its original use the same numbers.
+    receipts: BTreeSet<(String, u64)>,
     /// The number of redemptions that have not been undone by a return, and the customer who made them. Keyed
     /// by receipt id and promotion.
     offers: BTreeMap<(String, &'static str), (i64, Option<CustomerId>)>,
 }
 
 impl ReceiptHistory {
-    pub fn contains(&self, receipt: &str) -> bool {
-        self.receipts.contains(receipt)
+    pub fn contains(&self, receipt: &Receipt) -> bool {
+        self.receipts.contains(&Self::key(receipt))
+    }
+
+    fn key(receipt: &Receipt) -> (String, u64) {
+        (receipt.id.to_string(), receipt.priced_at.unix_ms)
     }
 }
 
@@ -106,7 +111,7 @@ fn redemptions(promotion: &str, receipt: &Receipt) -> (i64, i64) {
 
 impl Inner {
     pub fn record_receipt(&mut self, receipt: &Receipt, response: Option<&ObservedResponse>) {
-        self.history.receipts.insert(receipt.id.to_string());
+        self.history.receipts.insert(ReceiptHistory::key(receipt));
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
             match line.receipted_return() {
                 Some((of, number, _)) => {

@@ -39,4 +39,5 @@ pub use lost_lanes::LostLane;
 pub use monitor::{Monitor, sample, unsettled_reason};
 pub use names::{Check, JudgedCases};
 pub use prices::PriceList;
+pub use salvaged::salvaged_entry;
 pub use voters::{planned_voter_count, voter_mismatch};

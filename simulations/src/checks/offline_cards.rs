@@ -27,7 +27,8 @@ pub fn is_unpaid(store: &Store, exception: &ExceptionRecord) -> bool {
 pub fn check_offline_cards(store: &Store, exceptions: &[ExceptionRecord]) {
     for receipt in store.accounts.with_charges(|it| it.unpaid_receipts()) {
         let count = exceptions.iter().filter(|it| reports(it, &receipt)).count();
-        let wrong = (count != 1)
+        let expected = (store.accounts).with_charges(|it| it.expected_unpaid_reports(&receipt));
+        let wrong = (!expected.contains(&count))
             .then(|| format!("{count} exceptions report the declined card of receipt {receipt}"));
         store.timeline.judge(Check::Reported, "store", wrong);
     }

@@ -73,6 +73,9 @@ impl FaultDriver {
             store.start_lane(&slot).await;
             self.rejoin_when_told(&slot, lane).await;
         } else {
+            if was_alone {
+                store.allow_own_epoch(&slot);
+            }
             // A lane that suspects nothing does not wait long enough for a distant head office.
             store.roll_back(&slot, &image, was_alone || self.rng.chance_permille(500));
             store.work.provoke(ExceptionKind::CaughtUp);

@@ -27,6 +27,7 @@ impl Store {
         };
         // The new epoch starts to grant before the manager gets a response.
         record(&[]);
+        self.allow_missing_except(Some(process.lane.identity().lane));
         let lane = process.lane.clone();
         let request = async move {
             lane.continue_without_absent_lanes(fixtures::MANAGER_ID)
@@ -59,11 +60,17 @@ impl Store {
 
     /// Records that a lane may start an epoch without a manager.
     pub fn allow_own_epoch(&self, slot: &LaneSlot) {
+        let founder = slot.state().lane;
+        self.allow_missing_except(founder);
+    }
+
+    /// Lets every lane but an epoch's founder count as missing. The founder may learn of a lane during its replay.
+    fn allow_missing_except(&self, founder: Option<LaneId>) {
+        let mut lanes = Vec::from_iter(self.lost_lanes().iter().map(|lost| lost.lane));
+        lanes.extend(self.slots().iter().filter_map(|slot| slot.state().lane));
         let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
-        for other in self.slots().iter().filter(|other| other.peer != slot.peer) {
-            if let Some(lane) = other.state().lane {
-                missing.entry(lane).or_default();
-            }
+        for lane in lanes.into_iter().filter(|lane| Some(*lane) != founder) {
+            missing.entry(lane).or_default();
         }
     }
 

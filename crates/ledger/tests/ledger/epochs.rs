@@ -375,6 +375,21 @@ fn overspending_is_judged_once_the_missing_lanes_have_returned() {
 }
 
 #[test]
+fn a_lane_that_the_founder_learns_of_during_the_replay_is_missing() {
+    let (mut store, mut journal) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
+    let mut older_copy = store.clone();
+    store.apply(&invite(10, 1_000));
+    store.apply(&admit(10, 'b', 0));
+    store.journal_decisions(&mut journal);
+
+    let epoch = older_copy.begin_epoch(without(""));
+    older_copy.finish_replay(&journal.entries);
+    assert_eq!(older_copy.missing(), lanes("b"));
+    older_copy.ingest_fact(&mut Journal::for_lane('b'), Fact::Rejoined { epoch });
+    assert_eq!(older_copy.missing(), lanes(""));
+}
+
+#[test]
 fn a_missing_lane_stays_missing_in_later_epochs() {
     for is_journaled in [false, true] {
         let mut store = TestStore::with_lanes("abc");

@@ -374,6 +374,38 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
 }
 
 #[test]
+fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
+    use ExceptionKind::{CardInDoubt, CardUnpaid, SoldOnClone};
+    let check = |response: Option<CardResponse>, expected: &[ExceptionKind]| {
+        let mut sale = Sale::from_steps("b takes");
+        let mut fork = Journal::for_lane('a');
+        let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
+        paid.tenders = tenders("r");
+        let payment = Box::new(paid.offline_card_payments().next().unwrap());
+        fork.write(completed_fact(paid));
+        if let Some(response) = response {
+            let event = Event::Card(CardEvent::CardCharged {
+                payment,
+                response,
+                write_off_on: None,
+                at: fixed_time(),
+            });
+            let request = None;
+            fork.write(Fact::Register { event, request });
+        }
+        for entry in fork.entries {
+            let entries = vec![sale.journals[2].write(Fact::Salvaged { entry })];
+            sale.store.apply(&Proposal::Ingest { entries });
+        }
+        let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
+        assert_eq!(kinds, expected);
+    };
+    check(None, &[CardInDoubt, SoldOnClone]);
+    check(Some(approved("r")), &[SoldOnClone]);
+    check(Some(declined()), &[SoldOnClone, CardUnpaid]);
+}
+
+#[test]
 fn a_sale_finished_twice_is_not_reported_as_overspending() {
     let (amount, number) = (usd(500), model::BearerCode::from("7"));
     let paid = vec![
