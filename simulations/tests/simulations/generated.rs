@@ -12,6 +12,13 @@ fn check(seed: u64, top: &str, bottom: &str) -> Value {
     Workspace::new(top, bottom).run(&format!("run --scenario mine.toml --seed {seed}"))
 }
 
+/// Runs a scenario that the generator once drew for `seed`.
+fn check_drawn(seed: u64, scenario: &str) {
+    let workspace = Workspace::new("", "");
+    workspace.write("drawn.toml", scenario);
+    workspace.run(&format!("run --scenario drawn.toml --seed {seed}"));
+}
+
 #[test]
 fn a_saved_scenario_gives_the_same_run() {
     let workspace = Workspace::new("", "");
@@ -381,16 +388,12 @@ fn the_only_voter_learns_from_head_office_that_a_spare_has_led() {
 
 #[test]
 fn a_receipt_among_unapplied_replicas_is_not_unknown() {
-    let workspace = Workspace::new("", "");
-    workspace.write("drawn.toml", include_str!("swarm-20601.toml"));
-    workspace.run("run --scenario drawn.toml --seed 20601");
+    check_drawn(20601, include_str!("swarm-20601.toml"));
 }
 
 #[test]
 fn a_fork_of_the_same_length_is_no_replica() {
-    let workspace = Workspace::new("", "");
-    workspace.write("drawn.toml", include_str!("swarm-30508.toml"));
-    workspace.run("run --scenario drawn.toml --seed 30508");
+    check_drawn(30508, include_str!("swarm-30508.toml"));
 }
 
 #[test]
@@ -415,7 +418,50 @@ fn a_store_reunites_after_a_manager_continues_on_a_lane_with_a_clone() {
 
 #[test]
 fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
-    let workspace = Workspace::new("", "");
-    workspace.write("drawn.toml", include_str!("swarm-75751.toml"));
-    workspace.run("run --scenario drawn.toml --seed 75751");
+    check_drawn(75751, include_str!("swarm-75751.toml"));
+}
+
+#[test]
+fn a_lane_that_a_clone_admitted_stays_in_the_store() {
+    check_drawn(100328, include_str!("swarm-100328.toml"));
+}
+
+#[test]
+fn a_manager_hears_of_the_offline_cards_that_a_clone_never_charged() {
+    check_drawn(101200, include_str!("swarm-101200.toml"));
+}
+
+#[test]
+fn a_bad_record_on_the_losing_branch_of_a_fork_is_no_false_alarm() {
+    check_drawn(103037, include_str!("swarm-103037.toml"));
+}
+
+#[test]
+fn a_copy_from_before_a_join_reports_no_false_overspending() {
+    check_drawn(103391, include_str!("swarm-103391.toml"));
+}
+
+#[test]
+fn a_clone_and_an_outdated_lane_do_not_start_a_store_of_their_own() {
+    check_drawn(103425, include_str!("swarm-103425.toml"));
+}
+
+#[test]
+fn an_unseen_receipt_counts_even_if_a_rival_has_used_its_number() {
+    check_drawn(103714, include_str!("swarm-103714.toml"));
+}
+
+#[test]
+fn a_refund_is_not_paid_out_in_small_parts() {
+    check_drawn(100076, include_str!("swarm-100076.toml"));
+}
+
+#[test]
+fn a_clone_may_complete_an_interrupted_payment_at_each_start() {
+    check_drawn(104665, include_str!("swarm-104665.toml"));
+}
+
+#[test]
+fn a_voucher_is_not_used_up_by_a_free_sale() {
+    check_drawn(105001, include_str!("swarm-105001.toml"));
 }
