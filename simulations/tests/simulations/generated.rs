@@ -428,12 +428,12 @@ fn a_lane_that_a_clone_admitted_stays_in_the_store() {
 }
 
 #[test]
-fn a_manager_hears_of_the_offline_cards_that_a_clone_never_charged() {
+fn uncharged_offline_cards_on_a_clone_raise_exceptions() {
     check_drawn(101200, include_str!("swarm-101200.toml"));
 }
 
 #[test]
-fn a_bad_record_on_the_losing_branch_of_a_fork_is_no_false_alarm() {
+fn a_bad_record_on_the_losing_branch_of_a_fork_may_be_quarantined() {
     check_drawn(103037, include_str!("swarm-103037.toml"));
 }
 
