@@ -30,6 +30,22 @@ use crate::{Context, price_cart, register};
 const CASH_DOLLARS_MAX: i64 = 100_000;
 const TENDERS_MAX: usize = 50;
 
+/// Compares the sale's returns with what other lanes have refunded since. Returns an event if their value changed.
+///
+/// A card refund cannot be undone, so a sale that has one must be able to finish. If another lane took a risk and
+/// refunded the same items, the ledger reports that.
+fn recheck_returns(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent>, Refusal> {
+    let is_card_refund =
+        |tender: &Tender| matches!(tender, Tender::Card { amount, .. } if amount.is_negative());
+    if cart.tenders.iter().any(is_card_refund) {
+        return Ok(None);
+    }
+    let valued = portions::revalue(cart, ctx)?;
+    receipted::check_serials(cart, ctx)?;
+    unreceipted::recheck_daily_limit(cart, ctx)?;
+    Ok(valued)
+}
+
 /// The state of a sale during payment.
 pub(crate) struct PaymentState<'a> {
     pub cart: Cow<'a, Cart>,
@@ -60,9 +76,7 @@ impl<'a> PaymentState<'a> {
             return Err(Refusal::bad_amount(Reason::TooManyTenders(TENDERS_MAX)));
         }
         ctx.request_return_data(cart);
-        let valued = portions::revalue(cart, ctx)?;
-        receipted::check_serials(cart, ctx)?;
-        unreceipted::recheck_daily_limit(cart, ctx)?;
+        let valued = recheck_returns(cart, ctx)?;
         let settings = ctx.reference.settings();
         crate::cart::bans::check_cart(cart, ctx)?;
         let (mut cart, book, mut events) = match cart.phase {

@@ -118,6 +118,19 @@ fn serialized_item_returned_without_a_receipt_is_not_refunded_again() {
     ));
 }
 
+#[test]
+fn a_return_with_a_card_refund_can_finish_after_another_lane_returned_the_item() {
+    let refund = "return 3-000001 1 / with card / terminal approves";
+    let mut lane = Lane::after(&format!(
+        "in 102 7391 / scan book / cash 6 / with card / terminal approves / {refund}"
+    ));
+    return_elsewhere(&mut lane, refund);
+    lane.run("cash");
+    let receipt = lane.register.last_receipt.unwrap();
+    assert_receipt_balances(&receipt);
+    assert_eq!(receipt.totals.total.minor(), -1070);
+}
+
 /// Completes a return at another lane of the same store.
 fn return_elsewhere(lane: &mut Lane, command: &str) {
     let register = lane.register.clone();
