@@ -290,6 +290,14 @@ impl RaftNetworkV2<Types> for Connection {
                 logs.mark_rolled_back(self.target);
                 Err(unreachable("it has lost entries that it acknowledged"))
             }
+            // A clone of this node asked for that vote. openraft would adopt it without stepping down, and then
+            // send heartbeats but no entries. A vote for nobody in the next term makes it a follower.
+            RaftResponse::Append(AppendEntriesResponse::HigherVote(vote))
+                if vote.leader_id.node_id == self.shared.me && !vote.committed =>
+            {
+                let next = Vote::new(vote.leader_id.term.saturating_add(1), 0);
+                Ok(AppendEntriesResponse::HigherVote(next))
+            }
             RaftResponse::Append(response) => {
                 if matches!(response, AppendEntriesResponse::Success) {
                     logs.record(self.target, term, last.map(|id| id.index()));
