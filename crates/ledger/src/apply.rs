@@ -372,6 +372,16 @@ impl Rules<'_, '_> {
         self.track_open_sale(entry, global, event)
     }
 
+    /// Whether the store has applied `entry` as the receipt with this id, and has not sealed it yet.
+    fn is_receipt_entry(&self, id: &str, entry: &Entry) -> Result<bool, TableError> {
+        let store = StoreView::new(self.tables);
+        let Some(global) = store.receipt(id)?.and_then(|record| record.entry) else {
+            return Ok(false);
+        };
+        let applied = store.entries_after(global.saturating_sub(1), 1)?;
+        Ok(applied.iter().any(|(_, it)| it.hash() == entry.hash()))
+    }
+
     /// Raises one exception for a receipt issued by a cloned lane, even if several lanes salvaged the
     /// receipt.
     ///
@@ -390,6 +400,10 @@ impl Rules<'_, '_> {
         let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return Ok(());
         };
+        // A lane whose state had diverged may have salvaged the branch that the store chose in the end.
+        if self.is_receipt_entry(&receipt.id, original)? {
+            return Ok(());
+        }
         self.put_row(Table::Meta, &cloned_receipt_key(&receipt.id), &true)?;
         let lane = StoreView::new(self.tables).lane(original.lane)?;
         let lane = lane.map_or_else(

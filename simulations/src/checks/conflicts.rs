@@ -10,7 +10,7 @@ use model::{CustomerEvent, Event, Receipt, SaleEvent, Tender};
 
 use super::credit::ExpectedBalances;
 use super::final_state::receipt_of;
-use super::salvaged::salvaged_entry;
+use super::salvaged::{is_applied, salvaged_entry};
 
 /// A conflict's exception kind, and the lane and sequence number of the entry that triggered it.
 pub type Conflict = (ExceptionKind, LaneId, Seq);
@@ -82,10 +82,12 @@ pub fn expected_conflicts<'a>(
     let mut accounts = Accounts::default();
     let mut salvaged = BTreeSet::new();
     let mut used = BTreeSet::new();
-    for entry in applied {
+    let applied = Vec::from_iter(applied);
+    for &entry in &applied {
         if let Some(original) = salvaged_entry(entry)
             && salvaged.insert(original.hash())
             && receipt_of(&original).is_some()
+            && !is_applied(&original, applied.iter().copied())
         {
             found.push((ExceptionKind::SoldOnClone, entry.lane, entry.seq));
         }

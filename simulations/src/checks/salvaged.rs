@@ -72,7 +72,12 @@ fn duplicate_voids(
     Ok(voids.collect())
 }
 
-/// Returns each salvaged receipt once, with its original entry.
+/// Returns whether the store has applied `original` although a lane salvaged it. Such a sale counts as usual.
+pub fn is_applied<'a>(original: &Entry, mut applied: impl Iterator<Item = &'a Entry>) -> bool {
+    applied.any(|it| it.seq == original.seq && it.bytes == original.bytes)
+}
+
+/// Returns the distinct receipts that were salvaged but not applied, with their original entries.
 fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
     let Some((_, process)) = store.running_lanes().into_iter().next() else {
         return Ok(Vec::new());
@@ -85,7 +90,8 @@ fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
     let new = originals.filter(|original| hashes.insert(original.hash()));
     let receipts = new.filter_map(|original| {
         let receipt = receipt_of(&original)?;
-        Some((original, receipt))
+        let applied = entries.iter().map(|(_, entry)| entry);
+        (!is_applied(&original, applied)).then_some((original, receipt))
     });
     Ok(receipts.collect())
 }

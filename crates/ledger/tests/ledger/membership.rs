@@ -267,3 +267,15 @@ fn a_sale_on_a_clone_raises_one_exception_and_is_not_counted() {
     assert!(copy.entries[1..].iter().all(is_salvaged));
     assert!(!original.entries.iter().any(is_salvaged));
 }
+
+#[test]
+fn salvaging_a_sale_that_was_counted_raises_no_exception() {
+    let mut store = TestStore::with_lanes("ab");
+    let mut original = Journal::for_lane('a');
+    original.sell(DAY, &[("1", 1000, 100)]);
+    let mut entries = original.entries;
+    let entry = entries[0].clone();
+    entries.push(Journal::for_lane('b').write(Fact::Salvaged { entry }));
+    store.apply(&Proposal::Ingest { entries });
+    assert!(store.exceptions().is_empty());
+}
