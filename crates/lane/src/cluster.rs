@@ -87,7 +87,8 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     finish_setup(&mut identity, parts, &consensus, &proposer).await?;
     let customers = crate::customers::Directory::open(disk)?;
     let sources = (journal.clone(), state.clone(), customers.db.clone());
-    let tentative = TentativeReader::start(identity.lane, sources, clock.clone(), disk)?;
+    let own = identity.initial_record(&parts.providers.network.local_peer());
+    let tentative = TentativeReader::start(own, sources, clock.clone(), disk)?;
     let core = Core {
         identity: Arc::new(identity),
         incarnation,

@@ -1,7 +1,8 @@
 //! A lane's identity, stored in its data directory.
 
+use ledger::{CLUSTER_VERSION, LaneRecord};
 use model::{LaneId, StoreId};
-use providers::{DiskError, SharedDisk};
+use providers::{DiskError, PeerId, SharedDisk};
 use serde::{Deserialize, Serialize};
 
 /// The file whose presence marks a directory as a lane's data directory.
@@ -40,6 +41,19 @@ pub enum IdentityError {
 }
 
 impl Identity {
+    /// Returns the record that stands in for this lane until its admission has been applied.
+    pub(crate) fn initial_record(&self, peer: &PeerId) -> LaneRecord {
+        let name = &self.lane_name;
+        LaneRecord::new(
+            self.lane,
+            self.number,
+            name,
+            &peer.0,
+            self.node,
+            CLUSTER_VERSION,
+        )
+    }
+
     pub fn read(disk: &SharedDisk) -> Result<Identity, IdentityError> {
         Identity::parse(
             storage::read_checked(disk.as_ref(), LANE_FILE)?.ok_or(IdentityError::NoLane)?,

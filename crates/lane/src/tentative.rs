@@ -21,7 +21,7 @@ use std::time::Duration;
 
 use futures::channel::oneshot;
 use ledger::{
-    Entry, Epoch, Journals, LaneId, Row, Seq, Table, TableError, Tables, TentativeBook,
+    Entry, Epoch, Journals, LaneId, LaneRecord, Row, Seq, Table, TableError, Tables, TentativeBook,
     TentativeState, TentativeTables,
 };
 use model::BusinessDay;
@@ -52,7 +52,8 @@ const PAUSE_PER_WORK: u32 = 4;
 pub struct TentativeReader(Arc<Shared>);
 
 struct Shared {
-    lane: LaneId,
+    /// This lane as it was admitted. A new lane can sell before its state has reached its own admission.
+    own: LaneRecord,
     journal: Journal,
     state: StateReader,
     /// The customer directory, which readers see as [`Table::Customer`].
@@ -81,15 +82,15 @@ struct Overlay {
 impl TentativeReader {
     /// Applies all pending entries, however long that takes, and starts the worker.
     pub fn start(
-        lane: LaneId,
+        own: LaneRecord,
         (journal, state, customers): (Journal, StateReader, CustomerDb),
         clock: SharedClock,
         disk: &SharedDisk,
     ) -> Result<TentativeReader, LaneError> {
         let (open, closed) = oneshot::channel();
-        let overlay = Overlay::build(lane, &journal, &state)?;
+        let overlay = Overlay::build(&own, &journal, &state)?;
         let reader = TentativeReader(Arc::new(Shared {
-            lane,
+            own,
             journal,
             state,
             customers,
@@ -159,12 +160,12 @@ impl Shared {
         applied_index: u64,
         applied: &dyn Tables,
     ) -> Result<Arc<Overlay>, TableError> {
-        let (journal, own) = (&self.journal, self.lane);
+        let (journal, own) = (&self.journal, self.own.lane);
         let mut overlay = self.overlay();
         if overlay.is_stale(applied_index) {
-            let fresh = Overlay::empty(applied_index, applied)?;
+            let fresh = Overlay::empty(&self.own, applied_index, applied)?;
             let is_quick = pending(journal, &fresh.state, |_| true) <= inline_limit(journal);
-            // The old overlay is unusable if it predates this lane's admission, because this lane's entries
+            // The old overlay is unusable if it predates the store's creation, because this lane's entries
             // cannot be applied to it.
             // It is also unusable in a new epoch, whose state may lack entries that the overlay builds on.
             let is_new_epoch = Epoch::of(overlay.applied_index) != Epoch::of(applied_index);
@@ -190,13 +191,17 @@ impl Shared {
         let is_behind = self.read(|tables| {
             if tables.has_only_cart_edits()? {
                 // They are few enough for a reader to apply, and most readers do not need them.
-                *self.overlay() = Arc::new(Overlay::empty(tables.applied_index, tables.applied)?);
+                *self.overlay() = Arc::new(Overlay::empty(
+                    &self.own,
+                    tables.applied_index,
+                    tables.applied,
+                )?);
                 return Ok(false);
             }
             tables.overlay().map(|_| tables.is_behind())
         })??;
         if is_behind {
-            let overlay = Overlay::build(self.lane, &self.journal, &self.state)?;
+            let overlay = Overlay::build(&self.own, &self.journal, &self.state)?;
             *self.overlay() = Arc::new(overlay);
         }
         Ok(())
@@ -221,10 +226,16 @@ fn pending(journal: &Journal, state: &TentativeState, counts: impl Fn(LaneId) ->
 }
 
 impl Overlay {
-    fn empty(applied_index: u64, applied: &dyn Tables) -> Result<Overlay, TableError> {
+    fn empty(
+        own: &LaneRecord,
+        applied_index: u64,
+        applied: &dyn Tables,
+    ) -> Result<Overlay, TableError> {
+        let mut state = TentativeState::new(applied)?;
+        state.include_lane(own);
         Ok(Overlay {
             applied_index,
-            state: TentativeState::new(applied)?,
+            state,
             is_missing_replicas: false,
         })
     }
@@ -241,11 +252,15 @@ impl Overlay {
     }
 
     /// Builds an overlay from the current committed state and every pending entry.
-    fn build(own: LaneId, journal: &Journal, state: &StateReader) -> Result<Overlay, LaneError> {
+    fn build(
+        own: &LaneRecord,
+        journal: &Journal,
+        state: &StateReader,
+    ) -> Result<Overlay, LaneError> {
         let overlay = state.read_with_index(|applied_index, applied| {
-            let mut overlay = Overlay::empty(applied_index, applied)?;
-            overlay.apply_pending(journal, applied, own)?;
-            overlay.apply_replicas(journal, applied, own);
+            let mut overlay = Overlay::empty(own, applied_index, applied)?;
+            overlay.apply_pending(journal, applied, own.lane)?;
+            overlay.apply_replicas(journal, applied, own.lane);
             Ok::<_, TableError>(overlay)
         });
         Ok(overlay??)
@@ -363,7 +378,11 @@ impl LaneTables<'_> {
             .cart_edits
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        edits.are_all_that_is_pending(&self.reader.journal, self.applied_index, self.applied)
+        let Shared { journal, own, .. } = self.reader;
+        Ok(
+            edits.are_all_that_is_pending(journal, self.applied_index, self.applied)?
+                && edits.covers(own.lane),
+        )
     }
 
     fn tentative<T>(
@@ -380,7 +399,7 @@ impl LaneTables<'_> {
         let Some(overlay) = self.overlay.get() else {
             return false;
         };
-        let (journal, own) = (&self.reader.journal, self.reader.lane);
+        let (journal, own) = (&self.reader.journal, self.reader.own.lane);
         overlay.is_stale(self.applied_index)
             || pending(journal, &overlay.state, |lane| lane != own) > inline_limit(journal)
     }
@@ -497,6 +516,13 @@ mod tests {
 
     impl Fixture {
         fn new() -> Fixture {
+            let mut fixture = Fixture::before_admission(OWN);
+            fixture.admit_peer();
+            fixture
+        }
+
+        /// Returns the view of `lane` on a store that consists of [`OWN`].
+        fn before_admission(lane: LaneId) -> Fixture {
             let folder = tempfile::tempdir().unwrap();
             let disk: SharedDisk = Arc::new(FileDisk::new(folder.path().join("lane")).unwrap());
             let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
@@ -507,7 +533,8 @@ mod tests {
                 state.reader(),
                 CustomerDb::open(&disk).unwrap().0,
             );
-            let reader = TentativeReader::start(OWN, sources, clock, &disk).unwrap();
+            let own = LaneRecord::new(lane, 2, "Lane", "peer", 2, CLUSTER_VERSION);
+            let reader = TentativeReader::start(own, sources, clock, &disk).unwrap();
             let mut fixture = Fixture {
                 reader,
                 journal,
@@ -524,20 +551,23 @@ mod tests {
                 peer: "peer-1".to_owned(),
                 supports: CLUSTER_VERSION,
             });
-            fixture.apply(&Proposal::Invite {
+            fixture
+        }
+
+        fn admit_peer(&mut self) {
+            self.apply(&Proposal::Invite {
                 invitation: 1,
                 code_hash: [1; 32],
                 expires_ms: 1,
                 by: OWN,
             });
-            fixture.apply(&Proposal::Admit {
+            self.apply(&Proposal::Admit {
                 invitation: 1,
                 lane: PEER,
                 lane_name: "Lane 2".to_owned(),
                 peer: "peer-2".to_owned(),
                 now_ms: 0,
             });
-            fixture
         }
 
         fn apply(&mut self, command: &Proposal) {
@@ -639,6 +669,16 @@ mod tests {
         fixture.ingest(replicas);
         fixture.ingest(remote);
         assert_eq!(fixture.stock(), (22, false));
+    }
+
+    #[test]
+    fn a_new_lane_sees_its_own_entries_before_its_admission_arrives() {
+        let mut fixture = Fixture::before_admission(PEER);
+        let entries = fixture.write(PEER, 3);
+        assert_eq!(fixture.stock(), (3, false));
+        fixture.admit_peer();
+        fixture.ingest(entries);
+        assert_eq!(fixture.stock(), (3, false));
     }
 
     /// Other lanes' changes become visible once the worker has rebuilt the overlay. This lane's own changes

@@ -60,7 +60,7 @@ impl WarningSources {
     /// member that it knows has listed them.
     fn unknown_peers(&self) -> Option<String> {
         let core = &self.core;
-        let is_stranded = core.address_book.has_unknown_peers()
+        let is_stranded = !core.address_book.unknown_peers().is_empty()
             && !core.custody.status.borrow().waiting_for.is_empty()
             && !(core.address_book.members().iter()).any(|peer| core.custody.has_answered(peer));
         is_stranded.then(|| {

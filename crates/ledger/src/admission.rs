@@ -104,18 +104,8 @@ impl Rules<'_, '_> {
         let number = u32::try_from(self.increment_counter(LANE_COUNT_KEY)?).unwrap_or(u32::MAX);
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
         let record = LaneRecord {
-            lane,
-            number,
-            name: LaneRecord::admitted_name(name, number),
-            peer: peer.to_owned(),
-            node,
-            head: Head::default(),
             admitted_ms,
-            closed: false,
-            supports: cluster_version,
-            departure: None,
-            fenced: Vec::new(),
-            confirmed: Vec::new(),
+            ..LaneRecord::new(lane, number, name, peer, node, cluster_version)
         };
         self.put_row(Table::Lane, &lane.0, &record)?;
         Ok(Outcome::Admitted { node, number })

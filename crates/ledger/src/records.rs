@@ -66,6 +66,31 @@ impl LaneRecord {
     /// until the lane is admitted.
     pub const NUMBER_PLACEHOLDER: &str = "{number}";
 
+    /// Returns the record of a member whose journal is empty. `name` may contain the number placeholder.
+    pub fn new(
+        lane: LaneId,
+        number: u32,
+        name: &str,
+        peer: &str,
+        node: u64,
+        supports: u16,
+    ) -> LaneRecord {
+        LaneRecord {
+            lane,
+            number,
+            name: LaneRecord::admitted_name(name, number),
+            peer: peer.to_owned(),
+            node,
+            head: Head::default(),
+            admitted_ms: 0,
+            closed: false,
+            supports,
+            departure: None,
+            fenced: Vec::new(),
+            confirmed: Vec::new(),
+        }
+    }
+
     /// Returns the name of the lane that asked for `requested` and was admitted with `number`.
     pub fn admitted_name(requested: &str, number: u32) -> String {
         requested.replace(LaneRecord::NUMBER_PLACEHOLDER, &number.to_string())

@@ -68,6 +68,15 @@ impl TentativeState {
         self.entries.len() as u64
     }
 
+    /// Accepts entries from a lane whose admission has not been applied yet. Does nothing for a known lane.
+    pub fn include_lane(&mut self, record: &LaneRecord) {
+        let key = record.lane.0.to_vec();
+        if self.rows.get_change(Table::Lane, &key).is_none() {
+            self.next.insert(record.lane, record.head.next_seq);
+            self.rows.set(Table::Lane, key, Some(encode(record)));
+        }
+    }
+
     /// Stops accepting entries from a lane.
     pub fn exclude_lane(&mut self, lane: LaneId) {
         self.next.remove(&lane);

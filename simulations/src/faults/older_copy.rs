@@ -46,7 +46,7 @@ impl FaultDriver {
         let _alone = store.fault_lock.write().await;
         let closed = ClosedLane::close(store.clone(), slot.clone()).await;
         let is_safe = |process| self.is_safe_elsewhere(&process);
-        // A copy that knows none of the store's lanes trusts nobody, and has to join again.
+        // A copy that knows none of the store's lanes has to join again, unless its own journal admits one.
         let is_stranded = !was_alone && known_peers.iter().all(|peer| peer.is_gone());
         if is_damaged
             || slot.is_gone()
@@ -71,7 +71,12 @@ impl FaultDriver {
             store.roll_back(&slot, &image, true);
             store.work.provoke(ExceptionKind::CaughtUp);
             store.start_lane(&slot).await;
-            self.rejoin_when_told(&slot, lane).await;
+            if self.rejoin_if_asked(&slot, lane).await {
+                self.retire_lane(lane).await;
+            } else {
+                self.wait_until_connected(&slot, before).await;
+                drop(closed);
+            }
         } else {
             if was_alone {
                 store.allow_own_epoch(&slot);
@@ -104,16 +109,24 @@ impl FaultDriver {
             && store.unfinished_receipt().is_none()
     }
 
-    /// Checks that a copy that knows none of the store's lanes says so, and follows its advice.
-    async fn rejoin_when_told(&mut self, slot: &Arc<LaneSlot>, lane: LaneId) {
-        let is_told = || slot.shows_unknown_peers();
-        let wrong = (!wait_until(REPLACEMENT_TIMEOUT, is_told).await)
+    /// Checks that a copy that knows none of the store's lanes either connects to one or asks to join again.
+    /// Returns whether it had to join again.
+    async fn rejoin_if_asked(&mut self, slot: &Arc<LaneSlot>, lane: LaneId) -> bool {
+        let has_peer = || {
+            let process = slot.process();
+            process.is_some_and(|it| !it.lane.providers().network.connected_peers().is_empty())
+        };
+        let is_decided = || has_peer() || slot.shows_unknown_peers();
+        let wrong = (!wait_until(REPLACEMENT_TIMEOUT, is_decided).await)
             .then(|| "knows none of the store's lanes, but does not say so".to_owned());
         self.store
             .timeline
             .judge(Check::Recovers, &slot.name, wrong);
+        if has_peer() {
+            return false;
+        }
         self.join_as_new_lane(slot, lane).await;
-        self.retire_lane(lane).await;
+        true
     }
 
     /// Waits until the lane knows again what its cashier remembers, such as new customers. `before` holds

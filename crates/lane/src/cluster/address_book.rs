@@ -144,10 +144,11 @@ impl AddressBook {
         lock(&self.members).clone()
     }
 
-    /// Whether discovery has found a lane that claims to be in this store, but is not a known or former member.
-    pub fn has_unknown_peers(&self) -> bool {
-        let allowed = self.allowed_peers();
-        lock(&self.known).keys().any(|peer| !allowed.contains(peer))
+    /// Returns the discovered lanes that claim to be in this store, but are not known or former members.
+    pub fn unknown_peers(&self) -> BTreeSet<PeerId> {
+        let (allowed, known) = (self.allowed_peers(), lock(&self.known));
+        let unknown = known.keys().filter(|peer| !allowed.contains(peer));
+        unknown.cloned().collect()
     }
 
     pub fn save(&self) {

@@ -82,6 +82,9 @@ impl MembershipTracker {
         let mut admitted = BTreeSet::new();
         let mut gossip_at = self.core.clock.monotonic_time() + POLL_INTERVAL;
         loop {
+            if let Err(error) = self.trust_journaled_lanes() {
+                tracing::debug!(%error, "failed to look for admissions in the journals");
+            }
             match self.refresh(&mut listed, &mut known, &mut admitted) {
                 Ok(lanes) => self.reconcile_group(&lanes).await,
                 Err(error) => tracing::error!(error, "failed to read the store's lanes"),
@@ -99,6 +102,24 @@ impl MembershipTracker {
             }
             self.core.clock.sleep(POLL_INTERVAL).await;
         }
+    }
+
+    /// Trusts each discovered lane whose admission is in a local journal, but has not been applied. An older copy
+    /// that has downloaded its own journal may have no other peer left.
+    fn trust_journaled_lanes(&self) -> Result<(), crate::LaneError> {
+        let core = &self.core;
+        if core.consensus.watch_status().borrow().has_quorum {
+            return Ok(());
+        }
+        let mut peers = core.address_book.unknown_peers();
+        if !peers.is_empty() {
+            let lanes = core
+                .tentative
+                .read(|tables| StoreView::new(tables).lanes())??;
+            peers.retain(|peer| lanes.iter().any(|it| it.is_member() && it.peer == peer.0));
+            core.address_book.add_members(peers);
+        }
+        Ok(())
     }
 
     /// Returns the list of lanes and whether it was reread.

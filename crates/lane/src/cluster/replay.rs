@@ -1,7 +1,8 @@
 //! Starts epochs, and brings the state of a new epoch up to date from the journals.
 //!
 //! The leader also copies the store's decisions into its journal, so that a later epoch can restore them. If it
-//! fails before it has copied an admission, the followers do so. The new lane would otherwise be locked out.
+//! fails before it has copied an admission, the followers do so. They also copy any admission that a new epoch
+//! lacks, because the leader's copy may be on the losing branch of a fork. The new lane would otherwise be locked out.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
@@ -9,8 +10,8 @@ use std::time::Duration;
 use api::LaneProblem;
 use i18n::membership;
 use ledger::{
-    ClosingRecord, Decision, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, Outcome, Proposal,
-    Seq, StoreView, TableError,
+    ClosingRecord, Decision, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord,
+    Outcome, Proposal, Seq, StoreView, TableError,
 };
 use providers::{StreamClass, timeout};
 use wire::{LaneRequest, LaneResponse};
@@ -255,13 +256,36 @@ async fn replay(core: &Core, epoch: Epoch, cause: &EpochCause) -> Result<bool, L
     }
 }
 
+/// The state that [`review`] keeps between calls.
+#[derive(Default)]
+struct ReviewState {
+    /// The sequence number of the last fact that it journaled.
+    written: Seq,
+    /// When it first saw an unjournaled admission.
+    unjournaled_since: Option<Duration>,
+    /// The lanes that were members when the committed state last listed them.
+    members: BTreeMap<LaneId, LaneRecord>,
+}
+
+impl ReviewState {
+    /// Records the current `lanes`, and returns the admissions of earlier members that are no longer listed.
+    fn lost_admissions(&mut self, lanes: &[LaneRecord]) -> Vec<Decision> {
+        let listed = lanes.iter().map(|it| (it.lane, it.clone()));
+        self.members.extend(listed);
+        self.members.retain(|_, record| record.is_member());
+        let lost = self.members.values().filter(|it| !lanes.contains(it));
+        lost.map(|it| Decision::Admitted(Box::new(it.clone())))
+            .collect()
+    }
+}
+
 /// Performs this lane's duties whenever the state changes. Runs until the lane closes.
 pub async fn run(core: Core, register: RegisterHandle) {
     let mut applied = core.consensus.watch_applied_index();
-    let (mut written, mut unjournaled_since) = (0, None);
+    let mut state = ReviewState::default();
     loop {
         applied.mark_unchanged();
-        let is_done = review(&core, &register, &mut written, &mut unjournaled_since)
+        let is_done = review(&core, &register, &mut state)
             .await
             .unwrap_or_else(|error| {
                 tracing::warn!(%error, "failed to bring the store's state up to date");
@@ -282,16 +306,14 @@ pub async fn run(core: Core, register: RegisterHandle) {
     }
 }
 
-/// Returns whether there is nothing left to do for the current state. `written` is the sequence number of the
-/// last fact that this function journaled, and `unjournaled_since` is when it first saw an unjournaled admission.
+/// Returns whether there is nothing left to do for the current state.
 async fn review(
     core: &Core,
     register: &RegisterHandle,
-    written: &mut Seq,
-    unjournaled_since: &mut Option<Duration>,
+    state: &mut ReviewState,
 ) -> Result<bool, LaneError> {
     let me = core.identity.lane;
-    let (epoch, cause, decisions, is_missing, own_next) =
+    let (epoch, cause, decisions, is_missing, lanes) =
         core.state.read_with_index(|index, tables| {
             let store = StoreView::new(tables);
             Ok::<_, TableError>((
@@ -299,13 +321,15 @@ async fn review(
                 store.replay_in_progress()?,
                 store.unjournaled_decisions()?,
                 store.missing_lanes()?.contains(&me),
-                store.lane(me)?.map_or(0, |lane| lane.head.next_seq),
+                store.lanes()?,
             ))
         })??;
     let is_leader = core.consensus.watch_status().borrow().is_leader;
     if let Some(cause) = cause {
         return Ok(is_leader && replay(core, epoch, &cause).await?);
     }
+    let lost = state.lost_admissions(&lanes);
+    let own = lanes.iter().find(|lane| lane.lane == me);
     let is_done = decisions.is_empty() && !is_missing;
     // A lane that is about to start an epoch of its own has not joined this one.
     let is_missing = is_missing
@@ -314,21 +338,25 @@ async fn review(
     // A follower's copy may be applied much later. Unlike other decisions, an admission then undoes nothing.
     let is_admission = |decision: &Decision| matches!(decision, Decision::Admitted(_));
     let now = core.clock.monotonic_time();
-    *unjournaled_since =
-        (decisions.iter().any(is_admission)).then_some(unjournaled_since.unwrap_or(now));
-    let is_overdue = unjournaled_since.is_some_and(|since| now >= since + ADMISSION_DELAY);
+    state.unjournaled_since =
+        (decisions.iter().any(is_admission)).then_some(state.unjournaled_since.unwrap_or(now));
+    let is_overdue = state
+        .unjournaled_since
+        .is_some_and(|since| now >= since + ADMISSION_DELAY);
     let decided = decisions
         .into_iter()
         .filter(|decision| is_leader || (is_overdue && is_admission(decision)))
+        .chain(lost)
         .map(Fact::Decided);
     let facts: Vec<Fact> = decided
         .chain(is_missing.then_some(Fact::Rejoined { epoch }))
         .collect();
     if !facts.is_empty()
-        && own_next > *written
+        && own.is_some_and(|own| own.head.next_seq > state.written)
         && let Some(seq) = register.write_facts(facts).await
     {
-        *written = seq?;
+        state.written = seq?;
+        state.members.retain(|_, record| lanes.contains(record));
     }
     Ok(is_done)
 }

@@ -6,7 +6,7 @@
 use catalog::Reference as _;
 use consensus::Member;
 use ledger::{
-    Epoch, EpochCause, Head, LaneId, LaneRecord, Outcome, Proposal, Restoration, StoreEnrollment,
+    Epoch, EpochCause, LaneId, LaneRecord, Outcome, Proposal, Restoration, StoreEnrollment,
     StoreId, StoreView, TableError,
 };
 use model::LocalTime;
@@ -60,21 +60,19 @@ impl Founder {
         let age_ms = self.now_ms.saturating_sub(self.copied_at.unix_ms);
         let skipped = (SKIPPED_EPOCHS_MIN + age_ms / EPOCH_INTERVAL_MS).min(SKIPPED_EPOCHS_MAX);
         let epoch = (0..skipped).fold(self.last_epoch, |epoch, _| epoch.next(number));
+        let version = state
+            .reader
+            .read(|tables| StoreView::new(tables).cluster_version())??;
         let record = LaneRecord {
-            lane: self.lane,
-            number,
-            name: LaneRecord::admitted_name(&self.name, number),
-            peer: self.peer.clone(),
-            node: epoch.base(),
-            head: Head::default(),
             admitted_ms: self.now_ms,
-            closed: false,
-            supports: state
-                .reader
-                .read(|tables| StoreView::new(tables).cluster_version())??,
-            departure: None,
-            fenced: Vec::new(),
-            confirmed: Vec::new(),
+            ..LaneRecord::new(
+                self.lane,
+                number,
+                &self.name,
+                &self.peer,
+                epoch.base(),
+                version,
+            )
         };
         let member = Member {
             lane: self.lane,

@@ -23,6 +23,11 @@ struct EditRun {
 }
 
 impl CartEdits {
+    /// Whether the last check included `lane`. It skips lanes that the committed state does not know.
+    pub fn covers(&self, lane: LaneId) -> bool {
+        self.lanes.contains_key(&lane)
+    }
+
     /// Returns `true` only if every entry that `journal` holds beyond `applied` is a cart edit.
     pub fn are_all_that_is_pending(
         &mut self,
