@@ -147,6 +147,8 @@ pub struct Store {
     clones: Mutex<Vec<Arc<LaneSlot>>>,
     /// The last status of each clone that later joined as a new lane.
     adopted: Mutex<Vec<CloneStatus>>,
+    /// See [`Store::kill_clone_in_payment`].
+    killed_in_payment: Mutex<Vec<LaneId>>,
     /// See [`Store::missing_lanes`].
     missing: Mutex<BTreeMap<LaneId, bool>>,
     /// Lanes whose disks were lost.
@@ -248,6 +250,7 @@ impl Store {
             slots: Mutex::default(),
             clones: Mutex::default(),
             adopted: Mutex::default(),
+            killed_in_payment: Mutex::default(),
             missing: Mutex::default(),
             lost_lanes: Mutex::default(),
             observations: Mutex::default(),

@@ -15,6 +15,8 @@ struct Charge {
     is_reversed: bool,
     /// Whether an open exception tells a manager to look up the charge.
     is_reported: bool,
+    /// Whether the receipt is from a lane that has run on two machines.
+    is_forked: bool,
     /// The receipts that record this charge or refund, with their amounts.
     receipts: Vec<(String, i64)>,
 }
@@ -73,7 +75,11 @@ impl Charges {
     /// numbers, and a decline that it never journaled can only be reported as in doubt.
     pub fn expected_unpaid_reports(&self, receipt: &str) -> RangeInclusive<usize> {
         let declined = self.declined.iter().filter(|(_, it)| *it == receipt);
-        let is_in_doubt = |id: &str| self.by_id.get(id).is_some_and(|it| it.is_reported);
+        let is_in_doubt = |id: &str| {
+            self.by_id
+                .get(id)
+                .is_some_and(|it| it.is_forked && it.is_reported)
+        };
         declined.clone().filter(|(id, _)| !is_in_doubt(id)).count()..=declined.count()
     }
 
@@ -91,11 +97,9 @@ impl Charges {
     /// cashier, or both machines may have finished the same payment under the same number.
     pub fn record_forked_receipt(&mut self, transaction: &str, minor: i64, receipt: &str) {
         self.record_receipt(transaction, minor, receipt);
-        self.by_id
-            .entry(transaction.to_owned())
-            .or_default()
-            .receipts
-            .dedup();
+        let charge = self.by_id.entry(transaction.to_owned()).or_default();
+        charge.receipts.dedup();
+        charge.is_forked = true;
     }
 
     pub fn is_reversed(&self, transaction: &str) -> bool {
@@ -149,8 +153,8 @@ impl Charges {
                 [] => charge.is_reversed || charge.is_reported,
                 // The `reported` check requires an exception for this receipt.
                 [_] if self.declined.contains_key(transaction) => charge.origin.is_none(),
-                // No lane charges the offline payments of a clone, so a manager must hear of them.
-                [_] if charge.origin.is_none() => charge.is_reported,
+                // No lane charges the offline payments of a clone, so an exception must report them.
+                [_] if charge.origin.is_none() => charge.is_forked && charge.is_reported,
                 [(_, minor)] => !charge.is_reversed && *minor == charge.minor,
                 _ => false,
             };
@@ -215,6 +219,16 @@ mod tests {
         check(true, false, &[400], false);
         check(true, true, &[500], false);
         check(false, false, &[500], false);
+    }
+
+    #[test]
+    fn a_report_excuses_an_uncharged_card_only_on_a_cloned_lane() {
+        let mut charges = Charges::default();
+        charges.record_receipt("T/7", 500, "R");
+        charges.record_report("It is request 7 at the card terminal T.");
+        assert_eq!(charges.mismatches().len(), 1);
+        charges.record_forked_receipt("T/7", 500, "R");
+        assert!(charges.mismatches().is_empty());
     }
 
     #[test]

@@ -235,9 +235,7 @@ impl LostLane {
         }
         let unacknowledged = had.iter().filter(|receipt| !given.contains(receipt));
         let unacknowledged: Vec<&str> = unacknowledged.map(|receipt| receipt.id.as_str()).collect();
-        // An offline clone is killed during a card payment, which it completes after its cashier has left.
-        let faults = (store.timeline).faults_within(store.timeline.started_at().elapsed());
-        let was_killed = self.forked && faults.iter().any(|fault| fault.kind == "clone-offline");
+        let was_killed = self.forked && store.was_clone_killed_in_payment(self.lane);
         if unacknowledged.len() > 1 + usize::from(self.returned) + usize::from(was_killed) {
             let message = format!("receipts {unacknowledged:?} were never given to a customer");
             wrong(Check::NoPhantomReceipts, message);

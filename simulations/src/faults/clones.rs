@@ -168,7 +168,7 @@ impl FaultDriver {
         sleep_until(end).await;
         // A lane that restarts during a payment contacts its peers first, so the clone never finishes it.
         if self.wait_for_card_payment(&copy).await {
-            self.store.kill_lane(&copy, CrashKind::Killed);
+            self.store.kill_clone_in_payment(&copy, lane);
             self.store.start_lane(&copy).await;
         }
         for (from, to) in &cuts {

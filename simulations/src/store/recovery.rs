@@ -19,14 +19,7 @@ impl Store {
     /// whether the lane agreed to.
     pub async fn continue_on(&self, process: &SimProcess) -> bool {
         let lanes = process.lane.view().borrow().status.lanes.clone();
-        let record = |numbers: &[u32]| {
-            let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
-            for lane in lanes.iter().filter(|lane| !lane.this_lane) {
-                *missing.entry(lane.lane).or_default() |= numbers.contains(&lane.number);
-            }
-        };
         // The new epoch starts to grant before the manager gets a response.
-        record(&[]);
         self.allow_missing_except(Some(process.lane.identity().lane));
         let lane = process.lane.clone();
         let request = async move {
@@ -38,7 +31,10 @@ impl Store {
         };
         // The decision is lost with this machine's branch of the journal, if its rival wins.
         if !self.is_contested(process.lane.identity().lane) {
-            record(&numbers);
+            let mut missing = self.missing.lock().unwrap_or_else(PoisonError::into_inner);
+            for lane in lanes.iter().filter(|lane| !lane.this_lane) {
+                *missing.entry(lane.lane).or_default() |= numbers.contains(&lane.number);
+            }
         }
         true
     }
@@ -72,6 +68,20 @@ impl Store {
         for lane in lanes.into_iter().filter(|lane| Some(*lane) != founder) {
             missing.entry(lane).or_default();
         }
+    }
+
+    /// Kills a clone of `lane` during a card payment, which it may complete after its cashier has left.
+    pub fn kill_clone_in_payment(&self, copy: &Arc<LaneSlot>, lane: LaneId) {
+        let killed = self.killed_in_payment.lock();
+        killed.unwrap_or_else(PoisonError::into_inner).push(lane);
+        self.kill_lane(copy, super::CrashKind::Killed);
+    }
+
+    pub fn was_clone_killed_in_payment(&self, lane: LaneId) -> bool {
+        let killed = self.killed_in_payment.lock();
+        killed
+            .unwrap_or_else(PoisonError::into_inner)
+            .contains(&lane)
     }
 
     /// Returns whether two machines have run as `lane`, and the original has not won.
