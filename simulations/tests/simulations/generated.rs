@@ -422,9 +422,13 @@ fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "openraft panics; see FOUND.md")]
 fn a_lane_that_a_clone_admitted_stays_in_the_store() {
-    check_drawn(100328, include_str!("swarm-100328.toml"));
+    check_drawn(22, include_str!("swarm-100328.toml"));
+}
+
+#[test]
+fn a_leader_steps_down_for_a_vote_that_its_clone_requested() {
+    check_drawn(193, include_str!("swarm-100328.toml"));
 }
 
 #[test]
@@ -465,4 +469,19 @@ fn a_clone_may_complete_an_interrupted_payment_at_each_start() {
 #[test]
 fn a_voucher_is_not_used_up_by_a_free_sale() {
     check_drawn(105001, include_str!("swarm-105001.toml"));
+}
+
+#[test]
+fn an_older_copy_trusts_a_lane_that_its_own_journal_admits() {
+    check_drawn(109452, include_str!("swarm-109452.toml"));
+}
+
+#[test]
+fn a_new_lane_resumes_its_own_ticket_before_its_admission_arrives() {
+    check_drawn(110621, include_str!("swarm-110621.toml"));
+}
+
+#[test]
+fn a_partly_refunded_return_can_finish_after_two_epochs() {
+    check_drawn(110673, include_str!("swarm-110673.toml"));
 }
