@@ -75,6 +75,8 @@ struct Shared {
 struct Overlay {
     applied_index: u64,
     state: TentativeState,
+    /// Whether the committed state listed this lane.
+    is_admitted: bool,
     /// Whether some replicas could not be read. A later read may succeed.
     is_missing_replicas: bool,
 }
@@ -165,11 +167,11 @@ impl Shared {
         if overlay.is_stale(applied_index) {
             let fresh = Overlay::empty(&self.own, applied_index, applied)?;
             let is_quick = pending(journal, &fresh.state, |_| true) <= inline_limit(journal);
-            // The old overlay is unusable if it predates the store's creation, because this lane's entries
-            // cannot be applied to it.
+            // The old overlay is unusable if it lacks this lane's entries, or if this lane has been admitted since.
             // It is also unusable in a new epoch, whose state may lack entries that the overlay builds on.
             let is_new_epoch = Epoch::of(overlay.applied_index) != Epoch::of(applied_index);
-            if is_quick || is_new_epoch || overlay.state.next(own).is_none() {
+            let was_admitted = fresh.is_admitted && !overlay.is_admitted;
+            if is_quick || is_new_epoch || was_admitted || overlay.state.next(own).is_none() {
                 *overlay = Arc::new(fresh);
             }
         }
@@ -232,10 +234,12 @@ impl Overlay {
         applied: &dyn Tables,
     ) -> Result<Overlay, TableError> {
         let mut state = TentativeState::new(applied)?;
+        let is_admitted = state.next(own.lane).is_some();
         state.include_lane(own);
         Ok(Overlay {
             applied_index,
             state,
+            is_admitted,
             is_missing_replicas: false,
         })
     }
