@@ -15,6 +15,7 @@ use super::FaultDriver;
 use super::members::REPLACEMENT_TIMEOUT;
 use super::recovery::wait_until;
 use crate::checks::{Check, LostLane, unsettled_reason};
+use crate::disk::SimDevice;
 use crate::fixtures;
 use crate::store::{CrashKind, LaneSlot, SimProcess};
 use crate::switches::ClosedLane;
@@ -31,16 +32,13 @@ impl FaultDriver {
         };
         let (store, lane) = (self.store.clone(), process.lane.identity().lane);
         let written = |process: &SimProcess| process.lane.journal().head(lane).next_seq - 1;
-        let (image, copied) = (
-            slot.device.copy_files(self.rng.fork("image")),
-            written(&process),
-        );
-        if self.rng.fork("only durable data").chance_permille(500) {
-            image.clone_from_device(&slot.device);
-        }
+        let (image, copied) = (self.take_image(&slot), written(&process));
         let mut known_peers = store.slots();
         known_peers.retain(|other| other.peer != slot.peer);
         let (was_alone, is_damaged) = (known_peers.is_empty(), slot.device.is_corrupted());
+        // A peer may still be joining.
+        let members = process.lane.read_committed(|it| StoreView::new(it).lanes());
+        let was_only_member = was_alone || members.is_ok_and(|lanes| lanes.len() == 1);
         drop(process);
         sleep_until(end).await;
         let _alone = store.fault_lock.write().await;
@@ -78,7 +76,7 @@ impl FaultDriver {
                 drop(closed);
             }
         } else {
-            if was_alone {
+            if was_only_member {
                 store.allow_own_epoch(&slot);
             }
             // A lane that suspects nothing does not wait long enough for a distant head office.
@@ -93,6 +91,15 @@ impl FaultDriver {
         }
         store.timeline.end_fault(fault_id);
         sleep(SELLING_TIME).await;
+    }
+
+    /// Copies a running lane's files, with or without the data that is not durable yet.
+    fn take_image(&mut self, slot: &LaneSlot) -> SimDevice {
+        let image = slot.device.copy_files(self.rng.fork("image"));
+        if self.rng.fork("only durable data").chance_permille(500) {
+            image.clone_from_device(&slot.device);
+        }
+        image
     }
 
     /// Returns whether the lane's disk holds nothing that a rollback would lose.
