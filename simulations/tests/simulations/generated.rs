@@ -422,7 +422,13 @@ fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
 }
 
 #[test]
+#[cfg_attr(debug_assertions, ignore = "openraft panics; see FOUND.md")]
 fn a_lane_that_a_clone_admitted_stays_in_the_store() {
+    check_drawn(100328, include_str!("swarm-100328.toml"));
+}
+
+#[test]
+fn an_admission_on_a_losing_branch_is_restored() {
     check_drawn(22, include_str!("swarm-100328.toml"));
 }
 
