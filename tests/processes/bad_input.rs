@@ -6,7 +6,8 @@ use std::net::TcpListener;
 use std::path::Path;
 
 use crate::common::{
-    Lane, Store, path_str, plain_items, run_json, run_lanemesh, runtime, scan, with_manager_auth,
+    Lane, Store, lanemesh_command, path_str, plain_items, run_json, run_lanemesh, runtime, scan,
+    with_manager_auth,
 };
 use api::LaneProblem;
 use catalog::EmployeeId;
@@ -47,6 +48,20 @@ fn invalid_scans_files_and_codes_get_actionable_errors() {
         lane.sell(&plain_items(1)[0]).await;
         store.wait_uploaded().await;
         store.assert_verified();
+    });
+}
+
+#[test]
+fn commands_reach_a_lane_on_a_machine_without_ca_certificates() {
+    runtime().block_on(async {
+        let store = Store::start(1, false).await;
+        let output = lanemesh_command()
+            .args(["status", path_str(&store.lane_dir(1))])
+            .env("SSL_CERT_FILE", "/dev/null")
+            .env_remove("SSL_CERT_DIR")
+            .output()
+            .expect("the binary runs");
+        assert!(output.status.success(), "{}", stderr_of(&output));
     });
 }
 

@@ -105,6 +105,10 @@ async fn post(url: &str, delivery: &AlertDelivery, now_ms: u64) -> Result<(), St
     if is_loopback(&url) {
         client = client.no_proxy();
     }
+    if url.scheme() == "http" {
+        // Loading the system's certificates fails on a machine that has none.
+        client = client.tls_certs_only([]);
+    }
     let client = client.timeout(STEP_TIMEOUT).build().map_err(describe)?;
     let at = jiff::Timestamp::from_millisecond(delivery.notice.at_ms.cast_signed());
     let mut body = json!(delivery.notice.body);

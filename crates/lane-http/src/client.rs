@@ -73,6 +73,8 @@ impl LaneClient {
             .map_err(|_| ClientError::NotRunning(folder.to_owned()))?;
         let http = reqwest::Client::builder()
             .no_proxy()
+            // The API is plain HTTP. Loading the system's certificates is slow, and fails if there are none.
+            .tls_certs_only([])
             .tcp_nodelay(true)
             .connect_timeout(CONNECT_TIMEOUT)
             .build()
