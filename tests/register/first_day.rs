@@ -20,6 +20,7 @@ use crate::wording::assert_plain;
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a screen stays unchanged before it is touched. A window ignores earlier touches.
 const SETTLE_TIME: Duration = Duration::from_millis(TOUCH_DEBOUNCE_MS + 50);
+const CLICK: &str = "click --delay 0 1";
 const OWNER_PIN: &str = "2580";
 
 /// `lanemesh lane DIR --window`, started from an empty folder on a display of its own.
@@ -61,15 +62,17 @@ impl RealRegister {
         })
     }
 
+    /// Returns the screen without the clock, whose ticks would be mistaken for the response to a touch.
     fn screen(&self) -> Vec<ScreenElement> {
         let json = std::fs::read(self.dir.with_extension("json"));
-        let screen: Vec<ScreenElement> = json.map_or_else(
+        let mut screen: Vec<ScreenElement> = json.map_or_else(
             |_| Vec::new(),
             |json| serde_json::from_slice(&json).expect("the window's contents"),
         );
         screen
             .iter()
             .for_each(|element| assert_plain(&element.label));
+        screen.retain(|element| !matches!(element.label.split_once(' '), Some((_, "AM" | "PM"))));
         screen
     }
 
@@ -118,24 +121,23 @@ impl RealRegister {
         })
     }
 
+    /// Moves the pointer to a target, and then runs xdotool commands.
+    fn point_at(&self, target: &ScreenElement, commands: &str) {
+        let commands = format!("mousemove {:.0} {:.0} {commands}", target.x, target.y);
+        let mut xdotool = Command::new("xdotool");
+        xdotool
+            .env("DISPLAY", &self.display)
+            .args(commands.split(' '));
+        assert!(xdotool.status().expect("xdotool is installed").success());
+    }
+
     /// Touches a target, and waits until the screen changes.
     #[track_caller]
     fn touch(&self, label: &str, settled: Duration) {
-        let (x, y, before) = self.wait(label, settled, |screen| {
-            find_target(screen, label).map(|target| (target.x, target.y, screen.to_vec()))
+        let (target, before) = self.wait(label, settled, |screen| {
+            find_target(screen, label).map(|target| (target.clone(), screen.to_vec()))
         });
-        let [x, y] = [x, y].map(|pixels| pixels.round().to_string());
-        let mut xdotool = Command::new("xdotool");
-        xdotool.env("DISPLAY", &self.display).args([
-            "mousemove",
-            &x,
-            &y,
-            "click",
-            "--delay",
-            "0",
-            "1",
-        ]);
-        assert!(xdotool.status().expect("xdotool is installed").success());
+        self.point_at(&target, CLICK);
         // Some touches, such as one that only moves the focus, change no text. A key always does.
         let patience = if settled.is_zero() {
             TIMEOUT / 2
@@ -313,4 +315,43 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
             .wait_for_printout("Store Z report")
             .contains("20.20")
     );
+}
+
+/// Lets `press` enter 7.55 as a new store's tax rate, and checks that no key is lost.
+fn check_keypad(press: impl Fn(&RealRegister, &[ScreenElement])) {
+    let Some(register) = RealRegister::start(&["--json"]) else {
+        return;
+    };
+    register.tap(&["Create a new store", "Standard tax"]);
+    let keys: Vec<_> = register.wait("keys", SETTLE_TIME, |screen| {
+        let keys = ["7", ".", "5", "5"].iter();
+        keys.map(|key| find_target(screen, key).cloned()).collect()
+    });
+    press(&register, &keys);
+    register.wait("7.55", Duration::ZERO, |screen| {
+        screen.iter().position(|field| field.value.contains("7.55"))
+    });
+}
+
+#[test]
+fn taps_during_a_stall_are_handled_in_order() {
+    check_keypad(|register, keys| {
+        let window = register.process.window_pids()[0].to_string();
+        let signal = |name: &str| {
+            let status = Command::new("kill").args([name, &window]).status();
+            assert!(status.is_ok_and(|status| status.success()));
+        };
+        signal("-STOP");
+        keys.iter().for_each(|key| register.point_at(key, CLICK));
+        signal("-CONT");
+    });
+}
+
+#[test]
+fn a_long_press_counts_as_a_tap() {
+    check_keypad(|register, keys| {
+        for key in keys {
+            register.point_at(key, "mousedown 1 sleep 1 mouseup 1");
+        }
+    });
 }

@@ -33,6 +33,11 @@ impl From<accesskit_winit::Event> for Wake {
     }
 }
 
+/// Returns whether an event is the release of a finger or a mouse button.
+pub(crate) fn ends_tap(event: &egui::Event) -> bool {
+    matches!(event, egui::Event::PointerButton { pressed: false, .. })
+}
+
 pub(crate) struct Screen {
     pub context: Context,
     /// When the next frame should be drawn.
@@ -43,6 +48,8 @@ pub(crate) struct Screen {
     surface: Surface<Rc<Window>, Rc<Window>>,
     /// Whether the window system has discarded the window's contents, so that a full redraw is needed.
     is_exposed: bool,
+    /// Whether the last frame handled a tap, which may have changed the touch targets.
+    was_tapped: bool,
     pub window: Rc<Window>,
     /// The file that describes what is on screen, if one was requested.
     contents: Option<ContentsFile>,
@@ -79,6 +86,7 @@ impl Screen {
             raster: Raster::default(),
             surface,
             is_exposed: true,
+            was_tapped: false,
             contents: None,
             window,
         })
@@ -115,8 +123,23 @@ impl Screen {
         }
     }
 
+    /// Removes and returns the pending events that must wait for a later frame.
+    ///
+    /// Taps queue up while the machine is busy. egui reports only one click per frame, and looks for its target
+    /// in the previous frame, so each tap needs one frame to handle it and another to draw the result.
+    fn defer_events(&mut self) -> Vec<egui::Event> {
+        let events = &mut self.input.egui_input_mut().events;
+        if std::mem::take(&mut self.was_tapped) {
+            return std::mem::take(events);
+        }
+        let tap = events.iter().position(ends_tap);
+        self.was_tapped = tap.is_some();
+        tap.map_or_else(Vec::new, |index| events.split_off(index + 1))
+    }
+
     /// Runs one frame and shows it.
     pub fn run_frame(&mut self, show: impl FnMut(&mut Ui)) -> Result<(), WindowError> {
+        let deferred = self.defer_events();
         let Screen {
             context,
             window,
@@ -146,6 +169,7 @@ impl Screen {
                 &mut Vec::new(),
             );
         }
+        self.inject_events(deferred);
         let Some((width, height)) = NonZeroU32::new(size.width).zip(NonZeroU32::new(size.height))
         else {
             return Ok(());
@@ -154,7 +178,9 @@ impl Screen {
             .resize(width, height)
             .map_err(WindowError::failed)?;
         let size = [size.width as usize, size.height as usize];
-        let triangles = context.tessellate(output.shapes, output.pixels_per_point);
+        let triangles = self
+            .context
+            .tessellate(output.shapes, output.pixels_per_point);
         let damage = self.raster.paint(size, output.pixels_per_point, &triangles);
         self.present(size[0], &damage).map_err(WindowError::failed)
     }

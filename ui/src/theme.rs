@@ -228,8 +228,12 @@ pub fn install(ctx: &Context) {
         style.animation_time = 0.0;
         style.scroll_animation = ScrollAnimation::none();
     });
-    // Some scanners send Ctrl key combinations, which must not zoom the window.
-    ctx.options_mut(|options| options.zoom_with_keyboard = false);
+    ctx.options_mut(|options| {
+        // Some scanners send Ctrl key combinations, which must not zoom the window.
+        options.zoom_with_keyboard = false;
+        // A press counts however long it lasts. On a busy machine, even a quick tap can appear to be long.
+        options.input_options.max_click_duration = f64::INFINITY;
+    });
 }
 
 fn fonts() -> FontDefinitions {

@@ -17,7 +17,7 @@ use crate::fit::fit_zoom_to_window;
 use crate::keys;
 use crate::message::Message;
 use crate::saved_state::{read_appearance, write_appearance};
-use crate::screen::{Screen, Wake};
+use crate::screen::{Screen, Wake, ends_tap};
 use crate::sound::Speaker;
 use crate::view::customer_view;
 
@@ -352,9 +352,7 @@ impl CheckoutWindows {
                 ui.ctx().set_zoom_factor(ui.ctx().zoom_factor() * surplus);
             }
         })?;
-        let is_touched =
-            |event: &Event| matches!(event, Event::PointerButton { pressed: false, .. });
-        if self.customer_screen == Some(CustomerScreen::Inset) && typed.iter().any(is_touched) {
+        if self.customer_screen == Some(CustomerScreen::Inset) && typed.iter().any(ends_tap) {
             self.checkout
                 .handle_message(&self.cashier.context, Message::CustomerDisplayClosed);
             self.cashier.repaint_at = Some(Instant::now());
