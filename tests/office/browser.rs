@@ -17,11 +17,17 @@ use tempfile::TempDir;
 
 use crate::common::TIMEOUT;
 
-const PROGRAMS: [&str; 3] = ["chromium", "chromium-browser", "google-chrome"];
+/// The headless shell comes first, because it has the same engine and needs much less CPU time.
+const PROGRAMS: [&str; 4] = [
+    "chromium-headless-shell",
+    "chromium",
+    "chromium-browser",
+    "google-chrome",
+];
 const FLAGS: &str = "--headless --remote-debugging-pipe --disable-gpu --disable-quic --no-first-run \
     --disable-background-networking --disable-component-update --disable-sync --disable-extensions \
     --disable-dev-shm-usage --no-proxy-server --hide-scrollbars --accept-lang=en-US \
-    --disable-features=BackForwardCache,AutofillServerCommunication,OptimizationHints";
+    --disable-features=BackForwardCache,AutofillServerCommunication,OptimizationHints,RenderDocument";
 const POLL_INTERVAL: Duration = Duration::from_millis(40);
 
 pub const LAPTOP: (u32, u32) = (1440, 900);
@@ -315,6 +321,8 @@ impl Drop for Browser {
     fn drop(&mut self) {
         let _ = self.process.kill();
         let _ = self.process.wait();
+        // If that only killed a launcher script, the browser exits because its input is now closed.
+        while self.messages.recv_timeout(TIMEOUT).is_ok() {}
     }
 }
 

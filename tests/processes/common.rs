@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output, Stdio};
+use std::sync::LazyLock;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::{Duration, Instant};
 
@@ -304,10 +305,12 @@ pub fn scan(code: &str) -> model::Command {
 
 /// Returns `count` sample items that can be scanned without triggering a prompt.
 pub fn plain_items(count: usize) -> Vec<String> {
-    let items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
+    static ITEMS: LazyLock<Vec<catalog::Item>> =
+        LazyLock::new(|| sample::parse_items(sample::file_text("items").as_bytes()));
+    let items = ITEMS.iter();
     let by_the_piece = items.filter(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
     let plain = by_the_piece.filter(|item| item.selling.is_default());
-    plain.take(count).map(|item| item.id.0).collect()
+    plain.take(count).map(|item| item.id.0.clone()).collect()
 }
 
 /// A store in a temporary directory.

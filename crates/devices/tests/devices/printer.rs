@@ -16,7 +16,8 @@ const SHORT_TIMEOUTS: PrinterTimeouts = PrinterTimeouts {
 /// Generous timeouts, so that a responsive printer never times out on a busy machine.
 const LONG_TIMEOUTS: PrinterTimeouts = PrinterTimeouts {
     connect: Duration::from_secs(30),
-    status: Duration::from_secs(30),
+    // A job that runs out of paper waits this long before it asks for the printer's status.
+    status: Duration::from_secs(5),
     stall: Duration::from_secs(30),
     finish: Duration::from_secs(30),
 };
