@@ -45,6 +45,8 @@ const FINISH_MAX: Duration = Duration::from_secs(60);
 const FINISH_RATE: f64 = 12.0;
 /// How long a new store may take to start.
 const CREATE_MAX: Duration = Duration::from_secs(120);
+/// Lanes join one at a time, so a large store gets this much time for each lane instead.
+const CREATE_PER_LANE_MAX: Duration = Duration::from_secs(5);
 
 /// Options for a run that are not part of the scenario.
 #[derive(Clone, Copy, Debug, Default)]
@@ -261,7 +263,9 @@ impl Run {
         let (stop_monitor, monitor_stop) = watch::channel(false);
         let monitor = run_monitor(self.store.clone(), self.rng.clone(), observer, monitor_stop);
         let monitor_task = providers::spawn(monitor);
-        let created = timeout(CREATE_MAX, self.create()).await;
+        let (_, lanes_max) = self.scenario.lane_count_range();
+        let create_max = CREATE_MAX.max(CREATE_PER_LANE_MAX * lanes_max as u32);
+        let created = timeout(create_max, self.create()).await;
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
         match created {
@@ -281,7 +285,7 @@ impl Run {
                     .record_violation(Check::Starts, "store", message);
             }
             Err(_) => {
-                let message = format!("the store did not start within {CREATE_MAX:?}");
+                let message = format!("the store did not start within {create_max:?}");
                 self.timeline
                     .record_violation(Check::Starts, "store", message);
             }
