@@ -102,22 +102,27 @@ impl HqAddress {
 
     /// Returns a builder for a client that verifies head office's certificate and never follows a redirect.
     pub fn client(&self) -> Result<ClientBuilder, HqAddressError> {
-        let mut client = Client::builder()
-            .connect_timeout(CONNECT_TIMEOUT)
-            .redirect(Policy::none());
-        if self.is_loopback() {
-            client = client.no_proxy();
-        }
+        let mut client = client_builder(&self.url).connect_timeout(CONNECT_TIMEOUT);
         if let Some(fingerprint) = self.fingerprint {
             let config = tls::pinned_client(fingerprint);
             let config = config.map_err(|error| HqAddressError::new(self.url(), error))?;
             client = client.tls_backend_preconfigured(config);
-        } else if self.url.scheme() == "http" {
-            // Loading the system's certificates is slow, and fails on a machine that has none.
-            client = client.tls_certs_only([]);
         }
         Ok(client)
     }
+}
+
+/// Returns a builder for a client that sends requests to `url` and never follows a redirect.
+pub(crate) fn client_builder(url: &Url) -> ClientBuilder {
+    let mut client = Client::builder().redirect(Policy::none());
+    if is_loopback(url) {
+        client = client.no_proxy();
+    }
+    if url.scheme() == "http" {
+        // Loading the system's certificates is slow, and fails on a machine that has none.
+        client = client.tls_certs_only([]);
+    }
+    client
 }
 
 pub(crate) fn is_loopback(url: &Url) -> bool {

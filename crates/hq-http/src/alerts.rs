@@ -14,11 +14,10 @@ use lettre::message::header::ContentType;
 use lettre::transport::smtp::authentication::Credentials;
 use lettre::{Address, Message, SmtpTransport, Transport};
 use reqwest::Url;
-use reqwest::redirect::Policy;
 use serde_json::json;
 use tokio::sync::oneshot;
 
-use crate::address::is_loopback;
+use crate::address::{client_builder, is_loopback};
 
 /// The timeout for a webhook request, or for one step of an SMTP session.
 const STEP_TIMEOUT: Duration = Duration::from_secs(20);
@@ -101,15 +100,10 @@ async fn post(url: &str, delivery: &AlertDelivery, now_ms: u64) -> Result<(), St
         Vec::from_iter(causes.map(ToString::to_string)).join(": ")
     };
     let url = parse_url(url)?;
-    let mut client = reqwest::Client::builder().redirect(Policy::none());
-    if is_loopback(&url) {
-        client = client.no_proxy();
-    }
-    if url.scheme() == "http" {
-        // Loading the system's certificates fails on a machine that has none.
-        client = client.tls_certs_only([]);
-    }
-    let client = client.timeout(STEP_TIMEOUT).build().map_err(describe)?;
+    let client = client_builder(&url)
+        .timeout(STEP_TIMEOUT)
+        .build()
+        .map_err(describe)?;
     let at = jiff::Timestamp::from_millisecond(delivery.notice.at_ms.cast_signed());
     let mut body = json!(delivery.notice.body);
     body["timestamp"] = json!(at.unwrap_or_default().to_string());
