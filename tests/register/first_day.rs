@@ -14,7 +14,7 @@ use ui::contents::{ScreenElement, find_target};
 use ui::state::TOUCH_DEBOUNCE_MS;
 
 use crate::common::{TIMEOUT, lanemesh_command, path_str, stop};
-use crate::harness::{TestDevices, block_on};
+use crate::harness::{TestDevices, block_on, send_signal};
 use crate::wording::assert_plain;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
@@ -336,14 +336,10 @@ fn check_keypad(press: impl Fn(&RealRegister, &[ScreenElement])) {
 #[test]
 fn taps_during_a_stall_are_handled_in_order() {
     check_keypad(|register, keys| {
-        let window = register.process.window_pids()[0].to_string();
-        let signal = |name: &str| {
-            let status = Command::new("kill").args([name, &window]).status();
-            assert!(status.is_ok_and(|status| status.success()));
-        };
-        signal("-STOP");
+        let window = register.process.window_pids()[0];
+        send_signal(window, "-STOP");
         keys.iter().for_each(|key| register.point_at(key, CLICK));
-        signal("-CONT");
+        send_signal(window, "-CONT");
     });
 }
 

@@ -40,6 +40,14 @@ const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 static RUNTIME: LazyLock<Runtime> = LazyLock::new(runtime);
 
+/// Sends a signal, such as `-STOP`, to a process.
+pub fn send_signal(pid: u64, signal: &str) {
+    let sent = std::process::Command::new("kill")
+        .args([signal, &pid.to_string()])
+        .status();
+    assert!(sent.is_ok_and(|status| status.success()));
+}
+
 pub fn block_on<T>(future: impl Future<Output = T>) -> T {
     RUNTIME.block_on(future)
 }

@@ -4,17 +4,13 @@ use std::time::Duration;
 
 use catalog::Role;
 
-use crate::harness::{TestDevices, TestStore, TestWindow, block_on};
+use crate::harness::{TestDevices, TestStore, TestWindow, block_on, send_signal};
 
 /// A small avocado, which costs $0.99.
 const AVOCADO: &str = "4046";
 
 fn signal(store: &TestStore, lane: usize, signal: &str) {
-    let pid = store.lane(lane).process.pid().to_string();
-    let sent = std::process::Command::new("kill")
-        .args([signal, &pid])
-        .status();
-    assert!(sent.is_ok_and(|status| status.success()));
+    send_signal(store.lane(lane).process.pid().into(), signal);
 }
 
 #[track_caller]
