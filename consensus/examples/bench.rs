@@ -18,7 +18,7 @@ use std::time::{Duration, Instant};
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use in_process::{Node, Store, member};
-use measurements::percentile;
+use workload::measurements::percentile;
 
 const NODES: u64 = 3;
 const RUN_TIME: Duration = Duration::from_secs(3);

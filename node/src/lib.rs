@@ -1,6 +1,6 @@
 //! The `lanemesh` program: its subcommands, and the wiring that runs a lane on a real machine.
 //!
-//! The binary only calls [`run`]. Everything else is exported for the benchmarks in `crates/bench` and
+//! The binary only calls [`run`]. Everything else is exported for the benchmarks in `crates/tools/bench` and
 //! the tests in `tests/register`.
 
 mod cli;

@@ -9,8 +9,8 @@ use std::path::Path;
 use std::sync::OnceLock;
 
 use anyhow::{Context as _, anyhow, ensure};
-use baskets::read_baskets;
 use money::Currency;
+use workload::baskets::read_baskets;
 
 use crate::random::SimRng;
 use crate::scenario::CountRange;

@@ -5,8 +5,8 @@
 //! virtual time from then until the fact is committed and that lane has applied it.
 
 use anyhow::ensure;
-use measurements::{Measurement, format_table};
 use simulations::{Options, scenario, simulate};
+use workload::measurements::{Measurement, format_table};
 
 /// The guaranteed failover time at the 99th percentile.
 const P99_MS_MAX: f64 = 1_000.0;

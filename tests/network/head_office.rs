@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use demo::sample;
+use harness::sample;
 use hq::OfflineHq;
 use serde_json::Value;
 

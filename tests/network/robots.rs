@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use api::{CommandOutput, CommandRequest};
 use catalog::{EmployeeId, Role};
-use demo::sample;
+use harness::sample;
 use lane_http::LaneClient;
 use model::{Command, Event, ItemCommand, Pin, SaleEvent, SessionCommand, TenderCommand};
 use tokio::sync::watch;

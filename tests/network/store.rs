@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use api::API_ADDRESS_FILE;
 use api::{LaneStatus, Mode};
-use demo::processes::Process;
-use demo::sample;
+use harness::processes::Process;
+use harness::sample;
 use lane_http::LaneClient;
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;

@@ -7,7 +7,7 @@ use model::Pin;
 
 use crate::browser::{Browser, PHONE};
 use crate::common::{Lane, Store, TIMEOUT, runtime};
-use crate::harness::{approve, lane_link, office_command};
+use crate::fixture::{approve, lane_link, office_command};
 
 async fn ask(lane: &Lane, request: BackOfficeRequest) -> BackOfficeReply {
     let reply = lane.client.office_access(&request).await;
@@ -106,7 +106,7 @@ fn forgeries_floods_and_former_employees_are_refused() {
         }
         assert_eq!(status(devices()).await, 200);
 
-        let colleague = demo::sample::employees().swap_remove(1);
+        let colleague = harness::sample::employees().swap_remove(1);
         let (number, pin) = (colleague.number.as_str().into(), Pin(colleague.pin));
         lane.client
             .deactivate_employee(&"101".into(), &number, &pin)

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::browser::Browser;
 use crate::common::{Lane, Store, TIMEOUT};
-use crate::harness::{hq_link, lane_link};
+use crate::fixture::{hq_link, lane_link};
 
 const PASSWORD: &str = "correct horse battery";
 

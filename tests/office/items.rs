@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::browser::Browser;
 use crate::common::{Lane, Store, TIMEOUT, runtime};
-use crate::harness::{hq_link, lane_link};
+use crate::fixture::{hq_link, lane_link};
 
 const BARCODE: &str = "4006381333931";
 const AVOCADO: &str = "/items/view?id=10003";

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use crate::browser::Browser;
 use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, run_lanemesh};
-use crate::harness::{approve, hq_link, lane_link};
+use crate::fixture::{approve, hq_link, lane_link};
 
 const COFFEE: &str = "16328";
 

@@ -6,7 +6,7 @@ mod chain;
 #[expect(dead_code, reason = "the process tests use the rest")]
 #[path = "../processes/common.rs"]
 mod common;
-mod harness;
+mod fixture;
 mod items;
 #[cfg(target_os = "linux")]
 mod lanes;

@@ -5,7 +5,7 @@ use tokio::runtime::Runtime;
 
 use crate::browser::Browser;
 use crate::common::{Lane, Store, runtime};
-use crate::harness::{approve, hq_link, lane_link};
+use crate::fixture::{approve, hq_link, lane_link};
 
 /// A jar of jam costs 4.39 plus 2% tax, and no sample promotion applies to it.
 const JAM: &str = "0410000168288";
@@ -123,7 +123,7 @@ impl Visit<'_> {
             assert_eq!((status, page.contains("Zelda")), (202, false));
             let (_, rest) = page.split_once("approval-code").expect("a code");
             let code = String::from_iter(rest.chars().filter(char::is_ascii_digit).take(6));
-            crate::harness::office_command(self.lane, "code", &[&code]);
+            crate::fixture::office_command(self.lane, "code", &[&code]);
         }
         let data: Value = serde_json::from_str(&export().1).expect("JSON");
         assert_eq!(data["receipts"][0]["total"], "4.48");

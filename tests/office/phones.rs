@@ -10,7 +10,7 @@ use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
 use api::{BackOfficeReply, BackOfficeRequest};
-use demo::processes::LaneProcess;
+use harness::processes::LaneProcess;
 use lan::{Host, INITIAL_NETWORK, Lan};
 use reqwest::tls::TlsInfo;
 use testkit::overrides;

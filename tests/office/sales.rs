@@ -6,7 +6,7 @@ use model::{Command, ReturnCommand};
 
 use crate::browser::Browser;
 use crate::common::{Lane, Store};
-use crate::harness::{hq_link, lane_link};
+use crate::fixture::{hq_link, lane_link};
 
 /// Sells three kettles and a mug on three receipts, and takes one kettle back: 64.10 in net sales.
 async fn sell(lane: &Lane) {

@@ -5,7 +5,7 @@ use model::{Command, Pin, SessionCommand};
 
 use crate::browser::Browser;
 use crate::common::{Lane, Store, path_str, runtime};
-use crate::harness::{approve, hq_link, lane_link};
+use crate::fixture::{approve, hq_link, lane_link};
 
 async fn can_sign_in(lane: &Lane, employee: &str, pin: &str) -> bool {
     let (employee, pin) = (employee.into(), Pin(pin.to_owned()));

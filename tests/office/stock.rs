@@ -7,7 +7,7 @@ use model::{Command, DrawerCommand};
 
 use crate::browser::Browser;
 use crate::common::{Lane, Store, TIMEOUT, path_str, run_lanemesh};
-use crate::harness::{hq_link, lane_link};
+use crate::fixture::{hq_link, lane_link};
 
 const ITEMS: &str = "item_id,gtin,description,department,price,tax,cost,stock,min_stock\n\
                      K1,4006381333931,Zinc Kettle,Kitchen,30.00,none,10.00,12,\n\

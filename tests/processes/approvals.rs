@@ -2,7 +2,7 @@
 
 use api::{CommandOutput, LaneProblem};
 use catalog::{EmployeeId, Role};
-use demo::sample;
+use harness::sample;
 use model::{ApprovalRequest, Command, Event, LineCommand, Pin, Refusal, SessionEvent};
 
 use crate::common::{Lane, Store, path_str, plain_items, run_lanemesh, runtime};

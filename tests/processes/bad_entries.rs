@@ -126,7 +126,7 @@ fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
 fn a_published_pin_hash_with_four_billion_rounds_is_rejected() {
     runtime().block_on(async {
         let store = Store::start(1, true).await;
-        let people = demo::sample::employees();
+        let people = harness::sample::employees();
         let supervisor = people.iter().find(|one| one.role == Role::Supervisor);
         let record = Record::Employee(Employee {
             id: supervisor.expect("a supervisor").number.as_str().into(),

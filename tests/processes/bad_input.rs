@@ -11,7 +11,7 @@ use crate::common::{
 };
 use api::LaneProblem;
 use catalog::EmployeeId;
-use demo::sample;
+use harness::sample;
 use model::{Pin, SessionCommand};
 
 fn stderr_of(output: &std::process::Output) -> String {

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 
 use api::{CommandOutput, CommandRequest, LaneProblem, LaneStatus, LaneView, Mode};
 use catalog::{EmployeeId, Role};
-use demo::processes::{LaneProcess, Process};
-use demo::sample;
+use harness::processes::{LaneProcess, Process};
+use harness::sample;
 use lane_http::LaneClient;
 use model::{ItemCommand, Pin, SessionCommand, TenderCommand};
 use serde_json::Value;

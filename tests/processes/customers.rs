@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use catalog::{CustomerField, CustomerId, Role};
-use demo::sample;
+use harness::sample;
 use model::{Command, CustomerCommand, CustomerEvent, Event};
 use serde_json::{Value, json};
 

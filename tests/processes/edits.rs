@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use catalog::{EmployeeId, Role};
-use demo::sample;
+use harness::sample;
 use model::{Command, Pin, SessionCommand};
 
 use crate::common::{Lane, Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth};

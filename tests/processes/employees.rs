@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use api::LaneProblem;
 use catalog::{EmployeeId, Role};
-use demo::sample;
+use harness::sample;
 use lane_http::ClientError;
 use model::{Command, Pin, Refusal, SessionCommand};
 use reqwest::StatusCode;

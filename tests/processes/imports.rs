@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use demo::sample;
+use harness::sample;
 use model::Receipt;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use api::{LaneProblem, LaneView};
 use catalog::{EmployeeId, Role};
-use demo::sample;
+use harness::sample;
 use model::{
     CartEvent, Command, Event, ItemCommand, Pin, Refusal, ReturnCommand, SaleEvent, SessionCommand,
     SessionEvent, StockCommand, StockEvent, StockOperation, TenderCommand,

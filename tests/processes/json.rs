@@ -6,7 +6,7 @@
 use std::net::TcpListener;
 use std::path::Path;
 
-use demo::sample;
+use harness::sample;
 
 use crate::common::{Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth};
 

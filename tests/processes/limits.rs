@@ -267,7 +267,7 @@ store.wait_replicated().await;
 
 let [file, items, sales] = ["try.toml", "try.csv", "sales.csv"].map(|name| store.dir.path().join(name));
 std::fs::write(&file, promotions).expect("it is written");
-std::fs::write(&items, demo::sample::file_text("items")).expect("it is written");
+std::fs::write(&items, harness::sample::file_text("items")).expect("it is written");
 run_lanemesh(&["export", path_str(&store.lane_dir(1)), "--format=csv", "--out", path_str(&sales)]);
 let (code, tried) = run_json(&["promotions", "try", path_str(&file), "--catalog", path_str(&items), "--baskets", path_str(&sales)]);
 assert_eq!((code, tried["baskets"].as_u64()), (0, Some(2)), "{tried}");

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use crate::common::{Lane, Store, path_str, plain_items, run_json, run_lanemesh};
 use api::{LaneProblem, LaneStatus, Mode};
 use catalog::Role;
-use demo::sample;
+use harness::sample;
 use model::{ItemCommand, Refusal};
 use serde_json::{Value, json};
 use testkit::overrides;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use api::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 use boon::{Compiler, Schemas};
 use catalog::Role;
-use demo::sample;
+use harness::sample;
 use model::Command;
 use reqwest::{Client, Method, StatusCode, header};
 use serde_json::{Value, json};

@@ -6,15 +6,15 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::LaneView;
-use baskets::{ShopperBehavior, ShoppingTrip};
 use catalog::Role;
-use demo::robots::{
+use devices::nexo::{PaymentBehavior, Simulator};
+use harness::robots::{
     BasketSource, Pace, ProgressFile, RobotCashier, RobotCrew, RobotReport, TripGenerator,
     WorkQueue,
 };
-use demo::sample;
-use devices::nexo::{PaymentBehavior, Simulator};
+use harness::sample;
 use model::Command;
+use workload::baskets::{ShopperBehavior, ShoppingTrip};
 
 use crate::common::{Lane, Store, TIMEOUT, runtime};
 

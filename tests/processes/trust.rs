@@ -211,7 +211,7 @@ fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
         run_lanemesh(&with_manager_auth(&["token", dir, "erp", "--revoke"]));
         assert!(!import_succeeds(&program, "items", &soap("Soap", "2.00")).await);
 
-        let customer = &demo::sample::customers()[0];
+        let customer = &harness::sample::customers()[0];
         let search = format!("/v1/customers?search={}", customer.id);
         assert!(lane.client.get_json(&search).await.is_err());
         lane.sign_in().await;

@@ -7,8 +7,8 @@ use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use api::LaneView;
-use demo::processes::Process;
 use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
+use harness::processes::Process;
 use lane_http::LaneClient;
 use tempfile::TempDir;
 use testkit::display::HeadlessDisplay;
@@ -295,7 +295,7 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
     runtime.block_on(store.lanes[leader].wait_for_view("the lane votes again", all_vote));
     lines(0);
     let client = lane_http::LaneClient::from_dir(&dir).expect("the lane is running");
-    assert!(runtime.block_on(demo::sample::unlock(&client)));
+    assert!(runtime.block_on(harness::sample::unlock(&client)));
     let window = screen.wait_for_window(&register, 0);
     let items = plain_items(25);
     let keys = items[..24].join("\r") + "\r";

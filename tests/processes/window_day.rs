@@ -295,7 +295,7 @@ fn the_first_run_ends_when_staff_are_imported() {
     }));
     let mut screen = screen(&lane, &SucceededNames::default());
     wait_for(&mut screen, "Welcome");
-    let staff = demo::sample::file_text("employees").into();
+    let staff = harness::sample::file_text("employees").into();
     runtime
         .block_on(lane.client.import(None, staff, &mut |_| ()))
         .expect("an import");

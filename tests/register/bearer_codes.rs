@@ -9,7 +9,7 @@ use model::{Event, Receipt, SaleEvent, Tender};
 use testkit::syntax::command;
 
 use crate::common::{Lane, plain_items};
-use crate::harness::{TestDevices, TestStore, block_on};
+use crate::driver::{TestDevices, TestStore, block_on};
 
 const GIFT_CARD: &str = "GIFTCARD70413";
 const VOUCHER: &str = "VOUCHER55902";

@@ -4,7 +4,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use catalog::Role;
 
-use crate::harness::{TestDevices, TestStore, TestWindow, block_on};
+use crate::driver::{TestDevices, TestStore, TestWindow, block_on};
 
 fn start_store(registers: usize) -> (TestStore, TestDevices) {
     let (mut store, devices) = (TestStore::start(registers), TestDevices::start());

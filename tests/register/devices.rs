@@ -9,7 +9,7 @@ use devices::nexo::{PaymentBehavior, Simulator};
 use devices::scale::{ScaleLoad, ScaleSimulator};
 use money::{Quantity, Unit};
 
-use crate::harness::{TestDevices, TestStore, TestWindow};
+use crate::driver::{TestDevices, TestStore, TestWindow};
 
 const AVOCADO: &str = "4225";
 

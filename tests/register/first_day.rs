@@ -5,7 +5,7 @@ use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use demo::processes::Process;
+use harness::processes::Process;
 use lane_http::{Authorization, LaneClient};
 use tempfile::TempDir;
 use testkit::display::HeadlessDisplay;
@@ -14,7 +14,7 @@ use ui::contents::{ScreenElement, find_target};
 use ui::state::TOUCH_DEBOUNCE_MS;
 
 use crate::common::{TIMEOUT, lanemesh_command, path_str, stop};
-use crate::harness::{TestDevices, block_on, send_signal};
+use crate::driver::{TestDevices, block_on, send_signal};
 use crate::wording::assert_plain;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(10);

@@ -3,7 +3,7 @@
 use catalog::Role;
 
 use crate::common::{path_str, run_lanemesh};
-use crate::harness::{TestStore, TestWindow, block_on};
+use crate::driver::{TestStore, TestWindow, block_on};
 
 const UNKNOWN: &str = "4006381333931";
 const BEER: &str = "0410000202234";

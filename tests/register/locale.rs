@@ -3,7 +3,7 @@
 use catalog::{Language, Role};
 
 use crate::common::plain_items;
-use crate::harness::{TestDevices, TestStore};
+use crate::driver::{TestDevices, TestStore};
 
 const ITEMS: &str =
     "item_id,description,price,tax,age_min\nTV,Television,1850.88,none,\nGIN,Gin,20,none,21\n";

@@ -3,7 +3,7 @@
 #[expect(dead_code, reason = "the process tests use the rest")]
 #[path = "../processes/common.rs"]
 mod common;
-mod harness;
+mod driver;
 #[path = "../../ui/examples/support/wording.rs"]
 mod wording;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use catalog::Role;
 
-use crate::harness::{TestDevices, TestStore, TestWindow, block_on, send_signal};
+use crate::driver::{TestDevices, TestStore, TestWindow, block_on, send_signal};
 
 /// A small avocado, which costs $0.99.
 const AVOCADO: &str = "4046";

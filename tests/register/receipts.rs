@@ -2,7 +2,7 @@
 
 use catalog::Role;
 
-use crate::harness::{TestStore, block_on};
+use crate::driver::{TestStore, block_on};
 
 #[test]
 fn a_receipt_from_another_register_is_found_and_voided() {

@@ -3,7 +3,7 @@
 use catalog::Role;
 
 use crate::common::{path_str, plain_items, run_json, with_manager_auth};
-use crate::harness::{NewRegister, TestStore};
+use crate::driver::{NewRegister, TestStore};
 
 #[test]
 fn a_new_register_restores_the_store_and_sells() {

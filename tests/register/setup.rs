@@ -5,7 +5,7 @@ use std::time::Duration;
 use catalog::{Language, Role};
 use lane_http::{Authorization, LaneClient};
 
-use crate::harness::{NewRegister, TestDevices, TestStore, TestWindow, block_on};
+use crate::driver::{NewRegister, TestDevices, TestStore, TestWindow, block_on};
 
 /// Touches the control whose label is the window's message with this id.
 #[track_caller]

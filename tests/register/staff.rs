@@ -4,15 +4,15 @@ use std::time::Duration;
 
 use api::{CommandRequest, LaneProblem};
 use catalog::Role;
-use demo::processes::LaneProcess;
+use harness::processes::LaneProcess;
 use model::{ApprovalRequest, Command, DrawerCommand, Pin, Refusal, SessionCommand};
 use testkit::overrides;
 
 use crate::common::{Lane, lanemesh_command, path_str, run_lanemesh};
-use crate::harness::{TestStore, TestWindow, block_on};
+use crate::driver::{TestStore, TestWindow, block_on};
 
-fn person(role: Role) -> demo::sample::SampleEmployee {
-    let mut people = demo::sample::employees().into_iter();
+fn person(role: Role) -> harness::sample::SampleEmployee {
+    let mut people = harness::sample::employees().into_iter();
     people
         .find(|person| person.role == role)
         .expect("the sample store has every role")

@@ -3,7 +3,7 @@
 use catalog::Role;
 use ui::numbers::format_total;
 
-use crate::harness::{TestStore, block_on};
+use crate::driver::{TestStore, block_on};
 
 #[test]
 fn idle_neighbors_offer_a_dead_registers_sale_until_it_returns_or_is_taken() {

@@ -271,7 +271,7 @@ mod tests {
 
     pub fn sample(name: &str) -> PathBuf {
         PathBuf::from(env!("CARGO_MANIFEST_DIR"))
-            .join("../crates/demo/sample")
+            .join("../crates/tools/harness/sample")
             .join(name)
     }
 

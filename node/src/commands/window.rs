@@ -136,13 +136,13 @@ pub fn connect(runtime: &Runtime, dir: &Path, context: &Context) -> Box<dyn Lane
 }
 
 fn demo_employees() -> Vec<DemoEmployee> {
-    let employee = |person: demo::sample::SampleEmployee| DemoEmployee {
+    let employee = |person: harness::sample::SampleEmployee| DemoEmployee {
         id: person.number,
         name: person.name,
         role: person.role,
         pin: person.pin,
     };
-    demo::sample::employees()
+    harness::sample::employees()
         .into_iter()
         .map(employee)
         .collect()

@@ -10,7 +10,7 @@ use std::os::unix::process::CommandExt;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use demo::processes::current_exe_command;
+use harness::processes::current_exe_command;
 
 use super::logs;
 

@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use scenario_format::{FaultTarget, Link, links_across};
 use serde::{Deserialize, Serialize};
 use strum::VariantArray;
+use workload::scenario::{FaultTarget, Link, links_across};
 
 use super::{Range, Scenario, SpanRange, StartTime};
 

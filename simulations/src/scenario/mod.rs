@@ -41,11 +41,11 @@ pub use offer_hours::OfferHours;
 pub(crate) use pointless::needs_duration;
 pub use recorded::{RecordedSpec, VisitSpec};
 pub use risk::RiskPolicy;
-pub(crate) use scenario_format::parse_minute_of_day;
-pub use scenario_format::{
+pub use tuning::{Errand, TimeoutName};
+pub(crate) use workload::scenario::parse_minute_of_day;
+pub use workload::scenario::{
     CountRange, FaultTarget, Link, ScenarioError, Span, SpanRange, StartTime,
 };
-pub use tuning::{Errand, TimeoutName};
 
 macro_rules! scenario {
     ($file:literal) => {

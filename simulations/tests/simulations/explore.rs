@@ -53,7 +53,10 @@ fn a_bug_that_strikes_on_every_nth_call_is_repeatable() {
 
 #[test]
 fn a_lower_risk_limit_trades_risk_for_refusals_in_the_sample_store() {
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/demo/sample");
+    let sample = concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../crates/tools/harness/sample"
+    );
     let workspace = Workspace::new(
         &format!("lanes = 2\nduration = '25s'\nall_tenders = true\nstore = ['{sample}']"),
         "[workload]\nscans = 2\ncredit_permille = 900\n\

@@ -8,7 +8,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use demo::processes::current_exe_command;
+use harness::processes::current_exe_command;
 use serde_json::Value;
 use tokio::process::Command;
 use tokio::sync::watch;

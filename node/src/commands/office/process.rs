@@ -9,7 +9,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Instant;
 
 use anyhow::Context;
-use demo::processes::current_exe_command;
+use harness::processes::current_exe_command;
 use lane::Lane;
 use office_lane::OfficeLinkKey;
 use providers::Random;

@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use api::CommandRequest;
-use demo::sample;
 use devices::SoftwareSigner;
 use futures::future::BoxFuture;
+use harness::sample;
 use lane::{SignRequest, Signer};
 use lane_http::LaneClient;
 use model::{Command, ItemCommand, Pin, SessionCommand, Signature, TenderCommand};

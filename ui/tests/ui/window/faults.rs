@@ -218,7 +218,7 @@ fn the_screen_uses_a_single_language() {
 #[test]
 fn the_fonts_cover_every_text() {
     let window = TestWindow::signed_in();
-    let items = include_str!("../../../../crates/demo/sample/items.csv");
+    let items = include_str!("../../../../crates/tools/harness/sample/items.csv");
     let texts = Language::ALL
         .map(|language| TEXTS.fluent_source(language))
         .concat()

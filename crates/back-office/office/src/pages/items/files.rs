@@ -1,0 +1,357 @@
+//! Imports and exports items as CSV.
+//!
+//! The browser keeps the file and sends it again to confirm the preview, so any lane can finish an import.
+
+use catalog::{
+    ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary, Item, Record,
+};
+use maud::{Markup, Render, html};
+use reports::ReportScope;
+
+use super::{list, price};
+use crate::form::{self, field};
+use crate::pages::staff::field_label;
+use crate::pages::stock::SiteStock;
+use crate::table::{DataCell, DataTable};
+use crate::widgets::{Tint, card, figure, notice};
+use crate::{Cx, OfficeError, PageReply, PageResult, Permit, SiteRecords, t};
+
+const SHOWN_MAX: usize = 50;
+const RECORDS_MAX: usize = 250_000;
+const COLUMNS_MAX: usize = 200;
+/// The fields that a column can be assigned to by hand.
+const FIELDS: [&str; 13] = [
+    "item_id",
+    "description",
+    "gtin",
+    "price",
+    "sold_by",
+    "cost",
+    "stock",
+    "min_stock",
+    "department",
+    "tax",
+    "brand",
+    "age_min",
+    "deposit",
+];
+const IGNORED: &str = "-";
+
+pub(super) fn export(cx: &Cx) -> PageResult {
+    let rows = list::select(cx, &cx.records()?, usize::MAX)?.items;
+    let stock = cx.host.stock(cx)?;
+    let file = write_csv(
+        rows.iter().map(|row| &*row.item),
+        cx.may(Permit::Costs).then_some(&stock),
+    );
+    Ok(PageReply::download(
+        "items.csv",
+        "text/csv; charset=utf-8",
+        file.map_err(OfficeError::unavailable)?,
+    ))
+}
+
+/// Writes the columns that the importer reads. Stock is left out, because importing it again would be a count.
+fn write_csv<'a>(
+    items: impl Iterator<Item = &'a Item>,
+    costs: Option<&SiteStock>,
+) -> csv::Result<Vec<u8>> {
+    let mut out = csv::Writer::from_writer(Vec::from("\u{feff}"));
+    for (index, item) in items.enumerate() {
+        let mut cells = vec![("item_id", item.id.0.clone())];
+        cells.extend(item.import_cells());
+        if let Some(costs) = costs {
+            cells.push((
+                "cost",
+                costs
+                    .of(&item.id)
+                    .cost
+                    .map(|it| it.to_string())
+                    .unwrap_or_default(),
+            ));
+        }
+        if index == 0 {
+            out.write_record(cells.iter().map(|(name, _)| name))?;
+        }
+        out.write_record(
+            cells
+                .iter()
+                .map(|(_, text)| reports::accounting::escape_formula(text)),
+        )?;
+    }
+    Ok(out.into_inner().map_err(csv::IntoInnerError::into_error)?)
+}
+
+/// The changes that a file would make.
+#[derive(Default)]
+struct ImportPlan {
+    records: Vec<Record>,
+    /// The first problems.
+    problems: Vec<ImportProblem>,
+    bad_rows: usize,
+    has_start_dates: bool,
+    columns: Vec<ColumnMapping>,
+    summary: ImportSummary,
+}
+
+impl ImportPlan {
+    fn read(file: &[u8], map: &ColumnMap, known: &SiteRecords, stock: &SiteStock) -> ImportPlan {
+        let (kind, no_pins) = (Some(ImportKind::Items), Box::new(|_: &str| String::new()));
+        let mut import = Import::with_column_map(file, kind, known.settings.currency, no_pins, map)
+            .with_taxes(known.taxes.values().cloned().collect());
+        let is_known = |record: &Record| match record {
+            Record::Item(new) => known
+                .items
+                .get(&new.id)
+                .is_some_and(|old| **old == *new || old.import_cells() == new.import_cells()),
+            Record::Stock {
+                item,
+                milli: None,
+                cost,
+            } => stock.of(item).cost == *cost,
+            _ => false,
+        };
+        let (mut plan, mut last_bad_row) = (ImportPlan::default(), 0);
+        while !plan.is_too_large()
+            && let Some(next) = import.next_merged_record(known)
+        {
+            match next {
+                Ok(record) => plan.records.extend((!is_known(&record)).then_some(record)),
+                Err(problem) => {
+                    plan.bad_rows += usize::from(
+                        std::mem::replace(&mut last_bad_row, problem.row) != problem.row,
+                    );
+                    plan.problems
+                        .extend((plan.problems.len() < SHOWN_MAX).then_some(problem));
+                }
+            }
+        }
+        plan.has_start_dates = import.next_start_time().is_some();
+        ImportPlan {
+            columns: import.columns().to_vec(),
+            summary: import.summary(),
+            ..plan
+        }
+    }
+
+    fn is_too_large(&self) -> bool {
+        self.records.len() + self.bad_rows > RECORDS_MAX
+    }
+
+    fn has_counts(&self) -> bool {
+        self.records
+            .iter()
+            .any(|it| matches!(it, Record::Stock { milli: Some(_), .. }))
+    }
+
+    /// Returns the reason why the file cannot be imported as it is.
+    fn obstacle(&self, cx: &Cx) -> Option<String> {
+        let can_count = matches!(cx.site.scope, ReportScope::Store(_)) && !cx.has("starts");
+        let reasons = [
+            (self.is_too_large(), "items-import-too-large"),
+            (self.has_start_dates, "items-import-dated"),
+            (self.has_counts() && !can_count, "items-import-no-counts"),
+            (self.records.is_empty(), "items-no-changes"),
+        ];
+        reasons
+            .into_iter()
+            .find(|(applies, _)| *applies)
+            .map(|(_, reason)| t!(cx, reason))
+    }
+}
+
+pub(super) fn import(cx: &Cx) -> PageResult {
+    let mut preview = html! {};
+    if let Some(file) = cx.file("file") {
+        let (records, stock) = (cx.records()?, cx.host.stock(cx)?);
+        let chosen = cx.fields.iter().filter(|(_, field)| !field.is_empty());
+        let map = chosen.filter_map(|(name, field)| {
+            Some((
+                name.strip_prefix("column:")?.to_owned(),
+                field.replace(IGNORED, ""),
+            ))
+        });
+        let plan = ImportPlan::read(&file.bytes, &map.collect(), &records, &stock);
+        let is_confirmed = cx.has("confirm") && plan.obstacle(cx).is_none();
+        let starts = is_confirmed.then(|| price::read_start(cx)).flatten();
+        if starts.is_some() && plan.summary.unchanged > 0 {
+            let changed =
+                std::collections::BTreeSet::from_iter(plan.records.iter().filter_map(|record| {
+                    match record {
+                        Record::Item(item) => Some(&item.id),
+                        _ => None,
+                    }
+                }));
+            price::check_pending(cx, &records, &|item| !changed.contains(&item.id));
+        }
+        if is_confirmed
+            && !cx.has_errors()
+            && let Some(saved) = super::submit(cx, plan.records.clone(), starts)?
+        {
+            let message = t!(
+                cx,
+                "items-imported",
+                new = cx.number(plan.summary.new),
+                changed = cx.number(plan.summary.changed)
+            );
+            return cx.saved(&cx.url("/items", &[]), &message, &saved);
+        }
+        preview = html! { (summary(cx, &plan)) (problems(cx, &plan)) (changes(cx, &records, &plan)) (columns(cx, &plan)) };
+    }
+    if cx.is_htmx() {
+        return Ok(PageReply::html(preview));
+    }
+    let url = cx.here(&[]);
+    let body = html! {
+        form.stack.item-import method="post" action=(url) enctype="multipart/form-data" novalidate hx-post=(url)
+            hx-trigger="change, submit" hx-target="#preview" hx-sync="this:queue last" {
+            (form::nonce())
+            .card.pad.stack {
+                (field(cx, "file", t!(cx, "items-import-file")).kind("file").hint(t!(cx, "items-import-hint")))
+                (price::start_fields(cx))
+                p.soft.working role="status" { (t!(cx, "items-import-working")) }
+            }
+            .stack #preview { (preview) }
+        }
+    };
+    cx.page(&t!(cx, "items-import-title"), html! {}, body)
+}
+
+fn summary(cx: &Cx, plan: &ImportPlan) -> Markup {
+    let stock = plan
+        .records
+        .iter()
+        .filter(|it| matches!(it, Record::Stock { .. }));
+    let figures = [
+        ("items-import-new", plan.summary.new),
+        ("items-import-changed", plan.summary.changed),
+        ("items-import-unchanged", plan.summary.unchanged),
+        ("items-import-stock", stock.count() as u64),
+        ("items-import-skipped", plan.bad_rows as u64),
+    ];
+    let body = html! {
+        .figures role="status" { @for (label, count) in figures { (figure(&t!(cx, label), &cx.number(count), "")) } }
+        .pad.stack {
+            @for (name, count) in &plan.summary.cleared {
+                (notice(Tint::Warn, &t!(cx, "items-import-clears", field = field_label(cx, name), count = count)))
+            }
+            @if !plan.summary.notes.is_empty() { ul.soft lang="en" { @for note in &plan.summary.notes { li { (note) } } } }
+            @if let Some(error) = cx.error("").or(cx.error("date")) { p.error role="alert" { (error) } }
+            @if let Some(reason) = plan.obstacle(cx) { (notice(Tint::Info, &reason)) } @else {
+                @if plan.has_counts() { (notice(Tint::Warn, &t!(cx, "items-import-counts"))) }
+                div { button.btn.go name="confirm" value="yes" { (t!(cx, "items-import-confirm")) } }
+            }
+        }
+    };
+    card(&t!(cx, "items-preview"), html! {}, body)
+}
+
+fn problems(cx: &Cx, plan: &ImportPlan) -> Markup {
+    let list = html! { .list lang="en" { @for problem in &plan.problems { p { (problem) } } } };
+    html! { @if plan.bad_rows > 0 { (card(&t!(cx, "items-import-skipped"), first_only(cx, plan.problems.len()), list)) } }
+}
+
+fn first_only(cx: &Cx, shown: usize) -> Markup {
+    html! { @if shown >= SHOWN_MAX { small { (t!(cx, "items-import-first", max = SHOWN_MAX)) } } }
+}
+
+fn changes(cx: &Cx, records: &SiteRecords, plan: &ImportPlan) -> Markup {
+    let title = t!(cx, "items-import-changes");
+    let mut table = DataTable::new(cx, "changes", title.clone())
+        .column(t!(cx, "items-item"))
+        .column(t!(cx, "items-change"));
+    let items = plan.records.iter().filter_map(|it| {
+        if let Record::Item(item) = it {
+            Some(item)
+        } else {
+            None
+        }
+    });
+    let items = Vec::from_iter(items.take(SHOWN_MAX));
+    for item in &items {
+        let change = html! {
+            @if let Some(old) = records.items.get(&item.id) {
+                @for ((name, before), (_, after)) in old.import_cells().into_iter().zip(item.import_cells()) {
+                    @if before != after { p { (field_label(cx, name)) ": " del.soft { (before) } " " b { (after) } } }
+                }
+            } @else {
+                (t!(cx, "items-new")) ": " b { (cx.number(item.exact_price())) (price::per_unit(item)) }
+                " · " (super::tax_name(records, item))
+            }
+        };
+        table.row(vec![
+            DataCell::text(&item.description).note(&super::subtitle(records, item)),
+            DataCell::new(change, ""),
+        ]);
+    }
+    html! { @if !items.is_empty() { (card(&title, first_only(cx, items.len()), table.render())) } }
+}
+
+fn columns(cx: &Cx, plan: &ImportPlan) -> Markup {
+    let select = |(index, column): (usize, &ColumnMapping)| {
+        let name = format!("column:{}", column.column);
+        let detected = match &*column.field {
+            _ if cx.has(&name) => t!(cx, "theme-auto"),
+            "" => t!(cx, "items-import-unknown"),
+            known => field_label(cx, known),
+        };
+        let mut options = vec![
+            (String::new(), detected),
+            (IGNORED.to_owned(), t!(cx, "items-import-ignore")),
+        ];
+        options.extend(FIELDS.map(|it| (it.to_owned(), field_label(cx, it))));
+        let label = format!("{}. {}", index + 1, column.column);
+        field(cx, &name, label)
+            .id(format!("column-{index}"))
+            .select(options)
+            .hint(column.example.clone())
+    };
+    let selects = plan
+        .columns
+        .iter()
+        .take(COLUMNS_MAX)
+        .enumerate()
+        .map(select);
+    card(
+        &t!(cx, "items-import-columns"),
+        html! {},
+        html! { .pad.cols { @for select in selects { (select) } } },
+    )
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_export_imports_back_unchanged() {
+        let awkward = "item_id,description,department,price,codes,min_stock,cost\n\
+            -a,\"=SUM(1), \"\"big\"\"\",Café,0.0350,i:012345678901;96385074;4999,2.5,1.2340\n";
+        let files = [
+            include_str!("../../../../../tools/harness/sample/taxes.csv"),
+            include_str!("../../../../../tools/harness/sample/items.csv"),
+            awkward,
+        ];
+        let (mut known, mut stock) = (SiteRecords::default(), SiteStock::default());
+        let currency = known.settings.currency;
+        let read = |file: &'static str| {
+            Import::new(file.as_bytes(), None, currency, Box::new(str::to_owned))
+        };
+        for record in files.into_iter().flat_map(read) {
+            match record.unwrap() {
+                Record::Item(it) => drop(known.items.insert(it.id.clone(), it.into())),
+                Record::Tax(it) => drop(known.taxes.insert(it.id.clone(), it)),
+                Record::Department(it) => drop(known.departments.insert(it.id.clone(), it)),
+                Record::Stock { item, cost, .. } => {
+                    stock.items.entry(item).or_default().cost = cost
+                }
+                other => panic!("{other:?}"),
+            }
+        }
+        let file = write_csv(known.items.values().map(|it| &**it), Some(&stock)).unwrap();
+        assert!(String::from_utf8_lossy(&file).contains("'=SUM"));
+        let plan = ImportPlan::read(&file, &ColumnMap::new(), &known, &stock);
+        assert_eq!((plan.problems, plan.records), (vec![], vec![]));
+        assert_eq!(plan.summary.unchanged, known.items.len() as u64);
+    }
+}

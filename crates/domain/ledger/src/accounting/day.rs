@@ -1,0 +1,282 @@
+//! Rules for report tallies, suspended sales, and business days (both per lane and store-wide).
+
+use std::collections::BTreeSet;
+
+use catalog::{EmployeeId, Reference};
+use i18n::exception;
+use model::{
+    BusinessDay, CardEvent, Cart, CartEvent, CustomerEvent, DrawerEvent, Event, LaneId, LocalTime,
+    SaleEvent, SessionEvent, StockEvent, Sum, Tally, TrainingEvent,
+};
+
+use crate::exceptions::with_amount_at_stake;
+use crate::log::apply::Rules;
+use crate::state::store::{day_key, row};
+use crate::{
+    Entry, ExceptionKind, Holder, LaneDayRecord, StoreDayRecord, StoreView, SuspendedRecord, Table,
+    TableError,
+};
+
+impl Rules<'_, '_> {
+    pub(crate) fn apply_day_event(
+        &mut self,
+        entry: &Entry,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        let (day, cashier) = self.track_business_day(entry.lane, event)?;
+        if Tally::counts(event)
+            && let Some(day) = day
+        {
+            let key = day_key(&day, entry.lane);
+            let mut tally: Tally = row(self.tables, Table::Tally, &key)?.unwrap_or_default();
+            tally.add(event);
+            self.put_row(Table::Tally, &key, &tally)?;
+            self.add_to_day_reports(&day, cashier.as_ref(), event)?;
+        }
+        match event {
+            Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
+                self.suspend_sale(ticket, open)
+            }
+            Event::Sale(SaleEvent::Resumed {
+                ticket,
+                open,
+                from: None,
+                ..
+            }) => self.resume_sale(entry, ticket, open),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.report_late_receipts(entry, &receipt.day)
+            }
+            Event::Drawer(DrawerEvent::StoreClosed {
+                day,
+                lanes,
+                books,
+                by,
+                at,
+                ..
+            }) => {
+                let record = StoreDayRecord {
+                    closed_on: entry.lane,
+                    by: by.clone(),
+                    at: *at,
+                    lanes: lanes.clone(),
+                    books: books.clone(),
+                    reported_late: BTreeSet::new(),
+                };
+                self.close_store_day(entry, day, &record)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Closes a business day for the store. If two partitioned lanes both closed the day, the close that
+    /// appears first in the log wins.
+    fn close_store_day(
+        &mut self,
+        entry: &Entry,
+        day: &BusinessDay,
+        record: &StoreDayRecord,
+    ) -> Result<(), TableError> {
+        if let Some(first) = StoreView::new(self.tables).store_day(day)? {
+            let twice = exception::ClosedTwice {
+                day,
+                first: self.lane_number(first.closed_on)?,
+                second: self.lane_number(entry.lane)?,
+            };
+            return self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), twice.note());
+        }
+        self.put_row(Table::StoreDay, day.to_string().as_bytes(), record)?;
+        self.report_late_receipts(entry, day)
+    }
+
+    /// If `day` is closed, raises one exception for each lane that has receipts which the Z report lacks. The
+    /// store may apply such receipts before or after the close.
+    fn report_late_receipts(&mut self, entry: &Entry, day: &BusinessDay) -> Result<(), TableError> {
+        let Some(mut record) = StoreView::new(self.tables).store_day(day)? else {
+            return Ok(());
+        };
+        for (lane, tally) in StoreView::new(self.tables).tallies(day)? {
+            let Some(lane) = StoreView::new(self.tables).lane(lane)? else {
+                continue;
+            };
+            let lane = lane.number;
+            if record.late_receipts(lane, &tally).is_some() && record.reported_late.insert(lane) {
+                let message = exception::ClosedWithout { day, lane }.note();
+                self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), message)?;
+                self.put_row(Table::StoreDay, day.to_string().as_bytes(), &record)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Updates the lane's day state and returns the business day and the cashier of `event`.
+    fn track_business_day(
+        &mut self,
+        lane: LaneId,
+        event: &Event,
+    ) -> Result<(Option<BusinessDay>, Option<EmployeeId>), TableError> {
+        let before: LaneDayRecord = row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default();
+        let mut after = before.clone();
+        let cutoff = || StoreView::new(self.tables).settings().day_starts_at_hour;
+        let day = after.advance_with(event, cutoff);
+        if after != before {
+            self.put_row(Table::LaneDay, &lane.0, &after)?;
+        }
+        Ok((day, after.cashier))
+    }
+
+    fn suspend_sale(&mut self, ticket: &str, open: &Cart) -> Result<(), TableError> {
+        // Another lane may have resumed the sale from a replica before this entry was applied.
+        if row::<SuspendedRecord>(self.tables, Table::Suspended, ticket.as_bytes())?.is_some() {
+            return Ok(());
+        }
+        self.replace_holds(&Holder::Ticket(ticket.to_owned()), &[], &open.reservations)?;
+        let record = SuspendedRecord {
+            open: Some(open.clone()),
+            resumed_on: None,
+        };
+        self.put_row(Table::Suspended, ticket.as_bytes(), &record)
+    }
+
+    fn resume_sale(&mut self, entry: &Entry, ticket: &str, cart: &Cart) -> Result<(), TableError> {
+        let known: SuspendedRecord =
+            row(self.tables, Table::Suspended, ticket.as_bytes())?.unwrap_or_default();
+        if let Some(first) = known.resumed_on {
+            let twice = exception::ResumedTwice {
+                slip: ticket,
+                first: self.lane_number(first)?,
+                second: self.lane_number(entry.lane)?,
+            };
+            // Both sales count the payments that were made before the sale was suspended.
+            let message = with_amount_at_stake(twice.note(), cart.amount_paid());
+            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
+        }
+        if let Some(open) = known.open {
+            self.replace_holds(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;
+        }
+        let record = SuspendedRecord {
+            open: failpoints::is("ticket-not-used-up").then(|| cart.clone()),
+            resumed_on: Some(entry.lane),
+        };
+        self.put_row(Table::Suspended, ticket.as_bytes(), &record)
+    }
+}
+
+impl LaneDayRecord {
+    /// Applies the next event of the lane's journal and returns its business day. The result depends on no
+    /// other journal, so every lane and head office agree on it. It is the first of these that exists:
+    ///
+    ///  1. The day named in the event.
+    ///  2. The day of the lane's open sale.
+    ///  3. The day of the event's time, or the next one if the lane has already started it.
+    ///  4. The day of the lane's last activity.
+    pub fn advance(&mut self, event: &Event, day_starts_at_hour: u8) -> Option<BusinessDay> {
+        self.advance_with(event, || day_starts_at_hour)
+    }
+
+    /// Like [`LaneDayRecord::advance`], but reads the cutoff only if the event needs it.
+    fn advance_with(&mut self, event: &Event, cutoff: impl FnOnce() -> u8) -> Option<BusinessDay> {
+        let day = match event {
+            Event::Sale(SaleEvent::CartOpened { day, .. })
+            | Event::Cart(CartEvent::DayChanged { day, .. }) => Some(*self.sale.insert(*day)),
+            Event::Sale(SaleEvent::Resumed { open, .. }) => Some(*self.sale.insert(open.day)),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.unclosed.get_or_insert(receipt.day);
+                Some(receipt.day)
+            }
+            Event::Drawer(DrawerEvent::DayOpened { day, .. }) => Some(*self.open.insert(*day)),
+            Event::Drawer(DrawerEvent::DayClosed { day, .. }) => {
+                (self.open, self.unclosed) = (None, None);
+                Some(*self.closed.insert(*day))
+            }
+            _ => event
+                .posting_day()
+                .or(self.sale)
+                .or_else(|| match event_time(event) {
+                    Some(at) => Some(
+                        at.business_day_starting_at(cutoff())
+                            .or_started_early(self.last),
+                    ),
+                    None => self.last,
+                }),
+        };
+        self.last = day.or(self.last);
+        match event {
+            Event::Session(SessionEvent::SignedIn { employee, .. }) => {
+                self.cashier = Some(employee.clone())
+            }
+            Event::Sale(SaleEvent::CartOpened { .. } | SaleEvent::Resumed { .. }) => {}
+            // A cart that holds only a refused scan closes when that scan is dismissed.
+            Event::Sale(_) | Event::Cart(CartEvent::ScanDismissed { .. }) => self.sale = None,
+            _ => {}
+        }
+        day
+    }
+}
+
+impl StoreDayRecord {
+    /// Returns the totals that the Z report holds for the lane with this number.
+    pub fn totals_of(&self, lane: u32) -> Option<&Tally> {
+        let closed = self.lanes.iter().find(|closed| closed.number == lane)?;
+        closed.totals.as_deref()
+    }
+
+    /// Returns the receipts that are in a lane's `current` totals for the day but not in the Z report.
+    pub fn late_receipts(&self, lane: u32, current: &Tally) -> Option<Sum> {
+        let reported = self
+            .totals_of(lane)
+            .map_or(Sum::default(), |at| at.receipts);
+        (current.receipts.count > reported.count).then(|| Sum {
+            count: current.receipts.count - reported.count,
+            amount: current.receipts.amount.saturating_sub(reported.amount),
+        })
+    }
+}
+
+impl StoreView<'_> {
+    /// Returns the closing record of a business day, if the store has closed it.
+    pub fn store_day(&self, day: &BusinessDay) -> Result<Option<StoreDayRecord>, TableError> {
+        row(self.tables, Table::StoreDay, day.to_string().as_bytes())
+    }
+}
+
+pub fn event_time(event: &Event) -> Option<LocalTime> {
+    match event {
+        Event::Session(SessionEvent::SignedIn { at, .. })
+        | Event::Session(SessionEvent::SignedOut { at })
+        | Event::Sale(SaleEvent::CartOpened { at, .. })
+        | Event::Cart(CartEvent::TenderStarted { at, .. })
+        | Event::Sale(SaleEvent::CartVoided { at, .. })
+        | Event::Session(SessionEvent::Approved { at, .. })
+        | Event::Session(SessionEvent::ApprovedRemotely { at, .. })
+        | Event::Sale(SaleEvent::Suspended { at, .. })
+        | Event::Sale(SaleEvent::Surrendered { at, .. })
+        | Event::Sale(SaleEvent::Resumed { at, .. })
+        | Event::Drawer(DrawerEvent::DayOpened { at, .. })
+        | Event::Drawer(DrawerEvent::DayClosed { at, .. })
+        | Event::Drawer(DrawerEvent::StoreClosed { at, .. })
+        | Event::Drawer(DrawerEvent::DrawerOpened { at, .. })
+        | Event::Drawer(DrawerEvent::DrawerAssigned { at, .. })
+        | Event::Drawer(DrawerEvent::NoSale { at, .. })
+        | Event::Session(SessionEvent::DateConfirmed { at, .. })
+        | Event::Drawer(DrawerEvent::CashMoved { at, .. })
+        | Event::Drawer(DrawerEvent::TenderDropped { at, .. })
+        | Event::Drawer(DrawerEvent::PrepaymentRefunded { at, .. })
+        | Event::Drawer(DrawerEvent::DrawerCounted { at, .. })
+        | Event::Drawer(DrawerEvent::ReportedZ { at, .. })
+        | Event::Drawer(DrawerEvent::BalancesOpened { at, .. })
+        | Event::Stock(StockEvent::StockMoved { at, .. })
+        | Event::Stock(StockEvent::StockCounted { at, .. })
+        | Event::Stock(StockEvent::TransferRecorded { at, .. })
+        | Event::Customer(CustomerEvent::CustomerSaved { at, .. })
+        | Event::Customer(CustomerEvent::CustomersMerged { at, .. })
+        | Event::Customer(CustomerEvent::CustomerErased { at, .. })
+        | Event::Training(TrainingEvent::TrainingStarted { at, .. })
+        | Event::Training(TrainingEvent::TrainingEnded { at, .. })
+        | Event::Card(CardEvent::CardCanceled { at, .. })
+        | Event::Card(CardEvent::CardResponded { at, .. })
+        | Event::Card(CardEvent::CardCharged { at, .. })
+        | Event::Card(CardEvent::CardDeferred { at, .. }) => Some(*at),
+        Event::Card(CardEvent::CardRequested { request }) => Some(request.at),
+        _ => None,
+    }
+}

@@ -1,0 +1,9 @@
+//! Postings, business days, and the totals that are derived from them.
+
+pub(crate) mod books;
+pub(crate) mod day;
+pub(crate) mod day_reports;
+pub(crate) mod day_total;
+pub(crate) mod invariants;
+pub(crate) mod opening_balances;
+pub(crate) mod post;

@@ -1,0 +1,250 @@
+//! Applies postings. [`write_postings`] is the only function that changes a balance.
+//!
+//! The store keeps two sets of books. The trial balance has one amount for each class of accounts. Gift cards,
+//! store credit, points, customer accounts and prepayments also have a row each, and those rows must add up to
+//! their class. A posting is never rejected, because it records something that has already happened. If it
+//! exceeds an account's limit, the store raises an exception instead.
+
+use std::collections::BTreeMap;
+
+use catalog::{CustomerId, Reference};
+use i18n::exception;
+use model::{
+    Account, AccountClass, DatedPostings, Event, LimitedResource, Posting, Receipt, SaleEvent,
+};
+use money::Money;
+
+use crate::customers::attributed_customer;
+use crate::log::apply::Rules;
+use crate::state::store::{day_key, encode, row};
+use crate::{DayTotal, Entry, ExceptionKind, StoreView, Table, TableError, Tables};
+
+const TRIAL_BALANCE_KEY: &[u8] = b"trial-balance";
+
+/// Returns the row that holds an account's own balance, if it has one.
+fn balance_row(account: &Account) -> Option<(Table, String)> {
+    match account {
+        Account::Prepaid(ticket) => Some((Table::Prepaid, ticket.clone())),
+        _ => Some((Table::Credit, account.balance_key()?)),
+    }
+}
+
+fn write_postings(tables: &mut dyn Tables, postings: &[Posting]) -> Result<(), TableError> {
+    let mut classes = StoreView::new(tables).trial_balance()?;
+    for (account, debit) in postings.iter().flat_map(Posting::debits) {
+        let class = account.class();
+        if debit == 0 {
+            continue;
+        }
+        if !(class == AccountClass::GiftCard && failpoints::is("post-skips-control-account")) {
+            let sum = classes.entry(class).or_default();
+            // Wrapping keeps the books in balance even if forged amounts overflow.
+            *sum = sum.wrapping_add(debit);
+        }
+        let Some((table, key)) = balance_row(account) else {
+            continue;
+        };
+        if debit > 0 && class != AccountClass::Prepaid && failpoints::is("spent-credit-stays") {
+            continue;
+        }
+        let before: i64 = row(tables, table, key.as_bytes())?.unwrap_or(0);
+        let after = before.saturating_add(class.balance_of(debit));
+        // An empty gift card keeps its row, so that it is not mistaken for an unknown one.
+        let value = (after != 0 || table == Table::Credit).then(|| encode(&after));
+        tables.set(table, key.as_bytes(), value.as_deref())?;
+    }
+    classes.retain(|_, debit| *debit != 0);
+    tables.set(Table::Meta, TRIAL_BALANCE_KEY, Some(&encode(&classes)))
+}
+
+/// Returns a customer's points and account. Without a customer, returns the accounts that absorb them.
+fn customer_accounts(customer: Option<&CustomerId>) -> [Account; 2] {
+    match customer {
+        Some(id) => [Account::Points(id.clone()), Account::Receivable(id.clone())],
+        None => [Account::PointsIssued, Account::WriteOffs],
+    }
+}
+
+/// Returns the account that takes the place of `account` after merges and erasures of customers.
+fn resolve(tables: &dyn Tables, account: &Account) -> Result<Account, TableError> {
+    let (Account::Points(id) | Account::Receivable(id)) = account else {
+        return Ok(account.clone());
+    };
+    let [points, debt] = customer_accounts(attributed_customer(tables, id)?.as_ref());
+    Ok(match account {
+        Account::Points(_) => points,
+        _ => debt,
+    })
+}
+
+/// Closes a customer's accounts. Their points and debt move to `into`, or are written off.
+pub(crate) fn move_balances(
+    tables: &mut dyn Tables,
+    from: &CustomerId,
+    into: Option<&CustomerId>,
+) -> Result<(), TableError> {
+    for (old, new) in std::iter::zip(customer_accounts(Some(from)), customer_accounts(into)) {
+        let balance = StoreView::new(tables).balance(&old)?;
+        let (debit, closed) = (old.class().balance_of(balance), balance_row(&old));
+        if debit != 0 {
+            write_postings(tables, &[Posting::new(old, new, debit)])?;
+        }
+        if let Some((table, key)) = closed {
+            tables.set(table, key.as_bytes(), None)?;
+        }
+    }
+    Ok(())
+}
+
+impl StoreView<'_> {
+    /// Returns the net debit of each class of accounts. A net credit is negative.
+    pub fn trial_balance(&self) -> Result<BTreeMap<AccountClass, i64>, TableError> {
+        Ok(row(self.tables, Table::Meta, TRIAL_BALANCE_KEY)?.unwrap_or_default())
+    }
+
+    /// Returns the balance of an account that has its own row, or else 0. See [`AccountClass::balance_of`].
+    pub(crate) fn balance(&self, account: &Account) -> Result<i64, TableError> {
+        let Some((table, key)) = balance_row(account) else {
+            return Ok(0);
+        };
+        Ok(row(self.tables, table, key.as_bytes())?.unwrap_or(0))
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Applies postings to the store's balances.
+    pub(crate) fn post(&mut self, postings: &[Posting]) -> Result<(), TableError> {
+        let is_personal = |(account, _): (&Account, i64)| {
+            matches!(account, Account::Points(_) | Account::Receivable(_))
+        };
+        if !postings.iter().flat_map(Posting::debits).any(is_personal) {
+            return write_postings(self.tables, postings);
+        }
+        let mut resolved = Vec::with_capacity(postings.len());
+        for Posting { from, to, amount } in postings {
+            let (from, to) = (resolve(self.tables, from)?, resolve(self.tables, to)?);
+            resolved.push(Posting::new(from, to, *amount));
+        }
+        write_postings(self.tables, &resolved)
+    }
+
+    /// Applies an event's postings, adds them to its lane's total for the day, and reports exceeded limits.
+    pub(crate) fn post_event(&mut self, entry: &Entry, event: &Event) -> Result<(), TableError> {
+        let Some(dated) = event.postings() else {
+            return Ok(());
+        };
+        self.add_to_day_total(entry, event, &dated)?;
+        self.exempt_new_balances(entry.lane, &dated.postings)?;
+        self.post(&dated.postings)?;
+        match event {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.check_limits(entry, receipt, &dated.postings)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn add_to_day_total(
+        &mut self,
+        entry: &Entry,
+        event: &Event,
+        dated: &DatedPostings,
+    ) -> Result<(), TableError> {
+        let key = day_key(&dated.day, entry.lane);
+        let mut total: Option<DayTotal> = row(self.tables, Table::Total, &key)?;
+        let Err(reason) = DayTotal::add_to(&mut total, event, dated) else {
+            return total.map_or(Ok(()), |total| self.put_row(Table::Total, &key, &total));
+        };
+        let (lane, day) = (self.lane_number(entry.lane)?, &dated.day);
+        let message = match event {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => exception::NotCounted {
+                receipt: &receipt.id,
+                lane,
+                day,
+                reason,
+            }
+            .note(),
+            _ => exception::Unreadable { lane, reason }.note(),
+        };
+        self.raise_for_entry(ExceptionKind::NotCounted, Some(entry), message)
+    }
+
+    /// Reports each limited account that a receipt took beyond its limit.
+    fn check_limits(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        postings: &[Posting],
+    ) -> Result<(), TableError> {
+        let mut debits: BTreeMap<Account, i64> = BTreeMap::new();
+        let legs = postings.iter().flat_map(Posting::debits);
+        for (account, debit) in legs.filter(|(account, _)| account.limit().is_some()) {
+            let sum = debits.entry(resolve(self.tables, account)?).or_default();
+            *sum = sum.saturating_add(debit);
+        }
+        // A return takes points back even if they were spent or reserved. That is not overspending, and
+        // neither is completing a sale that had reserved them.
+        let mut taken_back: BTreeMap<Account, i64> = BTreeMap::new();
+        for (customer, points) in &receipt.detail.points_lost {
+            let account = resolve(self.tables, &Account::Points(customer.clone()))?;
+            if let Some(resource) = account.limit() {
+                let mut escrow = StoreView::new(self.tables).escrow(&resource)?;
+                escrow.has_shrunk = true;
+                self.put_escrow(escrow)?;
+            }
+            let sum = taken_back.entry(account).or_default();
+            *sum = sum.saturating_add(*points);
+        }
+        for (account, debit) in debits {
+            if account == Account::WriteOffs {
+                let lost = exception::AccountErased {
+                    receipt: &receipt.id,
+                    amount: Money::from_minor(debit, receipt.change.currency()),
+                };
+                self.raise_for_entry(ExceptionKind::AccountErased, Some(entry), lost.note())?;
+            }
+            let exempt = taken_back.get(&account).copied().unwrap_or(0);
+            let spent = debit.saturating_sub(exempt);
+            let Some(resource) = account.limit().filter(|_| spent > 0) else {
+                continue;
+            };
+            let left = StoreView::new(self.tables).supply(&resource)?;
+            let over = left.saturating_add(exempt).saturating_neg();
+            if over > 0 {
+                self.report_limit(entry, receipt, resource, over.min(spent))?;
+            }
+        }
+        Ok(())
+    }
+
+    fn report_limit(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        resource: LimitedResource,
+        units: i64,
+    ) -> Result<(), TableError> {
+        let (lane, currency) = (self.lane_number(entry.lane)?, receipt.change.currency());
+        let store = StoreView::new(self.tables);
+        let (kind, message) = if let LimitedResource::Account(customer) = &resource {
+            let owed = store.balance(&Account::Receivable(customer.clone()))?;
+            let limit = store.settings().account_limit_minor.unwrap_or(i64::MAX);
+            let over = exception::AccountOverLimit {
+                customer,
+                owed: Money::from_minor(owed, currency),
+                most: Money::from_minor(limit, currency),
+                lane,
+            };
+            (ExceptionKind::AccountOverLimit, over.note())
+        } else {
+            let over = exception::Overspent {
+                receipt: &receipt.id,
+                lane,
+                amount: resource.format_amount(units, currency),
+            };
+            let message = resource.display_name().followed_by(over.note());
+            (ExceptionKind::CreditOverspent, message)
+        };
+        self.report_overspend(entry, resource, kind, message)
+    }
+}

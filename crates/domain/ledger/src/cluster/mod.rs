@@ -1,0 +1,8 @@
+//! The store's lanes, its epochs, and its enrollment at head office.
+
+pub(crate) mod admission;
+pub(crate) mod enrollment;
+pub(crate) mod epochs;
+pub(crate) mod membership;
+pub(crate) mod restoration;
+pub(crate) mod witness;

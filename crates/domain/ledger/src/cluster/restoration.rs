@@ -1,0 +1,189 @@
+//! The rules for a store that continues from an old copy of its state, such as a backup.
+//!
+//! A new lane replaces all earlier ones. Their journals are still applied whenever they turn up. Until a manager
+//! settles the exception that reports the restore, anything that those lanes could have spent is *in doubt*.
+
+use i18n::exception;
+use model::{LaneId, LimitedResource, LocalTime, Posting, gift_card_key};
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::Rules;
+use crate::state::store::row;
+use crate::{
+    Decision, Departure, DepartureReason, Entry, ExceptionKind, LaneRecord, Settlement, StoreView,
+    Table, TableError,
+};
+
+const DOUBT_KEY: &[u8] = b"restore";
+
+/// The start of a restored store's first epoch.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Restoration {
+    /// The new lane. Its number is higher than that of any earlier lane.
+    pub founder: LaneRecord,
+    /// The lanes that joined after the copy was made, as far as they are known.
+    pub later_lanes: Vec<LaneRecord>,
+    /// When the copy was made.
+    pub copied_at: LocalTime,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Doubt {
+    exception: u64,
+    /// Lanes with a lower number predate the restore.
+    first_number: u32,
+}
+
+impl Doubt {
+    /// Returns the key that marks a balance as opened after this restore.
+    fn exemption_key(&self, balance: &str) -> Vec<u8> {
+        format!("restore/{}/{balance}", self.first_number).into_bytes()
+    }
+}
+
+impl StoreView<'_> {
+    fn open_doubt(&self) -> Result<Option<Doubt>, TableError> {
+        Ok(match row::<Doubt>(self.tables, Table::Meta, DOUBT_KEY)? {
+            Some(doubt) if self.is_exception_open(doubt.exception)? => Some(doubt),
+            _ => None,
+        })
+    }
+
+    /// Whether a sale that was lost before a restore may have spent this resource.
+    pub fn is_in_doubt(&self, resource: &LimitedResource) -> Result<bool, TableError> {
+        let Some(doubt) = self.open_doubt()? else {
+            return Ok(false);
+        };
+        let is_old = |balance: &str| {
+            Ok(self
+                .tables
+                .get(Table::Meta, &doubt.exemption_key(balance))?
+                .is_none())
+        };
+        match resource {
+            LimitedResource::GiftCard(number) => is_old(&gift_card_key(number)),
+            LimitedResource::StoreCredit(number) => is_old(number.expose()),
+            LimitedResource::Points(customer) => is_old(&model::points_key(customer)),
+            LimitedResource::Voucher(_) => Ok(true),
+            LimitedResource::Refund(receipt) => {
+                let lane = receipt
+                    .split_once('-')
+                    .and_then(|(lane, _)| lane.parse::<u32>().ok());
+                Ok(lane.is_none_or(|lane| lane < doubt.first_number))
+            }
+            _ => Ok(false),
+        }
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn begin_restoration(
+        &mut self,
+        restoration: &Restoration,
+    ) -> Result<(), TableError> {
+        let Restoration {
+            founder,
+            later_lanes,
+            copied_at,
+        } = restoration;
+        for record in later_lanes.iter().chain([founder]) {
+            self.restore_lane(record)?;
+        }
+        self.record_decision(Decision::Admitted(Box::new(founder.clone())))?;
+        for record in StoreView::new(self.tables).lanes()? {
+            if record.is_member() && record.lane != founder.lane {
+                let departure = Departure {
+                    reason: DepartureReason::Lost,
+                    by: Settlement::BY_RULE.to_owned(),
+                    at_ms: founder.admitted_ms,
+                };
+                self.record_departure(record, departure)?;
+            }
+        }
+        let (day, time) = (copied_at.business_day(), copied_at.format_time());
+        let note = exception::Restored {
+            day: &day,
+            time,
+            lane: founder.number,
+        }
+        .note();
+        let exception =
+            self.raise_exception(ExceptionKind::Restored, Some(founder.lane), None, note)?;
+        self.put_row(
+            Table::Meta,
+            DOUBT_KEY,
+            &Doubt {
+                exception,
+                first_number: founder.number,
+            },
+        )
+    }
+
+    /// Applies a decision of a lane that a restore has replaced. That lane may have been stolen, so the lanes
+    /// that it admitted only contribute their sales, unless its key still belongs to a member.
+    pub(crate) fn apply_lost_decision(
+        &mut self,
+        author: &LaneRecord,
+        decision: &Decision,
+    ) -> Result<(), TableError> {
+        if !matches!(
+            author.departure,
+            Some(Departure {
+                reason: DepartureReason::Lost,
+                ..
+            })
+        ) {
+            return Ok(());
+        }
+        let lanes = StoreView::new(self.tables).lanes()?;
+        let is_trusted = lanes
+            .iter()
+            .any(|lane| lane.is_member() && lane.peer == author.peer);
+        match decision {
+            _ if is_trusted => self.restore(decision),
+            Decision::Admitted(record) => self.restore_lane(&LaneRecord {
+                departure: author.departure.clone(),
+                ..LaneRecord::clone(record)
+            }),
+            Decision::Settled { .. } => self.restore(decision),
+            _ => Ok(()),
+        }
+    }
+
+    /// Exempts from doubt the balances that a new lane is about to open with these postings.
+    pub(crate) fn exempt_new_balances(
+        &mut self,
+        lane: LaneId,
+        postings: &[Posting],
+    ) -> Result<(), TableError> {
+        for key in postings
+            .iter()
+            .flat_map(Posting::debits)
+            .filter_map(|(account, _)| account.balance_key())
+        {
+            let store = StoreView::new(self.tables);
+            if let Some(doubt) = store.open_doubt()?
+                && store.credit_minor(&key)?.is_none()
+                && store
+                    .lane(lane)?
+                    .is_some_and(|lane| lane.number >= doubt.first_number)
+            {
+                self.put_row(Table::Meta, &doubt.exemption_key(&key), &true)?;
+            }
+        }
+        Ok(())
+    }
+
+    pub(crate) fn report_caught_up(
+        &mut self,
+        entry: &Entry,
+        receipts: u64,
+    ) -> Result<(), TableError> {
+        let lane = self.lane_number(entry.lane)?;
+        self.raise_for_entry(
+            ExceptionKind::CaughtUp,
+            Some(entry),
+            exception::CaughtUp { lane, receipts }.note(),
+        )
+    }
+}

@@ -1,0 +1,404 @@
+//! The store's rules for customer numbers. The customers' fields are in the directory (see `directory`).
+//!
+//! - Merging one customer into another permanently makes the first number an alias of the second. The first
+//!   customer's purchases, redemptions and balances move to the second.
+//! - Erasing a customer deletes their purchases and redemptions, and retires the number.
+//! - An exception is raised if two lanes created the same number, changed a field without seeing each other's
+//!   change, or changed an erased customer.
+
+pub(crate) mod directory;
+pub(crate) mod purchases;
+
+use std::collections::BTreeMap;
+
+use catalog::{CustomerField, CustomerId};
+use i18n::{Note, exception};
+use model::{CustomerConcern, CustomerEvent, Event, LaneId, PurchaseHistory, Receipt};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use crate::accounting::post::move_balances;
+use crate::customers::purchases::{SealedPurchases, customer_prefix};
+use crate::log::apply::Rules;
+use crate::reservations::limits::redemption_key;
+use crate::state::store::{decode, encode, row};
+use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, StoreView, Table, TableError, Tables};
+
+/// The state of a customer number according to the journals.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub(crate) struct CustomerMetadata {
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    is_created: bool,
+    /// For each field, the lane that changed it last and the time of the write that it replaced.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    last_change: BTreeMap<CustomerField, (LaneId, u64)>,
+    /// The customer that this one was merged into.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    merged_into: Option<CustomerId>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    erased: Option<Hlc>,
+    /// The lane that erased the customer, unless their creation has been applied. It may still arrive from another
+    /// lane, with any timestamp, because the directory spreads independently of the journals.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    erased_early_by: Option<LaneId>,
+}
+
+/// Follows merges and returns the current id of `customer`.
+pub(crate) fn resolve_merged(
+    tables: &dyn Tables,
+    customer: &CustomerId,
+) -> Result<CustomerId, TableError> {
+    let mut id = customer.clone();
+    // This terminates because a merge never creates a cycle.
+    while let Some(other) = notes(tables, &id)?.merged_into {
+        id = other;
+    }
+    Ok(id)
+}
+
+/// Returns the customer who is credited with activity under this id, or `None` if that customer was erased.
+pub(crate) fn attributed_customer(
+    tables: &dyn Tables,
+    customer: &CustomerId,
+) -> Result<Option<CustomerId>, TableError> {
+    let id = resolve_merged(tables, customer)?;
+    let erased = notes(tables, &id)?.erased.is_some();
+    Ok((!erased).then_some(id))
+}
+
+fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerMetadata, TableError> {
+    Ok(row(tables, Table::CustomerMetadata, id.0.as_bytes())?.unwrap_or_default())
+}
+
+struct Customers<'a>(&'a mut dyn Tables);
+
+/// The message of an exception to raise, if any.
+type Conflict = Option<Note>;
+
+impl Customers<'_> {
+    fn put<T: Serialize>(&mut self, table: Table, key: &[u8], value: &T) -> Result<(), TableError> {
+        self.0.set(table, key, Some(&encode(value)))
+    }
+
+    fn apply(
+        &mut self,
+        event: &CustomerEvent,
+        lane: LaneId,
+        at: Hlc,
+    ) -> Result<Conflict, TableError> {
+        match event {
+            CustomerEvent::CustomerSaved {
+                customer,
+                created,
+                base,
+                ..
+            } => self.save(customer, *created, base, (lane, at)),
+            CustomerEvent::CustomersMerged { from, into, .. } => self.merge(from, into, at),
+            CustomerEvent::CustomerErased { customer, .. } => {
+                self.erase(customer, at, Some(lane)).map(|()| None)
+            }
+            CustomerEvent::CustomerFlagged { customer, concern } => self.flag(customer, concern),
+        }
+    }
+
+    fn save(
+        &mut self,
+        customer: &CustomerId,
+        created: bool,
+        base: &BTreeMap<CustomerField, u64>,
+        (lane, at): (LaneId, Hlc),
+    ) -> Result<Conflict, TableError> {
+        let id = resolve_merged(self.0, customer)?;
+        let mut notes = notes(self.0, &id)?;
+        if let Some(erased) = notes.erased {
+            if created && notes.erased_early_by.take().is_some_and(|by| by != lane) {
+                self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
+                return Ok(None);
+            }
+            return Ok((at > erased).then(|| exception::CustomerErased { customer: id }.note()));
+        }
+        let twice = || exception::CustomerTwice { customer: &id }.note();
+        let mut conflict = (created && notes.is_created).then(twice);
+        notes.is_created |= created;
+        for (field, replaced) in base {
+            if let Some((other, also_replaced)) =
+                notes.last_change.insert(*field, (lane, *replaced))
+                && other != lane
+                && also_replaced == *replaced
+            {
+                let number = |lane| {
+                    let record = StoreView::new(self.0).lane(lane);
+                    record.map(|lane| lane.map_or(0, |lane| lane.number))
+                };
+                let twice = exception::CustomerChangedTwice {
+                    first: number(other)?,
+                    second: number(lane)?,
+                    field: field.name(),
+                    customer: &id,
+                };
+                conflict.get_or_insert(twice.note());
+            }
+        }
+        self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
+        Ok(conflict)
+    }
+
+    fn merge(
+        &mut self,
+        from: &CustomerId,
+        into: &CustomerId,
+        at: Hlc,
+    ) -> Result<Conflict, TableError> {
+        let (from, into) = (resolve_merged(self.0, from)?, resolve_merged(self.0, into)?);
+        if from == into {
+            return Ok(None);
+        }
+        if notes(self.0, &into)?.erased.is_some() || notes(self.0, &from)?.erased.is_some() {
+            // Both numbers belong to the person who asked to be erased.
+            self.erase(&from, at, None)?;
+            self.erase(&into, at, None)?;
+            return Ok(Some(exception::MergedErased { from, into }.note()));
+        }
+        let alias = CustomerMetadata {
+            merged_into: Some(into.clone()),
+            ..CustomerMetadata::default()
+        };
+        self.put(Table::CustomerMetadata, from.0.as_bytes(), &alias)?;
+        move_balances(self.0, &from, Some(&into))?;
+        let taken = self.take_history(&from)?;
+        self.add_history(&into, taken)?;
+        Ok(None)
+    }
+
+    fn erase(
+        &mut self,
+        customer: &CustomerId,
+        at: Hlc,
+        by: Option<LaneId>,
+    ) -> Result<(), TableError> {
+        let id = resolve_merged(self.0, customer)?;
+        let before = notes(self.0, &id)?;
+        let by = by.filter(|_| !before.is_created && before.erased.is_none());
+        let erased = CustomerMetadata {
+            erased: before.erased.or(Some(at)),
+            erased_early_by: before.erased_early_by.or(by),
+            ..CustomerMetadata::default()
+        };
+        self.put(Table::CustomerMetadata, id.0.as_bytes(), &erased)?;
+        move_balances(self.0, &id, None)?;
+        self.take_history(&id).map(drop)
+    }
+
+    fn flag(
+        &mut self,
+        customer: &CustomerId,
+        concern: &CustomerConcern,
+    ) -> Result<Conflict, TableError> {
+        if StoreView::new(self.0).is_flagged(customer, concern)? {
+            return Ok(None);
+        }
+        self.put(Table::CustomerFlag, &flag_key(customer, concern), &true)?;
+        Ok(Some(match concern {
+            CustomerConcern::DuplicateOf(other) => {
+                exception::CustomerDuplicate { customer, other }.note()
+            }
+            CustomerConcern::NumberTaken => exception::CustomerNumberTaken { customer }.note(),
+        }))
+    }
+
+    /// Removes and returns a customer's purchase history.
+    fn take_history(&mut self, id: &CustomerId) -> Result<CustomerActivity, TableError> {
+        let key = id.0.as_bytes();
+        let history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
+        put_history(self.0, id, &PurchaseHistory::default())?;
+        let mut redemptions = BTreeMap::new();
+        for promotion in history.redemptions.keys() {
+            let key = redemption_key(promotion, Some(id));
+            if let Some(record) = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)? {
+                self.0.set(Table::Redemptions, &key, None)?;
+                redemptions.insert(promotion.clone(), record);
+            }
+        }
+        Ok(CustomerActivity {
+            history,
+            redemptions,
+            bought: self.take_rows(Table::Bought, id)?,
+            purchases: self.take_rows(Table::Purchase, id)?,
+            sealed: self.take_rows(Table::SealedPurchases, id)?,
+        })
+    }
+
+    /// Removes and returns a customer's rows in `table`. The customer prefix is stripped from the returned
+    /// keys.
+    fn take_rows<T: DeserializeOwned>(
+        &mut self,
+        table: Table,
+        id: &CustomerId,
+    ) -> Result<BTreeMap<Vec<u8>, T>, TableError> {
+        let prefix = customer_prefix(id);
+        let mut taken = BTreeMap::new();
+        loop {
+            let page = self.0.scan(table, &prefix, PAGE_SIZE)?;
+            let of_this = page.into_iter().filter(|(key, _)| key.starts_with(&prefix));
+            let of_this: Vec<_> = of_this.collect();
+            for (key, value) in &of_this {
+                self.0.set(table, key, None)?;
+                taken.insert(key[prefix.len()..].to_vec(), decode(value)?);
+            }
+            if of_this.len() < PAGE_SIZE {
+                return Ok(taken);
+            }
+        }
+    }
+
+    fn add_history(&mut self, id: &CustomerId, more: CustomerActivity) -> Result<(), TableError> {
+        let key = id.0.as_bytes();
+        let mut history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
+        history.merge(more.history);
+        put_history(self.0, id, &history)?;
+        for (promotion, record) in more.redemptions {
+            let key = redemption_key(&promotion, Some(id));
+            let sum = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)?;
+            let mut sum = sum.unwrap_or_default();
+            sum.merge(record);
+            self.put(Table::Redemptions, &key, &sum)?;
+        }
+        for (item, pieces) in more.bought {
+            let key = [customer_prefix(id), item].concat();
+            let before: i64 = row(self.0, Table::Bought, &key)?.unwrap_or(0);
+            self.put(Table::Bought, &key, &before.saturating_add(pieces))?;
+        }
+        for (period, mut purchases) in more.sealed {
+            let key = [customer_prefix(id), period].concat();
+            purchases.extend(
+                row::<SealedPurchases>(self.0, Table::SealedPurchases, &key)?.unwrap_or_default(),
+            );
+            self.put(Table::SealedPurchases, &key, &purchases)?;
+        }
+        for (place, global) in more.purchases {
+            let key = [customer_prefix(id), place].concat();
+            self.put(Table::Purchase, &key, &global)?;
+        }
+        Ok(())
+    }
+}
+
+/// Returns the key of a concern. Both customers of a duplicate have the same key.
+fn flag_key(customer: &CustomerId, concern: &CustomerConcern) -> Vec<u8> {
+    match concern {
+        CustomerConcern::DuplicateOf(other) => encode(&(customer.min(other), customer.max(other))),
+        CustomerConcern::NumberTaken => encode(customer),
+    }
+}
+
+/// Replaces a customer's purchase history, and moves the customer to the end of the list of changes.
+pub(crate) fn put_history(
+    tables: &mut dyn Tables,
+    id: &CustomerId,
+    history: &PurchaseHistory,
+) -> Result<(), TableError> {
+    let value = (*history != PurchaseHistory::default()).then(|| encode(history));
+    tables.set(Table::History, id.0.as_bytes(), value.as_deref())?;
+    let key = customer_prefix(id);
+    if let Some(old) = row::<u64>(tables, Table::HistoryPosition, &key)? {
+        tables.set(Table::HistoryChange, &old.to_be_bytes(), None)?;
+    }
+    let position = row::<u64>(tables, Table::HistoryPosition, LAST_POSITION_KEY)?.unwrap_or(0) + 1;
+    for key in [LAST_POSITION_KEY, &key] {
+        tables.set(Table::HistoryPosition, key, Some(&encode(&position)))?;
+    }
+    let change = encode(&(position, id));
+    tables.set(Table::HistoryChange, &position.to_be_bytes(), Some(&change))
+}
+
+/// The key of the last position in [`Table::HistoryPosition`]. Unlike a customer's, it does not end in zero.
+const LAST_POSITION_KEY: &[u8] = b"last";
+
+/// The number of rows read per scan.
+const PAGE_SIZE: usize = 1000;
+
+/// A customer's purchase history.
+struct CustomerActivity {
+    history: PurchaseHistory,
+    redemptions: BTreeMap<String, RedemptionRecord>,
+    /// The number of units bought, by encoded item id.
+    bought: BTreeMap<Vec<u8>, i64>,
+    /// The global sequence numbers of receipts, by encoded [`crate::ReceiptPosition`].
+    purchases: BTreeMap<Vec<u8>, u64>,
+    sealed: BTreeMap<Vec<u8>, SealedPurchases>,
+}
+
+impl Rules<'_, '_> {
+    /// Applies an event that creates, changes, merges or erases a customer.
+    pub(crate) fn apply_customer_event(
+        &mut self,
+        entry: &Entry,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        let Event::Customer(event) = event else {
+            return Ok(());
+        };
+        // An entry with a readable body always has a timestamp.
+        let at = entry.timestamp().unwrap_or_default();
+        let conflict = Customers(self.tables).apply(event, entry.lane, at)?;
+        if let CustomerEvent::CustomersMerged { .. } = event {
+            self.merge_escrows()?;
+        }
+        match conflict {
+            Some(message) => {
+                self.raise_for_entry(ExceptionKind::CustomerConflict, Some(entry), message)
+            }
+            None => Ok(()),
+        }
+    }
+
+    pub(crate) fn receipt_customer(
+        &self,
+        receipt: &Receipt,
+    ) -> Result<Option<CustomerId>, TableError> {
+        match &receipt.customer {
+            Some(customer) => attributed_customer(self.tables, customer),
+            None => Ok(None),
+        }
+    }
+}
+
+impl StoreView<'_> {
+    /// Returns the customer who is credited with activity under this number, or `None` if that customer was
+    /// erased.
+    pub fn attributed_customer(
+        &self,
+        number: &CustomerId,
+    ) -> Result<Option<CustomerId>, TableError> {
+        attributed_customer(self.tables, number)
+    }
+
+    /// Returns whether this number stands for the same customer in all stores, and is not an alias.
+    pub fn is_chain_customer(&self, id: &CustomerId) -> Result<bool, TableError> {
+        Ok(self.attributed_customer(id)?.as_ref() == Some(id)
+            && !self.is_flagged(id, &CustomerConcern::NumberTaken)?)
+    }
+
+    /// Returns whether this concern has raised an exception.
+    pub fn is_flagged(
+        &self,
+        id: &CustomerId,
+        concern: &CustomerConcern,
+    ) -> Result<bool, TableError> {
+        let flag = self.tables.get(Table::CustomerFlag, &flag_key(id, concern));
+        Ok(flag?.is_some())
+    }
+
+    /// Returns up to `limit` customers whose purchase history last changed after `position`, each with the
+    /// position of that change. Merges and erasures count as changes.
+    pub fn history_changes_after(
+        &self,
+        position: u64,
+        limit: usize,
+    ) -> Result<Vec<(u64, CustomerId)>, TableError> {
+        let from = position.saturating_add(1).to_be_bytes();
+        let rows = self.tables.scan(Table::HistoryChange, &from, limit)?;
+        rows.iter().map(|(_, value)| decode(value)).collect()
+    }
+}

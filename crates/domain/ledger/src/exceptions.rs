@@ -1,0 +1,221 @@
+//! The exception inbox. Problems that no rule can resolve stay here until a manager settles them.
+
+use i18n::{Note, Text, headline};
+use model::{LaneId, LocalTime};
+use money::Money;
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::{Rules, refused};
+use crate::state::store::{EXCEPTION_COUNT_KEY, counter, row};
+use crate::{Entry, ExceptionKind, ExceptionRecord, Outcome, Seq, StoreView, Table, TableError};
+
+const SETTLED_KEY: &[u8] = b"exceptions-settled";
+
+/// A decision on an exception. A settlement never moves money: any correction needs a separate payout or
+/// sale.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Settlement {
+    /// Who settled the exception. This is a manager's employee number, the lane whose entry settled it, or
+    /// the string `rule`.
+    pub by: String,
+    pub at: LocalTime,
+    /// A free-text description of the decision.
+    pub decision: String,
+}
+
+impl Settlement {
+    pub const BY_RULE: &str = model::SYSTEM_EMPLOYEE_ID;
+}
+
+/// Appends the amount at stake to an exception's message, unless there is none.
+pub(crate) fn with_amount_at_stake(message: Note, amount: Option<Money>) -> Note {
+    match amount.filter(|amount| !amount.is_zero()) {
+        Some(amount) => message.followed_by(i18n::exception::AtStake { amount }.note()),
+        None => message,
+    }
+}
+
+impl ExceptionKind {
+    pub fn headline(self) -> Text {
+        match self {
+            Self::UnreadableFact => headline::UNREADABLE_FACT,
+            Self::Quarantined => headline::QUARANTINED,
+            Self::BrokenChain => headline::BROKEN_CHAIN,
+            Self::Forged => headline::FORGED,
+            Self::CodeMoved => headline::CODE_MOVED,
+            Self::NotCounted => headline::NOT_COUNTED,
+            Self::ResumedTwice => headline::RESUMED_TWICE,
+            Self::ReturnedTwice => headline::RETURNED_TWICE,
+            Self::RefundedTwice => headline::REFUNDED_TWICE,
+            Self::ReturnedOverLimit => headline::RETURNED_OVER_LIMIT,
+            Self::CreditOverspent => headline::CREDIT_OVERSPENT,
+            Self::CouponUsedTwice => headline::COUPON_USED_TWICE,
+            Self::VoucherUsedTwice => headline::VOUCHER_USED_TWICE,
+            Self::AccountErased => headline::ACCOUNT_ERASED,
+            Self::AccountOverLimit => headline::ACCOUNT_OVER_LIMIT,
+            Self::LaneMissing => headline::LANE_MISSING,
+            Self::LaneCloned => headline::LANE_COPIED,
+            Self::SoldOnClone => headline::SOLD_ON_COPY,
+            Self::RecordsRejected => headline::NOT_PUBLISHED,
+            Self::CardInDoubt => headline::CARD_IN_DOUBT,
+            Self::CardResolved => headline::CARD_FOUND,
+            Self::CardUnpaid => headline::CARD_UNPAID,
+            Self::CustomerConflict => headline::CUSTOMER_CONFLICT,
+            Self::PinRecovered => headline::PIN_RECOVERED,
+            Self::WrongPins => headline::WRONG_PINS,
+            Self::OfferOverLimit => headline::OFFER_OVER_LIMIT,
+            Self::SerialSoldTwice => headline::SERIAL_SOLD_TWICE,
+            Self::SaleStranded => headline::SALE_STRANDED,
+            Self::ReservationsStranded => headline::RESERVATIONS_STRANDED,
+            Self::FinishedTwice => headline::FINISHED_TWICE,
+            Self::PaymentsDiffer => headline::PAYMENTS_DIFFER,
+            Self::StrayCharge => headline::STRAY_CHARGE,
+            Self::StockBelowZero => headline::STOCK_BELOW_ZERO,
+            Self::StockRecount => headline::STOCK_RECOUNT,
+            Self::TransferWaiting => headline::TRANSFER_WAITING,
+            Self::TransferDiffers => headline::TRANSFER_DIFFERS,
+            Self::RecordConflict => headline::RECORD_CONFLICT,
+            Self::LateReceipts => headline::DAY_CLOSED_WITHOUT,
+            Self::ClockWrong => headline::CLOCK_WRONG,
+            Self::Restored => headline::RESTORED,
+            Self::CaughtUp => headline::CAUGHT_UP,
+        }
+    }
+}
+
+impl StoreView<'_> {
+    pub fn is_exception_open(&self, number: u64) -> Result<bool, TableError> {
+        let record: Option<ExceptionRecord> =
+            row(self.tables, Table::Exception, &number.to_be_bytes())?;
+        Ok(record.is_some_and(|record| record.settled.is_none()))
+    }
+
+    pub fn open_exception_count(&self) -> Result<u64, TableError> {
+        Ok(self
+            .exception_count()?
+            .saturating_sub(counter(self.tables, SETTLED_KEY)?))
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn raise_for_entry(
+        &mut self,
+        kind: ExceptionKind,
+        entry: Option<&Entry>,
+        message: Note,
+    ) -> Result<(), TableError> {
+        self.raise_exception(kind, entry.map(|e| e.lane), entry.map(|e| e.seq), message)
+            .map(drop)
+    }
+
+    /// Records an exception and returns its number.
+    pub(crate) fn raise_exception(
+        &mut self,
+        kind: ExceptionKind,
+        lane: Option<LaneId>,
+        seq: Option<Seq>,
+        message: Note,
+    ) -> Result<u64, TableError> {
+        let number = self.increment_counter(EXCEPTION_COUNT_KEY)?;
+        let record = ExceptionRecord {
+            number,
+            kind,
+            index: self.index,
+            lane,
+            seq,
+            message,
+            settled: None,
+        };
+        self.put_row(Table::Exception, &number.to_be_bytes(), &record)?;
+        Ok(number)
+    }
+
+    /// Appends a follow-up note to an exception.
+    pub(crate) fn add_to_exception(&mut self, number: u64, more: Note) -> Result<(), TableError> {
+        let key = number.to_be_bytes();
+        let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
+            return Ok(());
+        };
+        record.message = record.message.followed_by(more);
+        self.put_row(Table::Exception, &key, &record)
+    }
+
+    /// Reports a wrong clock, unless the lane already has an open exception for it.
+    pub(crate) fn report_wrong_clock(
+        &mut self,
+        entry: &Entry,
+        machine_ms: u64,
+        now_ms: u64,
+    ) -> Result<(), TableError> {
+        let key = [b"clock/".as_slice(), &entry.lane.0].concat();
+        if let Some(number) = row::<u64>(self.tables, Table::Meta, &key)?
+            && StoreView::new(self.tables).is_exception_open(number)?
+        {
+            return Ok(());
+        }
+        let [machine, now] = [machine_ms, now_ms].map(|unix_ms| {
+            let at = LocalTime {
+                unix_ms,
+                offset_minutes: 0,
+            };
+            format!("{} {}", at.business_day(), at.format_time())
+        });
+        let lane = self.lane_number(entry.lane)?;
+        let message = i18n::exception::ClockWrong { lane, machine, now };
+        let (lane, seq) = (Some(entry.lane), Some(entry.seq));
+        let number = self.raise_exception(ExceptionKind::ClockWrong, lane, seq, message.note())?;
+        self.put_row(Table::Meta, &key, &number)
+    }
+
+    /// Applies a manager's decision on an exception. If the exception reports reservations held by an
+    /// unreachable lane, those reservations are written off.
+    pub(crate) fn settle(
+        &mut self,
+        number: u64,
+        settlement: &Settlement,
+    ) -> Result<Outcome, TableError> {
+        self.discard_held_back(number)?;
+        if let Some(ExceptionRecord {
+            kind: ExceptionKind::ReservationsStranded,
+            lane: Some(lane),
+            settled: None,
+            ..
+        }) = row(self.tables, Table::Exception, &number.to_be_bytes())?
+        {
+            self.write_off_holdings(lane)?;
+        }
+        self.record_settlement(number, settlement)
+    }
+
+    /// Marks an exception as settled. The first decision is final, and repeating it has no effect.
+    pub(crate) fn record_settlement(
+        &mut self,
+        number: u64,
+        settlement: &Settlement,
+    ) -> Result<Outcome, TableError> {
+        let key = number.to_be_bytes();
+        let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
+            return refused(format!("There is no exception {number}."));
+        };
+        match record.settled.replace(settlement.clone()) {
+            None => {
+                self.increment_counter(SETTLED_KEY)?;
+                self.put_row(Table::Exception, &key, &record)?;
+            }
+            Some(first) if first == *settlement => {}
+            Some(Settlement { by, decision, .. }) => {
+                return refused(format!(
+                    "Employee {by} has already settled exception {number}: {decision}"
+                ));
+            }
+        }
+        Ok(Outcome::Done)
+    }
+
+    /// Returns the lane number printed on receipts, for use in messages.
+    pub(crate) fn lane_number(&self, lane: LaneId) -> Result<String, TableError> {
+        let record = StoreView::new(self.tables).lane(lane)?;
+        Ok(record.map_or_else(|| lane.short(), |record| record.number.to_string()))
+    }
+}

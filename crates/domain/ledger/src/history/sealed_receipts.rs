@@ -1,0 +1,162 @@
+//! The indexes that lead from a receipt number or a business day to a segment. They have a few rows for each
+//! segment, and none for a single receipt.
+
+use std::collections::BTreeMap;
+
+use model::{
+    BusinessDay, Event, FiscalEvent, LaneId, Receipt, ReceiptId, SaleEvent, Signature, SigningEvent,
+};
+
+use crate::history::segments::segment_key;
+use crate::log::apply::Rules;
+use crate::sales::receipt_list::day_prefix;
+use crate::state::store::decode;
+use crate::{Entry, SegmentRef, Seq, StoreView, Table, TableError};
+
+/// Splits a receipt id into the lane's number and the receipt's.
+pub(crate) fn parse_receipt_id(id: &str) -> Option<(u32, u64)> {
+    let (lane, number) = id.split_once('-')?;
+    let parts = (lane.parse().ok()?, number.parse().ok()?);
+    (receipt_id(parts).as_str() == id).then_some(parts)
+}
+
+pub(crate) fn receipt_id((lane, number): (u32, u64)) -> ReceiptId {
+    format!("{lane}-{number:06}").into()
+}
+
+fn number_key(lane: u32, number: u64) -> Vec<u8> {
+    [&lane.to_be_bytes()[..], &number.to_be_bytes()].concat()
+}
+
+/// Returns the receipts in `entries` with their positions. A receipt includes its fiscal signature if that is
+/// among the entries.
+pub fn receipts_in(entries: &[Entry]) -> Vec<(usize, Receipt)> {
+    let mut receipts: Vec<(usize, Receipt)> = Vec::new();
+    for (at, entry) in entries.iter().enumerate() {
+        match entry.event() {
+            Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => {
+                receipts.push((at, *receipt))
+            }
+            Some(Event::Fiscal(FiscalEvent::Signing {
+                event: SigningEvent::Signed { link },
+                ..
+            })) => {
+                let signed = receipts
+                    .iter_mut()
+                    .rfind(|(_, one)| link.receipt.as_deref() == Some(&*one.id));
+                if let Some((_, receipt)) = signed {
+                    receipt.detail.signature = Some(Signature::Signed(link));
+                }
+            }
+            _ => {}
+        }
+    }
+    receipts
+}
+
+/// The receipts of one business day in one segment.
+#[derive(Clone, Debug)]
+pub struct SealedDayPart {
+    pub day: BusinessDay,
+    /// The times at which the oldest and the newest receipt were priced.
+    pub oldest_ms: u64,
+    pub newest_ms: u64,
+    pub segment: SegmentRef,
+}
+
+impl SealedDayPart {
+    fn key(&self) -> Vec<u8> {
+        let segment = segment_key(self.segment.lane, self.segment.first_seq);
+        [
+            &day_prefix(&self.day)[..],
+            &(!self.newest_ms).to_be_bytes(),
+            &segment,
+        ]
+        .concat()
+    }
+}
+
+impl StoreView<'_> {
+    /// Returns the segment that holds a receipt, if it is sealed.
+    pub fn segment_of_receipt(&self, id: &str) -> Result<Option<SegmentRef>, TableError> {
+        let Some((prefix, number)) = parse_receipt_id(id) else {
+            return Ok(None);
+        };
+        let found = self
+            .tables
+            .scan(Table::SealedNumbers, &number_key(prefix, number), 1)?
+            .pop();
+        let Some((_, value)) = found.filter(|(key, _)| key.starts_with(&prefix.to_be_bytes()))
+        else {
+            return Ok(None);
+        };
+        let (first, lane, seq): (u64, LaneId, Seq) = decode(&value)?;
+        Ok(self
+            .segments_from(lane, seq, 1)?
+            .pop()
+            .filter(|_| first <= number))
+    }
+
+    pub(crate) fn is_receipt_sealed(&self, id: &str) -> Result<bool, TableError> {
+        Ok(self.segment_of_receipt(id)?.is_some())
+    }
+
+    /// Returns the part that follows `after`, ordered by day and newest receipt, latest first. Without `after`,
+    /// returns the first part that is not later than the day `until`.
+    pub fn next_sealed_part(
+        &self,
+        until: Option<&BusinessDay>,
+        after: Option<&SealedDayPart>,
+    ) -> Result<Option<SealedDayPart>, TableError> {
+        let from = after.map(|after| [after.key(), vec![0]].concat());
+        let from = from.or(until.map(day_prefix)).unwrap_or_default();
+        let Some((_, value)) = self.tables.scan(Table::SealedDay, &from, 1)?.pop() else {
+            return Ok(None);
+        };
+        let (day, oldest_ms, newest_ms, lane, seq) = decode(&value)?;
+        let segment = self.segments_from(lane, seq, 1)?.pop();
+        Ok(segment.map(|segment| SealedDayPart {
+            day,
+            oldest_ms,
+            newest_ms,
+            segment,
+        }))
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Indexes a new segment's receipts, which are given by number. `prefix` is their lane's number.
+    pub(crate) fn index_sealed_receipts(
+        &mut self,
+        segment: &SegmentRef,
+        prefix: u32,
+        receipts: &BTreeMap<u64, Receipt>,
+    ) -> Result<(), TableError> {
+        let (lane, seq) = (segment.lane, segment.first_seq);
+        let numbers = Vec::from_iter(receipts.keys().copied());
+        for run in numbers.chunk_by(|one, next| one + 1 == *next) {
+            let key = number_key(prefix, run[run.len() - 1]);
+            self.put_row(Table::SealedNumbers, &key, &(run[0], lane, seq))?;
+        }
+        let mut days = BTreeMap::new();
+        for receipt in receipts.values() {
+            let ms = receipt.priced_at.unix_ms;
+            let (oldest, newest) = days.entry(receipt.day).or_insert((ms, ms));
+            (*oldest, *newest) = (ms.min(*oldest), ms.max(*newest));
+        }
+        for (day, (oldest_ms, newest_ms)) in days {
+            let part = SealedDayPart {
+                day,
+                oldest_ms,
+                newest_ms,
+                segment: segment.clone(),
+            };
+            self.put_row(
+                Table::SealedDay,
+                &part.key(),
+                &(day, oldest_ms, newest_ms, lane, seq),
+            )?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,88 @@
+//! The store's ledger: hash-chained journal entries, the commands of the replicated log, and the rules by
+//! which they change the store's state.
+//!
+//! `apply` is pure: it uses no clock, randomness, I/O or unordered iteration. The same commands in the same
+//! order produce the same state, and the same state hash, on every lane.
+
+mod access;
+mod accounting;
+mod cluster;
+mod customers;
+mod exceptions;
+mod history;
+mod journal;
+mod log;
+mod reference;
+mod reservations;
+mod sales;
+mod state;
+mod stock;
+mod transfers;
+
+pub use access::{BrowserSession, Credential, CredentialHolder, TokenScope};
+pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
+pub use accounting::day::event_time;
+pub use accounting::day_reports::{sales_by_line, sum_item_sales};
+pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
+pub use cluster::enrollment::StoreEnrollment;
+pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause};
+pub use cluster::membership::{Departure, DepartureReason, FENCED_INCARNATIONS_KEPT, Incarnation};
+pub use cluster::restoration::Restoration;
+pub use cluster::witness::{Promises, WitnessRecord, WitnessRequest};
+pub use customers::directory::{
+    CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, short_digest,
+};
+pub use customers::purchases::ReceiptPosition;
+pub use exceptions::Settlement;
+pub use history::sealed_receipts::{SealedDayPart, receipts_in};
+pub use history::segments::SegmentRef;
+pub use journal::authenticity::{
+    AuthenticatedEntries, authenticate_entries, end_at_signature, sign_entries,
+    take_unsigned_tails, thin_signatures,
+};
+pub use journal::entry::{
+    ENTRY_BYTES_MAX, Entry, EntryBody, EntryError, EntryHash, Head, Hlc, Seq,
+};
+pub use journal::fact::{AuditAction, AuditedChange, Fact};
+pub use journal::journal_mark::{JournalMark, JournalMarkError};
+pub use journal::lane_key::{
+    Ed25519LaneKey, Ed25519Verifier, LaneSignature, LaneSigner, LaneVerifier, peer_id_of,
+    public_key_of,
+};
+pub use journal::signing::text_to_sign;
+pub use log::apply::apply;
+pub use log::cluster_version::{CLUSTER_VERSION, Gate};
+pub use log::command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
+pub use log::decisions::{Decision, ExceptionKey};
+pub use log::proposer::{SignedProposal, apply_signed};
+pub use log::quarantine::{RULE_FAILED, contain_panic, is_panic_contained};
+pub use model::{CartId, LaneId, StoreId};
+pub use reference::book::{apply_edit, book_version, replay_change, with_change_set};
+pub use reference::change_log::{AccessChange, AccessGrant, LoggedChangeSet};
+pub use reference::change_set::{
+    CHANGE_PART_BYTES, ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions,
+};
+pub use reference::merge::PRICES_KEPT;
+pub use reference::publish::PUBLICATIONS_KEPT;
+pub use reference::undo::{FormOrigin, ReplacedRecord, UndoableChange};
+pub use reference::unknown_codes::UnknownCodeRecord;
+pub use reservations::escrow::{EscrowRecord, Grant, Holder, ReservationTotals, ShareRequest};
+pub use reservations::limits::REDEMPTION_DAYS_KEPT;
+pub use reservations::wallet::{Wallet, lease_expiry_ms};
+pub use state::records::{
+    AppliedPublication, ExceptionKind, ExceptionRecord, InvitationId, InvitationRecord,
+    LaneDayRecord, LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord,
+    StoreDayRecord, StoreRecord, SuspendedRecord,
+};
+pub use state::store::StoreView;
+pub use state::tables::{
+    HASHES_KEPT, HashedTables, MemoryTables, Row, StateHash, Table, TableError, Tables,
+    compute_hash, hash_at, recent_hashes, stored_hash,
+};
+pub use state::tentative::{Journals, TentativeState, TentativeTables};
+pub use state::tentative_book::TentativeBook;
+pub use stock::{RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance};
+pub use stock::{
+    StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
+};
+pub use transfers::{ChainBalance, Transfer, gained_balances, is_later_portion};

@@ -1,0 +1,422 @@
+//! Applies commands to the store's state.
+
+use std::collections::{BTreeMap, btree_map};
+
+use i18n::exception;
+use model::{Event, FiscalEvent, LaneId, SaleEvent, SessionEvent};
+
+use crate::reference::book::RecordScope;
+use crate::state::store::{
+    ENTRY_COUNT_KEY, STORE_KEY, cloned_receipt_key, counter, encode, salvaged_key,
+};
+use crate::{
+    Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord, Outcome,
+    Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
+};
+
+/// The Raft node id of the lane that created the store. Every later lane uses the log index of its admission
+/// as its node id, which is always larger.
+pub(crate) const FOUNDER_NODE: u64 = 1;
+
+/// Applies the command at log position `index`, trusting its contents. Lanes use [`crate::apply_signed`].
+/// Fails only if the state cannot be read or written.
+pub fn apply(
+    tables: &mut dyn Tables,
+    index: u64,
+    command: &Proposal,
+) -> Result<Outcome, TableError> {
+    apply_rule(tables, index, |rules| rules.apply(command))
+}
+
+/// Runs the rule for log position `index` atomically, and updates the state hash.
+pub(crate) fn apply_rule(
+    tables: &mut dyn Tables,
+    index: u64,
+    rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<Outcome, TableError>,
+) -> Result<Outcome, TableError> {
+    let mut hashed = HashedTables::new(tables)?;
+    let outcome = Rules::new(&mut hashed, index).isolate(rule)?;
+    hashed.save_hash(index)?;
+    outcome.map_or_else(
+        || refused(format!("Nothing was changed: {RULE_FAILED}.")),
+        Ok,
+    )
+}
+
+pub(crate) struct Rules<'a, 'b> {
+    pub tables: &'a mut (dyn Tables + 'b),
+    pub index: u64,
+    pub scope: RecordScope,
+}
+
+impl<'a, 'b> Rules<'a, 'b> {
+    pub(crate) fn new(tables: &'a mut (dyn Tables + 'b), index: u64) -> Self {
+        Rules {
+            tables,
+            index,
+            scope: RecordScope::All,
+        }
+    }
+}
+
+pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome, TableError> {
+    Ok(Outcome::Refused {
+        reason: reason.into(),
+    })
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn apply(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
+        match command {
+            Proposal::CreateStore { .. } if self.store()?.is_some() => {
+                refused("This store already exists.")
+            }
+            Proposal::CreateStore {
+                store,
+                name,
+                lane,
+                lane_name,
+                peer,
+                supports,
+            } => {
+                self.create_store(*store, name, *supports)?;
+                self.admit(*lane, lane_name, peer, FOUNDER_NODE, 0)
+            }
+            Proposal::Ingest { .. } if self.is_replaying()? => Ok(Outcome::Ingested {
+                next: BTreeMap::new(),
+            }),
+            Proposal::Claim { .. }
+            | Proposal::Seal { .. }
+            | Proposal::Transfer { .. }
+            | Proposal::Admit { .. }
+                if self.is_replaying()? =>
+            {
+                refused("The store is still catching up. Try again in a moment.")
+            }
+            Proposal::Ingest { entries } => self.ingest(entries),
+            Proposal::Replay { entries, .. } => self.replay(entries),
+            Proposal::Invite {
+                invitation,
+                code_hash,
+                expires_ms,
+                ..
+            } => self.invite(*invitation, *code_hash, *expires_ms),
+            Proposal::Admit {
+                invitation,
+                lane,
+                lane_name,
+                peer,
+                now_ms,
+            } => self.admit_invited(*invitation, *lane, lane_name, peer, *now_ms),
+            Proposal::Retire {
+                lane,
+                reason,
+                by,
+                now_ms,
+            } => self.retire(*lane, reason, by, *now_ms),
+            Proposal::BeginEpoch(cause) => self.begin_epoch(cause),
+            Proposal::Enroll(enrollment) => self.enroll(enrollment),
+            Proposal::Seal { lane, end, globals } => self.seal(*lane, *end, globals),
+            Proposal::Review { original } => self.review_sealed(original),
+            Proposal::EndReplay => self.end_replay(),
+            Proposal::Claim {
+                lane,
+                entries,
+                requests,
+            } => self
+                .ingest(entries)
+                .and_then(|_| self.claim_shares(*lane, requests)),
+            Proposal::Transfer {
+                day,
+                incoming,
+                outgoing,
+            } => self.transfer(*day, incoming, outgoing),
+            Proposal::LaneUnreachable {
+                lane,
+                next_seq,
+                leases_expired,
+            } => self.report_unreachable(*lane, *next_seq, *leases_expired),
+            Proposal::Settle { number, settlement } => self.settle_and_record(*number, settlement),
+            Proposal::Fence {
+                lane,
+                active,
+                fenced,
+            } => self.fence(*lane, *active, *fenced),
+        }
+    }
+
+    fn create_store(
+        &mut self,
+        store: model::StoreId,
+        name: &str,
+        cluster_version: u16,
+    ) -> Result<(), TableError> {
+        let record = StoreRecord {
+            store,
+            name: name.to_owned(),
+            cluster_version,
+        };
+        self.put_row(Table::Meta, STORE_KEY, &record)
+    }
+
+    fn invite(
+        &mut self,
+        invitation: crate::InvitationId,
+        code_hash: [u8; 32],
+        expires_ms: u64,
+    ) -> Result<Outcome, TableError> {
+        let record = InvitationRecord {
+            code_hash,
+            expires_ms: expires_ms + failpoints::noise("clock-in-apply"),
+            used_by: None,
+        };
+        self.put_row(Table::Invitation, &invitation.to_be_bytes(), &record)?;
+        Ok(Outcome::Done)
+    }
+
+    pub(crate) fn put_row<T: serde::Serialize>(
+        &mut self,
+        table: Table,
+        key: &[u8],
+        value: &T,
+    ) -> Result<(), TableError> {
+        self.tables.set(table, key, Some(&encode(value)))
+    }
+
+    pub(crate) fn increment_counter(&mut self, key: &[u8]) -> Result<u64, TableError> {
+        let next = counter(self.tables, key)? + 1;
+        self.put_row(Table::Meta, key, &next)?;
+        Ok(next)
+    }
+
+    pub(crate) fn store(&self) -> Result<Option<StoreRecord>, TableError> {
+        StoreView::new(self.tables).store()
+    }
+
+    pub(crate) fn ingest(&mut self, entries: &[Entry]) -> Result<Outcome, TableError> {
+        let Some(store) = self.store()? else {
+            return refused("The store has not been created yet.");
+        };
+        let mut lanes: BTreeMap<LaneId, Option<LaneRecord>> = BTreeMap::new();
+        for entry in entries {
+            let known = match lanes.entry(entry.lane) {
+                btree_map::Entry::Occupied(known) => known.into_mut(),
+                btree_map::Entry::Vacant(new) => {
+                    new.insert(StoreView::new(self.tables).lane(entry.lane)?)
+                }
+            };
+            let Some(lane) = known else {
+                continue;
+            };
+            // Apply only the next expected entry. Earlier entries are duplicates, and later entries will be
+            // offered again.
+            if entry.seq < lane.head.next_seq && failpoints::is("ingest-dedupe-off") {
+                self.apply_entry(entry, lane)?;
+            }
+            if entry.seq != lane.head.next_seq {
+                continue;
+            }
+            match entry.check_follows(store.store, &lane.head) {
+                Ok(head) => {
+                    lane.head = head;
+                    self.apply_in_isolation(entry, lane)?;
+                }
+                Err(error) => self.refuse_entry(entry, &error)?,
+            }
+        }
+        let mut next = BTreeMap::new();
+        for (id, lane) in lanes {
+            if let Some(lane) = lane {
+                next.insert(id, lane.head.next_seq);
+                self.put_row(Table::Lane, &id.0, &lane)?;
+            }
+        }
+        // If the review fails, it is repeated after the next batch. It must not hold up this one.
+        self.isolate(|rules| rules.review_suspected_overspends())?;
+        Ok(Outcome::Ingested { next })
+    }
+
+    /// Raises an exception for an entry that breaks its hash chain, at most once per entry.
+    fn refuse_entry(&mut self, entry: &Entry, error: &EntryError) -> Result<(), TableError> {
+        let known = StoreView::new(self.tables).exception_list()?;
+        let noted = known.iter().any(|e| {
+            e.kind == ExceptionKind::BrokenChain
+                && e.lane == Some(entry.lane)
+                && e.seq == Some(entry.seq)
+        });
+        if noted {
+            return Ok(());
+        }
+        let broken = exception::BrokenChain {
+            lane: self.lane_number(entry.lane)?,
+            reason: error,
+        };
+        self.raise_for_entry(ExceptionKind::BrokenChain, Some(entry), broken.note())
+    }
+
+    pub(crate) fn apply_entry(
+        &mut self,
+        entry: &Entry,
+        lane: &mut LaneRecord,
+    ) -> Result<(), TableError> {
+        let global = self.increment_counter(ENTRY_COUNT_KEY)?;
+        self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
+        let cluster_version = StoreView::new(self.tables).cluster_version()?;
+        let read = match entry.body() {
+            Ok(body) if body.v > cluster_version => Err(format!(
+                "it has version {}, but the cluster version is {cluster_version}",
+                body.v
+            )),
+            Err(EntryError::Invalid { reason, .. }) => return self.quarantine(entry, &reason),
+            read => read.map_err(|error| error.to_string()),
+        };
+        match read {
+            Ok(body) => {
+                if let Some(reason) = self.foreign_currency_reason(&body.fact)? {
+                    return self.quarantine(entry, &reason);
+                }
+                match body.fact {
+                    Fact::LaneStarted { supports, .. } => {
+                        lane.closed = false;
+                        lane.supports = supports;
+                        self.put_row(Table::Lane, &lane.lane.0, lane)?;
+                        self.raise_cluster_version()?;
+                    }
+                    Fact::LaneClosed => lane.closed = true,
+                    Fact::Decided(ref decision) => self.apply_decision(lane, decision)?,
+                    Fact::Register { .. }
+                    | Fact::StatusChanged { .. }
+                    | Fact::ClockCorrected { .. }
+                    | Fact::StockNews(_)
+                    | Fact::Worksheet(_)
+                    | Fact::SharesReturned { .. }
+                    | Fact::Audit { .. }
+                    | Fact::ChangePart(_)
+                    | Fact::ChangeSet(_)
+                    | Fact::ChangeSetDue { .. }
+                    | Fact::SellingResumed { .. }
+                    | Fact::Rejoined { .. }
+                    | Fact::CaughtUp { .. }
+                    | Fact::Salvaged { .. } => {}
+                }
+                self.apply_stock_fact(entry, body.hlc, &body.fact)?;
+                self.apply_fact(entry, global, &body.fact)
+            }
+            Err(reason) => {
+                let lane = self.lane_number(entry.lane)?;
+                let unreadable = exception::Unreadable { lane, reason }.note();
+                self.raise_for_entry(ExceptionKind::UnreadableFact, Some(entry), unreadable)
+            }
+        }
+    }
+
+    fn apply_fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<(), TableError> {
+        match fact {
+            Fact::Register { event, .. } => self.apply_event(entry, global, event),
+            Fact::Salvaged { entry: original } => self.apply_salvaged(entry, original),
+            Fact::ClockCorrected { machine_ms, now_ms } => {
+                self.report_wrong_clock(entry, *machine_ms, *now_ms)
+            }
+            Fact::CaughtUp { receipts } => self.report_caught_up(entry, *receipts),
+            Fact::Rejoined { epoch } => self.record_rejoin(entry, *epoch),
+            Fact::SharesReturned { shares } => self.return_shares(entry.lane, shares),
+            Fact::ChangePart(_)
+            | Fact::ChangeSet(_)
+            | Fact::ChangeSetDue { .. }
+            | Fact::LaneStarted { .. } => self.apply_change_fact(entry, fact),
+            Fact::Audit {
+                by,
+                action: crate::AuditAction::ReviewedAccess(times_ms),
+            } => self.record_access_review(entry.lane, by, times_ms),
+            Fact::Audit {
+                action: crate::AuditAction::SubmittedForm(form),
+                ..
+            } => self.put_row(Table::Form, form.as_bytes(), &true),
+            Fact::LaneClosed => self.return_shares_at_close(entry.lane, entry.seq),
+            Fact::Decided(_)
+            | Fact::StockNews(_)
+            | Fact::Worksheet(_)
+            | Fact::StatusChanged { .. }
+            | Fact::Audit { .. }
+            | Fact::SellingResumed { .. } => Ok(()),
+        }
+    }
+
+    fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
+        let new_balances = self.open_balances(entry, event)?;
+        self.post_event(entry, new_balances.as_ref().unwrap_or(event))?;
+        match event {
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.apply_receipt(entry, global, receipt)?;
+                self.check_offers(entry, receipt)?;
+                self.track_serials(entry, receipt)?;
+                self.record_unknown_codes(receipt)?;
+            }
+            // The new holder is recorded before the old one is released. Otherwise the escrow record would be
+            // deleted in between, and would forget that its supply has shrunk.
+            Event::Sale(SaleEvent::Resumed { open, .. }) => {
+                self.replace_holds(&crate::Holder::Sale(entry.lane), &[], &open.reservations)?
+            }
+            Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => {
+                self.record_signature(signing)?
+            }
+            Event::Session(SessionEvent::PinRecovered { name, at, .. }) => {
+                self.record_pin_recovery(entry, name, *at)?
+            }
+            Event::Session(SessionEvent::SignInFailed { employee, at }) => {
+                self.record_wrong_pin(entry, employee, *at)?
+            }
+            _ => {}
+        }
+        self.apply_card_event(entry, event)?;
+        self.apply_customer_event(entry, event)?;
+        self.apply_day_event(entry, event)?;
+        self.track_open_sale(entry, global, event)
+    }
+
+    /// Whether the store has applied `entry` as the receipt with this id, and has not sealed it yet.
+    fn is_receipt_entry(&self, id: &str, entry: &Entry) -> Result<bool, TableError> {
+        let store = StoreView::new(self.tables);
+        let Some(global) = store.receipt(id)?.and_then(|record| record.entry) else {
+            return Ok(false);
+        };
+        let applied = store.entries_after(global.saturating_sub(1), 1)?;
+        Ok(applied.iter().any(|(_, it)| it.hash() == entry.hash()))
+    }
+
+    /// Raises one exception for a receipt issued by a cloned lane, even if several lanes salvaged the
+    /// receipt.
+    ///
+    /// The receipt is excluded from all totals. The original lane has probably used the same receipt number,
+    /// and the cash in the clone's drawer has to be counted manually.
+    fn apply_salvaged(&mut self, entry: &Entry, original: &Entry) -> Result<(), TableError> {
+        let key = salvaged_key(original.hash());
+        if self.tables.get(Table::Meta, &key)?.is_some() {
+            return Ok(());
+        }
+        self.put_row(Table::Meta, &key, &entry.lane)?;
+        let Some(event) = original.event() else {
+            return Ok(());
+        };
+        self.track_salvaged_cards(entry, original, &event)?;
+        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
+            return Ok(());
+        };
+        // A lane whose state had diverged may have salvaged the branch that the store chose in the end.
+        if self.is_receipt_entry(&receipt.id, original)? {
+            return Ok(());
+        }
+        self.put_row(Table::Meta, &cloned_receipt_key(&receipt.id), &true)?;
+        let lane = StoreView::new(self.tables).lane(original.lane)?;
+        let lane = lane.map_or_else(
+            || original.lane.short(),
+            |lane| format!("{} ({})", lane.number, lane.name),
+        );
+        let sold = exception::SoldOnCopy {
+            receipt: &receipt.id,
+            total: receipt.totals.total,
+            lane,
+        };
+        self.raise_for_entry(ExceptionKind::SoldOnClone, Some(entry), sold.note())
+    }
+}

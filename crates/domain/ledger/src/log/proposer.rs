@@ -1,0 +1,221 @@
+//! Signed proposals: the form in which commands enter the replicated log.
+//!
+//! Every lane checks the signatures when it applies a command, so a leader cannot speak for another lane. A
+//! leader can still drop, delay or repeat what a lane has signed, as the network can.
+
+use std::collections::{BTreeMap, btree_map};
+
+use i18n::exception;
+use model::{LaneId, StoreId};
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::{Rules, apply_rule, refused};
+use crate::log::command::{decode, encode};
+use crate::state::store::row;
+use crate::{
+    CommandError, Entry, Epoch, ExceptionKind, LaneSignature, LaneSigner, LaneVerifier, Outcome,
+    Proposal, StoreView, Table, TableError, Tables, authenticate_entries,
+};
+
+/// A command from the log, with the lane that claims to have proposed it.
+#[derive(Debug)]
+pub struct SignedProposal {
+    pub proposer: LaneId,
+    pub command: Proposal,
+    /// The signature, and the hash of the encoded command.
+    signature: Option<(LaneSignature, blake3::Hash)>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Envelope {
+    proposer: LaneId,
+    #[serde(with = "serde_bytes")]
+    command: Vec<u8>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    signature: Option<LaneSignature>,
+}
+
+fn proposal_digest(store: StoreId, proposer: LaneId, command: blake3::Hash) -> [u8; 32] {
+    let fields = [&store.0[..], &proposer.0, command.as_bytes()].concat();
+    blake3::derive_key("lanemesh proposal", &fields)
+}
+
+impl Proposal {
+    /// Signs this command in the name of `proposer`, and returns the payload for the log.
+    pub fn encode_signed(
+        &self,
+        store: StoreId,
+        proposer: LaneId,
+        signer: &dyn LaneSigner,
+    ) -> Vec<u8> {
+        let command = self.encode();
+        let sign = || signer.sign(&proposal_digest(store, proposer, blake3::hash(&command)));
+        let signature = (!self.has_only_entries()).then(sign);
+        encode(&Envelope {
+            proposer,
+            command,
+            signature,
+        })
+    }
+
+    /// Whether the command consists of journal entries. They carry their own signatures, so anyone may offer
+    /// them.
+    fn has_only_entries(&self) -> bool {
+        matches!(self, Proposal::Ingest { .. } | Proposal::Replay { .. })
+    }
+
+    /// Returns the lane in whose name the command acts. Only that lane may propose it.
+    fn acting_lane(&self) -> Option<LaneId> {
+        match self {
+            Proposal::CreateStore { lane, .. }
+            | Proposal::Claim { lane, .. }
+            | Proposal::Invite { by: lane, .. } => Some(*lane),
+            _ => None,
+        }
+    }
+
+    /// Whether `proposer` may propose this command after it has left the store.
+    fn outlives_membership(&self, proposer: LaneId) -> bool {
+        match self {
+            // A lane that retires itself repeats the command if the response is lost.
+            Proposal::Retire { lane, .. } => *lane == proposer,
+            // The replay may reveal that the founder has left. It must still end, so that another lane can lead.
+            Proposal::BeginEpoch(_) | Proposal::EndReplay => true,
+            _ => false,
+        }
+    }
+}
+
+impl SignedProposal {
+    /// Decodes the output of [`Proposal::encode_signed`], without checking any signature.
+    pub fn decode(bytes: &[u8]) -> Result<SignedProposal, CommandError> {
+        let envelope: Envelope = decode(bytes)?;
+        let with_hash = |signature| (signature, blake3::hash(&envelope.command));
+        Ok(SignedProposal {
+            proposer: envelope.proposer,
+            command: Proposal::decode(&envelope.command)?,
+            signature: envelope.signature.map(with_hash),
+        })
+    }
+
+    fn is_signed_by(&self, store: StoreId, peer: &str, verifier: &dyn LaneVerifier) -> bool {
+        self.signature.is_some_and(|(signature, hash)| {
+            let digest = proposal_digest(store, self.proposer, hash);
+            verifier.verify(peer, &digest, &signature)
+        })
+    }
+}
+
+/// Like [`crate::apply()`], but refuses a command that its proposer did not sign or may not propose, and
+/// ignores entries that their lane did not sign.
+pub fn apply_signed(
+    tables: &mut dyn Tables,
+    index: u64,
+    signed: SignedProposal,
+    verifier: &dyn LaneVerifier,
+) -> Result<Outcome, TableError> {
+    apply_rule(tables, index, |rules| {
+        if let Some(reason) = rules.check_proposer(&signed, verifier)? {
+            return refused(reason);
+        }
+        let mut command = signed.command;
+        match &mut command {
+            Proposal::Ingest { entries } | Proposal::Claim { entries, .. } => {
+                rules.keep_authentic(entries, Vec::new(), verifier)?;
+            }
+            Proposal::Replay { entries, proof } => {
+                rules.keep_authentic(entries, std::mem::take(proof), verifier)?;
+            }
+            _ => {}
+        }
+        let outcome = rules.apply(&command)?;
+        if !matches!(outcome, Outcome::Refused { .. }) {
+            rules.log_proposal(signed.proposer, &command)?;
+        }
+        Ok(outcome)
+    })
+}
+
+impl Rules<'_, '_> {
+    /// Returns the reason to refuse a command, if there is one.
+    fn check_proposer(
+        &self,
+        signed: &SignedProposal,
+        verifier: &dyn LaneVerifier,
+    ) -> Result<Option<&'static str>, TableError> {
+        let (proposer, command) = (signed.proposer, &signed.command);
+        if command.has_only_entries() {
+            return Ok(None);
+        }
+        let known = StoreView::new(self.tables).lane(proposer)?;
+        let is_signed = match (command, self.store()?, &known) {
+            (Proposal::CreateStore { store, peer, .. }, None, _) => {
+                signed.is_signed_by(*store, peer, verifier)
+            }
+            (_, Some(store), Some(lane)) => signed.is_signed_by(store.store, &lane.peer, verifier),
+            // A founder supplies the epoch's whole state, and that state may predate its own admission.
+            (Proposal::BeginEpoch(_) | Proposal::EndReplay, _, None) => true,
+            _ => false,
+        };
+        let has_left = known.is_some_and(|lane| !lane.is_member());
+        let is_mid_epoch = Epoch::offset_of(self.index) != 1;
+        Ok(if !is_signed {
+            Some("The request is not signed by a lane of this store.")
+        } else if command.acting_lane().is_some_and(|lane| lane != proposer) {
+            Some("A lane cannot make a request in another lane's name.")
+        } else if has_left && !command.outlives_membership(proposer) {
+            Some("This lane has left the store.")
+        } else if matches!(command, Proposal::BeginEpoch(_)) && is_mid_epoch {
+            Some("This epoch has already begun.")
+        } else {
+            None
+        })
+    }
+
+    /// Removes the entries that no valid signature covers, either among themselves or in `proof`.
+    fn keep_authentic(
+        &mut self,
+        entries: &mut Vec<Entry>,
+        proof: Vec<Entry>,
+        verifier: &dyn LaneVerifier,
+    ) -> Result<(), TableError> {
+        let Some(store) = self.store()? else {
+            return Ok(());
+        };
+        let mut peers = BTreeMap::new();
+        let mut last_offered = BTreeMap::new();
+        for entry in entries.iter() {
+            last_offered.insert(entry.lane, entry.seq);
+            if let btree_map::Entry::Vacant(new) = peers.entry(entry.lane) {
+                let record = StoreView::new(self.tables).lane(entry.lane)?;
+                new.insert(record.map(|record| record.peer));
+            }
+        }
+        let peer_of = |lane| peers.get(&lane).and_then(Option::as_deref);
+        let all = std::mem::take(entries).into_iter().chain(proof).collect();
+        let checked = authenticate_entries(all, |entry| {
+            peer_of(entry.lane).is_some_and(|peer| entry.is_signed_by(store.store, peer, verifier))
+        });
+        *entries = checked.authentic;
+        entries.retain(|entry| last_offered.get(&entry.lane) >= Some(&entry.seq));
+        // An unknown lane is no sign of forgery, because a new epoch may not have restored it yet.
+        let rejected = checked.rejected.values();
+        rejected
+            .filter(|entry| peer_of(entry.lane).is_some())
+            .try_for_each(|entry| self.report_forgery(entry))
+    }
+
+    /// Reports a forged entry, unless its lane already has an open exception for one.
+    fn report_forgery(&mut self, entry: &Entry) -> Result<(), TableError> {
+        let key = [b"forged/".as_slice(), &entry.lane.0].concat();
+        if let Some(number) = row::<u64>(self.tables, Table::Meta, &key)?
+            && StoreView::new(self.tables).is_exception_open(number)?
+        {
+            return Ok(());
+        }
+        let lane = self.lane_number(entry.lane)?;
+        let note = exception::Forged { lane }.note();
+        let number = self.raise_exception(ExceptionKind::Forged, Some(entry.lane), None, note)?;
+        self.put_row(Table::Meta, &key, &number)
+    }
+}

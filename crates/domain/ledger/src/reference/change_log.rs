@@ -1,0 +1,308 @@
+//! The log of each lane's changes to the store, and of new access to it.
+//!
+//! Any lane can write a change set, so a stolen lane can create a manager. The store cannot prevent that, but it
+//! shows every new way into the store to each manager, and lists a lane's changes when the lane is retired.
+//! The lane of a change is the one whose signed journal holds it. The author and the time are only that lane's
+//! claims, so neither can hide a change from a manager at another lane.
+
+use catalog::{Employee, EmployeeId, Record};
+use model::{LaneId, truncate_text};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::Rules;
+use crate::state::store::{LISTING_ROWS_MAX, decode, row};
+use crate::{ChangeSet, CredentialHolder, Proposal, RecordChange, StoreView, Table, TableError};
+
+const ACCESS_CHANGES_KEY: &[u8] = b"access-changes";
+/// The number of access changes that are kept for review.
+const ACCESS_CHANGES_MAX: usize = 100;
+/// The number of records that are named in a [`LoggedChangeSet`], other than employees and credentials.
+const RECORDS_NAMED_MAX: usize = 5;
+
+/// A new way into the store.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum AccessGrant {
+    /// An employee became an active manager.
+    Manager {
+        name: String,
+    },
+    /// A manager's PIN or badge was replaced.
+    SignIn {
+        name: String,
+    },
+    Token {
+        name: String,
+    },
+    RecoveryCode,
+    Lane {
+        name: String,
+    },
+}
+
+/// A grant of access that every manager should see.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccessChange {
+    pub grant: AccessGrant,
+    /// The lane that made the change, or the lane that joined.
+    pub lane: LaneId,
+    /// The employee number or program that the lane named. It is empty for a lane that joined.
+    pub author: String,
+    /// The time in Unix milliseconds, by the lane's clock. Reviews refer to the change by this time.
+    pub at_ms: u64,
+    /// The managers who have reviewed the change, each with the lane where they did so.
+    reviews: Vec<(String, LaneId)>,
+}
+
+impl AccessChange {
+    /// Whether `manager`, who is working at `here`, has yet to see this change. The lane that made the change
+    /// could have forged a review, so a review there does not count at other lanes.
+    pub fn is_new_to(&self, manager: &EmployeeId, here: LaneId) -> bool {
+        let counts =
+            |(by, at): &(String, LaneId)| *by == manager.0 && (*at == here || *at != self.lane);
+        let is_own = self.lane == here && self.author == manager.0;
+        !is_own && !self.reviews.iter().any(counts)
+    }
+}
+
+/// A summary of one change set, or of a manager's decision that a lane proposed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct LoggedChangeSet {
+    /// The time at which it took effect, in Unix milliseconds.
+    pub at_ms: u64,
+    /// The employee number or program that the lane named.
+    pub author: String,
+    /// Every employee and credential that changed, and the first few other records, such as `Item 4011`.
+    pub changed: Vec<String>,
+    /// The number of changed records that are not named.
+    pub more: u64,
+}
+
+fn label(record: &Record) -> String {
+    match record {
+        Record::Settings(_) => "Settings".to_owned(),
+        Record::Promotions(_) => "Promotions".to_owned(),
+        Record::Employee(one) => format!("Employee {:.60} ({:.60})", one.id.0, one.name),
+        other => other.label(),
+    }
+}
+
+fn summarize(set: &ChangeSet, changes: &[&RecordChange]) -> LoggedChangeSet {
+    let records = changes.iter().map(|change| &change.record);
+    let (employees, others): (Vec<_>, Vec<_>) =
+        records.partition(|record| matches!(record, Record::Employee(_)));
+    let credentials = set.credentials.iter().map(|(holder, ..)| match holder {
+        CredentialHolder::Employee(id) => format!("The badge of employee {:.60}", id.0),
+        CredentialHolder::Program(name) => format!("The token {name:.60}"),
+        CredentialHolder::Recovery => "The recovery code".to_owned(),
+        CredentialHolder::Browser(session) => {
+            format!("Back office session of employee {}", session.employee)
+        }
+        CredentialHolder::PhoneAccess => "Phone access".to_owned(),
+        CredentialHolder::OfficeCertificates => "The back office's certificates".to_owned(),
+    });
+    let named = employees
+        .iter()
+        .chain(others.iter().take(RECORDS_NAMED_MAX));
+    LoggedChangeSet {
+        at_ms: set.id.ms,
+        author: truncate_text(&set.author),
+        changed: credentials
+            .chain(named.map(|record| label(record)))
+            .collect(),
+        more: others.len().saturating_sub(RECORDS_NAMED_MAX) as u64,
+    }
+}
+
+/// The data that decides who may do what in the store.
+pub(crate) struct AccessState {
+    managers: Vec<Employee>,
+    credentials: std::collections::BTreeMap<CredentialHolder, crate::Credential>,
+}
+
+impl AccessState {
+    fn grants_since(&self, before: &AccessState) -> Vec<AccessGrant> {
+        let managers = self.managers.iter().filter_map(|new| {
+            let name = truncate_text(&new.name);
+            match before.managers.iter().find(|old| old.id == new.id) {
+                None => Some(AccessGrant::Manager { name }),
+                Some(old) => (old.pin_hash != new.pin_hash).then_some(AccessGrant::SignIn { name }),
+            }
+        });
+        let issued = self.credentials.iter();
+        let issued = issued.filter(|(holder, new)| before.credentials.get(holder) != Some(new));
+        let credentials = issued.filter_map(|(holder, _)| match holder {
+            CredentialHolder::Employee(id) => {
+                let manager = self.managers.iter().find(|manager| manager.id == *id)?;
+                let name = truncate_text(&manager.name);
+                Some(AccessGrant::SignIn { name })
+            }
+            CredentialHolder::Program(name) => Some(AccessGrant::Token {
+                name: truncate_text(name),
+            }),
+            CredentialHolder::Recovery => Some(AccessGrant::RecoveryCode),
+            CredentialHolder::Browser(_)
+            | CredentialHolder::PhoneAccess
+            | CredentialHolder::OfficeCertificates => None,
+        });
+        managers.chain(credentials).collect()
+    }
+}
+
+impl StoreView<'_> {
+    /// Returns the most recent access changes, oldest first.
+    pub fn access_changes(&self) -> Result<Vec<AccessChange>, TableError> {
+        Ok(row(self.tables, Table::Meta, ACCESS_CHANGES_KEY)?.unwrap_or_default())
+    }
+
+    /// Returns the committed change sets and decisions of a lane, newest first.
+    pub fn change_sets_of(&self, lane: LaneId) -> Result<Vec<LoggedChangeSet>, TableError> {
+        let rows = self
+            .tables
+            .scan(Table::ChangeLog, &lane.0, LISTING_ROWS_MAX)?;
+        let rows = rows.iter().take_while(|(key, _)| key.starts_with(&lane.0));
+        rows.map(|(_, value)| decode(value)).collect()
+    }
+
+    fn access_state(&self) -> Result<AccessState, TableError> {
+        let mut managers = self.employees()?;
+        managers.retain(Employee::is_active_manager);
+        let credentials = self.credentials()?;
+        Ok(AccessState {
+            managers,
+            credentials,
+        })
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Logs a change set that is about to be merged. If it may grant access, returns the state to pass to
+    /// [`Rules::report_access_since`] afterward.
+    pub(crate) fn log_change_set(
+        &mut self,
+        lane: LaneId,
+        set: &ChangeSet,
+        changes: &[&RecordChange],
+    ) -> Result<Option<AccessState>, TableError> {
+        // The inverted time sorts the newest first. A lane must not be able to overwrite an earlier row by
+        // reusing its id.
+        let (newest_first, step) = ((!set.id.ms).to_be_bytes(), set.id.step.to_be_bytes());
+        let mut key = [lane.0.as_slice(), &newest_first, &step].concat();
+        if self.tables.get(Table::ChangeLog, &key)?.is_some() {
+            key.extend(
+                self.increment_counter(b"change-set-ids-reused")?
+                    .to_be_bytes(),
+            );
+        }
+        self.put_row(Table::ChangeLog, &key, &summarize(set, changes))?;
+        let is_employee = |change: &&RecordChange| matches!(change.record, Record::Employee(_));
+        let may_grant = !set.credentials.is_empty() || changes.iter().any(is_employee);
+        may_grant
+            .then(|| StoreView::new(self.tables).access_state())
+            .transpose()
+    }
+
+    /// Logs a manager's decision under the lane that signed its proposal. Other commands are not logged.
+    pub(crate) fn log_proposal(
+        &mut self,
+        lane: LaneId,
+        command: &Proposal,
+    ) -> Result<(), TableError> {
+        let (author, changed) = match command {
+            Proposal::Admit {
+                lane_name, lane, ..
+            } => {
+                let record = StoreView::new(self.tables).lane(*lane)?;
+                let name = record.map_or_else(|| lane_name.clone(), |record| record.name);
+                ("an invitation", format!("Admitted {name:.60}"))
+            }
+            Proposal::Retire { lane, by, .. } => (
+                by.as_str(),
+                format!("Retired lane {}", self.lane_number(*lane)?),
+            ),
+            Proposal::Settle { number, settlement } => (
+                settlement.by.as_str(),
+                format!("Settled exception {number}"),
+            ),
+            Proposal::Enroll(new) => ("an enrollment", format!("Head office {:.200}", new.url())),
+            _ => return Ok(()),
+        };
+        // Not every command has a time, so use that of the last applied entry.
+        let store = StoreView::new(self.tables);
+        let last = store
+            .entries_after(store.entry_count()?.saturating_sub(1), 1)?
+            .pop();
+        let time = last.and_then(|(_, entry)| entry.timestamp().ok());
+        let logged = LoggedChangeSet {
+            at_ms: time.map_or_else(|| store.last_sealed_ms(), |time| Ok(time.wall_ms))?,
+            author: truncate_text(author),
+            changed: vec![changed],
+            more: 0,
+        };
+        let (newest_first, index) = ((!logged.at_ms).to_be_bytes(), self.index.to_be_bytes());
+        let key = [lane.0.as_slice(), &newest_first, b"proposal", &index].concat();
+        self.put_row(Table::ChangeLog, &key, &logged)
+    }
+
+    pub(crate) fn report_access_since(
+        &mut self,
+        before: &AccessState,
+        lane: LaneId,
+        set: &ChangeSet,
+    ) -> Result<(), TableError> {
+        // A store that is being set up has nobody to tell.
+        if before.managers.is_empty() {
+            return Ok(());
+        }
+        let grants = StoreView::new(self.tables)
+            .access_state()?
+            .grants_since(before);
+        self.report_access(grants, lane, &set.author, set.id.ms)
+    }
+
+    pub(crate) fn report_access(
+        &mut self,
+        grants: Vec<AccessGrant>,
+        lane: LaneId,
+        author: &str,
+        at_ms: u64,
+    ) -> Result<(), TableError> {
+        if grants.is_empty() {
+            return Ok(());
+        }
+        let mut all = StoreView::new(self.tables).access_changes()?;
+        all.extend(grants.into_iter().map(|grant| AccessChange {
+            grant,
+            lane,
+            author: truncate_text(author),
+            at_ms,
+            reviews: Vec::new(),
+        }));
+        all.drain(..all.len().saturating_sub(ACCESS_CHANGES_MAX));
+        self.put_row(Table::Meta, ACCESS_CHANGES_KEY, &all)
+    }
+
+    /// Records that a manager at `lane` has reviewed the access changes with these times.
+    pub(crate) fn record_access_review(
+        &mut self,
+        lane: LaneId,
+        manager: &str,
+        times_ms: &[u64],
+    ) -> Result<(), TableError> {
+        if self
+            .tables
+            .get(Table::Employee, manager.as_bytes())?
+            .is_none()
+        {
+            return Ok(());
+        }
+        let mut all = StoreView::new(self.tables).access_changes()?;
+        let review = (manager.to_owned(), lane);
+        for change in &mut all {
+            if times_ms.contains(&change.at_ms) && !change.reviews.contains(&review) {
+                change.reviews.push(review.clone());
+            }
+        }
+        self.put_row(Table::Meta, ACCESS_CHANGES_KEY, &all)
+    }
+}

@@ -1,0 +1,534 @@
+//! Change sets, the facts that change reference data.
+//!
+//! A lane turns an [`Edit`] into a [`ChangeSet`] by comparing it with its tentative state. All decisions are
+//! made at that point and recorded as one [`Revision`] per written field. Applying a change set only keeps
+//! the highest revision of each field (see `merge`), so the order of application does not matter.
+//!
+//! A change set that is too large for one entry is journaled as parts, followed by an entry that lists them.
+//! Only that last entry has an effect, which makes a change set atomic.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use catalog::{ConflictRule, Employee, EmployeeId, Record, Reference};
+use i18n::Note;
+use money::Currency;
+use serde::{Deserialize, Serialize};
+
+use crate::reference::conflicts::rule_kind;
+use crate::reference::merge::record_key;
+use crate::reference::publish::rejection_note;
+use crate::state::store::{encode, row};
+use crate::{Credential, CredentialHolder, Fact, Seq, StoreView, Table, TableError};
+
+/// The size of a part. Parts are small, so that a large import never delays a sale's entries for long.
+pub const CHANGE_PART_BYTES: usize = 32 * 1024;
+
+/// The position of a write among all writes to the same field. The highest revision wins.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(from = "RevisionTuple", into = "RevisionTuple")]
+pub struct Revision {
+    /// The time of the write, as in a hybrid logical clock: never earlier than the write that it replaces.
+    pub ms: u64,
+    /// Orders writes with the same time.
+    pub step: u32,
+    /// The number of the writing lane, or 0 for a publication.
+    pub lane: u32,
+    /// The last publication that is known to have written the field, or 0.
+    pub publication: u64,
+    /// Whether the store chose the value. Only such a value can conflict with a publication.
+    pub is_local: bool,
+}
+
+/// The encoding of a [`Revision`]. It omits the field names, because every record has revisions.
+type RevisionTuple = (u64, u32, u32, u64, bool);
+
+impl From<RevisionTuple> for Revision {
+    fn from((ms, step, lane, publication, is_local): RevisionTuple) -> Revision {
+        Revision {
+            ms,
+            step,
+            lane,
+            publication,
+            is_local,
+        }
+    }
+}
+
+impl From<Revision> for RevisionTuple {
+    fn from(of: Revision) -> RevisionTuple {
+        (of.ms, of.step, of.lane, of.publication, of.is_local)
+    }
+}
+
+impl Revision {
+    /// Returns this revision, moved just above `seen` unless it is already later.
+    pub(crate) fn above(self, seen: Revision) -> Revision {
+        let (ms, step) = match seen.step.checked_add(1) {
+            Some(step) => (seen.ms, step),
+            None => (seen.ms.saturating_add(1), 0),
+        };
+        self.max(Revision { ms, step, ..self })
+    }
+}
+
+/// The revision of each field of a record. A field that was never written has the default revision.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Revisions(
+    /// The revision of the fields that are not listed.
+    Revision,
+    BTreeMap<String, Revision>,
+);
+
+impl Revisions {
+    pub(crate) fn of_all_fields(revision: Revision) -> Revisions {
+        Revisions(revision, BTreeMap::new())
+    }
+
+    pub fn of(&self, field: &str) -> Revision {
+        self.1.get(field).copied().unwrap_or(self.0)
+    }
+
+    /// Returns the fields that have a revision of their own.
+    pub(crate) fn listed_fields(&self) -> impl Iterator<Item = &String> {
+        self.1.keys()
+    }
+
+    pub(crate) fn latest(&self) -> Revision {
+        self.1.values().copied().fold(self.0, Revision::max)
+    }
+
+    pub(crate) fn raise(&mut self, field: &str, revision: Revision) {
+        if revision > self.of(field) {
+            self.1.insert(field.to_owned(), revision);
+        }
+    }
+
+    pub(crate) fn merge(&mut self, other: &Revisions) {
+        self.0 = self.0.max(other.0);
+        self.1.retain(|_, revision| *revision > self.0);
+        for (field, revision) in &other.1 {
+            self.raise(field, *revision);
+        }
+    }
+}
+
+/// A write to some of a record's fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordChange {
+    /// The complete record, so that the change can be applied before the one that created the record.
+    pub record: Record,
+    pub revisions: Revisions,
+}
+
+/// The origin of a change set.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub enum ChangeSource {
+    #[default]
+    Store,
+    Publication {
+        /// The number assigned by head office, starting at 1. A store receives only the publications
+        /// addressed to it, so it may see gaps.
+        number: u64,
+        /// The number of the store's previous publication, or 0.
+        after: u64,
+        /// When it was published, by head office's clock.
+        at_ms: u64,
+    },
+    /// Published records that were held back until a manager accepted them, or until their `valid_from`.
+    Accepted,
+}
+
+/// A request to change reference data.
+#[derive(Clone, Debug, Default)]
+pub struct Edit {
+    pub author: String,
+    pub source: ChangeSource,
+    /// New or changed records. Only the fields that differ from the store's, or are `stated`, are written.
+    pub records: Vec<Record>,
+    /// The fields that the author set explicitly, such as the columns of a file.
+    pub stated: BTreeSet<String>,
+    /// More fields that were set explicitly, but only for one record. See [`Edit::push_with_stated`].
+    pub stated_by_record: BTreeMap<(u8, Vec<u8>), Arc<BTreeSet<String>>>,
+    /// Whether only the `stated` fields of existing records are written. This keeps the changes that others
+    /// made after the author read the records.
+    pub only_stated: bool,
+    /// Badges and tokens to issue, or to revoke if the value is `None`.
+    pub credentials: Vec<(CredentialHolder, Option<Credential>)>,
+    /// The wall-clock time at which the edit takes effect, or `None` for immediately.
+    pub starts_ms: Option<u64>,
+    /// The reasons why records of a publication had to be omitted.
+    pub skipped: Vec<String>,
+    /// Set if the edit comes from the back office.
+    pub form: Option<crate::FormOrigin>,
+}
+
+impl Edit {
+    /// Creates an edit that the store makes and that takes effect immediately.
+    pub fn new(author: impl Into<String>, records: Vec<Record>) -> Edit {
+        Edit {
+            author: author.into(),
+            records,
+            ..Edit::default()
+        }
+    }
+
+    /// Adds a record, with the fields that the author set explicitly in it.
+    pub fn push_with_stated(&mut self, record: Record, stated: &Arc<BTreeSet<String>>) {
+        if let Some((table, id)) = record_key(&record) {
+            self.stated_by_record
+                .insert((table as u8, id), stated.clone());
+        }
+        self.records.push(record);
+    }
+}
+
+/// Changes to reference data that take effect together.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeSet {
+    /// Identifies the change set by its lane and the time at which it takes effect.
+    pub id: Revision,
+    pub author: String,
+    pub source: ChangeSource,
+    /// The changes, unless they are in `parts`.
+    pub changes: Vec<RecordChange>,
+    /// The [`Fact::ChangePart`] entries of the same journal that together hold the encoded changes.
+    pub parts: Vec<Seq>,
+    /// Set if any change concerns stock, which registers also change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stock_import: Option<crate::StockImport>,
+    pub credentials: Vec<(CredentialHolder, Revision, Option<Credential>)>,
+    /// The managers that this change set demotes or deactivates.
+    pub removed_managers: Vec<EmployeeId>,
+    /// The exception to raise because records of a publication were omitted.
+    pub rejected: Option<Note>,
+    /// Set if the change set comes from the back office.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub form: Option<crate::FormOrigin>,
+}
+
+impl ChangeSet {
+    /// Returns whether this change set waits for a [`Fact::ChangeSetDue`].
+    pub fn is_scheduled(&self) -> bool {
+        self.id.step > 0
+    }
+
+    /// Removes the changes if they are too large for one entry, and returns them as parts. The caller
+    /// journals the parts first and lists them in [`ChangeSet::parts`].
+    pub fn split_off_parts(&mut self) -> Vec<Fact> {
+        let bytes = encode(&self.changes);
+        if bytes.len() <= CHANGE_PART_BYTES {
+            return Vec::new();
+        }
+        self.changes = Vec::new();
+        let parts = bytes.chunks(CHANGE_PART_BYTES);
+        parts.map(|part| Fact::ChangePart(part.to_vec())).collect()
+    }
+}
+
+/// Rejects records that are invalid, or that would give the store two currencies. A lane cannot add amounts in
+/// different currencies.
+struct RecordCheck {
+    currency: Currency,
+    /// Whether the store has items or promotions, which contain amounts.
+    is_priced: bool,
+}
+
+impl RecordCheck {
+    fn refusal(&mut self, record: &Record) -> Option<String> {
+        let currency = self.currency;
+        match record.validate() {
+            Err(invalid) => return Some(invalid.0),
+            Ok(Some(other)) if other != currency => {
+                return Some(format!(
+                    "{} is priced in {other}, and the store's currency is {currency}. Import \
+                     its prices in {currency}.",
+                    record.label()
+                ));
+            }
+            Ok(_) => {}
+        }
+        match record {
+            Record::Settings(settings) if self.is_priced && settings.currency != currency => {
+                return Some(format!(
+                    "The store's prices are in {currency}. Its currency can be changed only \
+                     before the first item or promotion is imported."
+                ));
+            }
+            Record::Settings(settings) => self.currency = settings.currency,
+            Record::Item(_) | Record::Promotions(_) => self.is_priced = true,
+            _ => {}
+        }
+        None
+    }
+}
+
+/// Keeps only the last version of each record, and drops those that a change set cannot hold.
+fn last_versions(mut records: Vec<Record>) -> Vec<Record> {
+    let mut seen = BTreeSet::new();
+    records.reverse();
+    records.retain(|record| record_key(record).is_some_and(|key| seen.insert(key)));
+    records.reverse();
+    records
+}
+
+impl StoreView<'_> {
+    /// Turns an edit into a change set for the lane with this number. The inner error is the reason for
+    /// refusing the edit. A publication is never refused; its unusable records are omitted and reported.
+    pub fn prepare_change_set(
+        &self,
+        mut edit: Edit,
+        lane: u32,
+        now_ms: u64,
+    ) -> Result<Result<ChangeSet, String>, TableError> {
+        let total = edit.records.len() + edit.skipped.len();
+        let mut records = last_versions(std::mem::take(&mut edit.records));
+        edit.skipped.extend(self.remove_unusable(&mut records)?);
+        let rejected = match (edit.source, edit.skipped.first()) {
+            (_, None) => None,
+            (ChangeSource::Publication { number, .. }, Some(_)) => {
+                Some(rejection_note(number, total, &edit.skipped))
+            }
+            (_, Some(reason)) => return Ok(Err(reason.clone())),
+        };
+        self.release_moved_codes(&mut records)?;
+        let currency = self.settings().currency;
+        let changes_currency =
+            |record: &Record| matches!(record, Record::Settings(new) if new.currency != currency);
+        if edit.starts_ms.is_some() && records.iter().any(changes_currency) {
+            let reason =
+                "A change of currency cannot be scheduled. Import it without a start time.";
+            return Ok(Err(reason.to_owned()));
+        }
+        let id = self.next_change_set_id(lane, now_ms, edit.starts_ms)?;
+        let removed_managers = records.iter().filter_map(|record| match record {
+            Record::Employee(new) if !new.is_active_manager() => {
+                self.employee(&new.id).filter(Employee::is_active_manager)
+            }
+            _ => None,
+        });
+        let removed_managers = removed_managers.map(|old| old.id).collect();
+        let (changes, stock_import) = self.prepare_changes(records, &edit, (id, now_ms))?;
+        let known = self.credential_revisions()?;
+        let credentials = edit.credentials.into_iter().map(|(holder, credential)| {
+            let seen = known.get(&holder).map(|(seen, _)| *seen);
+            (holder, id.above(seen.unwrap_or_default()), credential)
+        });
+        self.check_read_errors()?;
+        Ok(Ok(ChangeSet {
+            id,
+            author: edit.author,
+            source: edit.source,
+            stock_import,
+            changes,
+            parts: Vec::new(),
+            credentials: credentials.collect(),
+            removed_managers,
+            rejected,
+            form: edit.form,
+        }))
+    }
+
+    fn prepare_changes(
+        &self,
+        records: Vec<Record>,
+        edit: &Edit,
+        (id, now_ms): (Revision, u64),
+    ) -> Result<(Vec<RecordChange>, Option<crate::StockImport>), TableError> {
+        let is_stock = |record: &Record| matches!(record, Record::Stock { .. });
+        let has_stock = records.iter().any(is_stock);
+        let import = has_stock
+            .then(|| self.stock_import(edit, now_ms))
+            .transpose()?;
+        let mut changes = Vec::with_capacity(records.len());
+        for record in records {
+            match import.as_ref().filter(|_| is_stock(&record)) {
+                Some(import) => {
+                    changes.push(self.prepare_stock_change(
+                        record,
+                        edit.source,
+                        (import, id.lane),
+                    )?);
+                }
+                None => changes.extend(self.prepare_change(record, edit, id)?),
+            }
+        }
+        Ok((changes, import))
+    }
+
+    /// Removes the records that this store cannot accept, and returns the reasons.
+    pub fn remove_unusable(&self, records: &mut Vec<Record>) -> Result<Vec<String>, TableError> {
+        let mut currencies = RecordCheck {
+            currency: self.settings().currency,
+            is_priced: self.item_count()? > 0
+                || !self.tables.scan(Table::Promotions, &[], 1)?.is_empty(),
+        };
+        let stored = self.employees()?;
+        let added = records.iter().filter_map(|record| match record {
+            Record::Employee(one) => Some(one),
+            _ => None,
+        });
+        let managers = stored
+            .iter()
+            .chain(added)
+            .filter(|one| one.is_active_manager());
+        let mut managers = BTreeSet::from_iter(managers.map(|one| one.id.clone()));
+        let mut reasons = Vec::new();
+        records.retain(|record| {
+            let reason = match record {
+                Record::Employee(one) if !one.is_active_manager() && managers.contains(&one.id) => {
+                    // In a store without a manager, anyone can make changes.
+                    let is_last = managers.len() == 1;
+                    managers.retain(|id| is_last || *id != one.id);
+                    is_last.then(|| {
+                        "This would remove the store's last manager. Make someone else a manager first."
+                            .to_owned()
+                    })
+                }
+                other => currencies.refusal(other),
+            };
+            reason.map(|reason| reasons.push(reason)).is_none()
+        });
+        Ok(reasons)
+    }
+
+    /// Adds records that remove each reassigned code from the item that had it before. Otherwise, importing
+    /// that item again would reclaim the code.
+    fn release_moved_codes(&self, records: &mut Vec<Record>) -> Result<(), TableError> {
+        // If several of the new records list a code, the last one gets it.
+        let mut taken = BTreeSet::new();
+        for record in records.iter_mut().rev() {
+            if let Record::Item(item) = record {
+                item.codes.retain(|code| !taken.contains(&code.key()));
+                taken.extend(item.codes.iter().map(catalog::ItemCode::key));
+            }
+        }
+        let items = records.iter().filter_map(|record| match record {
+            Record::Item(item) => Some(item),
+            _ => None,
+        });
+        let mut released: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for item in items {
+            for code in &item.codes {
+                if let Some(holder) = self.code_holder(code)?.filter(|holder| *holder != item.id) {
+                    released.entry(holder).or_default().push(code.clone());
+                }
+            }
+        }
+        for record in records.iter_mut() {
+            if let Record::Item(item) = record
+                && let Some(codes) = released.remove(&item.id)
+            {
+                item.codes.retain(|code| !codes.contains(code));
+            }
+        }
+        for (holder, codes) in released {
+            if let Some(mut item) =
+                row::<catalog::Item>(self.tables, Table::Item, holder.0.as_bytes())?
+            {
+                item.codes.retain(|code| !codes.contains(code));
+                records.push(Record::Item(item));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the write that turns the store's record into `record`, or `None` if there is nothing to write.
+    fn prepare_change(
+        &self,
+        record: Record,
+        edit: &Edit,
+        id: Revision,
+    ) -> Result<Option<RecordChange>, TableError> {
+        let seen = self.record_history(&record)?.revisions;
+        let revise = |field: &str, seen: Revision, differs: bool| match edit.source {
+            ChangeSource::Publication { number, at_ms, .. } => {
+                let published = Revision {
+                    ms: at_ms,
+                    publication: number,
+                    ..Revision::default()
+                };
+                let rule =
+                    rule_kind(&record, field).map(|kind| self.settings().conflict_rule(kind));
+                published_revision(published, seen, differs, rule)
+            }
+            source => local_revision(source, id, seen, differs),
+        };
+        let old = match &record {
+            Record::Settings(_) => Some(Record::Settings(self.settings().as_ref().clone())),
+            other => self.stored_record(other)?,
+        };
+        let own = record_key(&record)
+            .and_then(|(table, id)| edit.stated_by_record.get(&(table as u8, id)));
+        let is_stated =
+            |field: &str| edit.stated.contains(field) || own.is_some_and(|own| own.contains(field));
+        let mut revisions = Revisions::default();
+        match old {
+            None => revisions.0 = revise(Record::PRICE, seen.latest(), true),
+            Some(old) => {
+                for (field, differs) in old.compare_fields(&record) {
+                    let is_changed = differs && !edit.only_stated;
+                    if is_changed || field == Record::WHOLE || is_stated(&field) {
+                        revisions.raise(&field, revise(&field, seen.of(&field), differs));
+                    }
+                }
+            }
+        }
+        if matches!(record, Record::Promotions(_)) {
+            let revision = revisions.of(Record::WHOLE);
+            let stated = edit
+                .stated
+                .iter()
+                .chain(own.into_iter().flat_map(|own| own.iter()));
+            let single = stated.filter(|field| field.starts_with(Record::PROMOTION_PREFIX));
+            revisions
+                .1
+                .extend(single.map(|field| (field.clone(), revision)));
+        }
+        let is_needed = revisions != Revisions::default();
+        Ok(is_needed.then_some(RecordChange { record, revisions }))
+    }
+}
+
+/// Returns the revision of a field that the store writes in change set `id`. Its current revision is `seen`.
+fn local_revision(source: ChangeSource, id: Revision, seen: Revision, differs: bool) -> Revision {
+    let revision = match source {
+        // Repeating a value does not change where it came from.
+        ChangeSource::Store if !differs => Revision {
+            ms: id.ms,
+            step: id.step,
+            lane: id.lane,
+            ..seen
+        },
+        ChangeSource::Store => Revision {
+            is_local: true,
+            publication: seen.publication,
+            ..id
+        },
+        _ => Revision {
+            publication: seen.publication,
+            ..id
+        },
+    };
+    revision.above(seen)
+}
+
+/// Expresses a conflict rule as the revision of a published field whose current revision is `seen`. The
+/// result does not depend on the lane or its clock, so a second copy of a publication changes nothing.
+fn published_revision(
+    published: Revision,
+    seen: Revision,
+    differs: bool,
+    rule: Option<ConflictRule>,
+) -> Revision {
+    let lowest = Revision { ms: 0, ..published };
+    let is_conflict = seen.is_local && differs;
+    match rule {
+        _ if seen.publication >= published.publication => lowest,
+        Some(ConflictRule::Store | ConflictRule::Ask) if is_conflict => lowest,
+        // Stay below any local edit that this lane has not seen yet.
+        Some(ConflictRule::Store | ConflictRule::Ask) => lowest.above(seen),
+        Some(ConflictRule::Newest) if is_conflict && seen.ms > published.ms => published,
+        Some(ConflictRule::Newest | ConflictRule::HeadOffice) | None => published.above(seen),
+    }
+}

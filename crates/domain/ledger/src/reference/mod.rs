@@ -1,0 +1,11 @@
+//! Reference data, and the change sets that edit it.
+
+pub(crate) mod book;
+pub(crate) mod change_log;
+pub(crate) mod change_set;
+pub(crate) mod conflicts;
+pub(crate) mod merge;
+pub(crate) mod promotion_edits;
+pub(crate) mod publish;
+pub(crate) mod undo;
+pub(crate) mod unknown_codes;

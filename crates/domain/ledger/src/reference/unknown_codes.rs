@@ -1,0 +1,57 @@
+//! Barcodes that were sold as custom amounts, so that a manager can add their items later.
+
+use catalog::{DepartmentId, TaxId};
+use model::{LocalTime, Receipt};
+use money::Money;
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::Rules;
+use crate::state::store::row;
+use crate::{StoreView, Table, TableError};
+
+/// The sales of one unknown barcode. The price, department and tax are those of the latest sale.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UnknownCodeRecord {
+    pub code: String,
+    /// The number of receipt lines.
+    pub sales: u64,
+    pub at: LocalTime,
+    pub price: Money,
+    pub department: DepartmentId,
+    pub tax: TaxId,
+}
+
+impl StoreView<'_> {
+    /// Returns the barcodes that were sold as custom amounts, including those that have an item by now.
+    pub fn unknown_codes(&self) -> Result<Vec<UnknownCodeRecord>, TableError> {
+        self.list_rows(Table::UnknownCode)
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn record_unknown_codes(&mut self, receipt: &Receipt) -> Result<(), TableError> {
+        for line in &receipt.lines {
+            if !line.is_custom_amount() || line.code.is_empty() || line.detail.returned.is_some() {
+                continue;
+            }
+            let key = line.code.as_bytes();
+            let old: Option<UnknownCodeRecord> = row(self.tables, Table::UnknownCode, key)?;
+            let sales = old.as_ref().map_or(0, |old| old.sales).saturating_add(1);
+            let newer = old.filter(|old| old.at.unix_ms > receipt.priced_at.unix_ms);
+            let latest = newer.unwrap_or_else(|| UnknownCodeRecord {
+                code: line.code.clone(),
+                sales,
+                at: receipt.priced_at,
+                price: line.unit_price,
+                department: line.department.clone(),
+                tax: line.tax.id.clone(),
+            });
+            self.put_row(
+                Table::UnknownCode,
+                key,
+                &UnknownCodeRecord { sales, ..latest },
+            )?;
+        }
+        Ok(())
+    }
+}

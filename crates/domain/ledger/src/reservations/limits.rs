@@ -1,0 +1,178 @@
+//! Redemption counts for limited promotions. Counts are kept per store, per customer and per business day,
+//! and are reduced by returns.
+//!
+//! A promotion is counted only if the receipt's terms show that the lane had a reservation for it. The counts
+//! therefore depend only on the log, not on how a release interprets the promotion file. A customer's
+//! purchase history counts all promotions, limited or not.
+//!
+//! A return releases redemptions in proportion to the fraction of qualifying items returned, rounded down. A
+//! full return releases all of them. The released redemptions are deducted from the counts for the original
+//! sale's customer and day, no matter who returns the items or when.
+
+use std::collections::BTreeMap;
+
+use catalog::CustomerId;
+use model::{BusinessDay, PurchaseHistory, Receipt};
+
+use crate::log::apply::Rules;
+use crate::state::store::row;
+use crate::{ReceiptRecord, RedemptionRecord, Table, TableError};
+
+/// The number of recent business days for which per-day redemption counts are retained.
+pub const REDEMPTION_DAYS_KEPT: usize = 8;
+
+/// Returns the key for a promotion's redemption count, either store-wide or for one customer. A zero byte is
+/// a safe separator, because promotion ids never contain one.
+pub(crate) fn redemption_key(promotion: &str, customer: Option<&CustomerId>) -> Vec<u8> {
+    match customer {
+        None => promotion.as_bytes().to_vec(),
+        Some(customer) => [promotion.as_bytes(), &[0], customer.0.as_bytes()].concat(),
+    }
+}
+
+impl RedemptionRecord {
+    /// Adds redemptions on `day`. A day older than the retained days counts only toward the overall total.
+    fn add(&mut self, day: &BusinessDay, times: u64) {
+        self.times = self.times.saturating_add(times);
+        let on_day = self.days.entry(*day).or_default();
+        *on_day = on_day.saturating_add(times);
+        while self.days.len() > REDEMPTION_DAYS_KEPT {
+            self.days.pop_first();
+        }
+    }
+
+    /// Adds the redemptions of a merged customer.
+    pub(crate) fn merge(&mut self, other: RedemptionRecord) {
+        let on_days: u64 = other.days.values().fold(0, |sum, n| sum.saturating_add(*n));
+        self.times = self
+            .times
+            .saturating_add(other.times.saturating_sub(on_days));
+        for (day, times) in other.days {
+            self.add(&day, times);
+        }
+    }
+
+    fn subtract(&mut self, day: &BusinessDay, times: u64) {
+        self.times = self.times.saturating_sub(times);
+        if let Some(on_day) = self.days.get_mut(day) {
+            *on_day = on_day.saturating_sub(times);
+        }
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Counts a receipt's redemptions. A return may have been applied before the receipt, in which case the
+    /// redemptions that it released are not counted.
+    pub(crate) fn count_redemptions(
+        &mut self,
+        receipt: &Receipt,
+        record: &ReceiptRecord,
+    ) -> Result<(), TableError> {
+        let times = receipt.totals.redemptions();
+        let times = times.map(|(promotion, times)| (promotion, u64::from(times)));
+        self.update_redemptions(receipt, times.collect(), RedemptionRecord::add)?;
+        let freed = released_redemptions(receipt, &record.returned_milli);
+        self.release_redemptions(receipt, freed)
+    }
+
+    /// Reverses the effect that returned items had on purchase history and redemptions. `before` and
+    /// `after` are the original receipt's record before and after the return.
+    pub(crate) fn reverse_benefits(
+        &mut self,
+        receipt: &Receipt,
+        before: &ReceiptRecord,
+        after: &ReceiptRecord,
+    ) -> Result<(), TableError> {
+        self.reverse_history(receipt, before, after)?;
+        let mut more = released_redemptions(receipt, &after.returned_milli);
+        for (promotion, times) in released_redemptions(receipt, &before.returned_milli) {
+            let sum = more.entry(promotion).or_default();
+            *sum = sum.saturating_sub(times);
+        }
+        self.release_redemptions(receipt, more)
+    }
+
+    fn release_redemptions(
+        &mut self,
+        receipt: &Receipt,
+        times: BTreeMap<&str, u64>,
+    ) -> Result<(), TableError> {
+        let times: BTreeMap<&str, u64> = times.into_iter().filter(|(_, n)| *n > 0).collect();
+        let customer = self.receipt_customer(receipt)?;
+        if let Some(customer) = customer.filter(|_| !times.is_empty()) {
+            let key = customer.0.as_bytes();
+            let mut history: PurchaseHistory =
+                row(self.tables, Table::History, key)?.unwrap_or_default();
+            for (promotion, times) in &times {
+                if let Some(given) = history.redemptions.get_mut(*promotion) {
+                    let times = u32::try_from(*times).unwrap_or(u32::MAX);
+                    *given = given.saturating_sub(times);
+                }
+            }
+            crate::customers::put_history(self.tables, &customer, &history)?;
+        }
+        self.update_redemptions(receipt, times, RedemptionRecord::subtract)
+    }
+
+    /// Updates the redemption counts for a receipt. Only promotions for which the lane had a reservation are
+    /// counted.
+    fn update_redemptions(
+        &mut self,
+        receipt: &Receipt,
+        times: BTreeMap<&str, u64>,
+        change: fn(&mut RedemptionRecord, &BusinessDay, u64),
+    ) -> Result<(), TableError> {
+        let reservations = &receipt.detail.terms.remaining_uses;
+        let counted = times
+            .into_iter()
+            .filter(|(id, _)| reservations.contains_key(*id));
+        let customer = self.receipt_customer(receipt)?;
+        for (promotion, times) in counted {
+            let customer = customer.as_ref().map(Some);
+            for customer in [None].into_iter().chain(customer) {
+                let key = redemption_key(promotion, customer);
+                let record = row::<RedemptionRecord>(self.tables, Table::Redemptions, &key)?;
+                let mut record = record.unwrap_or_default();
+                change(&mut record, &receipt.day, times);
+                self.put_row(Table::Redemptions, &key, &record)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Returns how many redemptions of each promotion a return releases. `returned_milli` is the returned
+/// quantity of each line, in thousandths.
+fn released_redemptions<'r>(
+    receipt: &'r Receipt,
+    returned_milli: &BTreeMap<u32, i64>,
+) -> BTreeMap<&'r str, u64> {
+    let mut freed = BTreeMap::new();
+    for (promotion, given) in receipt.totals.redemptions() {
+        let (mut sold, mut back) = (0_i128, 0_i128);
+        // A promotion that awards a gift instead of a discount is treated as applying to all merchandise on
+        // the receipt.
+        let is_gift = receipt.totals.gifts.contains_key(promotion);
+        let lines = receipt.lines.iter().filter(|line| {
+            let total = receipt.totals.lines.iter().find(|t| t.line == line.number);
+            let has = |total: &model::LineTotal| {
+                let mut parts = total.promotions.iter();
+                parts.any(|part| part.promotion == promotion)
+            };
+            let is_given = total.is_some_and(has) || (is_gift && !line.is_non_merchandise());
+            line.detail.returned.is_none() && is_given
+        });
+        for line in lines {
+            let milli = line.quantity.milli();
+            let returned = returned_milli.get(&line.number).copied().unwrap_or(0);
+            sold += i128::from(milli);
+            back += i128::from(returned.clamp(0, milli.max(0)));
+        }
+        if sold > 0 && back > 0 {
+            let times = i128::from(given) * back / sold;
+            let times = u64::try_from(times).expect("at most the number of redemptions");
+            freed.insert(promotion, times);
+        }
+    }
+    freed
+}

@@ -1,0 +1,249 @@
+//! Detects resources that were spent beyond their supply. This can happen only if a sale accepted the risk of
+//! spending without a share, or if a share was written off.
+//!
+//! An offline lane may have spent value that a reachable peer had just added. Overspending is therefore
+//! reported only after the store has applied every entry that the lane had seen.
+//!
+//! The same holds for lanes that a manager continued without. They may have kept granting in their old epoch, and
+//! their journals arrive in any order when they return, so a report also waits until none of them is missing.
+
+use i18n::{Note, exception};
+use model::{Event, LaneId, LimitedResource, Receipt, ReceiptCode, ReceiptId, SaleEvent};
+use money::Money;
+use serde::{Deserialize, Serialize};
+
+use crate::exceptions::with_amount_at_stake;
+use crate::log::apply::Rules;
+use crate::reservations::escrow::resource_key;
+use crate::state::store::{encode, row};
+use crate::{Entry, ExceptionKind, Fact, Seq, StoreView, Table, TableError};
+
+const SUSPECTED_OVERSPENDS: &[u8] = b"suspicions";
+
+#[derive(Serialize, Deserialize)]
+struct SuspectedOverspend {
+    resource: LimitedResource,
+    seen: Vec<(LaneId, Seq)>,
+    entry: (LaneId, Seq),
+    kind: ExceptionKind,
+    message: Note,
+}
+
+/// The sales state of one serial-numbered unit.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct SerialRecord {
+    /// Sales minus returns.
+    pub sold: i64,
+    /// The last receipt that sold it.
+    receipt: ReceiptId,
+    /// Whether the unit was returned against `receipt`.
+    is_refunded: bool,
+}
+
+impl StoreView<'_> {
+    pub(crate) fn serial_record(
+        &self,
+        resource: &LimitedResource,
+    ) -> Result<SerialRecord, TableError> {
+        Ok(row(self.tables, Table::Serial, &resource_key(resource))?.unwrap_or_default())
+    }
+
+    pub(crate) fn is_serial_returned(
+        &self,
+        unit: &LimitedResource,
+        receipt: Option<&str>,
+    ) -> Result<bool, TableError> {
+        let known: Option<SerialRecord> = row(self.tables, Table::Serial, &resource_key(unit))?;
+        // If the unit was resold and has not been returned since, it can be returned only with the latest
+        // receipt.
+        let is_resold = |unit: &SerialRecord| {
+            unit.sold == 1
+                && !unit.is_refunded
+                && receipt.is_some_and(|receipt| unit.receipt != receipt)
+        };
+        Ok(known.is_some_and(|unit| unit.sold <= 0 || is_resold(&unit)))
+    }
+
+    /// Returns whether the store has applied every entry that could have added the value that `spender` spent.
+    fn can_judge(&self, spender: LaneId, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
+        for (lane, next_seq) in seen {
+            if self
+                .lane(*lane)?
+                .is_some_and(|lane| lane.is_member() && lane.head.next_seq < *next_seq)
+            {
+                return Ok(false);
+            }
+        }
+        Ok(self.missing_lanes()?.iter().all(|lane| *lane == spender))
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Reports that the receipt in `entry` overspent a resource. The report is deferred if unapplied entries
+    /// could explain the overspending.
+    pub(crate) fn report_overspend(
+        &mut self,
+        entry: &Entry,
+        resource: LimitedResource,
+        kind: ExceptionKind,
+        message: Note,
+    ) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        // A duplicate receipt spends the same resources as the original. Do not report it, because voiding
+        // the duplicate will restore them.
+        if let Ok(Fact::Register {
+            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
+            ..
+        }) = entry.body().map(|body| body.fact)
+            && store.original_of_duplicate(&receipt)?.is_some()
+        {
+            return Ok(());
+        }
+        let mut seen = store.open_sale_record(entry.lane)?.unwrap_or_default().seen;
+        if seen.is_empty() && store.escrow(&resource)?.has_shrunk {
+            return Ok(());
+        }
+        seen.retain(|(lane, _)| *lane != entry.lane);
+        if store.can_judge(entry.lane, &seen)? {
+            return self.raise_for_entry(kind, Some(entry), message);
+        }
+        let mut all: Vec<SuspectedOverspend> =
+            row(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?.unwrap_or_default();
+        all.push(SuspectedOverspend {
+            resource,
+            seen,
+            entry: (entry.lane, entry.seq),
+            kind,
+            message,
+        });
+        self.put_row(Table::Meta, SUSPECTED_OVERSPENDS, &all)
+    }
+
+    pub(crate) fn review_suspected_overspends(&mut self) -> Result<(), TableError> {
+        let Some(all) =
+            row::<Vec<SuspectedOverspend>>(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?
+        else {
+            return Ok(());
+        };
+        let mut waiting = Vec::new();
+        for one in all {
+            let store = StoreView::new(self.tables);
+            if !store.can_judge(one.entry.0, &one.seen)? {
+                waiting.push(one);
+            } else if store.supply(&one.resource)? < 0 {
+                self.raise_exception(one.kind, Some(one.entry.0), Some(one.entry.1), one.message)?;
+            }
+        }
+        let value = (!waiting.is_empty()).then(|| encode(&waiting));
+        self.tables
+            .set(Table::Meta, SUSPECTED_OVERSPENDS, value.as_deref())
+    }
+
+    fn was_written_off(&self, kind: catalog::ResourceKind) -> Result<bool, TableError> {
+        let totals = StoreView::new(self.tables).reservation_totals()?;
+        Ok(totals.get(&kind).is_some_and(|sum| sum.reclaimed > 0))
+    }
+
+    /// Reports any offer limits that a receipt exceeded.
+    pub(crate) fn check_offers(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        let open = StoreView::new(self.tables)
+            .open_sale_record(entry.lane)?
+            .unwrap_or_default();
+        for reservation in open.reservations {
+            let LimitedResource::Offer {
+                promotion, limit, ..
+            } = &reservation.resource
+            else {
+                continue;
+            };
+            let count = StoreView::new(self.tables)
+                .supply(&reservation.resource)?
+                .saturating_neg()
+                .min(reservation.units);
+            // Report only if the sale accepted a risk or a share was written off. Otherwise, the supply is
+            // negative only because it is computed from the limit in the reservation, and that limit has
+            // since been raised.
+            if count > 0
+                && (!open.seen.is_empty() || self.was_written_off(reservation.resource.kind())?)
+            {
+                let part = receipt
+                    .totals
+                    .promotions
+                    .iter()
+                    .find(|part| part.promotion == *promotion);
+                let amount =
+                    part.map_or(Money::zero(receipt.change.currency()), |part| part.amount);
+                let message = exception::OfferOverLimit {
+                    promotion,
+                    limit,
+                    count,
+                    amount,
+                    receipt: &receipt.id,
+                    lane: self.lane_number(entry.lane)?,
+                }
+                .note();
+                self.report_overspend(
+                    entry,
+                    reservation.resource,
+                    ExceptionKind::OfferOverLimit,
+                    message,
+                )?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Records the serial numbers that a receipt sells and returns.
+    pub(crate) fn track_serials(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        let mut units = Vec::from_iter(receipt.lines.iter().flat_map(|line| {
+            let original = line.receipted_return().map(|(receipt, ..)| receipt);
+            let (is_sold, units) = (line.detail.returned.is_none(), line.serialized_items());
+            (units.into_iter()).map(move |unit| (is_sold, unit, original, line.number))
+        }));
+        units.sort();
+        for (is_sold, resource, original, number) in units {
+            let before = StoreView::new(self.tables).serial_record(&resource)?;
+            // If the original receipt is from this store, the return may be applied before the sale, so the
+            // count may temporarily go negative. Other returns have no matching sale in this ledger.
+            let may_be_early =
+                original.is_some_and(|original| !ReceiptCode::is_from_other_store(original));
+            let after = if is_sold {
+                SerialRecord {
+                    sold: before.sold + 1,
+                    receipt: receipt.id.clone(),
+                    is_refunded: false,
+                }
+            } else {
+                SerialRecord {
+                    sold: before.sold - i64::from(before.sold > 0 || may_be_early),
+                    receipt: before.receipt.clone(),
+                    is_refunded: before.is_refunded || original == Some(&before.receipt),
+                }
+            };
+            self.put_row(Table::Serial, &resource_key(&resource), &after)?;
+            if let LimitedResource::Serial { serial, item } = &resource
+                && is_sold
+                && after.sold > 1
+            {
+                let message = exception::SerialTwice {
+                    serial,
+                    item,
+                    first: before.receipt,
+                    second: &receipt.id,
+                }
+                .note();
+                let message = with_amount_at_stake(message, receipt.line_price(number));
+                self.report_overspend(entry, resource, ExceptionKind::SerialSoldTwice, message)?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,173 @@
+//! Reports card payments in sales that their lane may never finish.
+//!
+//! A lane normally records or reverses its own charges after a restart. It cannot do that once its machine is
+//! lost or has joined as a new lane. The store does not reverse such a charge, because it cannot know whether
+//! the customer left with the items. It raises an exception that identifies the payment at the terminal.
+
+use i18n::{Note, exception};
+use model::{
+    CardEvent, CardPayment, CardRequest, CardResponse, Event, LocalTime, SaleEvent, Tender,
+};
+
+use crate::log::apply::Rules;
+use crate::sales::cards::{in_doubt_note, unpaid_note};
+use crate::state::store::row;
+use crate::{Entry, ExceptionKind, Settlement, Table, TableError};
+
+/// Identifies a request whose outcome is unknown.
+pub(crate) fn request_note(request: &CardRequest) -> Note {
+    let first = request.inherited.as_ref();
+    let identified = exception::CardRequest {
+        request: first.map_or(request.number, |first| first.number),
+        terminal: &request.terminal,
+    };
+    in_doubt_note(request).followed_by(identified.note())
+}
+
+/// Identifies the transaction behind a tender. Returns `None` unless money has moved to or from a card.
+pub(crate) fn transaction_note(tender: &Tender) -> Option<Note> {
+    match tender {
+        Tender::Card { amount, card } if !tender.is_charged_later() => {
+            let identified = exception::CardTransaction {
+                amount,
+                transaction: card.approval.transaction.original_id(),
+                terminal: &card.terminal,
+            };
+            Some(identified.note())
+        }
+        _ => None,
+    }
+}
+
+/// Returns the key for the number of the exception about a request in a forked journal. Two clones of one
+/// lane use the same request numbers, so the key includes the terminal.
+fn salvaged_request_key(original: &Entry, terminal: &str, number: u64) -> Vec<u8> {
+    let (prefix, lane) = (b"salvaged-card/".as_slice(), &original.lane.0);
+    [prefix, lane, &number.to_be_bytes(), terminal.as_bytes()].concat()
+}
+
+impl Rules<'_, '_> {
+    /// Tracks the card requests in a forked journal. `entry` salvages the entry `original`.
+    ///
+    /// The store cannot tell where a fork ends, so every request raises an exception. The exception is
+    /// settled if a later entry of the fork shows that the request was declined or is on a receipt. A
+    /// salvaged receipt has its own exception. So does each of its offline payments, until the fork shows the
+    /// result, because no lane charges the cards on a receipt that the store does not count.
+    pub(crate) fn track_salvaged_cards(
+        &mut self,
+        entry: &Entry,
+        original: &Entry,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        match event {
+            Event::Card(CardEvent::CardResponded {
+                request,
+                response: CardResponse::Declined { .. },
+                at,
+                ..
+            }) => {
+                let key = salvaged_request_key(original, &request.terminal, request.number);
+                self.settle_salvaged_request(&key, *at, "it was declined")
+            }
+            // The request may be from before the fork, so a response also raises the exception.
+            Event::Card(
+                CardEvent::CardRequested { request } | CardEvent::CardResponded { request, .. },
+            ) => self.report_salvaged_request(entry, original, request),
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                let decision = format!("it is on receipt {}", receipt.id);
+                for tender in &receipt.tenders {
+                    if let Tender::Card { card, .. } = tender {
+                        let key = salvaged_request_key(original, &card.terminal, card.number);
+                        self.settle_salvaged_request(&key, receipt.priced_at, &decision)?;
+                    }
+                }
+                (receipt.offline_card_payments())
+                    .try_for_each(|it| self.report_uncharged_card(entry, original, &it.card))
+            }
+            Event::Card(CardEvent::CardCharged {
+                payment,
+                response: response @ (CardResponse::Approved { .. } | CardResponse::Declined { .. }),
+                at,
+                ..
+            }) => {
+                let key =
+                    salvaged_request_key(original, &payment.card.terminal, payment.card.number);
+                // The original lane reports on the payments from before the fork.
+                if self.tables.get(Table::Meta, &key)?.is_some()
+                    && let Some(message) = unpaid_note(payment, response)
+                {
+                    self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
+                }
+                self.settle_salvaged_request(&key, *at, "the card processor responded")
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn report_uncharged_card(
+        &mut self,
+        entry: &Entry,
+        original: &Entry,
+        card: &CardPayment,
+    ) -> Result<(), TableError> {
+        let key = salvaged_request_key(original, &card.terminal, card.number);
+        let identified = exception::CardTransaction {
+            amount: card.approval.amount,
+            transaction: card.approval.transaction.original_id(),
+            terminal: &card.terminal,
+        };
+        let details = identified
+            .note()
+            .followed_by(exception::CARD_UNCHARGED.note());
+        self.report_salvaged_card(entry, original, &key, details)
+    }
+
+    fn report_salvaged_request(
+        &mut self,
+        entry: &Entry,
+        original: &Entry,
+        request: &CardRequest,
+    ) -> Result<(), TableError> {
+        let key = salvaged_request_key(original, &request.terminal, request.number);
+        let details = request_note(request).followed_by(exception::CARD_LOOK_UP.note());
+        self.report_salvaged_card(entry, original, &key, details)
+    }
+
+    /// Raises an exception and stores its number under `key`, unless that key already has one.
+    fn report_salvaged_card(
+        &mut self,
+        entry: &Entry,
+        original: &Entry,
+        key: &[u8],
+        details: Note,
+    ) -> Result<(), TableError> {
+        if self.tables.get(Table::Meta, key)?.is_some()
+            || failpoints::is("salvaged-card-unreported")
+        {
+            return Ok(());
+        }
+        let lane = self.lane_number(original.lane)?;
+        let message = exception::CardOnCopy { lane }.note().followed_by(details);
+        let (lane, seq) = (Some(entry.lane), Some(entry.seq));
+        let number = self.raise_exception(ExceptionKind::CardInDoubt, lane, seq, message)?;
+        self.put_row(Table::Meta, key, &number)
+    }
+
+    fn settle_salvaged_request(
+        &mut self,
+        key: &[u8],
+        at: LocalTime,
+        decision: &str,
+    ) -> Result<(), TableError> {
+        let Some(number) = row(self.tables, Table::Meta, key)? else {
+            return Ok(());
+        };
+        let settlement = Settlement {
+            by: Settlement::BY_RULE.to_owned(),
+            at,
+            decision: decision.to_owned(),
+        };
+        self.record_settlement(number, &settlement)?;
+        self.tables.set(Table::Meta, key, None)
+    }
+}

@@ -1,0 +1,136 @@
+//! Handles duplicate receipts, which occur when two lanes complete the same sale after a takeover. The lane
+//! that issued the duplicate voids it ([`sale::void_duplicate`]), unless a manager settles the exception
+//! first.
+
+use std::collections::BTreeMap;
+
+use i18n::exception;
+use model::{DuplicateReceipt, LaneId, Receipt, Tender};
+
+use crate::history::reviews::Culprit;
+use crate::log::apply::Rules;
+use crate::state::store::row;
+use crate::{ExceptionKind, StoreView, Table, TableError};
+
+fn key(lane: LaneId) -> Vec<u8> {
+    [b"duplicates/".as_slice(), &lane.0].concat()
+}
+
+impl StoreView<'_> {
+    /// Returns the duplicates that a lane still has to void, keyed by exception number.
+    pub fn pending_duplicates(
+        &self,
+        lane: LaneId,
+    ) -> Result<BTreeMap<u64, DuplicateReceipt>, TableError> {
+        let all: BTreeMap<u64, DuplicateReceipt> =
+            row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default();
+        let mut waiting = BTreeMap::new();
+        for (number, duplicate) in all {
+            if self.is_exception_open(number)? {
+                waiting.insert(number, duplicate);
+            }
+        }
+        Ok(waiting)
+    }
+}
+
+fn is_same_tender(one: &Tender, other: &Tender) -> bool {
+    match (one, other) {
+        (Tender::Card { card: one, .. }, Tender::Card { card: other, .. }) => {
+            one.approval.transaction == other.approval.transaction
+        }
+        _ => one == other,
+    }
+}
+
+/// Removes a tender from a list and returns whether it was present.
+fn remove_tender(tenders: &mut Vec<Tender>, tender: &Tender) -> bool {
+    let place = tenders
+        .iter()
+        .position(|other| is_same_tender(other, tender));
+    place.map(|place| tenders.remove(place)).is_some()
+}
+
+impl Rules<'_, '_> {
+    /// Raises an exception for a duplicate receipt. `inherited` lists the tenders that moved between the two
+    /// lanes in the takeover.
+    pub(crate) fn report_duplicate(
+        &mut self,
+        (lane, seq): Culprit,
+        (first, second): (&Receipt, &Receipt),
+        mut inherited: Vec<Tender>,
+    ) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let (mut earlier, first) = (first.tenders.clone(), first.id.clone());
+        let twice = exception::FinishedTwice {
+            first: &first,
+            second: &second.id,
+            total: second.totals.total,
+            lane: self.lane_number(lane)?,
+        };
+        let (mut message, mut posted_twice) = (twice.note(), Vec::new());
+        for (number, tender) in (1..).zip(&second.tenders) {
+            // Card tenders need not be in `inherited`, because the terminal may have responded after the
+            // takeover.
+            if (matches!(tender, Tender::Card { .. }) || remove_tender(&mut inherited, tender))
+                && remove_tender(&mut earlier, tender)
+            {
+                posted_twice.push(number);
+                message = message.followed_by(
+                    exception::PostedTwice {
+                        amount: tender.amount(),
+                    }
+                    .note(),
+                );
+            }
+        }
+        let mut waiting = store.pending_duplicates(lane)?;
+        let number =
+            self.raise_exception(ExceptionKind::FinishedTwice, Some(lane), Some(seq), message)?;
+        let duplicate = DuplicateReceipt {
+            receipt: second.id.clone(),
+            first,
+            posted_twice,
+        };
+        waiting.insert(number, duplicate);
+        self.put_row(Table::Meta, &key(lane), &waiting)
+    }
+
+    /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
+    /// credit issued by the void.
+    pub(crate) fn record_duplicate_void(
+        &mut self,
+        lane: LaneId,
+        void: &Receipt,
+    ) -> Result<(), TableError> {
+        let mut waiting = StoreView::new(self.tables).pending_duplicates(lane)?;
+        let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
+        let number = waiting
+            .iter()
+            .find(|(_, one)| Some(&one.receipt) == voided)
+            .map(|(number, _)| *number);
+        let Some(number) = number else {
+            return Ok(());
+        };
+        waiting.remove(&number);
+        self.put_row(Table::Meta, &key(lane), &waiting)?;
+        self.add_to_exception(
+            number,
+            exception::DuplicateVoided { receipt: &void.id }.note(),
+        )?;
+        for tender in &void.tenders {
+            if let Tender::StoreCredit {
+                number: note,
+                amount,
+            } = tender
+            {
+                let credited = exception::Credited {
+                    number: note.store_credit_label(),
+                    amount: -*amount,
+                };
+                self.add_to_exception(number, credited.note())?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,11 @@
+//! Open and completed sales, their returns, and their card payments.
+
+pub(crate) mod abandoned_cards;
+pub(crate) mod cards;
+pub(crate) mod duplicates;
+pub(crate) mod finished;
+pub(crate) mod open_sales;
+pub(crate) mod receipt_list;
+pub(crate) mod returns;
+pub(crate) mod stranded;
+pub(crate) mod stray_charges;

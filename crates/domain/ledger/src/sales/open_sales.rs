@@ -1,0 +1,526 @@
+//! Tracks each lane's open sale: its events, its reservations, and whether another lane has taken it over.
+
+use catalog::Reference;
+use i18n::{Note, exception};
+use model::{
+    CardEvent, CardOperation, CardResponse, CardTransaction, Cart, CartEvent, CartId, Event,
+    LaneId, OpenSale, Receipt, ReceiptId, Register, Reservation, SaleEvent, StrayCharge,
+    TakeoverSource, Tender,
+};
+use money::Money;
+use sale::evolve;
+use serde::{Deserialize, Serialize};
+
+use crate::exceptions::with_amount_at_stake;
+use crate::history::reviews::Review;
+use crate::log::apply::Rules;
+use crate::sales::abandoned_cards::{request_note, transaction_note};
+use crate::sales::finished::FinishedRecord;
+use crate::state::store::{encode, row};
+use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Table, TableError};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct OpenSaleRecord {
+    /// The takeover id. See [`model::Cart::takeover_id`].
+    pub handover: String,
+    /// The global sequence numbers of the sale's events.
+    pub entries: Vec<u64>,
+    pub reservations: Vec<Reservation>,
+    /// See [`model::Risk::seen`].
+    pub seen: Vec<(LaneId, Seq)>,
+    pub is_taken_over: bool,
+}
+
+/// A takeover of a sale, with each lane's record of the payments made before the takeover. Amounts are in
+/// minor units.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+struct HandoverRecord {
+    cart: CartId,
+    from: TakeoverSource,
+    to: u32,
+    counted_minor: i64,
+    /// The tenders that moved with the sale.
+    tenders: Vec<Tender>,
+    /// Whether the new lane is still waiting for a response from the card terminal.
+    awaits_card: bool,
+    /// The charge that resulted from a card request that the new lane inherited from the old lane.
+    inherited: Option<CardTransaction>,
+    /// Whether it is unclear if a stray charge still needs to be reversed. A third lane or a manual review
+    /// may already have handled it.
+    is_unclear: bool,
+    /// The old lane's tenders. They are stored when that lane surrenders the sale, and kept until they are
+    /// reconciled.
+    old_tenders: Option<Vec<Tender>>,
+}
+
+impl HandoverRecord {
+    /// Returns whether the new lane has recorded this card charge.
+    fn has_charge(&self, charge: &CardTransaction) -> bool {
+        let is_same_charge = |tender: &Tender| matches!(tender, Tender::Card { card, .. } if card.approval.transaction == *charge);
+        self.inherited.as_ref() == Some(charge) || self.tenders.iter().any(is_same_charge)
+    }
+
+    /// Removes and returns the card charges in `old_tenders` that the new lane does not know about. Their
+    /// total never exceeds the amount that the customer overpaid.
+    fn take_stray_charges(&self, old_tenders: &mut Vec<Tender>) -> Vec<StrayCharge> {
+        let mut excess = paid_minor(old_tenders).saturating_sub(self.counted_minor);
+        let mut strays = Vec::new();
+        old_tenders.retain(|tender| match tender {
+            Tender::Card { amount, card }
+                if (1..=excess).contains(&amount.minor())
+                    && !self.is_unclear
+                    && !tender.is_charged_later()
+                    && !self.has_charge(&card.approval.transaction) =>
+            {
+                excess -= amount.minor();
+                strays.push(StrayCharge {
+                    cart: self.cart,
+                    card: card.as_ref().clone(),
+                });
+                false
+            }
+            _ => true,
+        });
+        strays
+    }
+}
+
+/// Returns the amount actually paid. Offline card payments are excluded, because they are never charged
+/// without a receipt.
+fn paid_minor(tenders: &[Tender]) -> i64 {
+    let paid = tenders.iter().filter(|tender| !tender.is_charged_later());
+    paid.fold(0, |sum, tender| sum.saturating_add(tender.amount().minor()))
+}
+
+impl StoreView<'_> {
+    pub(crate) fn open_sale_record(
+        &self,
+        lane: LaneId,
+    ) -> Result<Option<OpenSaleRecord>, TableError> {
+        row(self.tables, Table::OpenSale, &lane.0)
+    }
+
+    fn handover(&self, name: &str) -> Result<Option<HandoverRecord>, TableError> {
+        row(self.tables, Table::Handover, name.as_bytes())
+    }
+
+    /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
+    pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>, TableError> {
+        Ok(self.handover(handover)?.map(|record| record.to))
+    }
+
+    /// Returns whether two lanes have queried the terminal about this request, so that either may have
+    /// recorded the payment.
+    pub fn is_card_shared(&self, request: &model::CardRequest) -> Result<bool, TableError> {
+        let first = self.handover(&request.cart.takeover_id(0))?;
+        Ok(request.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
+    }
+
+    /// Describes the card payments that a lane made for a sale that was taken over, if the new lane does not
+    /// know about them. The old lane reverses them when it gives up the sale, but it may never return.
+    pub(crate) fn cards_after_takeover(
+        &self,
+        lane: &LaneRecord,
+    ) -> Result<Option<Note>, TableError> {
+        let Some(open) = self.open_sale_record(lane.lane)? else {
+            return Ok(None);
+        };
+        let Some(handover) = self.handover(&open.handover)? else {
+            return Ok(None);
+        };
+        let (mut register, mut last_known) = (Register::default(), 0);
+        for (step, global) in (1..).zip(&open.entries) {
+            if let Some(event) = self.event(*global)? {
+                evolve(&mut register, &event);
+            }
+            if step <= handover.from.steps {
+                last_known = register.cards.last_number;
+            }
+        }
+        let is_unknown = |tender: &&Tender| {
+            matches!(tender, Tender::Card { card, .. }
+                if card.number > last_known && !handover.has_charge(&card.approval.transaction))
+        };
+        let tenders = register.cart.iter().flat_map(|cart| &cart.tenders);
+        let mut cards = Vec::from_iter(tenders.filter(is_unknown).filter_map(transaction_note));
+        let request = register.cards.in_flight.map(|open| open.request);
+        let request = request.filter(|request| request.number > last_known);
+        cards.extend(request.as_ref().map(request_note));
+        let reported = exception::CardAfterTakeover {
+            lane: lane.number,
+            to: handover.to,
+        };
+        Ok((!cards.is_empty()).then(|| {
+            let message = cards.into_iter().fold(reported.note(), Note::followed_by);
+            message.followed_by(exception::CARD_LOOK_UP.note())
+        }))
+    }
+
+    /// Returns whether `event` dismisses the last scan of a blank cart, which closes the cart.
+    fn closes_cart(
+        &self,
+        open: Option<&OpenSaleRecord>,
+        event: &Event,
+    ) -> Result<bool, TableError> {
+        if !matches!(event, Event::Cart(CartEvent::ScanDismissed { .. })) {
+            return Ok(false);
+        }
+        let mut register = Register::default();
+        for global in open.iter().flat_map(|open| &open.entries) {
+            let Some(earlier) = self.event(*global)? else {
+                return Ok(false);
+            };
+            evolve(&mut register, &earlier);
+        }
+        evolve(&mut register, event);
+        Ok(register.cart.is_none())
+    }
+
+    /// Returns a lane's open sale, unless it was taken over.
+    pub fn open_sale_of(&self, lane: &LaneRecord) -> Result<Option<OpenSale>, TableError> {
+        let Some(record) = self
+            .open_sale_record(lane.lane)?
+            .filter(|open| !open.is_taken_over)
+        else {
+            return Ok(None);
+        };
+        let mut register = Register::default();
+        let lost = usize::from(failpoints::is("takeover-loses-a-scan"));
+        for global in &record.entries[..record.entries.len() - lost] {
+            let Some(event) = self.event(*global)? else {
+                return Ok(None);
+            };
+            evolve(&mut register, &event);
+        }
+        let card = register.cards.in_flight.map(|open| open.request);
+        Ok(register.cart.map(|cart| OpenSale {
+            from: TakeoverSource {
+                lane: lane.lane,
+                number: lane.number,
+                steps: record.entries.len() as u64,
+                has_card: card.is_some(),
+            },
+            cart: Cart {
+                reservations: record.reservations,
+                ..cart
+            },
+            card,
+        }))
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Updates a lane's open sale for `event`. Completing a sale releases its reservations, so the caller
+    /// must apply the receipt to the balances first.
+    pub(crate) fn track_open_sale(
+        &mut self,
+        entry: &Entry,
+        global: u64,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        let mut open = StoreView::new(self.tables).open_sale_record(entry.lane)?;
+        let before = open.as_ref().map(|open| open.reservations.clone());
+        match event {
+            Event::Sale(SaleEvent::CartOpened { cart, .. }) => {
+                open = Some(self.new_open_sale(cart.takeover_id(0), &[])?)
+            }
+            Event::Sale(SaleEvent::Resumed {
+                ticket,
+                open: cart,
+                from,
+                ..
+            }) => {
+                if let Some(from) = from {
+                    self.record_takeover(entry, ticket, cart, from)?;
+                }
+                open = Some(self.new_open_sale(cart.takeover_id(), &cart.reservations)?);
+            }
+            Event::Cart(CartEvent::ReservationsHeld {
+                reservations,
+                drawn,
+                risk,
+                ..
+            }) => {
+                self.draw_from_shares(entry.lane, drawn, risk.as_deref())?;
+                if let Some(open) = &mut open {
+                    open.reservations.clone_from(reservations);
+                    if let Some(risk) = risk {
+                        open.seen.clone_from(&risk.seen);
+                    }
+                }
+            }
+            Event::Card(CardEvent::CardResponded {
+                request, response, ..
+            }) => self.record_inherited_card(entry, request, Some(response))?,
+            Event::Card(CardEvent::CardDeferred { request, .. }) => {
+                self.record_inherited_card(entry, request, None)?
+            }
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
+                self.record_finished_sale(entry, receipt)?;
+                open = None;
+            }
+            Event::Sale(SaleEvent::Surrendered { open: cart, .. }) => {
+                self.reconcile_payments(entry, &cart.takeover_id(), |record| {
+                    record.old_tenders = Some(cart.tenders.clone())
+                })?;
+                open = None;
+            }
+            Event::Sale(SaleEvent::CartVoided { cart, .. }) => {
+                match open.take().filter(|open| open.is_taken_over) {
+                    Some(old) => self.reconcile_payments(entry, &old.handover, |record| {
+                        record.old_tenders = Some(Vec::new())
+                    })?,
+                    None => self.record_voided_sale(entry, *cart)?,
+                }
+            }
+            Event::Sale(SaleEvent::Suspended { .. }) => open = None,
+            _ if StoreView::new(self.tables).closes_cart(open.as_ref(), event)? => open = None,
+            _ => {}
+        }
+        self.put_open_sale(entry.lane, before, open, global)
+    }
+
+    /// Stores a lane's open sale after applying the entry with global sequence number `global`. `before`
+    /// holds the sale's previous reservations, or `None` if no sale was open.
+    fn put_open_sale(
+        &mut self,
+        lane: LaneId,
+        before: Option<Vec<Reservation>>,
+        open: Option<OpenSaleRecord>,
+        global: u64,
+    ) -> Result<(), TableError> {
+        if before.is_none() && open.is_none() {
+            return Ok(());
+        }
+        let after = open.as_ref().map_or(&[][..], |open| &open.reservations);
+        self.replace_holds(&Holder::Sale(lane), &before.unwrap_or_default(), after)?;
+        let value = open.map(|mut open| {
+            open.entries.push(global);
+            encode(&open)
+        });
+        self.tables.set(Table::OpenSale, &lane.0, value.as_deref())
+    }
+
+    /// Forgets a lane's open sale and releases its reservations.
+    pub(crate) fn discard_open_sale(&mut self, lane: LaneId) -> Result<(), TableError> {
+        let open = StoreView::new(self.tables).open_sale_record(lane)?;
+        self.put_open_sale(lane, open.map(|open| open.reservations), None, 0)
+    }
+
+    fn new_open_sale(
+        &self,
+        handover: String,
+        reservations: &[Reservation],
+    ) -> Result<OpenSaleRecord, TableError> {
+        // If the lanes were working without a quorum, the takeover may have been applied before the entry
+        // that opened the sale.
+        let is_taken_over = StoreView::new(self.tables).handover(&handover)?.is_some();
+        Ok(OpenSaleRecord {
+            handover,
+            is_taken_over,
+            reservations: reservations.to_vec(),
+            ..OpenSaleRecord::default()
+        })
+    }
+
+    fn record_takeover(
+        &mut self,
+        entry: &Entry,
+        name: &str,
+        cart: &Cart,
+        from: &TakeoverSource,
+    ) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let to = store.lane(entry.lane)?.map_or(0, |lane| lane.number);
+        if let Some(first) = store.takeover_lane(name)? {
+            let twice = exception::TakenOverTwice {
+                lane: from.number,
+                first,
+                second: to,
+            };
+            self.reconcile_payments(entry, name, |record| record.is_unclear = true)?;
+            let message = with_amount_at_stake(twice.note(), cart.amount_paid());
+            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
+        }
+        if let Some(mut old) = store
+            .open_sale_record(from.lane)?
+            .filter(|old| old.handover == name)
+        {
+            self.replace_holds(
+                &Holder::Sale(from.lane),
+                &std::mem::take(&mut old.reservations),
+                &[],
+            )?;
+            old.is_taken_over = true;
+            self.put_row(Table::OpenSale, &from.lane.0, &old)?;
+            self.settle_stranded(from.lane, entry)?;
+        }
+        // The sale has now been taken over twice while its card request is still in flight, so either of the
+        // two new lanes may record the payment.
+        if let Some(earlier) = cart.takeovers.checked_sub(2).filter(|_| from.has_card) {
+            self.reconcile_payments(entry, &cart.id.takeover_id(earlier), |record| {
+                record.is_unclear |= record.awaits_card
+            })?;
+        }
+        let record = HandoverRecord {
+            cart: cart.id,
+            from: from.clone(),
+            to,
+            counted_minor: paid_minor(&cart.tenders),
+            tenders: cart.tenders.clone(),
+            awaits_card: from.has_card,
+            inherited: None,
+            is_unclear: false,
+            old_tenders: None,
+        };
+        self.put_row(Table::Handover, name.as_bytes(), &record)
+    }
+
+    /// Records the outcome of a card request that moved with a sale. `response` is `None` if the request was
+    /// left for manual review.
+    fn record_inherited_card(
+        &mut self,
+        entry: &Entry,
+        request: &model::CardRequest,
+        response: Option<&CardResponse>,
+    ) -> Result<(), TableError> {
+        let Some(inherited) = &request.inherited else {
+            return Ok(());
+        };
+        let minor = match (response, &request.operation) {
+            (Some(CardResponse::Unknown { .. }), _) => return Ok(()),
+            (Some(CardResponse::Approved { approval }), CardOperation::Pay { amount, .. }) => {
+                amount.minor().min(approval.amount.minor())
+            }
+            (Some(CardResponse::Approved { .. }), operation) => {
+                operation.amount().minor().saturating_neg()
+            }
+            _ => 0,
+        };
+        self.reconcile_payments(entry, &inherited.takeover_id, |record| {
+            if std::mem::take(&mut record.awaits_card) {
+                record.counted_minor = record.counted_minor.saturating_add(minor);
+                record.is_unclear |= response.is_none();
+                if let Some(CardResponse::Approved { approval }) = response {
+                    record.inherited = Some(approval.transaction.clone());
+                }
+            }
+        })
+    }
+
+    /// Reconciles the payments after a takeover, once the old and new lanes have both reported. A card charge
+    /// known only to the old lane is reversed. Any other difference raises an exception.
+    fn reconcile_payments(
+        &mut self,
+        entry: &Entry,
+        name: &str,
+        report: impl FnOnce(&mut HandoverRecord),
+    ) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let Some(mut record) = store.handover(name)? else {
+            return Ok(());
+        };
+        let currency = store.settings().currency;
+        report(&mut record);
+        if let Some(mut old_tenders) = record.old_tenders.take_if(|_| !record.awaits_card) {
+            for charge in record.take_stray_charges(&mut old_tenders) {
+                self.report_stray_charge(entry, (record.from.lane, record.to), charge)?;
+            }
+            let [paid, counted] = [paid_minor(&old_tenders), record.counted_minor]
+                .map(|minor| Money::from_minor(minor, currency));
+            if paid != counted {
+                let differs = exception::PaymentsDiffer {
+                    from: record.from.number,
+                    to: record.to,
+                    paid,
+                    counted,
+                };
+                self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
+            }
+        }
+        self.put_row(Table::Handover, name.as_bytes(), &record)
+    }
+
+    /// Records that a sale was voided after a takeover. The old lane may have completed it.
+    fn record_voided_sale(&mut self, entry: &Entry, cart: CartId) -> Result<(), TableError> {
+        if StoreView::new(self.tables)
+            .handover(&cart.takeover_id(0))?
+            .is_none()
+        {
+            return Ok(());
+        }
+        match StoreView::new(self.tables).finished_sale(cart)? {
+            Some(FinishedRecord::Receipt(receipt)) => {
+                self.report_finished_and_voided(entry, &receipt)
+            }
+            _ => self.put_finished_sale(cart, FinishedRecord::Voided),
+        }
+    }
+
+    fn report_finished_and_voided(
+        &mut self,
+        entry: &Entry,
+        receipt: &str,
+    ) -> Result<(), TableError> {
+        let message = exception::FinishedAndVoided { receipt };
+        self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), message.note())
+    }
+
+    /// Records a sale's receipt. If the sale gets two receipts, the first is valid and the lane that issued
+    /// the second must void it. See the `duplicates` module.
+    fn record_finished_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
+        if receipt.voids_duplicate() {
+            return self.record_duplicate_void(entry.lane, receipt);
+        }
+        match StoreView::new(self.tables).finished_sale(receipt.cart)? {
+            Some(FinishedRecord::Receipt(_)) => {
+                match StoreView::new(self.tables).original_of_duplicate(receipt)? {
+                    Some((first, inherited)) => {
+                        let (by, second) = ((entry.lane, entry.seq), Box::new(receipt.clone()));
+                        self.review(
+                            &first,
+                            Review::Duplicate {
+                                by,
+                                second,
+                                inherited,
+                            },
+                        )
+                    }
+                    None => Ok(()),
+                }
+            }
+            Some(FinishedRecord::Voided) => self.report_finished_and_voided(entry, &receipt.id),
+            None => {
+                self.put_finished_sale(receipt.cart, FinishedRecord::Receipt(receipt.id.clone()))
+            }
+        }
+    }
+}
+
+impl StoreView<'_> {
+    /// Checks whether `receipt` is a second receipt for a sale that was taken over. If so, returns the id of
+    /// the first receipt and the tenders that moved between the two lanes.
+    pub(crate) fn original_of_duplicate(
+        &self,
+        receipt: &Receipt,
+    ) -> Result<Option<(ReceiptId, Vec<Tender>)>, TableError> {
+        let Some(FinishedRecord::Receipt(first)) = self.finished_sale(receipt.cart)? else {
+            return Ok(None);
+        };
+        // Find the first takeover that took the sale away from one of these two lanes. Tenders paid before
+        // that takeover appear on both receipts.
+        let lanes = [&first, &receipt.id]
+            .map(|id| id.split('-').next().and_then(|number| number.parse().ok()));
+        for turn in 0.. {
+            match self.handover(&receipt.cart.takeover_id(turn))? {
+                Some(record) if !lanes.contains(&Some(record.from.number)) => {}
+                Some(record) => return Ok(Some((first, record.tenders))),
+                // There was no takeover, so the duplicate must come from a suspended sale that was resumed
+                // twice. A separate exception reports that.
+                None if turn == 0 => break,
+                None => return Ok(Some((first, Vec::new()))),
+            }
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,357 @@
+//! Applies a receipt's effects on returnable quantities, coupons, vouchers and the customer's
+//! purchase history.
+
+use std::collections::BTreeMap;
+
+use catalog::{CustomerId, ItemId, Reference};
+use i18n::{Note, exception};
+use model::{
+    Portion, PostVoid, PurchaseHistory, Receipt, ReceiptId, SigningEvent, Tender, parse_voucher_key,
+};
+use money::Money;
+
+use crate::customers::purchases::customer_prefix;
+use crate::exceptions::with_amount_at_stake;
+use crate::history::reviews::{Culprit, Review};
+use crate::log::apply::Rules;
+use crate::state::store::{offline_card_key, row, unreceipted_key};
+use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Table, TableError};
+
+/// Returns the key for the row that counts how much of `item` a customer has bought.
+pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
+    [customer_prefix(customer).as_slice(), item.0.as_bytes()].concat()
+}
+
+impl Rules<'_, '_> {
+    /// Indexes a receipt and applies its returns, refunds and single-use codes. `global` is the global
+    /// sequence number of its entry.
+    pub(crate) fn apply_receipt(
+        &mut self,
+        entry: &Entry,
+        global: u64,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        let mut record = self.receipt_record(&receipt.id)?;
+        // A lane must not replace a peer's receipt by reusing its number.
+        if (receipt.id).starts_with(&format!("{}-", self.lane_number(entry.lane)?))
+            || (record.entry.is_none()
+                && !StoreView::new(self.tables).is_receipt_sealed(&receipt.id)?)
+        {
+            record.entry = Some(global);
+        }
+        let (over, by) = (record.over_returned_lines(receipt), (entry.lane, entry.seq));
+        self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
+        self.add_to_history(receipt)?;
+        self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
+        self.index_purchase(receipt, global)?;
+        self.list_receipt(receipt, global)?;
+        self.count_redemptions(receipt, &record)?;
+        // Returns against this receipt may have been applied before it.
+        for line in over {
+            let price = receipt.line_price(line);
+            let sold_for = price.map(|amount| exception::LineSoldFor { amount }.note());
+            self.report_over_return(by, (&receipt.id, line), sold_for)?;
+        }
+        for line in &receipt.lines {
+            if let Some((of, number, milli)) = line.receipted_return() {
+                let refund = exception::RefundedOn {
+                    receipt: &receipt.id,
+                    amount: Money::from_minor(line.refund_minor(), receipt.change.currency()),
+                };
+                self.record_return(entry, (of, number), milli, refund.note())?;
+            }
+        }
+        for (key, minor) in receipt.unreceipted_refunds() {
+            self.record_unreceipted_return(entry, receipt, &key, minor)?;
+        }
+        self.check_funding(by, receipt, &Portion::default(), &record)?;
+        for (of, taken) in receipt.portions_taken() {
+            self.take_portion(entry, of, &taken)?;
+            self.track_borrowed(of, None)?;
+        }
+        for payment in receipt.offline_card_payments() {
+            let (lane, key) = (entry.lane, offline_card_key(&payment.source));
+            self.set_offline_card(&key, Some(&OfflineCardRecord { lane, payment }))?;
+        }
+        // The receipt may have been voided before it was applied. In that case, its single-use coupons and
+        // vouchers stay available.
+        if record.voided_by.is_none() {
+            for key in receipt.single_use_ids() {
+                self.record_single_use(entry, &key, receipt)?;
+            }
+        }
+        match &receipt.detail.voids {
+            Some(voids) => self.record_void(voids, &receipt.id),
+            None => Ok(()),
+        }
+    }
+
+    /// Marks a receipt as voided and makes its single-use coupons and vouchers available again.
+    fn record_void(&mut self, voids: &PostVoid, by: &ReceiptId) -> Result<(), TableError> {
+        let mut record = self.receipt_record(&voids.receipt)?;
+        record.voided_by.get_or_insert(by.clone());
+        self.put_row(Table::Receipt, voids.receipt.as_bytes(), &record)?;
+        for key in &voids.released {
+            let used: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
+            if used.as_ref() == Some(&voids.receipt) {
+                self.tables.set(Table::Coupon, key.as_bytes(), None)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Records a receipt's signature. Training receipts are not in the ledger and are
+    /// skipped.
+    pub(crate) fn record_signature(&mut self, value: &SigningEvent) -> Result<(), TableError> {
+        let SigningEvent::Signed { link } = value else {
+            return Ok(());
+        };
+        let Some(id) = &link.receipt else {
+            return Ok(());
+        };
+        let mut record = self.receipt_record(id)?;
+        if record.entry.is_none() && !StoreView::new(self.tables).is_receipt_sealed(id)? {
+            return Ok(());
+        }
+        record.signature = Some(model::Signature::Signed(link.clone()));
+        self.put_row(Table::Receipt, id.as_bytes(), &record)
+    }
+
+    fn add_to_history(&mut self, receipt: &Receipt) -> Result<(), TableError> {
+        let Some(customer) = self.receipt_customer(receipt)? else {
+            return Ok(());
+        };
+        let key = customer.0.as_bytes();
+        let mut history: PurchaseHistory =
+            row(self.tables, Table::History, key)?.unwrap_or_default();
+        sale::add_to_history(&mut history, receipt);
+        crate::customers::put_history(self.tables, &customer, &history)?;
+        self.update_units_bought(&customer, receipt.units_bought())
+    }
+
+    /// Removes returned items from the buyer's purchase history.
+    pub(crate) fn reverse_history(
+        &mut self,
+        receipt: &Receipt,
+        before: &ReceiptRecord,
+        after: &ReceiptRecord,
+    ) -> Result<(), TableError> {
+        let (before, after) = (&before.returned_milli, &after.returned_milli);
+        if before == after {
+            return Ok(());
+        }
+        let Some(customer) = self.receipt_customer(receipt)? else {
+            return Ok(());
+        };
+        let key = customer.0.as_bytes();
+        let mut history: PurchaseHistory =
+            row(self.tables, Table::History, key)?.unwrap_or_default();
+        sale::deduct_returns(&mut history, receipt, before, after);
+        crate::customers::put_history(self.tables, &customer, &history)?;
+        self.update_units_bought(&customer, receipt.units_bought_change(before, after))
+    }
+
+    /// Updates the per-item quantities that a customer has bought.
+    fn update_units_bought(
+        &mut self,
+        customer: &CustomerId,
+        change: BTreeMap<&ItemId, i64>,
+    ) -> Result<(), TableError> {
+        let view = StoreView::new(self.tables);
+        let mut counted = Vec::new();
+        for (item, pieces) in change {
+            let before = view.units_bought(customer, item)?;
+            counted.push((bought_key(customer, item), before.saturating_add(pieces)));
+        }
+        for (key, pieces) in counted {
+            self.put_row(Table::Bought, &key, &pieces)?;
+        }
+        Ok(())
+    }
+
+    /// Records the use of a single-use coupon or voucher, and raises an exception if it was already used.
+    fn record_single_use(
+        &mut self,
+        entry: &Entry,
+        key: &str,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        let first: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
+        let Some(first) = first else {
+            return self.put_row(Table::Coupon, key.as_bytes(), &receipt.id);
+        };
+        // If a takeover produced two receipts for one sale, both list the same coupons and any vouchers
+        // tendered before the takeover. That does not count as using them twice.
+        if let Some((original, inherited)) =
+            StoreView::new(self.tables).original_of_duplicate(receipt)?
+        {
+            let was_inherited = |voucher: &str| {
+                inherited.iter().any(
+                    |tender| matches!(tender, Tender::Voucher { number, .. } if number.expose() == voucher),
+                )
+            };
+            if original == first && parse_voucher_key(key).is_none_or(was_inherited) {
+                return Ok(());
+            }
+        }
+        let mut amount = receipt.single_use_value(key);
+        // A void revokes a printed coupon without redeeming it, so the first receipt has the discount.
+        if amount.is_none()
+            && let Some(global) = self.receipt_record(&first)?.entry
+        {
+            let redeemed = StoreView::new(self.tables).receipt_in_entry(global)?;
+            amount = redeemed.and_then(|redeemed| redeemed.single_use_value(key));
+        }
+        let (second, lane) = (&receipt.id, self.lane_number(entry.lane)?);
+        let (kind, twice) = match parse_voucher_key(key) {
+            Some(voucher) => {
+                let twice = exception::VoucherTwice {
+                    voucher,
+                    first,
+                    second,
+                    lane,
+                };
+                (ExceptionKind::VoucherUsedTwice, twice.note())
+            }
+            None => {
+                let twice = exception::CouponTwice {
+                    coupon: key,
+                    first,
+                    second,
+                    lane,
+                };
+                (ExceptionKind::CouponUsedTwice, twice.note())
+            }
+        };
+        self.raise_for_entry(kind, Some(entry), with_amount_at_stake(twice, amount))
+    }
+
+    pub(crate) fn receipt_record(&self, id: &str) -> Result<ReceiptRecord, TableError> {
+        Ok(row(self.tables, Table::Receipt, id.as_bytes())?.unwrap_or_default())
+    }
+
+    fn record_return(
+        &mut self,
+        entry: &Entry,
+        (id, line): (&str, u32),
+        milli: i64,
+        refund: Note,
+    ) -> Result<(), TableError> {
+        let before = self.receipt_record(id)?;
+        let mut record = before.clone();
+        let sum = record.returned_milli.entry(line).or_default();
+        *sum = sum.saturating_add(milli);
+        self.put_row(Table::Receipt, id.as_bytes(), &record)?;
+        let (by, after) = ((entry.lane, entry.seq), record);
+        self.review(
+            id,
+            Review::Line {
+                by,
+                line,
+                refund,
+                before,
+                after,
+            },
+        )
+    }
+
+    /// Records a refund made without a receipt, adding it to the person's total for the business day.
+    fn record_unreceipted_return(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        person: &str,
+        minor: i64,
+    ) -> Result<(), TableError> {
+        let key = unreceipted_key(&receipt.day, person);
+        let before: i64 = row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0);
+        let sum = before.saturating_add(minor);
+        self.put_row(Table::Unreceipted, &key, &sum)?;
+        let settings = StoreView::new(self.tables).settings();
+        let limit = settings
+            .unreceipted_returns
+            .daily_limit_minor(settings.currency);
+        if sum <= limit || before > limit {
+            return Ok(());
+        }
+        let amount = |minor| Money::from_minor(minor, settings.currency);
+        let over = exception::ReturnedOverLimit {
+            amount: amount(sum),
+            person,
+            day: &receipt.day,
+            most: amount(limit),
+            lane: self.lane_number(entry.lane)?,
+        };
+        self.raise_for_entry(ExceptionKind::ReturnedOverLimit, Some(entry), over.note())
+    }
+
+    /// Records the part of a receipt that a return took. The receipt itself may not have been applied yet.
+    fn take_portion(&mut self, entry: &Entry, id: &str, taken: &Portion) -> Result<(), TableError> {
+        let mut record = self.receipt_record(id)?;
+        let before = record.taken.clone();
+        record.taken.add(taken);
+        self.put_row(Table::Receipt, id.as_bytes(), &record)?;
+        let (by, after) = ((entry.lane, entry.seq), record);
+        self.review(id, Review::Funds { by, before, after })
+    }
+
+    /// Raises an exception if the returns since `before` have drawn more from one of a receipt's funds than it
+    /// paid. Lanes that are disconnected can do so by returning different units.
+    pub(crate) fn check_funding(
+        &mut self,
+        (lane, seq): Culprit,
+        receipt: &Receipt,
+        before: &Portion,
+        record: &ReceiptRecord,
+    ) -> Result<(), TableError> {
+        // A unit that was returned twice has its own exception, which covers the money.
+        if record.taken == *before
+            || !record.over_returned_lines(receipt).is_empty()
+            || failpoints::is("conflict-unnoticed")
+        {
+            return Ok(());
+        }
+        let whole = receipt.whole_portion();
+        let excess = |taken: &Portion| {
+            let funds = taken.funds.iter();
+            let over = funds.map(|(index, minor)| minor.saturating_sub(whole.fund_minor(*index)));
+            over.fold(0_i64, |sum, minor| sum.saturating_add(minor.max(0)))
+        };
+        let minor = excess(&record.taken) - excess(before);
+        if minor <= 0 {
+            return Ok(());
+        }
+        let twice = exception::RefundedTwice {
+            amount: Money::from_minor(minor, receipt.change.currency()),
+            receipt: &receipt.id,
+            lane: self.lane_number(lane)?,
+        };
+        self.raise_exception(
+            ExceptionKind::RefundedTwice,
+            Some(lane),
+            Some(seq),
+            twice.note(),
+        )
+        .map(drop)
+    }
+
+    pub(crate) fn report_over_return(
+        &mut self,
+        (lane, seq): Culprit,
+        (id, line): (&str, u32),
+        amount: Option<Note>,
+    ) -> Result<(), TableError> {
+        if failpoints::is("conflict-unnoticed") {
+            return Ok(());
+        }
+        let line = line + u32::from(failpoints::is("exception-names-another-line"));
+        let twice = exception::ReturnedTwice {
+            line,
+            receipt: id,
+            lane: self.lane_number(lane)?,
+        };
+        let message = amount.into_iter().fold(twice.note(), Note::followed_by);
+        self.raise_exception(ExceptionKind::ReturnedTwice, Some(lane), Some(seq), message)
+            .map(drop)
+    }
+}

@@ -1,0 +1,149 @@
+//! Reports partly paid sales and reservations that are stranded on an unreachable lane.
+//!
+//! Both raise exceptions, which are settled automatically when the lane reconnects or its sale is taken over.
+//! A reservation is reported only after the lane's lease on it has expired. It counts as spent unless a
+//! manager writes it off.
+
+use std::collections::BTreeMap;
+
+use catalog::Reference;
+use i18n::{Note, exception, resource};
+use model::{LaneId, LocalTime};
+use money::Money;
+
+use crate::log::apply::Rules;
+use crate::sales::abandoned_cards::{request_note, transaction_note};
+use crate::state::store::row;
+use crate::{
+    Entry, ExceptionKind, LaneRecord, Outcome, Seq, Settlement, StoreView, Table, TableError,
+};
+
+/// Returns the key that stores the numbers of the exceptions raised for an unreachable lane.
+fn unreachable_key(lane: LaneId) -> Vec<u8> {
+    [b"away/".as_slice(), &lane.0].concat()
+}
+
+impl StoreView<'_> {
+    /// Returns the exceptions that were raised because this lane is unreachable.
+    fn stranded_exceptions(
+        &self,
+        lane: LaneId,
+    ) -> Result<BTreeMap<ExceptionKind, u64>, TableError> {
+        Ok(row(self.tables, Table::Meta, &unreachable_key(lane))?.unwrap_or_default())
+    }
+
+    /// Returns the exceptions to raise for the open sale and reservations of an unreachable lane, excluding
+    /// any that were already raised.
+    pub fn unreported_stranded_sales(
+        &self,
+        record: &LaneRecord,
+        leases_expired: bool,
+    ) -> Result<Vec<(ExceptionKind, Note)>, TableError> {
+        let mut found = Vec::new();
+        let (lane, currency) = (record.number, self.settings().currency);
+        if let Some(open) = self.open_sale_of(record)?
+            && (open.card.is_some() || !open.cart.tenders.is_empty())
+        {
+            let paid = open.cart.amount_paid().unwrap_or(Money::zero(currency));
+            let reported = exception::SaleStranded { lane, paid }.note();
+            let charges = open.cart.tenders.iter().filter_map(transaction_note);
+            let cards = charges.chain(open.card.iter().map(request_note));
+            found.push((
+                ExceptionKind::SaleStranded,
+                cards.fold(reported, Note::followed_by),
+            ));
+        }
+        if let Some(message) = self.cards_after_takeover(record)? {
+            found.push((ExceptionKind::CardInDoubt, message));
+        }
+        let mut held = Vec::new();
+        for escrow in self.escrows()? {
+            let own = escrow
+                .holdings
+                .iter()
+                .filter(|(holder, _)| holder.lane() == Some(record.lane));
+            let units = own.fold(0_i64, |sum, (_, units)| sum.saturating_add(*units));
+            if units > 0 {
+                held.push(
+                    escrow.resource.display_name().followed_by(
+                        resource::Amount {
+                            amount: escrow.resource.format_amount(units, currency),
+                        }
+                        .note(),
+                    ),
+                );
+            }
+        }
+        if leases_expired && !held.is_empty() {
+            let reported = held
+                .into_iter()
+                .fold(exception::RightsStranded { lane }.note(), Note::followed_by);
+            found.push((
+                ExceptionKind::ReservationsStranded,
+                reported.followed_by(exception::WRITE_OFF.note()),
+            ));
+        }
+        let reported = self.stranded_exceptions(record.lane)?;
+        found.retain(|(kind, _)| !reported.contains_key(kind));
+        Ok(found)
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Raises exceptions for an unreachable lane. Does nothing if its journal has advanced past `next_seq`.
+    pub(crate) fn report_unreachable(
+        &mut self,
+        lane: LaneId,
+        next_seq: Seq,
+        leases_expired: bool,
+    ) -> Result<Outcome, TableError> {
+        let store = StoreView::new(self.tables);
+        let Some(record) = store
+            .lane(lane)?
+            .filter(|record| record.head.next_seq == next_seq)
+        else {
+            return Ok(Outcome::Done);
+        };
+        let mut numbers = store.stranded_exceptions(lane)?;
+        for (kind, message) in store.unreported_stranded_sales(&record, leases_expired)? {
+            numbers.insert(kind, self.raise_exception(kind, Some(lane), None, message)?);
+            self.put_row(Table::Meta, &unreachable_key(lane), &numbers)?;
+        }
+        Ok(Outcome::Done)
+    }
+
+    /// Settles the exceptions that were raised because `lane` was unreachable. `entry` comes from that lane
+    /// or from the lane that took over its sale.
+    pub(crate) fn settle_stranded(
+        &mut self,
+        lane: LaneId,
+        entry: &Entry,
+    ) -> Result<(), TableError> {
+        let numbers = StoreView::new(self.tables).stranded_exceptions(lane)?;
+        if numbers.is_empty() {
+            return Ok(());
+        }
+        let stamped = LocalTime {
+            unix_ms: entry.timestamp().unwrap_or_default().wall_ms,
+            offset_minutes: 0,
+        };
+        let settlement = Settlement {
+            by: format!("lane {}", self.lane_number(entry.lane)?),
+            at: entry
+                .event()
+                .as_ref()
+                .and_then(crate::event_time)
+                .unwrap_or(stamped),
+            decision: if entry.lane == lane {
+                "reconnected"
+            } else {
+                "took over the sale"
+            }
+            .to_owned(),
+        };
+        for number in numbers.into_values() {
+            self.record_settlement(number, &settlement)?;
+        }
+        self.tables.set(Table::Meta, &unreachable_key(lane), None)
+    }
+}

@@ -1,0 +1,134 @@
+//! Card charges that a lane made after its sale had been taken over.
+//!
+//! Each charge raises an exception, which stays open until the lane reverses the charge
+//! ([`sale::reverse_stray_charge`]). If a manager settles the exception first, the charge is not reversed.
+
+use std::collections::BTreeMap;
+
+use i18n::exception;
+use model::{CardOperation, CardRequest, CardResponse, LaneId, LocalTime, StrayCharge};
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::Rules;
+use crate::state::store::row;
+use crate::{Entry, ExceptionKind, Settlement, StoreView, Table, TableError};
+
+#[derive(Serialize, Deserialize)]
+struct StrayRecord {
+    charge: StrayCharge,
+    /// The number of the card request that the lane made to reverse the charge.
+    request: Option<u64>,
+}
+
+/// Stray charges by exception number.
+type Strays = BTreeMap<u64, StrayRecord>;
+
+fn key(lane: LaneId) -> Vec<u8> {
+    [b"stray-charges/".as_slice(), &lane.0].concat()
+}
+
+impl StoreView<'_> {
+    fn stray_charges(&self, lane: LaneId) -> Result<Strays, TableError> {
+        Ok(row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default())
+    }
+
+    /// Returns the next charge that a lane has to reverse.
+    pub fn next_stray_charge(&self, lane: LaneId) -> Result<Option<StrayCharge>, TableError> {
+        for (number, stray) in self.stray_charges(lane)? {
+            if stray.request.is_none() && self.is_exception_open(number)? {
+                return Ok(Some(stray.charge));
+            }
+        }
+        Ok(None)
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Raises an exception for a stray charge made by `lane`. `to` is the number of the lane that took over
+    /// the sale.
+    pub(crate) fn report_stray_charge(
+        &mut self,
+        entry: &Entry,
+        (lane, to): (LaneId, u32),
+        charge: StrayCharge,
+    ) -> Result<(), TableError> {
+        let message = exception::StrayCharge {
+            from: self.lane_number(lane)?,
+            to,
+            amount: charge.card.approval.amount,
+            request: charge.card.number,
+            terminal: &charge.card.terminal,
+        };
+        let number = self.raise_exception(
+            ExceptionKind::StrayCharge,
+            Some(entry.lane),
+            Some(entry.seq),
+            message.note(),
+        )?;
+        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
+        strays.insert(
+            number,
+            StrayRecord {
+                charge,
+                request: None,
+            },
+        );
+        self.put_row(Table::Meta, &key(lane), &strays)
+    }
+
+    /// Records a card request if it reverses a stray charge.
+    pub(crate) fn record_reversal_request(
+        &mut self,
+        lane: LaneId,
+        request: &CardRequest,
+    ) -> Result<(), TableError> {
+        let CardOperation::Reverse { original, .. } = &request.operation else {
+            return Ok(());
+        };
+        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
+        let Some(stray) = strays
+            .values_mut()
+            .find(|stray| stray.charge.card.approval.transaction == *original)
+        else {
+            return Ok(());
+        };
+        stray.request = Some(request.number);
+        self.put_row(Table::Meta, &key(lane), &strays)
+    }
+
+    /// Handles a card response if it answers a request to reverse a stray charge. Returns whether the
+    /// response was handled.
+    pub(crate) fn record_reversal_response(
+        &mut self,
+        lane: LaneId,
+        request: &CardRequest,
+        response: &CardResponse,
+        at: LocalTime,
+    ) -> Result<bool, TableError> {
+        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
+        let Some((&number, _)) = strays
+            .iter()
+            .find(|(_, stray)| stray.request == Some(request.number))
+        else {
+            return Ok(false);
+        };
+        match response {
+            CardResponse::Unknown { .. } => return Ok(true),
+            CardResponse::Declined { reason } => {
+                self.add_to_exception(number, exception::NotReversed { reason }.note())?;
+            }
+            CardResponse::Approved { .. } => {
+                self.add_to_exception(number, exception::CARD_DONE.note())?;
+                let settlement = Settlement {
+                    by: Settlement::BY_RULE.to_owned(),
+                    at,
+                    decision: "the charge was reversed".to_owned(),
+                };
+                self.record_settlement(number, &settlement)?;
+            }
+        }
+        strays.remove(&number);
+        self.put_row(Table::Meta, &key(lane), &strays)?;
+        Ok(true)
+    }
+}

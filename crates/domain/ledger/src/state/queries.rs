@@ -1,0 +1,357 @@
+//! Queries that lanes run against the store's tables. They work on both the applied state and a
+//! [`crate::TentativeState`].
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use catalog::{Customer, CustomerId, ItemId, Reference};
+use model::{
+    BusinessDay, CardTransaction, Cart, Event, LaneAtClose, LaneDayStatus, LaneId, LimitedResource,
+    OpenSale, PriorRedemptions, PromotionUses, PurchaseHistory, Receipt, ReceiptCode, ReceiptId,
+    SaleEvent, SoldReceipt, Tender,
+};
+
+use crate::{LaneRecord, ReceiptPosition, StoreView, TableError};
+
+impl StoreView<'_> {
+    /// Returns the register event in the entry with this global sequence number.
+    pub(crate) fn event(&self, global: u64) -> Result<Option<Event>, TableError> {
+        let Some(after) = global.checked_sub(1) else {
+            return Ok(None);
+        };
+        let found = self.entries_after(after, 1)?.pop();
+        let found = found.filter(|(number, _)| *number == global);
+        Ok(found.and_then(|(_, entry)| entry.event()))
+    }
+
+    /// Returns the receipt in the entry with this global sequence number.
+    pub(crate) fn receipt_in_entry(&self, global: u64) -> Result<Option<Receipt>, TableError> {
+        Ok(match self.event(global)? {
+            Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(*receipt),
+            _ => None,
+        })
+    }
+
+    /// Looks up a receipt, including its returns, refunds and void status. `name` is the id that this store
+    /// uses for the receipt. If it is sealed or another store issued it, `foreign` supplies its contents.
+    pub fn sold_receipt(
+        &self,
+        name: &str,
+        foreign: Option<Receipt>,
+    ) -> Result<Option<SoldReceipt>, TableError> {
+        let record = self.receipt(name)?.unwrap_or_default();
+        let found = match record.entry {
+            Some(global) => self.receipt_in_entry(global)?,
+            None => None,
+        };
+        let Some(mut receipt) = found.or(foreign) else {
+            return Ok(None);
+        };
+        if record.signature.is_some() {
+            receipt.detail.signature = record.signature;
+        }
+        receipt.detail.voided_by = record.voided_by;
+        for (tender, charge) in record.charged {
+            attach_charge(&mut receipt, tender, charge);
+        }
+        let mut remainder = receipt.whole_portion();
+        remainder.subtract(&record.taken);
+        Ok(Some(SoldReceipt {
+            receipt,
+            returned_milli: record.returned_milli,
+            remainder,
+            is_from_other_store: ReceiptCode::is_from_other_store(name),
+        }))
+    }
+
+    /// Returns up to `limit` receipt ids of a customer, newest first, starting after the receipt `after`.
+    /// Includes receipts from customers who were merged into this one. Returns `None` if the customer or the
+    /// receipt `after` is unknown.
+    pub fn customer_receipts(
+        &self,
+        number: &CustomerId,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Option<Vec<ReceiptId>>, TableError> {
+        let Some(customer) = self.resolve_customer(number)? else {
+            return Ok(None);
+        };
+        let mut positions = self.sealed_purchases(&customer.id)?;
+        let mut start = None;
+        if let Some(id) = after {
+            let unsealed = self
+                .sold_receipt(id, None)?
+                .map(|sold| ReceiptPosition::from_receipt(&sold.receipt));
+            start =
+                unsealed.or_else(|| positions.iter().find(|one| one.id.as_str() == id).cloned());
+            if start.is_none() {
+                return Ok(None);
+            }
+        }
+        positions.retain(|one| Some(one) > start.as_ref());
+        let unsealed = self.purchases(&customer.id, start.as_ref(), limit)?;
+        positions.extend(unsealed.into_iter().map(|(position, _)| position));
+        positions.sort();
+        positions.dedup();
+        Ok(Some(
+            positions
+                .into_iter()
+                .take(limit)
+                .map(|one| one.id)
+                .collect(),
+        ))
+    }
+
+    /// Returns each lane's status and totals for a business day, in order of lane number. `is_known` tells whether all
+    /// of a lane's sales are known.
+    pub fn lanes_at_close(
+        &self,
+        day: &BusinessDay,
+        is_known: impl Fn(&LaneRecord) -> bool,
+    ) -> Result<Vec<LaneAtClose>, TableError> {
+        let tallies = BTreeMap::from_iter(self.tallies(day)?);
+        let lanes = self.lanes()?.into_iter();
+        let lanes = lanes.filter(|lane| lane.is_member() || tallies.contains_key(&lane.lane));
+        let statuses = lanes.map(|lane| {
+            let record = self.lane_day(lane.lane)?;
+            let open = record.open.or(record.unclosed);
+            let status = match (is_known(&lane), open) {
+                _ if !lane.is_member() => LaneDayStatus::Closed,
+                (false, _) => LaneDayStatus::Missing,
+                (true, Some(open)) if open <= *day => LaneDayStatus::Open,
+                (true, _) => LaneDayStatus::Closed,
+            };
+            Ok(LaneAtClose {
+                number: lane.number,
+                name: lane.name,
+                status,
+                totals: tallies.get(&lane.lane).cloned().map(Box::new),
+            })
+        });
+        statuses.collect()
+    }
+
+    fn promotion_uses(
+        &self,
+        promotion: &str,
+        day: &BusinessDay,
+        customer: Option<&CustomerId>,
+    ) -> Result<PromotionUses, TableError> {
+        let in_store = StoreView::redemptions(self, promotion, None)?;
+        let (mut on_day, mut in_all) = (0, 0);
+        if let Some(customer) = customer {
+            on_day = StoreView::redemptions(self, promotion, Some(customer))?.count_on(day);
+            let history = self.chain_history(customer)?;
+            in_all = history.redemptions.get(promotion).copied().unwrap_or(0);
+        }
+        Ok(PromotionUses {
+            before: PriorRedemptions {
+                store: in_store.times,
+                day: in_store.count_on(day),
+                customer_day: on_day,
+            },
+            customer: in_all,
+        })
+    }
+}
+
+/// Adds the final charge of an offline card payment to a receipt.
+fn attach_charge(receipt: &mut Receipt, tender: u32, charge: CardTransaction) {
+    let place = usize::try_from(tender).unwrap_or(0).checked_sub(1);
+    let tender = place.and_then(|place| receipt.tenders.get_mut(place));
+    if let Some(Tender::Card { card, .. }) = tender {
+        card.approval.transaction = charge;
+        card.approval.charge_at = None;
+    }
+}
+
+/// Answers queries as if all of this store's sales were known and no other stores existed. Read errors are
+/// reported by [`StoreView::check_read_errors`].
+impl sale::StockQueries for StoreView<'_> {
+    fn average_cost(&self, item: &ItemId) -> Option<money::UnitCost> {
+        self.defer_error(self.stock_level(item))??.cost
+    }
+
+    fn latest_count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> u64 {
+        self.defer_error(self.count_rank_ms(item, lot)).unwrap_or(0)
+    }
+
+    fn chain_stores(&self) -> Vec<model::ChainStore> {
+        self.defer_error(self.other_stores()).unwrap_or_default()
+    }
+
+    fn transfer_by_number(&self, number: &str) -> Option<model::StockTransfer> {
+        self.defer_error(self.stock_transfer(number))?
+    }
+}
+
+impl sale::StoreQueries for StoreView<'_> {
+    fn unspent_units(&self, resource: &LimitedResource) -> i64 {
+        self.defer_error(StoreView::supply(self, resource))
+            .unwrap_or(0)
+    }
+
+    fn is_serial_returned(&self, piece: &LimitedResource, receipt: Option<&str>) -> bool {
+        self.defer_error(self.is_serial_returned(piece, receipt))
+            .unwrap_or(false)
+    }
+
+    fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)> {
+        let record = self.defer_error(self.escrow(&LimitedResource::Stock(item.clone())))?;
+        let orders = record
+            .holdings
+            .into_iter()
+            .filter_map(|(holder, milli)| match holder {
+                crate::Holder::Ticket(ticket) => Some((ticket, milli)),
+                _ => None,
+            });
+        orders.reduce(|(ticket, sum), (_, milli)| (ticket, sum.saturating_add(milli)))
+    }
+
+    fn open_sale(&self, number: u32) -> Option<OpenSale> {
+        let lanes = self.defer_error(StoreView::lanes(self))?;
+        self.defer_error(self.open_sale_of(lanes.iter().find(|lane| lane.number == number)?))?
+    }
+
+    fn taken_over_by(&self, cart: &Cart) -> Option<u32> {
+        self.defer_error(self.takeover_lane(&cart.takeover_id()))?
+    }
+
+    fn is_card_shared(&self, request: &model::CardRequest) -> bool {
+        self.defer_error(StoreView::is_card_shared(self, request))
+            .unwrap_or(true)
+    }
+
+    fn suspended_sale(&self, ticket: &str) -> Option<Cart> {
+        self.defer_error(StoreView::suspended_record(self, ticket))??
+            .open
+    }
+
+    fn unreplicated_receipts(&self) -> u64 {
+        0
+    }
+
+    fn books_at_close(&self, day: &BusinessDay) -> Option<model::ClosedBooks> {
+        let books = self.defer_error(self.day_books(day))?;
+        Some(model::ClosedBooks {
+            receipts: books.receipts,
+            changes: books.changes,
+            settings: model::BookSettings::of(&self.settings()),
+        })
+    }
+
+    fn is_store_closed(&self, day: &BusinessDay) -> bool {
+        self.defer_error(self.store_day(day)).flatten().is_some()
+    }
+
+    fn lane_day_statuses(&self, day: &BusinessDay) -> Vec<LaneAtClose> {
+        let lanes = self.lanes_at_close(day, |_| true);
+        self.defer_error(lanes).unwrap_or_default()
+    }
+
+    fn receipt(&self, name: &str) -> Option<SoldReceipt> {
+        self.defer_error(self.sold_receipt(name, None)).flatten()
+    }
+
+    fn credit_minor(&self, number: &str) -> Option<i64> {
+        self.defer_error(StoreView::credit_minor(self, number))
+            .flatten()
+    }
+
+    fn coupon_redeemed_on(&self, single: &str) -> Option<String> {
+        self.defer_error(StoreView::coupon_receipt_id(self, single))
+            .flatten()
+    }
+
+    fn units_bought(
+        &self,
+        customer: &CustomerId,
+        items: &BTreeSet<ItemId>,
+    ) -> BTreeMap<ItemId, u32> {
+        let pieces = |item| self.defer_error(StoreView::units_bought(self, customer, item));
+        let bought = items.iter().filter_map(|item| {
+            let pieces = pieces(item).filter(|pieces| *pieces > 0)?;
+            Some((item.clone(), u32::try_from(pieces).unwrap_or(u32::MAX)))
+        });
+        bought.collect()
+    }
+
+    fn promotion_uses(
+        &self,
+        promotions: &[&str],
+        day: &BusinessDay,
+        customer: Option<&CustomerId>,
+    ) -> Vec<PromotionUses> {
+        let given =
+            |promotion: &&str| self.defer_error(self.promotion_uses(promotion, day, customer));
+        promotions
+            .iter()
+            .map(|promotion| given(promotion).unwrap_or_default())
+            .collect()
+    }
+
+    fn purchase_history(&self, customer: &CustomerId) -> PurchaseHistory {
+        self.defer_error(self.chain_history(customer))
+            .unwrap_or_default()
+    }
+
+    fn unreceipted_minor(&self, day: &BusinessDay, key: &str) -> i64 {
+        self.defer_error(StoreView::unreceipted_minor(self, day, key))
+            .unwrap_or(0)
+    }
+
+    fn stock_milli(&self, item: &ItemId) -> Option<i64> {
+        self.defer_error(self.tracked_stock_milli(item)).flatten()
+    }
+
+    fn stock(&self) -> &dyn sale::StockQueries {
+        self
+    }
+
+    fn lot_milli(&self, item: &ItemId, lot: &str) -> Option<i64> {
+        self.defer_error(StoreView::lot_milli(self, item, lot))
+            .flatten()
+    }
+
+    fn is_customer_erased(&self, id: &CustomerId) -> bool {
+        self.defer_error(self.is_erased(id)).unwrap_or(false)
+    }
+
+    fn customer(&self, reference: &dyn Reference, id: &CustomerId) -> Option<Customer> {
+        reference.customer(id)
+    }
+
+    fn is_date_uncertain(&self) -> bool {
+        false
+    }
+
+    fn is_chain_wide(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn is_held_by_other_store(&self, _what: &LimitedResource) -> bool {
+        false
+    }
+
+    fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
+        matches!(resource, LimitedResource::Refund(_))
+            && self.defer_error(self.has_custody(resource)) != Some(true)
+    }
+
+    fn is_issued_by_clone(&self, receipt: &str) -> bool {
+        let key = crate::state::store::cloned_receipt_key(receipt);
+        let found = self.defer_error(self.tables.get(crate::Table::Meta, &key));
+        found.flatten().is_some()
+    }
+
+    fn may_be_spent(&self, resource: &LimitedResource) -> bool {
+        self.defer_error(self.is_in_doubt(resource)).unwrap_or(true)
+    }
+
+    fn journal_ends(&self) -> Vec<(LaneId, u64)> {
+        Vec::new()
+    }
+
+    fn is_unanswered(&self, _receipt: &str) -> bool {
+        false
+    }
+}

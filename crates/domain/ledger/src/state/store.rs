@@ -1,0 +1,458 @@
+//! Typed read access to the replicated state.
+
+use std::cell::{OnceCell, RefCell};
+use std::sync::Arc;
+
+use catalog::{
+    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
+    ItemCode, ItemId, Recall, Reference, Settings, TaxCategory, TaxId,
+};
+use model::{BusinessDay, CardTenderRef, Cart, LaneId, PurchaseHistory, Tally};
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::reservations::limits::redemption_key;
+use crate::sales::returns::bought_key;
+use crate::{
+    DayTotal, Entry, EntryHash, ExceptionRecord, InvitationId, InvitationRecord, LaneDayRecord,
+    LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, StoreRecord,
+    SuspendedRecord, Table, TableError, Tables,
+};
+
+pub(crate) const STORE_KEY: &[u8] = b"store";
+pub(crate) const ENTRY_COUNT_KEY: &[u8] = b"entries";
+pub(crate) const LANE_COUNT_KEY: &[u8] = b"lanes";
+pub(crate) const EXCEPTION_COUNT_KEY: &[u8] = b"exceptions";
+pub(crate) const PUBLISHED_KEY: &[u8] = b"published";
+pub(crate) const SETTINGS_KEY: &[u8] = b"settings";
+
+const ROW_BYTES_TYPICAL: usize = 256;
+
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError> {
+    cbor4ii::serde::from_slice(bytes).map_err(|error| TableError {
+        action: "read",
+        reason: error.to_string(),
+    })
+}
+
+pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
+    cbor4ii::serde::to_vec(Vec::with_capacity(ROW_BYTES_TYPICAL), value)
+        .expect("plain data always encodes")
+}
+
+pub(crate) fn row<T: DeserializeOwned>(
+    tables: &dyn Tables,
+    table: Table,
+    key: &[u8],
+) -> Result<Option<T>, TableError> {
+    tables
+        .get(table, key)?
+        .map(|bytes| decode(&bytes))
+        .transpose()
+}
+
+pub(crate) fn counter(tables: &dyn Tables, key: &[u8]) -> Result<u64, TableError> {
+    Ok(row(tables, Table::Meta, key)?.unwrap_or(0))
+}
+
+pub(crate) fn day_key(day: &BusinessDay, lane: LaneId) -> Vec<u8> {
+    let mut key = day.to_string().into_bytes();
+    key.push(b'/');
+    key.extend(lane.0);
+    key
+}
+
+pub(crate) fn parse_day_key(key: &[u8]) -> Option<(BusinessDay, LaneId)> {
+    let (day, lane) = key.split_at_checked(key.len().checked_sub(17)?)?;
+    let day = str::from_utf8(day).ok()?.parse().ok()?;
+    Some((day, LaneId(lane[1..].try_into().ok()?)))
+}
+
+/// Returns the key for the total amount refunded to a person without a receipt on one business day.
+pub(crate) fn unreceipted_key(day: &BusinessDay, person: &str) -> Vec<u8> {
+    format!("{day}/{person}").into_bytes()
+}
+
+/// Returns the key of an offline card payment that has not been charged yet.
+pub(crate) fn offline_card_key(tender: &CardTenderRef) -> Vec<u8> {
+    format!("{}/{}", tender.receipt, tender.tender).into_bytes()
+}
+
+/// Returns the key that marks a receipt number as issued by a clone.
+pub(crate) fn cloned_receipt_key(id: &str) -> Vec<u8> {
+    [b"cloned-receipt/", id.as_bytes()].concat()
+}
+
+/// Returns the key that marks an entry as salvaged.
+pub(crate) fn salvaged_key(hash: EntryHash) -> Vec<u8> {
+    let mut key = b"salvaged/".to_vec();
+    key.extend(hash.0);
+    key
+}
+
+/// Returns the smallest key that sorts after `item`.
+fn key_after(item: Option<&ItemId>) -> Vec<u8> {
+    match item {
+        Some(item) => [item.0.as_bytes(), &[0]].concat(),
+        None => Vec::new(),
+    }
+}
+
+/// A read-only view of the store's state as applied on this lane.
+pub struct StoreView<'a> {
+    pub(crate) tables: &'a dyn Tables,
+    /// The first read error from a method that cannot return errors.
+    error: RefCell<Option<TableError>>,
+    /// Cached, because the tables cannot change while this view borrows them.
+    settings: OnceCell<Arc<Settings>>,
+    version: OnceCell<BookVersion>,
+}
+
+/// The number of rows read per scan.
+const PAGE_SIZE: usize = 1000;
+/// The maximum number of lanes whose tallies are read for one business day.
+const LANES_PER_DAY_MAX: usize = 256;
+/// The maximum number of rows in one listing.
+pub(crate) const LISTING_ROWS_MAX: usize = 100_000;
+
+impl<'a> StoreView<'a> {
+    pub fn new(tables: &'a dyn Tables) -> StoreView<'a> {
+        StoreView {
+            tables,
+            error: RefCell::new(None),
+            settings: OnceCell::new(),
+            version: OnceCell::new(),
+        }
+    }
+
+    /// Returns the first read error that was saved by an infallible query, such as a method of [`Reference`].
+    /// Call this before acting on the results of such queries.
+    pub fn check_read_errors(&self) -> Result<(), TableError> {
+        match self.error.borrow_mut().take() {
+            Some(error) => Err(error),
+            None => Ok(()),
+        }
+    }
+
+    fn look_up<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Option<T> {
+        self.defer_error(row(self.tables, table, key)).flatten()
+    }
+
+    /// Converts a result to an `Option`, saving any error for [`StoreView::check_read_errors`].
+    pub fn defer_error<T>(&self, read: Result<T, TableError>) -> Option<T> {
+        read.map_err(|error| {
+            self.error.borrow_mut().get_or_insert(error);
+        })
+        .ok()
+    }
+
+    /// Reads the settings. If they contain no store name, falls back to the name that the store was created
+    /// with.
+    fn read_settings(&self) -> Result<Arc<Settings>, TableError> {
+        let stored = self.tables.get(Table::Settings, SETTINGS_KEY)?;
+        let mut settings = stored.map(decode_settings).transpose()?.unwrap_or_default();
+        if settings.store_name.is_empty() {
+            Arc::make_mut(&mut settings).store_name =
+                self.store()?.map_or(String::new(), |store| store.name);
+        }
+        Ok(settings)
+    }
+
+    pub(crate) fn list_rows<T: DeserializeOwned>(
+        &self,
+        table: Table,
+    ) -> Result<Vec<T>, TableError> {
+        let rows = self.tables.scan(table, &[], LISTING_ROWS_MAX)?;
+        rows.iter().map(|(_, value)| decode(value)).collect()
+    }
+
+    pub fn store(&self) -> Result<Option<StoreRecord>, TableError> {
+        row(self.tables, Table::Meta, STORE_KEY)
+    }
+
+    pub fn lane(&self, lane: LaneId) -> Result<Option<LaneRecord>, TableError> {
+        row(self.tables, Table::Lane, &lane.0)
+    }
+
+    /// Returns every lane ever admitted, in order of lane number.
+    pub fn lanes(&self) -> Result<Vec<LaneRecord>, TableError> {
+        let mut lanes: Vec<LaneRecord> = self.list_rows(Table::Lane)?;
+        lanes.sort_by_key(|lane| lane.number);
+        Ok(lanes)
+    }
+
+    pub fn departments(&self) -> Result<Vec<Department>, TableError> {
+        let mut departments: Vec<Department> = self.list_rows(Table::Department)?;
+        departments.retain(|department| !department.is_removed());
+        Ok(departments)
+    }
+
+    pub fn taxes(&self) -> Result<Vec<TaxCategory>, TableError> {
+        self.list_rows(Table::Tax)
+    }
+
+    pub fn invitation(&self, id: InvitationId) -> Result<Option<InvitationRecord>, TableError> {
+        row(self.tables, Table::Invitation, &id.to_be_bytes())
+    }
+
+    /// Returns whether there is an unused invitation that has not expired.
+    pub fn has_open_invitation(&self, now_ms: u64) -> Result<bool, TableError> {
+        let invitations: Vec<InvitationRecord> = self.list_rows(Table::Invitation)?;
+        let open = |i: &InvitationRecord| i.used_by.is_none() && i.expires_ms >= now_ms;
+        Ok(invitations.iter().any(open))
+    }
+
+    /// Returns the number of applied journal entries, which is also the latest global sequence number.
+    pub fn entry_count(&self) -> Result<u64, TableError> {
+        counter(self.tables, ENTRY_COUNT_KEY)
+    }
+
+    /// Returns whether the entry with this hash was salvaged. See [`crate::Fact::Salvaged`].
+    pub fn is_salvaged(&self, hash: EntryHash) -> Result<bool, TableError> {
+        Ok(self.tables.get(Table::Meta, &salvaged_key(hash))?.is_some())
+    }
+
+    pub fn applied_publications(&self) -> Result<PublishedRecord, TableError> {
+        Ok(row(self.tables, Table::Book, PUBLISHED_KEY)?.unwrap_or_default())
+    }
+
+    pub fn item_count(&self) -> Result<u64, TableError> {
+        Ok(self.book_head()?.items)
+    }
+
+    pub fn exception_count(&self) -> Result<u64, TableError> {
+        counter(self.tables, EXCEPTION_COUNT_KEY)
+    }
+
+    pub fn exception_list(&self) -> Result<Vec<ExceptionRecord>, TableError> {
+        self.list_rows(Table::Exception)
+    }
+
+    /// Returns up to `limit` applied entries after the global sequence number `after`, in order.
+    pub fn entries_after(&self, after: u64, limit: usize) -> Result<Vec<(u64, Entry)>, TableError> {
+        let rows = self
+            .tables
+            .scan(Table::Entry, &(after + 1).to_be_bytes(), limit)?;
+        rows.into_iter()
+            .map(|(key, value)| {
+                let global = key.try_into().map(u64::from_be_bytes);
+                let global = global.map_err(|_| TableError {
+                    action: "read",
+                    reason: "an entry's key is not a number".to_owned(),
+                })?;
+                Ok((global, decode(&value)?))
+            })
+            .collect()
+    }
+
+    /// Returns all daily totals, ordered by business day and lane.
+    pub fn daily_totals(&self) -> Result<Vec<(BusinessDay, LaneId, DayTotal)>, TableError> {
+        let rows = self.tables.scan(Table::Total, &[], LISTING_ROWS_MAX)?;
+        rows.into_iter()
+            .filter_map(|(key, value)| {
+                let (day, lane) = parse_day_key(&key)?;
+                Some(decode(&value).map(|total| (day, lane, total)))
+            })
+            .collect()
+    }
+
+    /// Looks up a suspended sale by its ticket, even if it has been resumed.
+    pub fn suspended_record(&self, ticket: &str) -> Result<Option<SuspendedRecord>, TableError> {
+        row(self.tables, Table::Suspended, ticket.as_bytes())
+    }
+
+    /// Returns up to `limit` sales that are still suspended, in ticket order, starting after the ticket
+    /// `after`.
+    pub fn suspended_sales_after(
+        &self,
+        after: Option<&str>,
+        limit: usize,
+    ) -> Result<Vec<(String, Cart)>, TableError> {
+        let mut from = after.map_or(Vec::new(), |ticket| [ticket.as_bytes(), &[0]].concat());
+        let mut found = Vec::new();
+        loop {
+            let rows = self.tables.scan(Table::Suspended, &from, PAGE_SIZE)?;
+            let is_last = rows.len() < PAGE_SIZE;
+            for (key, value) in rows {
+                let record: SuspendedRecord = decode(&value)?;
+                if let Some(cart) = record.open {
+                    let ticket = String::from_utf8_lossy(&key).into_owned();
+                    found.push((ticket, cart));
+                }
+                from = [key.as_slice(), &[0]].concat();
+                if found.len() >= limit {
+                    return Ok(found);
+                }
+            }
+            if is_last {
+                return Ok(found);
+            }
+        }
+    }
+
+    pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>, TableError> {
+        row(self.tables, Table::Receipt, id.as_bytes())
+    }
+
+    /// Returns the offline card payments of all lanes that have not been charged yet.
+    pub fn offline_cards(&self) -> Result<Vec<OfflineCardRecord>, TableError> {
+        self.list_rows(Table::OfflineCard)
+    }
+
+    /// Returns a store credit balance in minor units, or `None` if none was issued under this number.
+    pub fn credit_minor(&self, number: &str) -> Result<Option<i64>, TableError> {
+        row(self.tables, Table::Credit, number.as_bytes())
+    }
+
+    /// Returns the amount refunded to a person without a receipt on a business day, in minor units. `person`
+    /// is a [`model::Returner`] key.
+    pub fn unreceipted_minor(&self, day: &BusinessDay, person: &str) -> Result<i64, TableError> {
+        let key = unreceipted_key(day, person);
+        Ok(row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0))
+    }
+
+    /// Returns the receipt on which a single-use coupon or a voucher was used. Vouchers are identified by
+    /// [`model::voucher_key`].
+    pub fn coupon_receipt_id(&self, single: &str) -> Result<Option<String>, TableError> {
+        row(self.tables, Table::Coupon, single.as_bytes())
+    }
+
+    pub fn history(&self, customer: &CustomerId) -> Result<PurchaseHistory, TableError> {
+        let found = row(self.tables, Table::History, customer.0.as_bytes())?;
+        Ok(found.unwrap_or_default())
+    }
+
+    /// Returns how many units of an item a customer bought, net of returns. The result is negative if more
+    /// were returned than sold.
+    pub fn units_bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64, TableError> {
+        let found = row(self.tables, Table::Bought, &bought_key(customer, item))?;
+        Ok(found.unwrap_or(0))
+    }
+
+    /// Returns the redemption counts of a limited promotion, for the whole store or for one customer.
+    pub fn redemptions(
+        &self,
+        promotion: &str,
+        customer: Option<&CustomerId>,
+    ) -> Result<RedemptionRecord, TableError> {
+        let found = row(
+            self.tables,
+            Table::Redemptions,
+            &redemption_key(promotion, customer),
+        )?;
+        Ok(found.unwrap_or_default())
+    }
+
+    /// Returns each lane's report tally for a business day.
+    pub fn tallies(&self, day: &BusinessDay) -> Result<Vec<(LaneId, Tally)>, TableError> {
+        let prefix = format!("{day}/").into_bytes();
+        let rows = self.tables.scan(Table::Tally, &prefix, LANES_PER_DAY_MAX)?;
+        rows.iter()
+            .filter_map(|(key, value)| {
+                let lane = LaneId(key.strip_prefix(prefix.as_slice())?.try_into().ok()?);
+                Some(decode(value).map(|tally| (lane, tally)))
+            })
+            .collect()
+    }
+
+    pub fn lane_day(&self, lane: LaneId) -> Result<LaneDayRecord, TableError> {
+        Ok(row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default())
+    }
+
+    /// Returns up to `limit` catalog items in id order, starting after the item `after`.
+    pub fn items_after(
+        &self,
+        after: Option<&ItemId>,
+        limit: usize,
+    ) -> Result<Vec<Item>, TableError> {
+        let rows = self.tables.scan(Table::Item, &key_after(after), limit)?;
+        rows.iter().map(|(_, value)| decode(value)).collect()
+    }
+}
+
+impl Reference for StoreView<'_> {
+    fn version(&self) -> BookVersion {
+        if let Some(known) = self.version.get() {
+            return *known;
+        }
+        match self.defer_error(self.book_head()) {
+            Some(head) => *self.version.get_or_init(|| head.version),
+            None => BookVersion::default(),
+        }
+    }
+
+    fn price_at(&self, item: &Item, version: BookVersion) -> money::UnitPrice {
+        self.defer_error(self.pinned_price(item, version))
+            .unwrap_or(item.exact_price())
+    }
+
+    fn item(&self, id: &ItemId) -> Option<Item> {
+        // One lane may import items while another changes the currency of a new store. Such items cannot be
+        // sold until they are imported again.
+        let item: Item = self.look_up(Table::Item, id.0.as_bytes())?;
+        item.currency_other_than(self.settings().currency)
+            .is_none()
+            .then_some(item)
+    }
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        // An item can always be looked up by its own id.
+        if let ItemCode::Internal(number) = code
+            && let Some(item) = self.item(&ItemId(number.clone()))
+        {
+            return Some(item);
+        }
+        self.item(&self.defer_error(self.code_holder(code))??)
+    }
+
+    fn department(&self, id: &DepartmentId) -> Option<Department> {
+        self.look_up(Table::Department, id.0.as_bytes())
+            .filter(|department: &Department| !department.is_removed())
+    }
+
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
+        self.look_up(Table::Tax, id.0.as_bytes())
+    }
+
+    fn employee(&self, id: &EmployeeId) -> Option<Employee> {
+        self.defer_error(self.employee_in_effect(id)).flatten()
+    }
+
+    fn customer(&self, id: &CustomerId) -> Option<Customer> {
+        self.defer_error(self.resolve_customer(id)).flatten()
+    }
+
+    fn settings(&self) -> Arc<Settings> {
+        if let Some(known) = self.settings.get() {
+            return known.clone();
+        }
+        match self.defer_error(self.read_settings()) {
+            Some(read) => self.settings.get_or_init(|| read).clone(),
+            None => Arc::default(),
+        }
+    }
+
+    fn badge_holder(&self, code: &str) -> Option<Employee> {
+        match self.credential_holder(code).ok()?? {
+            crate::CredentialHolder::Employee(id) => self.employee(&id),
+            _ => None,
+        }
+    }
+
+    fn recall(&self, item: &ItemId) -> Option<Recall> {
+        self.look_up(Table::Recall, item.0.as_bytes())
+    }
+}
+
+/// Decodes the settings. Every command and most entries read them, so the last result is memoized.
+fn decode_settings(bytes: Vec<u8>) -> Result<Arc<Settings>, TableError> {
+    thread_local! {
+        static LAST: std::cell::Cell<Option<(Vec<u8>, Arc<Settings>)>> = const { std::cell::Cell::new(None) };
+    }
+    let settings = match LAST.take() {
+        Some((known, settings)) if known == bytes => settings,
+        _ => Arc::new(decode(&bytes)?),
+    };
+    LAST.set(Some((bytes, settings.clone())));
+    Ok(settings)
+}

@@ -1,0 +1,331 @@
+//! The stock ledger. On-hand stock is the latest count plus the movements that follow it.
+//!
+//! Invariant: quantities, variances and requests for a recount do not depend on the order in which the lanes'
+//! entries are applied. Costs do, because a movement is valued at the average cost when the store applies it.
+//!
+//! A low stock level never blocks a sale, because the item is physically at the register.
+
+mod counts;
+mod position;
+mod transfers;
+mod value;
+mod worksheets;
+
+use std::collections::BTreeMap;
+
+use catalog::{ItemId, Record, Reference};
+use i18n::exception;
+use model::{
+    BusinessDay, Event, LaneId, Line, LocalTime, Receipt, ReceiptId, SaleEvent, StockEvent,
+    StockOperation,
+};
+use money::UnitCost;
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::Rules;
+use crate::state::store::{decode, row};
+use crate::{
+    ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, Hlc, RecordChange, Revision,
+    Revisions, Seq, StoreView, Table, TableError,
+};
+use counts::Count;
+pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
+pub use position::StockLevel;
+use position::{Movement, Place, Stamp};
+pub use transfers::StockNews;
+use value::{Books, Cause};
+pub use worksheets::{
+    StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
+};
+
+/// The number of lot rows read at once.
+const LOT_PAGE_ROWS: usize = 1000;
+
+/// The moment at which the stock in a change set counts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StockImport {
+    pub at: LocalTime,
+    /// The next sequence number of each journal that the importing lane had applied.
+    pub seen: Vec<(LaneId, Seq)>,
+}
+
+/// Returns the key that records the receipt on which an item's last unit was sold. The record is cleared when
+/// the item is delivered or counted.
+fn last_unit_key(item: &ItemId) -> Vec<u8> {
+    [b"last-piece/", item.0.as_bytes()].concat()
+}
+
+impl StoreView<'_> {
+    /// Returns an item's stock in thousandths of its unit. The result is negative if more was sold than
+    /// received, and 0 if the item has no stock movements.
+    pub fn stock_milli(&self, item: &ItemId) -> Result<i64, TableError> {
+        Ok(self.tracked_stock_milli(item)?.unwrap_or(0))
+    }
+
+    /// Like [`StoreView::stock_milli`], but returns `None` if the item has no stock movements.
+    pub fn tracked_stock_milli(&self, item: &ItemId) -> Result<Option<i64>, TableError> {
+        Ok(self.stock_level(item)?.and_then(|level| level.milli))
+    }
+
+    pub fn stock_level(&self, item: &ItemId) -> Result<Option<StockLevel>, TableError> {
+        let position = self.position(Place::new(item, None))?;
+        Ok(position.map(|position| position.to_level()))
+    }
+
+    /// Returns the stock of up to `limit` items in id order, starting after the item `after`.
+    pub fn stock_after(
+        &self,
+        after: Option<&ItemId>,
+        limit: usize,
+    ) -> Result<Vec<(ItemId, StockLevel)>, TableError> {
+        let from = after.map_or(Vec::new(), |item| [item.0.as_bytes(), &[0]].concat());
+        let rows = self.tables.scan(Table::Stock, &from, limit)?;
+        let levels = rows.into_iter().map(|(key, value)| {
+            let position: position::Position = decode(&value)?;
+            Ok((Place::parse(&key).0, position.to_level()))
+        });
+        levels.collect()
+    }
+
+    /// Returns up to `limit` of an item's lots and their stock, in thousandths of the item's unit. Lots with
+    /// zero stock are omitted.
+    pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>, TableError> {
+        let prefix = Place::new(item, Some("")).key();
+        let (mut lots, mut from) = (BTreeMap::new(), prefix.clone());
+        loop {
+            let rows = self.tables.scan(Table::Lot, &from, LOT_PAGE_ROWS)?;
+            for (key, value) in &rows {
+                if !key.starts_with(&prefix) || lots.len() == limit {
+                    return Ok(lots);
+                }
+                let milli = decode::<position::Position>(value)?.milli();
+                lots.extend(Place::parse(key).1.filter(|_| milli != 0).zip(Some(milli)));
+            }
+            match rows.get(LOT_PAGE_ROWS - 1) {
+                Some((key, _)) => from = [key.as_slice(), &[0]].concat(),
+                None => return Ok(lots),
+            }
+        }
+    }
+
+    /// Returns the stock of one lot in thousandths, or `None` if the lot is unknown.
+    pub fn lot_milli(&self, item: &ItemId, lot: &str) -> Result<Option<i64>, TableError> {
+        let position = self.position(Place::new(item, Some(lot)))?;
+        Ok(position.map(|position| position.milli()))
+    }
+
+    /// Describes the stock in an edit that a lane writes at `now_ms`. Published stock counts from
+    /// the time of its publication, whenever it reaches the store.
+    pub(crate) fn stock_import(&self, edit: &Edit, now_ms: u64) -> Result<StockImport, TableError> {
+        let (mut unix_ms, mut lanes) = (edit.starts_ms.unwrap_or(now_ms), self.lanes()?);
+        if let ChangeSource::Publication { at_ms, .. } = edit.source {
+            unix_ms = edit.starts_ms.unwrap_or(now_ms.min(at_ms));
+            lanes.clear();
+        }
+        Ok(StockImport {
+            at: LocalTime {
+                unix_ms,
+                offset_minutes: 0,
+            },
+            seen: Vec::from_iter(lanes.iter().map(|lane| (lane.lane, lane.head.next_seq))),
+        })
+    }
+
+    /// Returns the change that imports an item's stock. Its revision is its rank among the item's counts.
+    pub(crate) fn prepare_stock_change(
+        &self,
+        record: Record,
+        source: ChangeSource,
+        (import, lane): (&StockImport, u32),
+    ) -> Result<RecordChange, TableError> {
+        let mut revision = Revision {
+            ms: import.at.unix_ms,
+            ..Revision::default()
+        };
+        if let ChangeSource::Publication { number, .. } = source {
+            revision.publication = number;
+        } else if let Record::Stock { item, .. } = &record {
+            let replaced_ms = self.count_rank_ms(item, None)?;
+            (revision.ms, revision.lane) = (revision.ms.max(replaced_ms.saturating_add(1)), lane);
+        }
+        let revisions = Revisions::of_all_fields(revision);
+        Ok(RecordChange { record, revisions })
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Applies the part of a fact that concerns stock. Imports are applied with their change set instead.
+    pub(crate) fn apply_stock_fact(
+        &mut self,
+        entry: &Entry,
+        hlc: Hlc,
+        fact: &Fact,
+    ) -> Result<(), TableError> {
+        match fact {
+            Fact::Register {
+                event: Event::Sale(SaleEvent::Completed { receipt, .. }),
+                ..
+            } => {
+                let stamp = self.stamp(entry, hlc, receipt.priced_at)?;
+                let mut books = Books::new(receipt.priced_at, receipt.day);
+                let skipped = usize::from(failpoints::is("stock-skips-a-line"));
+                for line in receipt.lines.iter().skip(skipped) {
+                    self.deduct_sold_stock((entry, stamp), receipt, line, &mut books)?;
+                }
+                self.close_books(books)
+            }
+            Fact::Register {
+                event: Event::Stock(event),
+                ..
+            } => {
+                let stamp = self.stamp(entry, hlc, event.at())?;
+                let mut books = self.open_books(event.at());
+                self.apply_stock_event((entry, stamp), event, &mut books)?;
+                self.close_books(books)
+            }
+            Fact::Worksheet(new) => self.apply_worksheet_row(entry, hlc, new),
+            Fact::StockNews(news) => self.apply_stock_news(news),
+            Fact::ClockCorrected { machine_ms, now_ms } => {
+                self.doubt_counts(entry, *machine_ms, *now_ms)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    fn open_books(&self, at: LocalTime) -> Books {
+        let hour = StoreView::new(self.tables).settings().day_starts_at_hour;
+        Books::new(at, at.business_day_starting_at(hour))
+    }
+
+    fn apply_stock_event(
+        &mut self,
+        (entry, stamp): (&Entry, Stamp),
+        event: &StockEvent,
+        books: &mut Books,
+    ) -> Result<(), TableError> {
+        match event {
+            StockEvent::StockMoved {
+                item,
+                lot,
+                operation,
+                milli,
+                cost,
+                ..
+            } => {
+                let cause = match operation {
+                    StockOperation::Receive { .. } => Cause::Delivery,
+                    StockOperation::Count | StockOperation::Adjust { .. } => Cause::Shrinkage,
+                };
+                let place = Place::new(item, lot.as_deref());
+                let movement = Movement {
+                    cost: self.in_own_currency(*cost),
+                    ..Movement::new(place, stamp, *milli, cause, books.day)
+                };
+                self.clear_last_unit(item)?;
+                self.move_stock(&movement, books).map(drop)
+            }
+            StockEvent::StockCounted {
+                item, lot, count, ..
+            } => {
+                let place = Place::new(item, lot.as_deref());
+                self.clear_last_unit(item)?;
+                self.count_stock(place, Count::on_shelf(count, stamp, books.day), books)
+            }
+            StockEvent::TransferRecorded { transfer, .. } => {
+                self.record_transfer(entry, stamp, transfer, books)
+            }
+        }
+    }
+
+    /// Returns `None` for a cost that cannot be added to this store's other amounts.
+    fn in_own_currency(&self, cost: Option<UnitCost>) -> Option<UnitCost> {
+        cost.filter(|cost| cost.currency == StoreView::new(self.tables).settings().currency)
+    }
+
+    /// Applies the imported costs and counts in a change set. A second copy of an import changes nothing.
+    pub(crate) fn import_stock(
+        &mut self,
+        set: &ChangeSet,
+        changes: &[&RecordChange],
+    ) -> Result<(), TableError> {
+        let Some(import) = &set.stock_import else {
+            return Ok(());
+        };
+        let mut books = self.open_books(import.at);
+        for change in changes {
+            let Record::Stock { item, milli, cost } = &change.record else {
+                continue;
+            };
+            let Revision {
+                ms,
+                lane,
+                publication,
+                ..
+            } = change.revisions.latest();
+            if let Some(cost) = cost {
+                self.import_cost(item, *cost, ms, &mut books)?;
+            }
+            if let Some(milli) = milli {
+                if StoreView::new(self.tables).tracked_stock_milli(item)? == Some(0) {
+                    self.clear_last_unit(item)?;
+                }
+                let origin = (publication << 32) | u64::from(lane);
+                let count = Count::imported(*milli, import, ms, origin, books.day);
+                self.count_stock(Place::new(item, None), count, &mut books)?;
+            }
+        }
+        self.close_books(books)
+    }
+
+    fn clear_last_unit(&mut self, item: &ItemId) -> Result<(), TableError> {
+        self.tables.set(Table::Meta, &last_unit_key(item), None)
+    }
+
+    /// Deducts a sold line from stock.
+    ///
+    /// Raises one exception if the line sells an item whose last unit was already sold on the same business
+    /// day. Items that were never in stock are not checked, so a store that does not track stock gets no
+    /// exceptions.
+    fn deduct_sold_stock(
+        &mut self,
+        (entry, stamp): (&Entry, Stamp),
+        receipt: &Receipt,
+        line: &Line,
+        books: &mut Books,
+    ) -> Result<(), TableError> {
+        for moved in line.stock_moves() {
+            // Only a corrupt quantity can overflow, and the item then has to be recounted anyway.
+            let limit = if moved.milli < 0 { -i64::MAX } else { i64::MAX };
+            let milli = i64::try_from(moved.milli).unwrap_or(limit);
+            let place = Place::new(moved.item, moved.lot);
+            let movement = Movement::new(place, stamp, milli, Cause::Sale, receipt.day);
+            let (before, after) = self.move_stock(&movement, books)?;
+            if after >= before || (before != 0 && after != 0) {
+                continue;
+            }
+            let key = last_unit_key(moved.item);
+            if after == 0 {
+                // An item that was never received or counted has no last unit. Its stock can still be
+                // positive for a while, for example if a return is applied before its sale.
+                let level = StoreView::new(self.tables).stock_level(moved.item)?;
+                if level.is_some_and(|level| level.is_stocked) {
+                    self.put_row(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
+                }
+            } else if let Some((first, day)) =
+                row::<(ReceiptId, BusinessDay)>(self.tables, Table::Meta, &key)?
+                && first != receipt.id
+                && day == receipt.day
+            {
+                self.clear_last_unit(moved.item)?;
+                let message = exception::LastOneTwice {
+                    item: moved.item,
+                    description: &line.description,
+                    first,
+                    second: &receipt.id,
+                };
+                self.raise_for_entry(ExceptionKind::StockBelowZero, Some(entry), message.note())?;
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,275 @@
+//! This store's copies of its transfers, and the list of the chain's other stores.
+//!
+//! Shipping takes stock out at the sender's cost. Receiving takes in everything that was shipped at the same
+//! cost, and writes off what did not arrive. The chain's transfers out therefore equal its transfers in plus the
+//! items in transit.
+
+use std::collections::BTreeMap;
+
+use i18n::exception;
+use model::{
+    ChainStore, StockTransfer, StockTransferDifference, StockTransferStage, StoreId, format_milli,
+};
+use money::InvalidData;
+use serde::{Deserialize, Serialize};
+
+use super::position::{Movement, Place, Stamp};
+use super::value::{Books, Cause};
+use crate::log::apply::Rules;
+use crate::state::store::{decode, row};
+use crate::{Entry, ExceptionKind, Settlement, StoreView, Table, TableError};
+
+/// The maximum number of differences that an exception lists.
+const DIFFERENCES_SHOWN: usize = 10;
+
+/// Head office's information about other stores. A lane journals it, so that every lane has it offline.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StockNews {
+    /// The names of new and renamed stores, and `None` for stores that have left the chain.
+    pub stores: BTreeMap<StoreId, Option<String>>,
+    /// Transfers with a step that another store or head office has taken.
+    pub transfers: Vec<StockTransfer>,
+}
+
+impl StockNews {
+    pub(crate) fn validate(&self) -> Result<(), InvalidData> {
+        self.transfers.iter().try_for_each(StockTransfer::validate)
+    }
+}
+
+/// A row of [`Table::StockTransfer`].
+#[derive(Serialize, Deserialize)]
+struct TransferRecord {
+    transfer: StockTransfer,
+    /// The stamp with which this store shipped or received, and the document as it was then.
+    own_step: Option<(Stamp, StockTransfer)>,
+    /// The exception that announced the transfer to this store.
+    notice: Option<u64>,
+    is_difference_reported: bool,
+}
+
+impl StoreView<'_> {
+    /// Returns the chain's other stores, ordered by name.
+    pub fn other_stores(&self) -> Result<Vec<ChainStore>, TableError> {
+        let mut stores: Vec<ChainStore> = self.list_rows(Table::ChainStore)?;
+        stores.sort_by(|one, other| one.name.cmp(&other.name));
+        Ok(stores)
+    }
+
+    fn transfer_record(&self, number: &str) -> Result<Option<TransferRecord>, TableError> {
+        row(self.tables, Table::StockTransfer, number.as_bytes())
+    }
+
+    pub fn stock_transfer(&self, number: &str) -> Result<Option<StockTransfer>, TableError> {
+        Ok(self.transfer_record(number)?.map(|record| record.transfer))
+    }
+
+    /// Returns the [`StockTransfer::step_times`] of up to `limit` transfers whose numbers come after `after`.
+    pub fn stock_transfer_times(
+        &self,
+        after: &str,
+        limit: usize,
+    ) -> Result<BTreeMap<String, [Option<u64>; 3]>, TableError> {
+        let from = [after.as_bytes(), &[0]].concat();
+        let rows = self.tables.scan(Table::StockTransferTimes, &from, limit)?;
+        let times = rows
+            .iter()
+            .map(|(key, value)| Ok((String::from_utf8_lossy(key).into_owned(), decode(value)?)));
+        times.collect()
+    }
+
+    /// Returns up to `limit` transfers that are requested or in transit.
+    pub fn open_stock_transfers(&self, limit: usize) -> Result<Vec<StockTransfer>, TableError> {
+        let mut open = Vec::new();
+        for (key, _) in self.tables.scan(Table::OpenStockTransfer, &[], limit)? {
+            open.extend(self.stock_transfer(&String::from_utf8_lossy(&key))?);
+        }
+        Ok(open)
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Returns this store's id and its record of a transfer, or `None` if the transfer is not this store's.
+    fn own_transfer(
+        &self,
+        copy: &StockTransfer,
+    ) -> Result<Option<(StoreId, TransferRecord)>, TableError> {
+        let known = StoreView::new(self.tables).transfer_record(&copy.number)?;
+        let record = known.unwrap_or_else(|| TransferRecord {
+            transfer: copy.without_steps(),
+            own_step: None,
+            notice: None,
+            is_difference_reported: false,
+        });
+        let own = self.store()?.map(|store| store.store);
+        let own = own.filter(|own| copy.partner_of(*own).is_some());
+        Ok(own.map(|own| (own, record)))
+    }
+
+    pub(super) fn apply_stock_news(&mut self, news: &StockNews) -> Result<(), TableError> {
+        for (store, name) in &news.stores {
+            match name.clone() {
+                Some(name) => {
+                    let known = ChainStore {
+                        store: *store,
+                        name,
+                    };
+                    self.put_row(Table::ChainStore, &store.0, &known)?;
+                }
+                None => self.tables.set(Table::ChainStore, &store.0, None)?,
+            }
+        }
+        for copy in &news.transfers {
+            if let Some((own, mut record)) = self.own_transfer(copy)?
+                && let Some(partner) = copy.partner_of(own)
+                && record.transfer.merge(copy, partner.store)
+            {
+                self.announce_transfer(own, &mut record)?;
+                self.save_transfer(record)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Raises an exception if a transfer now waits for this store, or if its request was declined.
+    fn announce_transfer(
+        &mut self,
+        own: StoreId,
+        record: &mut TransferRecord,
+    ) -> Result<(), TableError> {
+        let StockTransfer {
+            number, from, to, ..
+        } = &record.transfer;
+        let message = match record.transfer.stage() {
+            _ if record.notice.is_some() => return Ok(()),
+            StockTransferStage::Requested if from.store == own => {
+                let store = &to.name;
+                exception::TransferRequested { number, store }.note()
+            }
+            StockTransferStage::Shipped if to.store == own => {
+                let store = &from.name;
+                exception::TransferShipped { number, store }.note()
+            }
+            StockTransferStage::Declined if to.store == own => {
+                let store = &from.name;
+                exception::TransferDeclined { number, store }.note()
+            }
+            _ => return Ok(()),
+        };
+        let kind = ExceptionKind::TransferWaiting;
+        record.notice = Some(self.raise_exception(kind, None, None, message)?);
+        Ok(())
+    }
+
+    /// Applies a step that one of this store's lanes has taken. If two lanes ship or receive the same transfer
+    /// while they cannot reach each other, only the earlier step counts.
+    pub(super) fn record_transfer(
+        &mut self,
+        entry: &Entry,
+        stamp: Stamp,
+        copy: &StockTransfer,
+        books: &mut Books,
+    ) -> Result<(), TableError> {
+        self.move_transfer((stamp, copy), 1, books)?;
+        let Some((own, mut record)) = self.own_transfer(copy)? else {
+            return Ok(());
+        };
+        if copy.stage() == StockTransferStage::Requested {
+            record.transfer.merge(copy, own);
+            return self.save_transfer(record);
+        }
+        let mut step = (stamp, copy.clone());
+        if let Some(mut other) = record.own_step.take() {
+            if other.0 < step.0 {
+                std::mem::swap(&mut other, &mut step);
+            }
+            self.move_transfer((other.0, &other.1), -1, books)?;
+            let number = &copy.number;
+            let message = exception::TransferRepeated { number }.note();
+            self.raise_for_entry(ExceptionKind::TransferDiffers, Some(entry), message)?;
+        }
+        if record.transfer.shipped.is_none() {
+            // A shipment that is known only from its delivery note.
+            record.transfer.merge(&step.1, copy.from.store);
+        }
+        record.transfer.merge(&step.1, own);
+        record.own_step = Some(step);
+        if let Some(notice) = record.notice {
+            let settlement = Settlement {
+                by: Settlement::BY_RULE.to_owned(),
+                at: books.at,
+                decision: "The transfer was recorded.".to_owned(),
+            };
+            self.record_settlement(notice, &settlement)?;
+        }
+        self.save_transfer(record)
+    }
+
+    /// Applies the movements of a transfer's latest step, or reverses them if `sign` is -1.
+    fn move_transfer(
+        &mut self,
+        (stamp, transfer): (Stamp, &StockTransfer),
+        sign: i64,
+        books: &mut Books,
+    ) -> Result<(), TableError> {
+        let (cause, direction) = match transfer.stage() {
+            StockTransferStage::Requested | StockTransferStage::Declined => return Ok(()),
+            StockTransferStage::Shipped => (Cause::TransferOut, -sign),
+            StockTransferStage::Received => (Cause::TransferIn, sign),
+        };
+        let (day, is_derived) = (books.day, sign < 0);
+        let shipped = transfer.shipped_lines();
+        let currency = self.in_own_currency(shipped.iter().find_map(|line| line.cost));
+        let currency = currency.map(|cost| cost.currency);
+        for line in shipped {
+            let place = Place::new(&line.item, line.lot.as_deref());
+            let milli = line.quantity.milli().saturating_mul(direction);
+            let movement = Movement {
+                cost: line.cost.filter(|cost| Some(cost.currency) == currency),
+                is_derived,
+                ..Movement::new(place, stamp, milli, cause, day)
+            };
+            self.clear_last_unit(&line.item)?;
+            self.move_stock(&movement, books)?;
+        }
+        for difference in transfer.differences() {
+            let place = Place::new(difference.item, difference.lot);
+            let milli = (difference.received_milli - difference.shipped_milli) * sign;
+            let movement = Movement {
+                is_derived,
+                ..Movement::new(place, stamp, milli, Cause::Shrinkage, day)
+            };
+            self.move_stock(&movement, books)?;
+        }
+        Ok(())
+    }
+
+    /// Saves a transfer, and raises one exception if what arrived differs from what was shipped.
+    fn save_transfer(&mut self, mut record: TransferRecord) -> Result<(), TableError> {
+        let transfer = &record.transfer;
+        let differences = transfer.differences();
+        if !differences.is_empty() && !record.is_difference_reported {
+            let describe = |one: &StockTransferDifference<'_>| {
+                let lot = one.lot.map_or(String::new(), |lot| format!(" ({lot})"));
+                let [received, shipped] = [one.received_milli, one.shipped_milli].map(format_milli);
+                format!("{}{lot}: {received}/{shipped}", one.item)
+            };
+            let mut lines =
+                Vec::from_iter(differences.iter().take(DIFFERENCES_SHOWN).map(describe));
+            lines.extend((differences.len() > DIFFERENCES_SHOWN).then(|| "…".to_owned()));
+            let message = exception::TransferDiffers {
+                number: &transfer.number,
+                from: &transfer.from.name,
+                to: &transfer.to.name,
+                lines: lines.join("; "),
+            };
+            self.raise_for_entry(ExceptionKind::TransferDiffers, None, message.note())?;
+            record.is_difference_reported = true;
+        }
+        let key = transfer.number.as_bytes();
+        let open = transfer.is_open().then_some([1].as_slice());
+        self.tables.set(Table::OpenStockTransfer, key, open)?;
+        self.put_row(Table::StockTransferTimes, key, &transfer.step_times())?;
+        self.put_row(Table::StockTransfer, key, &record)
+    }
+}

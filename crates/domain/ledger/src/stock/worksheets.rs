@@ -1,0 +1,221 @@
+//! Worksheets: the counts, deliveries and transfers that people are still entering in the back office.
+//!
+//! A worksheet changes no stock until it is posted. It is journaled so that several people can fill it in at
+//! different lanes, and so that it survives the loss of a lane. The latest version of each row wins, in any
+//! order of arrival.
+
+use catalog::{DepartmentId, EmployeeId, Item, ItemId, Permission};
+use model::{LaneId, LocalTime, ShelfCount, StockOperation, StockTransferAction};
+use money::UnitCost;
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+
+use super::position::{Stamp, lane_tag};
+use crate::log::apply::Rules;
+use crate::state::store::{decode, row};
+use crate::{Entry, Hlc, Seq, StoreView, Table, TableError};
+
+const PAGE_ROWS: usize = 500;
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WorksheetKind {
+    /// A count of whichever items are entered.
+    ShelfCount,
+    /// A count of every item in a department, or in the store.
+    FullCount(Option<DepartmentId>),
+    Delivery,
+    Transfer(StockTransferAction),
+}
+
+impl WorksheetKind {
+    pub fn permission(&self) -> Permission {
+        match self {
+            Self::ShelfCount | Self::FullCount(_) => Permission::CountStock,
+            Self::Delivery => Permission::ReceiveStock,
+            Self::Transfer(_) => Permission::TransferStock,
+        }
+    }
+
+    /// Returns whether this is a count that is incomplete without the item.
+    pub fn covers(&self, item: &Item) -> bool {
+        matches!(self, Self::FullCount(only) if only.as_ref().is_none_or(|id| *id == item.department))
+    }
+
+    pub fn is_count(&self) -> bool {
+        matches!(self, Self::ShelfCount | Self::FullCount(_))
+    }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WorksheetState {
+    Open,
+    Posted,
+    Discarded,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Worksheet {
+    pub id: String,
+    pub kind: WorksheetKind,
+    /// The shelf, the delivery note or the other store. It may be empty.
+    pub name: String,
+    pub state: WorksheetState,
+    pub by: EmployeeId,
+    pub at: LocalTime,
+    /// A count of zero at the moment when the worksheet was started, for the items that nobody finds.
+    pub zero: ShelfCount,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorksheetLine {
+    pub sheet: String,
+    pub id: String,
+    pub item: ItemId,
+    pub lot: Option<String>,
+    /// The quantity and, on a count, the moment at which it was entered.
+    pub count: ShelfCount,
+    pub cost: Option<UnitCost>,
+    pub by: EmployeeId,
+    pub at: LocalTime,
+    pub is_removed: bool,
+}
+
+impl WorksheetLine {
+    /// Adds up the lines of each item and lot. An item that was found in several places counts as of the
+    /// moment when it was first found.
+    pub fn totals(mut lines: Vec<WorksheetLine>) -> Vec<WorksheetLine> {
+        lines.retain(|line| !line.is_removed);
+        lines.sort_by_cached_key(|line| (line.item.clone(), line.lot.clone(), line.at.unix_ms));
+        lines.dedup_by(|later, first| {
+            let is_same = (&later.item, &later.lot) == (&first.item, &first.lot);
+            if is_same {
+                first.count.milli = first.count.milli.saturating_add(later.count.milli);
+            }
+            is_same
+        });
+        lines
+    }
+}
+
+/// A new version of a worksheet or of one of its lines.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WorksheetRow {
+    Sheet(Worksheet),
+    Line(WorksheetLine),
+}
+
+/// A request from the back office to a lane.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StockTask {
+    /// Receives, counts or adjusts one item at once.
+    Move(StockOperation, StockTaskLine),
+    /// Starts a worksheet. One that answers a transfer starts with that transfer's lines.
+    Start {
+        kind: WorksheetKind,
+        name: String,
+    },
+    /// Adds a line to a worksheet. `replaces` removes the earlier lines of the same item and lot.
+    Add {
+        sheet: String,
+        line: StockTaskLine,
+        replaces: bool,
+    },
+    SetRemoved {
+        sheet: String,
+        line: String,
+        is_removed: bool,
+    },
+    SetDiscarded {
+        sheet: String,
+        is_discarded: bool,
+    },
+    Post {
+        sheet: String,
+        zeroes_uncounted: bool,
+    },
+    /// Compensates for the movements that one task wrote to a lane's journal.
+    Undo {
+        lane: LaneId,
+        first: Seq,
+        last: Seq,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StockTaskLine {
+    pub item: ItemId,
+    pub lot: Option<String>,
+    /// The quantity in thousandths of the item's unit.
+    pub milli: i64,
+    pub cost: Option<UnitCost>,
+}
+
+impl StoreView<'_> {
+    fn worksheet_rows<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>, TableError> {
+        let (mut found, mut from) = (Vec::new(), prefix.as_bytes().to_vec());
+        loop {
+            let mut rows = self.tables.scan(Table::Worksheet, &from, PAGE_ROWS)?;
+            rows.retain(|(key, _)| key.starts_with(prefix.as_bytes()));
+            for (_, value) in &rows {
+                found.push(decode::<(Stamp, T)>(value)?.1);
+            }
+            match rows.get(PAGE_ROWS - 1) {
+                Some((key, _)) => from = [key.as_slice(), &[0]].concat(),
+                None => return Ok(found),
+            }
+        }
+    }
+
+    pub fn worksheets(&self) -> Result<Vec<Worksheet>, TableError> {
+        self.worksheet_rows("sheet/")
+    }
+
+    pub fn worksheet(&self, id: &str) -> Result<Option<Worksheet>, TableError> {
+        let found = row(
+            self.tables,
+            Table::Worksheet,
+            format!("sheet/{id}").as_bytes(),
+        )?;
+        Ok(found.map(|(_, sheet): (Stamp, _)| sheet))
+    }
+
+    /// Returns a worksheet's lines, including the removed ones.
+    pub fn worksheet_lines(&self, sheet: &str) -> Result<Vec<WorksheetLine>, TableError> {
+        self.worksheet_rows(&format!("line/{sheet}/"))
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(super) fn apply_worksheet_row(
+        &mut self,
+        entry: &Entry,
+        hlc: Hlc,
+        new: &WorksheetRow,
+    ) -> Result<(), TableError> {
+        let stamp = Stamp::from((hlc.wall_ms, hlc.counter, lane_tag(entry.lane), entry.seq));
+        match new {
+            WorksheetRow::Sheet(sheet) => {
+                self.keep_latest(&format!("sheet/{}", sheet.id), stamp, sheet)
+            }
+            WorksheetRow::Line(line) => {
+                self.keep_latest(&format!("line/{}/{}", line.sheet, line.id), stamp, line)
+            }
+        }
+    }
+
+    fn keep_latest<T: Serialize + DeserializeOwned>(
+        &mut self,
+        key: &str,
+        stamp: Stamp,
+        value: &T,
+    ) -> Result<(), TableError> {
+        let known: Option<(Stamp, T)> = row(self.tables, Table::Worksheet, key.as_bytes())?;
+        if known.is_some_and(|(latest, _)| latest > stamp) {
+            return Ok(());
+        }
+        self.put_row(Table::Worksheet, key.as_bytes(), &(stamp, value))
+    }
+}

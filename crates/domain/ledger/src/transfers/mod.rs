@@ -1,0 +1,300 @@
+//! The one protocol between the stores of a chain. It moves gift card balances, points, single-use coupons and
+//! vouchers, and the right to refund a receipt.
+//!
+//! Each of these is a [`ChainBalance`] that lives in one store at a time, which lets that store spend it without
+//! an internet connection. When another store requests the balance, head office arranges a transfer. Both
+//! stores track the cumulative amount transferred, as in the bounded counters of Balegas et al. A late, lost or
+//! repeated message can therefore neither create nor destroy value.
+
+mod names;
+mod receipts;
+
+use std::collections::BTreeMap;
+
+use catalog::Reference;
+use model::{Account, BusinessDay, LimitedResource, Portion, Posting, PostingSums, StoreId};
+use serde::{Deserialize, Serialize};
+
+pub use self::names::{ChainBalance, gained_balances};
+pub use self::receipts::is_later_portion;
+use crate::log::apply::Rules;
+use crate::state::store::{encode, row};
+use crate::{Decision, Outcome, StoreView, Table, TableError};
+
+/// The cumulative amount transferred to or from another store for one balance.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Transfer {
+    /// The name of a [`ChainBalance`].
+    pub balance: String,
+    pub store: StoreId,
+    /// The amount in minor units or points. For anything else, the number of times that it was handed over.
+    pub total: i64,
+    /// If the balance is a receipt, everything that each store has refunded from it so far. A sender states
+    /// only its own part, and head office adds the parts of the other stores.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub returns: BTreeMap<StoreId, Portion>,
+}
+
+impl Transfer {
+    pub fn new(balance: impl Into<String>, store: StoreId, total: i64) -> Transfer {
+        Transfer {
+            balance: balance.into(),
+            store,
+            total,
+            returns: BTreeMap::new(),
+        }
+    }
+}
+
+#[derive(Serialize)]
+enum Key<'a> {
+    Sent(&'a str, StoreId),
+    Received(&'a str, StoreId),
+    Custody(&'a LimitedResource),
+}
+
+/// The movements of a coupon, voucher or receipt into and out of this store.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct CustodyRecord {
+    arrivals: i64,
+    pub departures: i64,
+    /// The parts of a receipt that other stores have refunded.
+    returns: BTreeMap<StoreId, Portion>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Direction {
+    In,
+    Out,
+}
+
+impl StoreView<'_> {
+    /// Returns the name that identifies a resource in all stores, or `None` if it is local to this store.
+    pub fn chain_wide_name(
+        &self,
+        resource: &LimitedResource,
+    ) -> Result<Option<String>, TableError> {
+        let currency = self.settings().currency;
+        let currency = currency.code();
+        let name = match resource {
+            LimitedResource::GiftCard(number) => {
+                let number = number.expose();
+                ChainBalance::GiftCard { currency, number }.to_string()
+            }
+            LimitedResource::Points(id) if self.is_chain_customer(id)? => {
+                let customer = &id.0;
+                ChainBalance::Points { currency, customer }.to_string()
+            }
+            LimitedResource::Coupon(code) => ChainBalance::SingleUse(code).to_string(),
+            LimitedResource::Voucher(number) => {
+                ChainBalance::SingleUse(&model::voucher_key(number)).to_string()
+            }
+            LimitedResource::Refund(receipt) => {
+                let code = model::ReceiptCode::to_full_code(receipt, self.own_id()?);
+                ChainBalance::Receipt(&code).to_string()
+            }
+            _ => return Ok(None),
+        };
+        Ok(Some(name))
+    }
+
+    fn own_id(&self) -> Result<StoreId, TableError> {
+        Ok(self.store()?.map_or(StoreId([0; 16]), |own| own.store))
+    }
+
+    /// Returns the local resource for a balance, unless the balance is in another currency.
+    fn local_resource(
+        &self,
+        balance: ChainBalance<'_>,
+    ) -> Result<Option<LimitedResource>, TableError> {
+        let own = self.settings().currency;
+        if balance.currency().is_some_and(|code| code != own.code()) {
+            return Ok(None);
+        }
+        Ok(Some(match balance {
+            ChainBalance::GiftCard { number, .. } => LimitedResource::GiftCard(number.into()),
+            ChainBalance::Points { customer, .. } | ChainBalance::PointsOwed { customer, .. } => {
+                LimitedResource::Points(customer.into())
+            }
+            ChainBalance::SingleUse(key) => match model::parse_voucher_key(key) {
+                Some(number) => LimitedResource::Voucher(number.into()),
+                None => LimitedResource::Coupon(key.to_owned()),
+            },
+            ChainBalance::Receipt(code) => {
+                let id = model::ReceiptCode::to_local_id(code, self.own_id()?);
+                LimitedResource::Refund(id.into())
+            }
+        }))
+    }
+
+    pub(crate) fn custody(&self, resource: &LimitedResource) -> Result<CustodyRecord, TableError> {
+        let key = encode(&Key::Custody(resource));
+        Ok(row(self.tables, Table::Transfer, &key)?.unwrap_or_default())
+    }
+
+    /// Returns whether this store holds a coupon, a voucher or the right to refund a receipt. A receipt starts
+    /// out in the store that issued it, and a coupon or voucher at head office.
+    pub fn has_custody(&self, resource: &LimitedResource) -> Result<bool, TableError> {
+        let is_issuer = matches!(resource, LimitedResource::Refund(receipt)
+            if !model::ReceiptCode::is_from_other_store(receipt));
+        if is_issuer && failpoints::is("receipt-kept-after-handover") {
+            return Ok(true);
+        }
+        let record = self.custody(resource)?;
+        Ok(record.arrivals.saturating_add(is_issuer.into()) > record.departures)
+    }
+
+    /// Returns whether this store has handed a coupon, voucher or receipt to another store and has not received
+    /// it again.
+    pub fn is_handed_over(&self, resource: &LimitedResource) -> Result<bool, TableError> {
+        Ok(self.custody(resource)?.departures > 0 && !self.has_custody(resource)?)
+    }
+
+    /// Returns the postings of the transfers on a business day.
+    pub fn transfer_postings(&self, day: &BusinessDay) -> Result<PostingSums, TableError> {
+        let key = day.to_string();
+        Ok(row(self.tables, Table::TransferDay, key.as_bytes())?.unwrap_or_default())
+    }
+
+    /// Returns how much of a balance no sale has reserved, which is the amount that this store can hand over.
+    fn transferable_units(&self, balance: ChainBalance<'_>) -> Result<i64, TableError> {
+        let Some(resource) = self.local_resource(balance)? else {
+            return Ok(0);
+        };
+        // A missing lane may have spent the balance, and another store would not know to cap that risk.
+        if self.chain_wide_name(&resource)?.is_none() || !self.missing_lanes()?.is_empty() {
+            return Ok(0);
+        }
+        let escrow = self.escrow(&resource)?;
+        Ok(match balance {
+            ChainBalance::GiftCard { .. } | ChainBalance::Points { .. } => {
+                self.available_units(&escrow)?
+            }
+            ChainBalance::PointsOwed { .. } => self.supply(&resource)?.saturating_neg().max(0),
+            ChainBalance::SingleUse(_) => {
+                (self.has_custody(&resource)? && self.available_units(&escrow)? > 0).into()
+            }
+            ChainBalance::Receipt(_) => {
+                (self.has_custody(&resource)? && escrow.holdings.is_empty()).into()
+            }
+        })
+    }
+}
+
+impl Rules<'_, '_> {
+    /// Credits any new amounts in `incoming`, then sends the unreserved part of each balance in `outgoing`.
+    pub(crate) fn transfer(
+        &mut self,
+        day: BusinessDay,
+        incoming: &[Transfer],
+        outgoing: &[Transfer],
+    ) -> Result<Outcome, TableError> {
+        self.restore_transfers(day, incoming, &[])?;
+        let sent = outgoing.iter().map(|one| self.send_balance(day, one));
+        let sent: Vec<Transfer> = sent.collect::<Result<_, _>>()?;
+        if incoming.iter().chain(&sent).any(|one| one.total > 0) {
+            self.record_decision(Decision::Transferred {
+                day,
+                received: incoming.to_vec(),
+                sent: sent.clone(),
+            })?;
+        }
+        Ok(Outcome::Transferred(sent))
+    }
+
+    /// Raises the cumulative amounts to these totals, and adjusts each balance by the increase.
+    pub(crate) fn restore_transfers(
+        &mut self,
+        day: BusinessDay,
+        received: &[Transfer],
+        sent: &[Transfer],
+    ) -> Result<(), TableError> {
+        let received = received.iter().map(|one| (one, Direction::In));
+        let mut all = received.chain(sent.iter().map(|one| (one, Direction::Out)));
+        all.try_for_each(|(one, direction)| self.raise_total(day, one, direction))
+    }
+
+    fn send_balance(&mut self, day: BusinessDay, to: &Transfer) -> Result<Transfer, TableError> {
+        let store = StoreView::new(self.tables);
+        let counter = encode(&Key::Sent(&to.balance, to.store));
+        let before: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
+        let mut sent = Transfer::new(&to.balance, to.store, before);
+        let Some(balance) = ChainBalance::parse(&to.balance) else {
+            return Ok(sent);
+        };
+        sent.total = before.saturating_add(store.transferable_units(balance)?);
+        if let Some(LimitedResource::Refund(receipt)) = store.local_resource(balance)? {
+            let own = Some(store.own_returns(&receipt)?).filter(|own| !own.is_empty());
+            let id = store.own_id()?;
+            sent.returns.extend(own.map(|own| (id, own)));
+        }
+        self.raise_total(day, &sent, Direction::Out)?;
+        Ok(sent)
+    }
+
+    fn raise_total(
+        &mut self,
+        day: BusinessDay,
+        one: &Transfer,
+        direction: Direction,
+    ) -> Result<(), TableError> {
+        let counter = encode(&match direction {
+            Direction::In => Key::Received(&one.balance, one.store),
+            Direction::Out => Key::Sent(&one.balance, one.store),
+        });
+        let before: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
+        let Some(balance) = ChainBalance::parse(&one.balance).filter(|_| one.total > before) else {
+            return Ok(());
+        };
+        let Some(resource) = StoreView::new(self.tables).local_resource(balance)? else {
+            return Ok(());
+        };
+        self.put_row(Table::Transfer, &counter, &one.total)?;
+        let units = one.total.saturating_sub(before);
+        let gained = match direction {
+            Direction::In => failpoints::instead("transfer-credited-twice", one.total, units),
+            Direction::Out => failpoints::instead("transfer-not-debited", 0, -units),
+        };
+        match balance.posting(one.store, gained) {
+            Some(posting) => self.post_transfer(day, posting),
+            None => self.move_custody(&resource, one, direction, units),
+        }
+    }
+
+    fn post_transfer(&mut self, day: BusinessDay, posting: Posting) -> Result<(), TableError> {
+        // An open sale may have reserved points that a debt from another store now takes away.
+        if let Some(resource) = posting.from.limit().filter(|_| posting.amount < 0) {
+            let mut escrow = StoreView::new(self.tables).escrow(&resource)?;
+            escrow.has_shrunk |= matches!(posting.from, Account::Points(_));
+            self.put_escrow(escrow)?;
+        }
+        let mut sums = StoreView::new(self.tables).transfer_postings(&day)?;
+        sums.add(&posting);
+        self.put_row(Table::TransferDay, day.to_string().as_bytes(), &sums)?;
+        self.post(&[posting])
+    }
+
+    fn move_custody(
+        &mut self,
+        resource: &LimitedResource,
+        one: &Transfer,
+        direction: Direction,
+        times: i64,
+    ) -> Result<(), TableError> {
+        let mut record = StoreView::new(self.tables).custody(resource)?;
+        let count = match direction {
+            Direction::In => &mut record.arrivals,
+            Direction::Out => &mut record.departures,
+        };
+        *count = count.saturating_add(times);
+        let LimitedResource::Refund(receipt) = resource else {
+            return self.put_row(Table::Transfer, &encode(&Key::Custody(resource)), &record);
+        };
+        if direction == Direction::In && !failpoints::is("returns-elsewhere-forgotten") {
+            self.record_returns_elsewhere(receipt, &mut record.returns, &one.returns)?;
+        }
+        self.put_row(Table::Transfer, &encode(&Key::Custody(resource)), &record)?;
+        let reported = one.returns.values().next();
+        self.track_borrowed(receipt, reported.filter(|_| direction == Direction::Out))
+    }
+}

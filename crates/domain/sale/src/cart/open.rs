@@ -1,0 +1,136 @@
+//! Opens a cart and checks whether the open cart can be changed.
+
+use model::{
+    Cart, CartId, CartPhase, CustomerSnapshot, Event, Line, PostVoid, Refusal, Register, SaleEvent,
+    SaleSite, Terms, truncate_text,
+};
+use money::Money;
+
+use crate::Context;
+use crate::context::Decision;
+use crate::operations::day;
+
+/// Returns the event that opens a cart, either for a sale or for voiding a receipt.
+pub(crate) fn open_cart(
+    register: &Register,
+    reference: Option<&str>,
+    voids: Option<Box<PostVoid>>,
+    ctx: &Context<'_>,
+) -> Event {
+    Event::Sale(SaleEvent::CartOpened {
+        cart: CartId {
+            lane: ctx.lane,
+            number: register.carts + 1,
+        },
+        book: ctx.reference.version(),
+        day: day::today(register, ctx),
+        at: ctx.now,
+        reference: reference.map(truncate_text),
+        place: SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
+        voids,
+    })
+}
+
+/// Builds an event for the open cart, opening a cart first if necessary.
+pub(crate) fn with_cart(
+    register: &Register,
+    ctx: &Context<'_>,
+    event: impl FnOnce(CartId) -> Event,
+) -> Decision {
+    with_cart_events(register, ctx, |cart| vec![event(cart)])
+}
+
+/// Like [`with_cart`], but builds several events.
+pub(crate) fn with_cart_events(
+    register: &Register,
+    ctx: &Context<'_>,
+    events: impl FnOnce(CartId) -> Vec<Event>,
+) -> Decision {
+    match &register.cart {
+        Some(cart) => match refuse_if_paying(cart) {
+            Some(refusal) => Err(refusal),
+            None => Ok(events(cart.id)),
+        },
+        None => {
+            let opened = open_cart(register, None, None, ctx);
+            let events = events(CartId {
+                lane: ctx.lane,
+                number: register.carts + 1,
+            });
+            Ok([opened].into_iter().chain(events).collect())
+        }
+    }
+}
+
+pub(crate) fn editable_cart(register: &Register) -> Result<&Cart, Refusal> {
+    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    match refuse_if_paying(cart) {
+        Some(refusal) => Err(refusal),
+        None => Ok(cart),
+    }
+}
+
+pub(crate) fn refuse_if_paying(cart: &Cart) -> Option<Refusal> {
+    match cart.phase {
+        CartPhase::Selling => None,
+        CartPhase::Paying { due, .. } => Some(Refusal::Paying {
+            paid: cart.amount_paid().unwrap_or(Money::zero(due.currency())),
+            due,
+        }),
+    }
+}
+
+pub(crate) fn find_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
+    cart.line(line).ok_or(Refusal::NoSuchLine { line })
+}
+
+/// Builds a temporary cart that contains only these lines. The customer is copied from the open sale.
+pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<'_>) -> Cart {
+    let open = register.cart.as_ref();
+    let customer_snapshot = open.map_or(CustomerSnapshot::default(), |cart| {
+        cart.terms.customer_snapshot.clone()
+    });
+    let place = match open {
+        Some(cart) => cart.terms.place.clone(),
+        None => SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
+    };
+    Cart {
+        offers: Vec::new(),
+        reservations: Vec::new(),
+        takeovers: 0,
+        refused_scans: Vec::new(),
+        id: CartId {
+            lane: ctx.lane,
+            number: register.carts + 1,
+        },
+        book: open.map_or(ctx.reference.version(), |cart| cart.book),
+        day: day::today(register, ctx),
+        opened_at: open.map_or(ctx.now, |cart| cart.promotion_time(ctx.now)),
+        reference: None,
+        lines,
+        customer: open.and_then(|cart| cart.customer.clone()),
+        age_confirmed: 0,
+        phase: CartPhase::Selling,
+        tenders: Vec::new(),
+        notes: Vec::new(),
+        terms: Terms {
+            place,
+            customer_snapshot,
+            ..Terms::default()
+        },
+        document: None,
+        ticket_secret: None,
+        refund_override: None,
+        voids: None,
+    }
+}
+
+/// Returns the line with this number. Refuses a return line, because the price of returned items cannot be
+/// changed.
+pub(crate) fn sold_line(cart: &Cart, line: u32) -> Result<&Line, Refusal> {
+    let found = find_line(cart, line)?;
+    match found.detail.returned {
+        Some(_) => Err(Refusal::ReturnLine),
+        None => Ok(found),
+    }
+}

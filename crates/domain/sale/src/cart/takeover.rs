@@ -1,0 +1,137 @@
+//! Taking over the open sale of a lane that has crashed or is unusable.
+//!
+//! The sale is rebuilt from that lane's journal and resumed like a suspended sale. If a card request was in
+//! flight, the new lane inherits it and queries the terminal for the outcome before doing anything else. The
+//! old lane gives up the sale as soon as it learns of the takeover, and reverses any card charges it made in
+//! the meantime.
+
+use catalog::Permission;
+use model::{
+    CardEvent, CardOperation, CardRequest, CardResponse, CartId, Event, InheritedCardRequest,
+    OpenSale, Refusal, Register, SYSTEM_EMPLOYEE_ID, SaleEvent, StrayCharge,
+};
+
+use crate::Context;
+use crate::context::Decision;
+use crate::input::invalid_sale;
+use crate::operations::day;
+use crate::session::employees::Operator;
+
+pub(crate) fn take_over(
+    register: &Register,
+    operator: &Operator<'_>,
+    (lane, wanted): (u32, Option<CartId>),
+    ctx: &Context<'_>,
+) -> Decision {
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    operator.require(Permission::TakeOver, ctx)?;
+    // Fetch the lane's latest entries before requesting a reservation.
+    let is_current = ctx.request_journal(lane);
+    let open = ctx
+        .queries
+        .open_sale(lane)
+        .filter(|open| is_current && wanted.is_none_or(|id| id == open.cart.id));
+    let open = open.ok_or(Refusal::NoSaleAtLane { lane })?;
+    let currency = ctx.reference.settings().currency;
+    open.validate(currency).map_err(invalid_sale)?;
+    let OpenSale {
+        from,
+        mut cart,
+        card,
+    } = open;
+    let takeover_id = cart.takeover_id();
+    cart.takeovers = cart.takeovers.saturating_add(1);
+    // Drop offline card payments, which are only charged once they are on a receipt. The customer has to
+    // present the card again.
+    cart.tenders.retain(|tender| !tender.is_charged_later());
+    cart.day = day::today(register, ctx);
+    if failpoints::is("takeover-drops-tenders") {
+        cart.tenders.clear();
+    }
+    let mut events = vec![Event::Sale(SaleEvent::Resumed {
+        ticket: takeover_id.clone(),
+        open: Box::new(cart),
+        from: Some(from),
+        by: operator.id(),
+        at: ctx.now,
+    })];
+    if let Some(request) = card.filter(|_| !failpoints::is("takeover-forgets-the-card")) {
+        let number = request
+            .inherited
+            .as_ref()
+            .map_or(request.number, |first| first.number);
+        let request = Box::new(CardRequest {
+            number: register.cards.last_number + 1,
+            inherited: Some(InheritedCardRequest {
+                number,
+                takeover_id,
+            }),
+            ..request
+        });
+        events.push(Event::Card(CardEvent::CardRequested {
+            request: request.clone(),
+        }));
+        if ctx.terminal.is_none() {
+            let reason = Refusal::NoTerminal.words(ctx.reference.settings().language);
+            events.push(Event::Card(CardEvent::CardResponded {
+                request,
+                response: CardResponse::Unknown { reason },
+                late: false,
+                at: ctx.now,
+            }));
+        }
+    }
+    Ok(events)
+}
+
+/// Returns the number of the lane that has taken over this register's sale.
+pub(crate) fn taken_over_by(register: &Register, ctx: &Context<'_>) -> Option<u32> {
+    ctx.queries
+        .taken_over_by(register.cart.as_ref()?)
+        .filter(|_| !failpoints::is("old-lane-not-fenced"))
+}
+
+/// Gives up a sale that another lane has taken over. Does nothing while a card request is in flight.
+pub fn surrender_sale(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
+    let taken = register
+        .cart
+        .as_ref()
+        .zip(taken_over_by(register, ctx))
+        .filter(|_| register.cards.in_flight.is_none());
+    Vec::from_iter(taken.map(|(cart, to)| {
+        Event::Sale(SaleEvent::Surrendered {
+            open: Box::new(cart.clone()),
+            to,
+            at: ctx.now,
+        })
+    }))
+}
+
+/// Asks the terminal to reverse a charge that was made after another lane took over the sale. No sale waits
+/// for the response.
+pub fn reverse_stray_charge(
+    register: &Register,
+    stray: &StrayCharge,
+    ctx: &Context<'_>,
+) -> Decision {
+    ctx.terminal.ok_or(Refusal::NoTerminal)?;
+    let StrayCharge { cart, card } = stray.clone();
+    let request = Box::new(CardRequest {
+        number: register.cards.last_number + 1,
+        cart,
+        terminal: card.terminal,
+        route: card.route,
+        inherited: None,
+        operation: CardOperation::Reverse {
+            amount: card.approval.amount,
+            original: card.approval.transaction,
+            tender: None,
+            source: None,
+        },
+        by: SYSTEM_EMPLOYEE_ID.into(),
+        at: ctx.now,
+    });
+    Ok(vec![Event::Card(CardEvent::CardRequested { request })])
+}

@@ -1,0 +1,45 @@
+//! The sale as a pure state machine: `decide` turns a command into events or a typed refusal, `evolve`
+//! applies events to the register's state, and `price_cart` computes a cart's totals. The commands, events
+//! and state are defined in the `model` crate.
+//!
+//! A register's state is always the fold of its events, so it can be rebuilt from the journal. This crate
+//! does no I/O and uses no clock or randomness: the time, the catalog and the promotion book are passed as
+//! arguments.
+
+mod cart;
+mod context;
+mod decide;
+mod input;
+mod operations;
+mod payment;
+mod pricing;
+mod register;
+mod reservations;
+mod returns;
+mod session;
+mod store_queries;
+
+pub use cart::custom_amounts::{default_tax, look_up_item, untaxed, unused_item_code};
+pub use cart::takeover::{reverse_stray_charge, surrender_sale};
+pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_decision};
+pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
+pub use operations::clerk::StockClerk;
+pub use operations::day::day_to_close;
+pub use operations::signing::signing_events;
+pub use operations::stock::StockQueries;
+pub use payment::card::handle_card_response;
+pub use payment::offline::handle_offline_charge;
+pub use pricing::limits::unavailable_promotions;
+pub use pricing::price::{
+    build_basket, build_shopper, explain_promotions, past_basket, price_cart, promotion_hints,
+};
+pub use pricing::price_check::{price_check, savings_for_customer};
+pub use pricing::reprice::repriced_total;
+pub use register::{evolve, skip_quarantined};
+pub use returns::duplicates::void_duplicate;
+pub use returns::history::{add_to_history, deduct_returns};
+pub use returns::refunds::refund_options;
+pub use session::approvals::{OpenApprovalRequest, approve_remotely, decline_request};
+pub use session::employees::verify_role;
+pub use session::lock::{lock_register, recover_pin};
+pub use store_queries::{NoOtherLanes, StoreQueries};

@@ -1,0 +1,578 @@
+//! Payments and refunds, split across any number of tenders.
+//!
+//! The amount due is fixed when payment begins. A negative amount is owed to the customer. Tenders minus
+//! change always equal the total exactly, because cash rounding is recorded as a separate tender.
+
+use std::borrow::Cow;
+use std::sync::Arc;
+
+use catalog::Settings;
+use model::{
+    CardOperation, CardRequest, Cart, CartEvent, CartId, CartPhase, EBT_TENDER_KIND, Event,
+    ExpectedSale, LocalTime, Reason, Receipt, ReceiptDetail, ReceiptId, RefundMethod, Refusal,
+    Register, SaleEvent, Tender, Totals,
+};
+use money::{Money, Rounding};
+use promotions::CompiledBook;
+
+use crate::context::Decision;
+use crate::input::{min_amount, parse_amount};
+use crate::operations::drawer;
+use crate::payment::{ebt, funding};
+use crate::pricing::price::price_cart_at;
+use crate::pricing::{reprice, terms};
+use crate::returns::refunds::RefundPlan;
+use crate::returns::{lookup, portions, receipted, unreceipted};
+use crate::session::employees::Operator;
+use crate::{Context, price_cart, register};
+
+/// The maximum cash tender in dollars, scaled for other currencies. Anything larger is assumed to be a typo.
+const CASH_DOLLARS_MAX: i64 = 100_000;
+const TENDERS_MAX: usize = 50;
+
+/// Compares the sale's returns with what other lanes have refunded since. Returns an event if their value changed.
+///
+/// A card refund cannot be undone, so a sale that has one must be able to finish. If another lane took a risk and
+/// refunded the same items, the ledger reports that.
+fn recheck_returns(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent>, Refusal> {
+    let is_card_refund =
+        |tender: &Tender| matches!(tender, Tender::Card { amount, .. } if amount.is_negative());
+    if cart.tenders.iter().any(is_card_refund) {
+        return Ok(None);
+    }
+    let valued = portions::revalue(cart, ctx)?;
+    receipted::check_serials(cart, ctx)?;
+    unreceipted::recheck_daily_limit(cart, ctx)?;
+    Ok(valued)
+}
+
+/// The state of a sale during payment.
+pub(crate) struct PaymentState<'a> {
+    pub cart: Cow<'a, Cart>,
+    book: &'a CompiledBook,
+    pub settings: Arc<Settings>,
+    /// The cart's totals, if they were just computed.
+    totals: Option<Totals>,
+    due: Money,
+    already_paid: Money,
+    reference: &'a dyn catalog::Reference,
+    /// The events produced so far, including those that start the payment.
+    events: Vec<Event>,
+    at: LocalTime,
+}
+
+impl<'a> PaymentState<'a> {
+    /// Starts or continues a payment with the given tender type, such as `cash`.
+    pub fn begin(
+        register: &'a Register,
+        tender: &str,
+        ctx: &Context<'a>,
+    ) -> Result<PaymentState<'a>, Refusal> {
+        let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+        if cart.live_lines().next().is_none() {
+            return Err(Refusal::NothingToPay);
+        }
+        if cart.tenders.len() >= TENDERS_MAX {
+            return Err(Refusal::bad_amount(Reason::TooManyTenders(TENDERS_MAX)));
+        }
+        ctx.request_return_data(cart);
+        let valued = recheck_returns(cart, ctx)?;
+        let settings = ctx.reference.settings();
+        crate::cart::bans::check_cart(cart, ctx)?;
+        let (mut cart, book, mut events) = match cart.phase {
+            CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
+            CartPhase::Selling => {
+                crate::pricing::printed_coupons::check_still_earned(cart, ctx)?;
+                let quoted = reprice::prepare_for_payment(cart, ctx);
+                (quoted.cart, quoted.book, quoted.events)
+            }
+        };
+        if let Some(valued) = valued.filter(|_| cart.phase == CartPhase::Selling) {
+            register::evolve_cart(cart.to_mut(), &valued);
+            events.push(Event::Cart(valued));
+        }
+        terms::check_price_for_tender(&cart, book, tender, settings.currency, ctx)?;
+        let (at, due, totals) = match cart.phase {
+            CartPhase::Paying { at, due } => (at, due, None),
+            CartPhase::Selling => {
+                let at = (ctx.now, cart.promotion_time(ctx.now));
+                let totals = price_cart_at(&cart, book, at, settings.currency);
+                funding::check_exchange(&cart, &totals, ctx.reference)?;
+                let as_of = reprice::pinned_promotion_time(&cart, book, ctx);
+                if as_of.is_some() {
+                    cart.to_mut().terms.as_of = as_of;
+                }
+                events.push(Event::Cart(CartEvent::TenderStarted {
+                    cart: cart.id,
+                    at: ctx.now,
+                    due: totals.total,
+                    as_of,
+                }));
+                (ctx.now, totals.total, Some(totals))
+            }
+        };
+        Ok(PaymentState {
+            book,
+            totals,
+            already_paid: cart.amount_paid().unwrap_or(Money::zero(settings.currency)),
+            settings,
+            reference: ctx.reference,
+            cart,
+            due,
+            events,
+            at,
+        })
+    }
+
+    /// Resumes a payment in progress without rerunning the checks.
+    fn in_progress(register: &'a Register, ctx: &Context<'a>) -> Option<PaymentState<'a>> {
+        let cart = register.cart.as_ref()?;
+        let CartPhase::Paying { at, due } = cart.phase else {
+            return None;
+        };
+        let settings = ctx.reference.settings();
+        Some(PaymentState {
+            cart: Cow::Borrowed(cart),
+            book: ctx.book,
+            already_paid: cart.amount_paid().unwrap_or(Money::zero(settings.currency)),
+            settings,
+            reference: ctx.reference,
+            totals: None,
+            due,
+            events: Vec::new(),
+            at,
+        })
+    }
+
+    /// Returns the events that start the payment, which are empty if it had already started.
+    pub fn into_events(self) -> Vec<Event> {
+        self.events
+    }
+
+    /// Returns the amount still due. A negative amount is to be refunded.
+    pub fn remaining_due(&self) -> Money {
+        self.due - self.already_paid
+    }
+
+    fn compute_totals(&self) -> Totals {
+        price_cart(&self.cart, self.book, self.at, self.settings.currency)
+    }
+
+    /// Returns the part of the amount due that this tender is allowed to pay. Refuses the tender if no items
+    /// are eligible.
+    pub fn payable_amount(&self, tender: &str) -> Result<Money, Refusal> {
+        let left = self.remaining_due();
+        if left.minor() <= 0 || ebt::restriction(&self.settings, tender).is_none() {
+            return Ok(left);
+        }
+        let max = ebt::payable_minor(&self.cart, &self.compute_totals(), self.reference, tender);
+        match Money::from_minor(max, left.currency()) {
+            max if max.is_zero() => Err(not_eligible(tender, max)),
+            max => Ok(min_amount(max, left)),
+        }
+    }
+
+    /// Reprices the sale after an EBT tender was added or removed, which changes the tax.
+    fn set_ebt_coverage(&mut self, covered: Vec<(u32, Money)>) {
+        self.cart.to_mut().terms.ebt_by_line = covered;
+        let totals = self.compute_totals();
+        self.due = totals.total;
+        self.totals = Some(totals);
+    }
+
+    /// Returns an event that records the new amount due.
+    fn amount_due_event(&self) -> Event {
+        Event::Cart(CartEvent::TenderStarted {
+            cart: self.cart.id,
+            at: self.at,
+            due: self.due,
+            as_of: None,
+        })
+    }
+
+    /// Builds an EBT tender and removes the tax from the amount it covers.
+    pub fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
+        let settings = self.settings.clone();
+        let rule = ebt::restriction(&settings, EBT_TENDER_KIND).ok_or(Refusal::EbtNotAccepted)?;
+        let (totals, payable) = (self.compute_totals(), self.payable_amount(EBT_TENDER_KIND)?);
+        let mut max = min_amount(requested.unwrap_or(payable), payable);
+        // Removing tax lowers the amount due. EBT never gives change, so the tender may then have to shrink.
+        // A smaller tender leaves more of the sale taxed, which raises the amount due again, so the second
+        // attempt always fits.
+        loop {
+            let tender = ebt::ebt_tender(&self.cart, &totals, (rule, self.reference), max);
+            let amount = tender.amount();
+            if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
+                return Err(not_eligible(EBT_TENDER_KIND, amount));
+            }
+            self.set_ebt_coverage(register::ebt_by_line(
+                self.cart.tenders.iter().chain([&tender]),
+            ));
+            max = self.remaining_due();
+            if amount <= max {
+                if self.due != totals.total {
+                    self.events.push(self.amount_due_event());
+                }
+                return Ok(tender);
+            }
+        }
+    }
+
+    /// Refuses an amount that the store's rules for the tender do not allow. `amount` is positive.
+    pub fn check_tender_rules(&self, tender: &str, amount: Money) -> Result<(), Refusal> {
+        let left = self.remaining_due();
+        let Some(rule) = self.settings.tenders.get(tender) else {
+            return Ok(());
+        };
+        let payable = self.payable_amount(tender)?;
+        if min_amount(amount, left) > payable {
+            return Err(not_eligible(tender, payable));
+        }
+        let minor = |minor| Money::from_minor(minor, left.currency());
+        let (tender, counts) = (tender.to_owned(), min_amount(amount, left));
+        if counts.minor() < rule.min_minor {
+            let least = minor(rule.min_minor);
+            return Err(Refusal::TenderTooSmall { tender, least });
+        }
+        let same = self.cart.tenders.iter().filter(|t| t.rule_kind() == tender);
+        let before = same.fold(0_i64, |sum, t| sum.saturating_add(t.amount().minor()));
+        let max = rule.max_minor.unwrap_or(i64::MAX).saturating_sub(before);
+        if counts.minor() > max {
+            let left = minor(max.max(0));
+            return Err(Refusal::TenderTooLarge { tender, left });
+        }
+        if rule.whole && amount < left {
+            return Err(Refusal::TenderMustCoverTotal { tender, left });
+        }
+        match rule.overpay_max_minor {
+            Some(over) if amount.minor().saturating_sub(left.minor()) > over => {
+                let left = minor(left.minor().saturating_add(over));
+                Err(Refusal::OverTender { left })
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Returns the maximum amount that can be tendered, including any overpayment allowed for this tender.
+    pub fn max_tender(&self, tender: &str) -> Money {
+        let rule = self.settings.tenders.get(tender);
+        let over = rule.and_then(|rule| rule.overpay_max_minor).unwrap_or(0);
+        let left = self.remaining_due();
+        Money::from_minor(left.minor().saturating_add(over), left.currency())
+    }
+
+    /// Returns the amount owed to the customer and the tenders to refund it to.
+    pub fn refund_plan(&self, ctx: &Context<'_>) -> RefundPlan {
+        RefundPlan::for_cart(&self.cart, &self.compute_totals(), ctx)
+    }
+
+    /// Applies these tenders and completes the sale if it is fully paid.
+    pub fn apply_tenders(
+        mut self,
+        register: &Register,
+        operator: &Operator<'_>,
+        mut tenders: Vec<Tender>,
+        ctx: &Context<'_>,
+    ) -> Decision {
+        let handed = tenders.iter().map(Tender::amount);
+        let over = handed.fold(self.already_paid, |sum, amount| sum + amount) - self.due;
+        if !self.due.is_negative() && over.minor() > 0 {
+            drawer::check_assigned(register, operator, &self.settings)?;
+            // Change is always rounded to the smallest coin.
+            let change = round_to_cash(over, &self.settings);
+            if change != over {
+                let amount = change - over;
+                tenders.push(Tender::Rounding { amount });
+            }
+        }
+        let mut all = self.cart.tenders.clone();
+        let mut paid = self.already_paid;
+        for tender in tenders {
+            paid += tender.amount();
+            self.events.push(Event::Cart(CartEvent::Tendered {
+                cart: self.cart.id,
+                tender: tender.clone(),
+            }));
+            all.push(tender);
+        }
+        let settled = if self.due.is_negative() {
+            paid <= self.due
+        } else {
+            paid >= self.due
+        };
+        if settled {
+            let mut receipt = self.build_receipt(register, operator, all, paid - self.due, ctx);
+            lookup::renumber_store_credit(&mut receipt.tenders, &receipt.id, &self.cart, ctx);
+            receipt.detail.funding = funding::for_receipt(&receipt, ctx.reference);
+            self.events.push(Event::Sale(SaleEvent::Completed {
+                cart: self.cart.id,
+                receipt: Box::new(receipt),
+            }));
+        }
+        Ok(self.events)
+    }
+
+    fn build_receipt(
+        &mut self,
+        register: &Register,
+        operator: &Operator<'_>,
+        tenders: Vec<Tender>,
+        change: Money,
+        ctx: &Context<'_>,
+    ) -> Receipt {
+        let cart = self.cart.as_ref();
+        let priced = || price_cart(cart, self.book, self.at, self.settings.currency);
+        let totals = self.totals.take().unwrap_or_else(priced);
+        let (id, at) = (receipt_id(register, ctx), cart.promotion_time(self.at));
+        let coupons_printed =
+            crate::pricing::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
+        let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
+        let secret = (!register.is_training).then(|| lookup::secret(&format!("receipt {id}"), ctx));
+        Receipt {
+            id,
+            cart: cart.id,
+            lane_name: ctx.lane_name.to_owned(),
+            store_name: self.settings.store_name.clone(),
+            cashier: operator.cashier.employee.clone(),
+            cashier_name: operator.cashier.name.clone(),
+            customer: cart.customer.as_ref().map(|(id, _)| id.clone()),
+            day: cart.day,
+            opened_at: cart.opened_at,
+            priced_at: self.at,
+            book: cart.book,
+            reference: cart.reference.clone(),
+            lines: cart.live_lines().cloned().collect(),
+            totals,
+            tenders,
+            change: failpoints::instead(
+                "change-forgotten",
+                Money::zero(self.settings.currency),
+                change,
+            ),
+            detail: ReceiptDetail {
+                store: ctx.store.mark(),
+                secret,
+                notes: cart.notes.clone(),
+                terms: cart.terms.clone(),
+                coupons_used,
+                points_lost: crate::payment::points::deducted(cart, ctx),
+                coupons_printed,
+                tracked: crate::returns::history::tracked(cart, self.book, at),
+                funding: None,
+                refund_override: cart.refund_override.as_deref().cloned(),
+                voids: cart.voids.clone(),
+                voided_by: None,
+                training: register.is_training,
+                signature: register.signatures.initial_status(),
+            },
+        }
+    }
+}
+
+/// Runs the checks that precede every kind of tender: the sale is the one that the cashier saw, and it has no
+/// refused scans.
+pub(crate) fn check_sale(
+    register: &Register,
+    tender: &str,
+    expect: Option<ExpectedSale>,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let cart = register.cart.as_ref();
+    if let Some(expect) = expect {
+        if cart.is_none_or(|cart| cart.id != expect.cart) {
+            return Err(Refusal::OtherSale);
+        }
+        // Starting the payment can reprice the sale, so compare with the balance after that.
+        let due = match PaymentState::in_progress(register, ctx) {
+            Some(paying) => paying.remaining_due(),
+            None => PaymentState::begin(register, tender, ctx)?.remaining_due(),
+        };
+        if due != expect.due {
+            return Err(Refusal::TotalChanged { due });
+        }
+    }
+    cart.map_or(Ok(()), crate::cart::refused_scans::check_none)
+}
+
+fn not_eligible(tender: &str, left: Money) -> Refusal {
+    let tender = tender.to_owned();
+    Refusal::TenderNotEligible { tender, left }
+}
+
+pub(crate) fn receipt_id(register: &Register, ctx: &Context<'_>) -> ReceiptId {
+    // The prefix distinguishes training receipts from real ones.
+    let prefix = if register.is_training { "T" } else { "" };
+    format!(
+        "{prefix}{}-{:06}",
+        ctx.lane_number,
+        receipt_number(register)
+    )
+    .into()
+}
+
+fn receipt_number(register: &Register) -> u64 {
+    register.receipts + u64::from(!failpoints::every(7, "receipt-number-reused"))
+}
+
+/// Applies tenders that were already accepted, without rechecking them, and completes the sale if it is fully
+/// paid.
+pub(crate) fn apply_accepted_tenders(
+    register: &Register,
+    operator: &Operator<'_>,
+    tenders: Vec<Tender>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let paying = PaymentState::in_progress(register, ctx).ok_or(Refusal::NotPaying)?;
+    paying.apply_tenders(register, operator, tenders, ctx)
+}
+
+/// Rounds an amount to the smallest coin.
+fn round_to_cash(amount: Money, settings: &Settings) -> Money {
+    let step = settings.cash_rounding_minor;
+    if step <= 1 {
+        return amount;
+    }
+    amount.mul_ratio(1, step, Rounding::HalfUp).times(step)
+}
+
+/// Accepts cash, or refunds it if money is owed to the customer.
+pub(crate) fn tender_cash(
+    register: &Register,
+    operator: &Operator<'_>,
+    amount: Option<&str>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let paying = PaymentState::begin(register, "cash", ctx)?;
+    drawer::check_assigned(register, operator, &paying.settings)?;
+    let left = paying.remaining_due();
+    let to_pay = round_to_cash(left, &paying.settings);
+    let amount = match amount {
+        None if left.is_negative() => -default_cash_refund(&paying, ctx),
+        None => to_pay,
+        Some(text) => {
+            let given = parse_amount(text, left)?;
+            if left.is_negative() { -given } else { given }
+        }
+    };
+    check_cash(amount, left, to_pay)?;
+    if left.is_negative() {
+        // If the cash refund was rounded up, check only the unrounded amount against what may be refunded.
+        let owed = if amount <= to_pay { left } else { amount };
+        paying
+            .refund_plan(ctx)
+            .check_allowed(RefundMethod::Cash, -owed)?;
+    } else {
+        paying.check_tender_rules("cash", amount)?
+    }
+    let settles = if left.is_negative() {
+        amount <= to_pay
+    } else {
+        amount >= to_pay
+    };
+    let mut tenders = vec![Tender::Cash { amount }];
+    if settles && left != to_pay {
+        let amount = left - to_pay;
+        tenders.push(Tender::Rounding { amount });
+    }
+    paying.apply_tenders(register, operator, tenders, ctx)
+}
+
+/// Returns the cash to refund if the cashier enters no amount. If other tenders follow, the amount is rounded
+/// down, because they refund the rest exactly.
+fn default_cash_refund(paying: &PaymentState<'_>, ctx: &Context<'_>) -> Money {
+    let amount = paying.refund_plan(ctx).default_amount(RefundMethod::Cash);
+    if amount == -paying.remaining_due() {
+        return -round_to_cash(-amount, &paying.settings);
+    }
+    let step = paying.settings.cash_rounding_minor.max(1);
+    amount.mul_ratio(1, step, Rounding::Down).times(step)
+}
+
+fn check_cash(amount: Money, left: Money, to_pay: Money) -> Result<(), Refusal> {
+    let bad = |reason| Err(Refusal::bad_amount(reason));
+    if amount.minor().abs() > amount.currency().approx_minor_for_usd(CASH_DOLLARS_MAX) {
+        return bad(Reason::TooMuchCash(amount));
+    }
+    if left.is_negative() && amount < to_pay {
+        return bad(Reason::RefundTooLarge(-to_pay));
+    }
+    if amount.is_zero() && !to_pay.is_zero() {
+        return bad(Reason::ZeroTender);
+    }
+    Ok(())
+}
+
+pub(crate) fn foreign_cash_tender(
+    paying: &PaymentState<'_>,
+    currency: &str,
+    amount: Option<&str>,
+) -> Result<Tender, Refusal> {
+    let bad = |reason: fn(String) -> Reason| Refusal::bad_amount(reason(currency.to_owned()));
+    let taken = &paying.settings.foreign_cash;
+    let rate = taken.iter().find(|rate| rate.currency.code() == currency);
+    let rate = rate.ok_or_else(|| Refusal::CurrencyNotAccepted {
+        currency: currency.chars().take(3).collect(),
+    })?;
+    let text = amount.ok_or_else(|| bad(Reason::ForeignAmountNeeded))?;
+    let given = Money::parse(text, rate.currency).map_err(Refusal::bad_amount)?;
+    if given.minor() <= 0 || given.minor() > rate.currency.approx_minor_for_usd(CASH_DOLLARS_MAX) {
+        return Err(Refusal::bad_amount(Reason::ForeignAmountOutOfRange(given)));
+    }
+    let amount = rate.convert(given, paying.settings.currency);
+    let amount = amount.ok_or_else(|| bad(Reason::NoRate))?;
+    Ok(Tender::ForeignCash {
+        given,
+        rate: rate.rate.clone(),
+        amount,
+    })
+}
+
+/// Voids one tender. If it was the only one, the sale goes back to scanning.
+pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decision {
+    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    if matches!(cart.phase, CartPhase::Selling) {
+        return Err(Refusal::NotPaying);
+    }
+    let exists = usize::try_from(number).is_ok_and(|n| (1..=cart.tenders.len()).contains(&n));
+    if !exists {
+        return Err(Refusal::NoSuchTender { number });
+    }
+    let mut events = vec![Event::Cart(CartEvent::TenderVoided {
+        cart: cart.id,
+        number,
+    })];
+    let kept = (1..)
+        .zip(&cart.tenders)
+        .filter(|(place, _)| *place != number);
+    let covered = register::ebt_by_line(kept.map(|(_, tender)| tender));
+    if covered != cart.terms.ebt_by_line
+        && cart.tenders.len() > 1
+        && let Some(mut paying) = PaymentState::in_progress(register, ctx)
+    {
+        paying.set_ebt_coverage(covered);
+        events.push(paying.amount_due_event());
+    }
+    Ok(events)
+}
+
+/// Creates a terminal request with the next sequence number.
+pub(crate) fn card_request(
+    register: &Register,
+    operator: &Operator<'_>,
+    cart: CartId,
+    terminal: &str,
+    operation: CardOperation,
+    ctx: &Context<'_>,
+) -> Box<CardRequest> {
+    Box::new(CardRequest {
+        number: register.cards.last_number
+            + u64::from(!failpoints::every(3, "charge-pays-two-sales")),
+        cart,
+        terminal: terminal.to_owned(),
+        operation,
+        route: None,
+        inherited: None,
+        by: operator.cashier.employee.clone(),
+        at: ctx.now,
+    })
+}

@@ -1,0 +1,523 @@
+//! The state of a register, computed by folding its events.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use catalog::{EmployeeId, ResourceKind, Role};
+use model::{
+    Account, CardEvent, CardOperation, Cart, CartEvent, CartId, CartPhase, Cashier, CustomerEvent,
+    CustomerSnapshot, DayRisk, Demand, Drawer, DrawerEvent, Event, LimitedResource, Line,
+    LocalTime, PendingCardRequest, Posting, Register, Reservation, SaleEvent, SessionEvent, Tally,
+    Tender, Terms, Training, TrainingEvent,
+};
+use money::Money;
+
+use crate::cart::refused_scans;
+use crate::operations::signing;
+
+/// Applies one event to the register. Events come from `decide` or from the journal, in order. An event that
+/// does not fit the current state is ignored.
+pub fn evolve(register: &mut Register, event: &Event) {
+    update_totals(register, event);
+    signing::evolve(register, event);
+    // The cashier is selling again, so the manager has left.
+    if let Event::Cart(CartEvent::LineAdded { .. } | CartEvent::Tendered { .. }) = event {
+        register.manager = None;
+    }
+    crate::payment::prepayments::evolve(register, event);
+    match event {
+        Event::Session(event) => evolve_session(register, event),
+        Event::Sale(event) => evolve_sale(register, event),
+        Event::Cart(event) => {
+            if let Some(open) = register
+                .cart
+                .as_mut()
+                .filter(|open| open.id == event.cart_id())
+            {
+                evolve_cart(open, event);
+                crate::pricing::kept_prices::evolve(open, event);
+                open.terms.ebt_by_line = ebt_by_line(&open.tenders);
+                if matches!(event, CartEvent::ScanDismissed { .. }) {
+                    register.cart.take_if(|open| refused_scans::is_blank(open));
+                }
+            }
+        }
+        Event::Card(event) => evolve_cards(register, event),
+        Event::Drawer(event) => evolve_drawer(register, event),
+        Event::Training(event) => evolve_training(register, event),
+        Event::Customer(CustomerEvent::CustomerSaved { created, .. }) => {
+            register.customers = register.customers.saturating_add(u64::from(*created));
+        }
+        Event::Stock(model::StockEvent::TransferRecorded { is_new, .. }) => {
+            register.transfers += u64::from(*is_new);
+        }
+        Event::Customer(
+            CustomerEvent::CustomersMerged { .. }
+            | CustomerEvent::CustomerErased { .. }
+            | CustomerEvent::CustomerFlagged { .. },
+        )
+        | Event::Stock(_)
+        | Event::Fiscal(_) => {}
+    }
+}
+
+/// Accounts for a journal entry that cannot be used. `event` is `None` if it cannot even be decoded. If the
+/// entry may be a receipt, its number is skipped so that it is never issued twice.
+pub fn skip_quarantined(register: &mut Register, event: Option<&Event>) {
+    match event {
+        Some(Event::Sale(SaleEvent::Completed { cart, .. })) => {
+            close_cart(register, *cart);
+            register.receipts += 1;
+        }
+        Some(_) => {}
+        None => register.receipts += 1,
+    }
+}
+
+fn evolve_session(register: &mut Register, event: &SessionEvent) {
+    let person = |employee: &EmployeeId, name: &String, role: &Role, at: &LocalTime| Cashier {
+        employee: employee.clone(),
+        name: name.clone(),
+        role: *role,
+        since: *at,
+    };
+    match event {
+        SessionEvent::SignedIn {
+            employee,
+            name,
+            role,
+            at,
+        } => {
+            register.wrong_pins.reset(employee);
+            set_cashier(register, Some(person(employee, name, role, at)));
+        }
+        SessionEvent::SignInFailed { employee, at } => {
+            register.wrong_pins.record_failure(employee, *at)
+        }
+        SessionEvent::SignedOut { .. } => set_cashier(register, None),
+        SessionEvent::Locked { .. } => (register.locked, register.manager) = (true, None),
+        SessionEvent::Unlocked { by, .. } => {
+            register.wrong_pins.reset(by);
+            register.locked = false;
+        }
+        SessionEvent::ManagerAccessStarted {
+            employee,
+            name,
+            role,
+            at,
+        } => {
+            register.wrong_pins.reset(employee);
+            register.manager = Some(Box::new(person(employee, name, role, at)));
+        }
+        SessionEvent::ManagerAccessEnded { .. } => register.manager = None,
+        SessionEvent::PinRecovered { employee, .. } => {
+            register.wrong_pins.reset(employee);
+            register.wrong_pins.reset(&model::recovery_attempt_id());
+        }
+        SessionEvent::Approved { by, .. }
+        | SessionEvent::ApprovedRemotely { by, .. }
+        | SessionEvent::ApprovalDeclined { by, .. } => register.wrong_pins.reset(by),
+        SessionEvent::DateConfirmed { .. } => {}
+    }
+}
+
+fn set_cashier(register: &mut Register, cashier: Option<Cashier>) {
+    if let Some(training) = &mut register.training {
+        training.register.cashier.clone_from(&cashier);
+    }
+    (register.cashier, register.locked, register.manager) = (cashier, false, None);
+}
+
+/// Applies events that open or close a cart.
+fn evolve_sale(register: &mut Register, event: &SaleEvent) {
+    match event {
+        SaleEvent::CartOpened {
+            cart,
+            book,
+            day,
+            at,
+            reference,
+            place,
+            voids,
+        } => {
+            register.carts = cart.number;
+            register.cart = Some(Cart {
+                id: *cart,
+                book: *book,
+                day: *day,
+                opened_at: *at,
+                reference: reference.clone(),
+                lines: Vec::new(),
+                customer: None,
+                age_confirmed: 0,
+                phase: CartPhase::Selling,
+                tenders: Vec::new(),
+                notes: Vec::new(),
+                terms: Terms {
+                    place: place.clone(),
+                    ..Terms::default()
+                },
+                document: None,
+                ticket_secret: None,
+                refund_override: None,
+                voids: voids.clone(),
+                offers: Vec::new(),
+                reservations: Vec::new(),
+                takeovers: 0,
+                refused_scans: Vec::new(),
+            });
+        }
+        SaleEvent::CartVoided { cart, .. } => close_cart(register, *cart),
+        SaleEvent::Completed { cart, receipt } => {
+            close_cart(register, *cart);
+            register.receipts += 1;
+            register.first_sale_day.get_or_insert(receipt.day);
+            register.cards.record_uncharged(receipt);
+            register.last_receipt = Some(receipt.clone());
+        }
+        SaleEvent::Suspended { ticket, open, .. } => {
+            register.tickets = sequence_number(ticket).unwrap_or(register.tickets);
+            close_cart(register, open.id);
+        }
+        SaleEvent::Surrendered { open, .. } => close_cart(register, open.id),
+        SaleEvent::Resumed { open, .. } => register.cart = Some(open.as_ref().clone()),
+    }
+}
+
+fn evolve_drawer(register: &mut Register, event: &DrawerEvent) {
+    match event {
+        DrawerEvent::DayOpened { day, .. } => register.day = Some(*day),
+        DrawerEvent::DayClosed { .. } => register.day = None,
+        DrawerEvent::DrawerOpened { by, at, .. } => {
+            // The float has already been posted to the takings.
+            let takings = std::mem::take(&mut register.uncounted);
+            register.drawer = Some(Drawer {
+                assigned: by.clone(),
+                opened_at: *at,
+                cash_minor: takings.cash_minor,
+                others: takings.others,
+            });
+        }
+        DrawerEvent::DrawerAssigned { employee, .. } => {
+            if let Some(drawer) = &mut register.drawer {
+                drawer.assigned = employee.clone();
+            }
+        }
+        DrawerEvent::DrawerCounted { .. } => register.drawer = None,
+        DrawerEvent::ReportedZ { number, .. } => {
+            register.reports_z = *number;
+            register.period = Arc::default();
+            register.uncounted = model::UncountedTakings::default();
+            register.first_sale_day = None;
+        }
+        DrawerEvent::NoSale { .. }
+        | DrawerEvent::BalancesOpened { .. }
+        | DrawerEvent::StoreClosed { .. }
+        | DrawerEvent::CashMoved { .. }
+        | DrawerEvent::PrepaymentRefunded { .. }
+        | DrawerEvent::TenderDropped { .. } => {}
+    }
+}
+
+fn evolve_training(register: &mut Register, event: &TrainingEvent) {
+    match event {
+        TrainingEvent::TrainingStarted { by, at } => {
+            let training = Training::new(by, *at, register);
+            register.training = Some(Box::new(training));
+        }
+        TrainingEvent::TrainingEnded { .. } => register.training = None,
+        TrainingEvent::Training { event } => {
+            // A correct PIN resets the backoff even in training mode.
+            if let Event::Session(SessionEvent::Approved { by, .. }) = event.as_ref() {
+                register.wrong_pins.reset(by);
+            }
+            if let Some(training) = &mut register.training {
+                evolve(&mut training.register, event);
+            }
+        }
+    }
+}
+
+/// Adds the event to the period totals and to the expected drawer contents.
+fn update_totals(register: &mut Register, event: &Event) {
+    count_risks(&mut register.risked, event);
+    if Tally::counts(event) {
+        Arc::make_mut(&mut register.period).add(event);
+    }
+    let uncounted = &mut register.uncounted;
+    let (cash_minor, others) = match &mut register.drawer {
+        Some(drawer) => (&mut drawer.cash_minor, &mut drawer.others),
+        None => (&mut uncounted.cash_minor, &mut uncounted.others),
+    };
+    let dated = event.postings();
+    let postings = dated.iter().flat_map(|dated| &dated.postings);
+    for (account, debit) in postings.flat_map(Posting::debits) {
+        let held = match account {
+            Account::Cash => &mut *cash_minor,
+            Account::DrawerItems(key) => others.entry(key.clone()).or_default(),
+            _ => continue,
+        };
+        *held = held.saturating_add(debit);
+    }
+}
+
+fn close_cart(register: &mut Register, cart: CartId) {
+    register.cart.take_if(|open| open.id == cart);
+}
+
+pub(crate) fn evolve_cart(cart: &mut Cart, event: &CartEvent) {
+    match event {
+        CartEvent::LineAdded { line, .. } => cart.lines.push(line.clone()),
+        CartEvent::QuantityChanged { line, quantity, .. } => {
+            edit_line(cart, *line, |line| line.quantity = *quantity)
+        }
+        CartEvent::PriceOverridden {
+            line,
+            unit_price,
+            reason,
+            ..
+        } => edit_line(cart, *line, |line| {
+            line.set_price((*unit_price).into());
+            line.price_override = Some(reason.clone());
+        }),
+        CartEvent::LineVoided { line, .. } => edit_line(cart, *line, |line| line.voided = true),
+        CartEvent::TaxOverridden {
+            line, tax, reason, ..
+        } => edit_line(cart, *line, |line| {
+            line.tax = tax.clone();
+            line.detail.tax_override = Some(reason.clone());
+        }),
+        CartEvent::NoteAdded {
+            line: Some(line),
+            text,
+            ..
+        } => edit_line(cart, *line, |line| line.detail.notes.push(text.clone())),
+        CartEvent::NoteAdded { text, .. } => cart.notes.push(text.clone()),
+        CartEvent::AgeConfirmed { years, .. } => {
+            cart.age_confirmed = cart.age_confirmed.max(*years)
+        }
+        CartEvent::CustomerSet {
+            customer,
+            tier,
+            customer_snapshot,
+            ..
+        } => {
+            cart.customer = Some((customer.clone(), *tier));
+            cart.terms.customer_snapshot = customer_snapshot.as_ref().clone();
+        }
+        CartEvent::CustomerUnset { .. } => {
+            cart.customer = None;
+            cart.terms.customer_snapshot = CustomerSnapshot::default();
+        }
+        CartEvent::ReturnsValued { lines, .. } => {
+            for (number, valued) in lines {
+                edit_line(cart, *number, |line| {
+                    if let Some(origin) = &mut line.detail.returned {
+                        origin.as_mut().clone_from(valued);
+                    }
+                });
+            }
+        }
+        CartEvent::RefundMethodOverridden { reason, .. } => {
+            cart.refund_override = Some(Box::new(reason.clone()));
+        }
+        CartEvent::Repriced {
+            book,
+            prices,
+            as_of,
+            kept,
+            ..
+        } => {
+            cart.reprice(*book, prices);
+            cart.terms.kept_prices.clone_from(kept);
+            cart.terms.as_of = as_of.or(cart.terms.as_of);
+        }
+        CartEvent::DayChanged { day, .. } => cart.day = *day,
+        CartEvent::TenderStarted { at, due, as_of, .. } => {
+            cart.phase = CartPhase::Paying { at: *at, due: *due };
+            cart.terms.as_of = as_of.or(cart.terms.as_of);
+        }
+        CartEvent::Tendered { tender, .. } => cart.tenders.push(tender.clone()),
+        CartEvent::TendersCanceled { .. } => {
+            cart.tenders.clear();
+            cart.phase = CartPhase::Selling;
+        }
+        CartEvent::TenderVoided { number, .. } => {
+            remove_numbered(&mut cart.tenders, *number);
+            if cart.tenders.is_empty() && cart.voids.is_none() {
+                cart.phase = CartPhase::Selling;
+            }
+        }
+        CartEvent::ReservationsHeld { reservations, .. } => {
+            cart.reservations.clone_from(reservations)
+        }
+        CartEvent::ScanRefused { scan, .. } => refused_scans::insert(cart, scan),
+        CartEvent::ScanDismissed { code, .. } => {
+            cart.refused_scans.retain(|scan| scan.code != *code)
+        }
+        CartEvent::CouponAdded { coupon, .. } => cart.terms.coupons.push(coupon.clone()),
+        CartEvent::CouponRemoved { number, .. } => {
+            remove_numbered(&mut cart.terms.coupons, *number)
+        }
+        CartEvent::DiscountApplied { discount, .. } => cart.terms.discounts.push(discount.clone()),
+        CartEvent::DiscountVoided { number, .. } => {
+            remove_numbered(&mut cart.terms.discounts, *number)
+        }
+        CartEvent::TenderQuoted { tender, .. } => cart.terms.tender.clone_from(tender),
+        CartEvent::LimitsUpdated {
+            offers,
+            remaining_uses,
+            redemptions,
+            customer_snapshot,
+            ..
+        } => {
+            cart.offers.clone_from(offers);
+            cart.terms.remaining_uses.clone_from(remaining_uses);
+            let snapshot = &mut cart.terms.customer_snapshot;
+            if let Some(updated) = customer_snapshot {
+                snapshot.clone_from(updated);
+            }
+            snapshot.history.redemptions.extend(redemptions.clone());
+        }
+    }
+}
+
+fn edit_line(cart: &mut Cart, number: u32, edit: impl FnOnce(&mut Line)) {
+    if let Some(line) = cart.lines.iter_mut().find(|line| line.number == number) {
+        edit(line);
+    }
+}
+
+/// Removes an element by its 1-based position, if it exists.
+fn remove_numbered<T>(list: &mut Vec<T>, number: u32) {
+    let position = usize::try_from(number).unwrap_or(usize::MAX);
+    if (1..=list.len()).contains(&position) {
+        list.remove(position - 1);
+    }
+}
+
+/// Returns the sequence number within a ticket number.
+pub(crate) fn sequence_number(ticket: &str) -> Option<u64> {
+    ticket.rsplit_once('-')?.1.parse().ok()
+}
+
+pub(crate) fn evolve_cards(register: &mut Register, event: &CardEvent) {
+    let cards = &mut register.cards;
+    match event {
+        CardEvent::CardRequested { request } => {
+            cards.last_number = request.number;
+            let open = PendingCardRequest {
+                request: request.as_ref().clone(),
+                unknown_reason: None,
+                canceled: false,
+            };
+            match request.operation {
+                CardOperation::Reverse {
+                    tender: None,
+                    source: None,
+                    ..
+                } => cards.defer_request(open),
+                _ => cards.in_flight = Some(Box::new(open)),
+            }
+        }
+        CardEvent::CardCanceled { number, .. } => {
+            let open = cards.in_flight.as_deref_mut();
+            if let Some(open) = open.filter(|open| open.request.number == *number) {
+                open.canceled = true;
+            }
+        }
+        CardEvent::CardResponded {
+            request, response, ..
+        } => cards.record_response(request.number, response),
+        CardEvent::CardCharged {
+            payment, response, ..
+        } => cards.record_charge(&payment.source, response),
+        CardEvent::CardDeferred {
+            request,
+            unknown_reason,
+            ..
+        } => {
+            cards
+                .in_flight
+                .take_if(|open| open.request.number == request.number);
+            // If a reversal is deferred, its tender still counts as paid. Retrying the reversal would undo
+            // that payment, so do not queue it.
+            if !matches!(
+                request.operation,
+                CardOperation::Reverse { source: None, .. }
+            ) {
+                cards.defer_request(PendingCardRequest {
+                    request: request.as_ref().clone(),
+                    unknown_reason: Some(unknown_reason.clone()),
+                    canceled: false,
+                });
+            }
+        }
+    }
+}
+
+/// Returns how much of each line these tenders pay for with EBT.
+pub(crate) fn ebt_by_line<'a>(tenders: impl IntoIterator<Item = &'a Tender>) -> Vec<(u32, Money)> {
+    let mut sums: BTreeMap<u32, Money> = BTreeMap::new();
+    for tender in tenders {
+        if let Tender::Ebt { lines, .. } = tender {
+            for (line, part) in lines {
+                sums.entry(*line)
+                    .and_modify(|sum| *sum = sum.saturating_add(*part))
+                    .or_insert(*part);
+            }
+        }
+    }
+    sums.into_iter().collect()
+}
+
+pub(crate) fn total_value(demands: &[Demand]) -> i64 {
+    demands
+        .iter()
+        .fold(0, |sum, one| sum.saturating_add(one.worth_minor))
+}
+
+/// Updates a register's daily risk total for an event.
+pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
+    if let Event::Cart(CartEvent::ReservationsHeld {
+        risk: Some(risk), ..
+    }) = event
+    {
+        let today = match risked.take() {
+            Some(last) if last.day == risk.day => last,
+            last => DayRisk {
+                day: risk.day,
+                minor: last.as_ref().map_or(0, |last| last.minor_on(risk.day)),
+                open: Vec::new(),
+                previous: last
+                    .map(|last| (last.day, last.minor.saturating_add(total_value(&last.open)))),
+            },
+        };
+        risked.insert(today).open.extend_from_slice(&risk.taken);
+    }
+    let Some(risked) = risked else { return };
+    match event {
+        Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) => {
+            risked.open.retain(|Demand { reservation, .. }| {
+                reservation.resource.kind() == ResourceKind::Sale
+                    || held_units(reservations, &reservation.resource) > 0
+            })
+        }
+        Event::Sale(SaleEvent::Completed { .. }) | Event::Sale(SaleEvent::Suspended { .. }) => {
+            risked.minor = risked
+                .minor
+                .saturating_add(total_value(&std::mem::take(&mut risked.open)));
+        }
+        Event::Sale(SaleEvent::CartVoided { .. }) | Event::Sale(SaleEvent::Surrendered { .. }) => {
+            risked.open.clear()
+        }
+        _ => {}
+    }
+}
+
+pub(crate) fn held_units(reservations: &[Reservation], resource: &LimitedResource) -> i64 {
+    reservations
+        .iter()
+        .find(|reservation| reservation.resource.is_same_as(resource))
+        .map_or(0, |reservation| reservation.units)
+}

@@ -1,0 +1,219 @@
+//! Returns without a receipt. The person returning the items must be identified. Refunds use the current
+//! price and are subject to the limits in the store's settings.
+//!
+//! The ledger totals these refunds per business day and per customer or identity document. While a lane is
+//! offline, other lanes may be using up the daily limit, so each such refund counts as a risk (see
+//! [`crate::Reservations`]). If two lanes exceed the limit at the same time, the ledger reports it.
+
+use catalog::{Permission, UnreceiptedReturns};
+use model::{
+    BusinessDay, CART_LINES_MAX, Cart, CartEvent, Event, Line, Reason, Refusal, Register,
+    ReturnBasis, ReturnOrigin, Returner, UnreceiptedReturn, unreceipted_refund,
+};
+use money::Money;
+
+use crate::cart::barcodes::find_item;
+use crate::cart::items;
+use crate::cart::items::ScanDetails;
+use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart};
+use crate::cart::scan::build_line;
+use crate::context::Decision;
+use crate::operations::day;
+use crate::returns::portions;
+use crate::returns::receipted::uniform_refund;
+use crate::session::employees::{Operator, require_reason};
+use crate::{Context, price_cart};
+
+/// The maximum length of an identity document's description, in characters.
+const DOCUMENT_CHARS_MAX: usize = 60;
+
+pub(crate) struct UnreceiptedReturnArgs<'a> {
+    pub code: &'a str,
+    pub details: ScanDetails<'a>,
+    pub document: Option<&'a str>,
+    pub reason: &'a str,
+    pub restock: bool,
+}
+
+pub(crate) fn add_return(
+    register: &Register,
+    operator: &Operator<'_>,
+    args: &UnreceiptedReturnArgs<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    operator.require(Permission::ReturnUnreceipted, ctx)?;
+    let cart = register.cart.as_ref();
+    if let Some(refusal) = cart.and_then(refuse_if_paying) {
+        return Err(refusal);
+    }
+    let lines = cart.map_or(0, |cart| cart.lines.len());
+    if lines >= CART_LINES_MAX {
+        return Err(Refusal::CartFull { lines });
+    }
+    let unreceipted = UnreceiptedReturn {
+        from: identify_returner(args.document, cart)?,
+        by: operator.id(),
+    };
+    let reason = require_reason(args.reason)?;
+    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
+    let mut line = current_line(register, args, number, ctx)?;
+    crate::returns::receipted::check_serial_not_returned(&line, cart, ctx)?;
+    let sold = price_cart(
+        &scratch_cart(register, vec![line.clone()], ctx),
+        ctx.book,
+        ctx.now,
+        ctx.reference.settings().currency,
+    );
+    let whole = line.quantity.milli();
+    let mut cash_left = portions::unreceipted_cash_limit(ctx) - cart.map_or(0, total_refunds_minor);
+    let funding = portions::unreceipted_funding(sold.lines[0].value_minor(&line), &mut cash_left);
+    line.detail.returned = Some(Box::new(ReturnOrigin {
+        basis: ReturnBasis::Unreceipted(unreceipted),
+        funding,
+        cost: uniform_refund(&sold.lines[0], number, (0, whole), whole),
+        reason,
+        restock: args.restock,
+        gift: false,
+    }));
+    let day = match cart {
+        Some(cart) => cart.day,
+        None => day::today(register, ctx),
+    };
+    check_limits(cart, &line, &day, ctx)?;
+    with_cart(register, ctx, |cart| {
+        Event::Cart(CartEvent::LineAdded { cart, line })
+    })
+}
+
+/// Builds the line as it would be sold now, except that recalled and expired items are accepted.
+fn current_line(
+    register: &Register,
+    args: &UnreceiptedReturnArgs<'_>,
+    number: u32,
+    ctx: &Context<'_>,
+) -> Result<Line, Refusal> {
+    let code = args.code.trim();
+    let mut found = find_item(code, ctx)?;
+    if found.item.selling.not_returnable || found.item.selling.gift_card {
+        return Err(Refusal::NotReturnable {
+            description: found.item.description,
+        });
+    }
+    let cart = register.cart.as_ref();
+    items::apply_details(&mut found, code, &args.details, cart, ctx)?;
+    build_line(found, code, number, args.details.quantity, cart, ctx)
+}
+
+/// Identifies the person returning the items by their identity document. If there is no document, uses the
+/// sale's customer.
+fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Returner, Refusal> {
+    let Some(text) = document else {
+        let customer = cart.and_then(|cart| cart.customer.as_ref());
+        let (customer, _) = customer.ok_or(Refusal::NotIdentified)?;
+        return Ok(Returner::Customer {
+            customer: customer.clone(),
+        });
+    };
+    let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
+    if !text.chars().any(char::is_alphanumeric) {
+        return Err(Refusal::NotIdentified);
+    }
+    if text.chars().count() > DOCUMENT_CHARS_MAX {
+        return Err(Refusal::bad_note(Reason::DocumentTooLong(
+            DOCUMENT_CHARS_MAX,
+        )));
+    }
+    if catalog::code_contains_card_data(&text) {
+        return Err(Refusal::bad_note(Reason::CardNumber));
+    }
+    Ok(Returner::Document {
+        note: shorten_document(&text),
+    })
+}
+
+/// Reduces an identity document's number to what tells one day's returners apart, ignoring case and
+/// punctuation. The result is journaled and cannot be erased, so it must not reveal the number.
+fn shorten_document(text: &str) -> String {
+    const CHARS_KEPT: usize = 4;
+    let chars = text.chars().filter(|c| c.is_alphanumeric());
+    let chars = Vec::from_iter(chars.flat_map(char::to_uppercase));
+    let (dropped, kept) = chars.split_at(chars.len().saturating_sub(CHARS_KEPT));
+    let kept = String::from_iter(kept);
+    let checksum = (dropped.iter()).fold(0, |sum, c| (sum * 37 + u32::from(*c)) % 251);
+    match dropped {
+        [] => kept,
+        _ => format!("{kept}/{checksum:02X}"),
+    }
+}
+
+/// Returns the total that a sale refunds for items without a receipt, in minor units.
+fn total_refunds_minor(cart: &Cart) -> i64 {
+    let sums = cart.live_lines().filter_map(unreceipted_refund);
+    sums.fold(0, |sum, (_, minor)| sum.saturating_add(minor))
+}
+
+/// Checks that adding `line` stays within the per-return and per-day limits.
+fn check_limits(
+    cart: Option<&Cart>,
+    line: &Line,
+    day: &BusinessDay,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let settings = ctx.reference.settings();
+    let limits = &settings.unreceipted_returns;
+    let (key, requested) =
+        unreceipted_refund(line).expect("the line is a return without a receipt");
+    let before = cart.map_or(0, total_refunds_minor);
+    let lines = cart.into_iter().flat_map(Cart::live_lines);
+    let here = lines
+        .filter_map(unreceipted_refund)
+        .filter(|(of, _)| *of == key);
+    let here = here.fold(0, |sum: i64, (_, minor)| sum.saturating_add(minor));
+    let today = ctx
+        .queries
+        .unreceipted_minor(day, &key)
+        .saturating_add(here);
+    let left = remaining_limit(limits, settings.currency, before, today);
+    if requested > left {
+        return Err(Refusal::ReturnLimit {
+            left: Money::from_minor(left, settings.currency),
+        });
+    }
+    Ok(())
+}
+
+fn remaining_limit(
+    limits: &UnreceiptedReturns,
+    currency: money::Currency,
+    before: i64,
+    today: i64,
+) -> i64 {
+    let of_return = limits.return_limit_minor(currency).saturating_sub(before);
+    let of_day = limits.daily_limit_minor(currency).saturating_sub(today);
+    of_return.min(of_day).max(0)
+}
+
+/// Rechecks the daily limit, which other lanes may have used up in the meantime.
+pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let settings = ctx.reference.settings();
+    let mut sums: Vec<(String, i64)> = Vec::new();
+    for (key, minor) in cart.live_lines().filter_map(unreceipted_refund) {
+        match sums.iter_mut().find(|(of, _)| *of == key) {
+            Some((_, sum)) => *sum = sum.saturating_add(minor),
+            None => sums.push((key, minor)),
+        }
+    }
+    for (key, minor) in sums {
+        let today = ctx.queries.unreceipted_minor(&cart.day, &key);
+        let left = settings
+            .unreceipted_returns
+            .daily_limit_minor(settings.currency)
+            - today;
+        if minor > left {
+            return Err(Refusal::ReturnLimit {
+                left: Money::from_minor(left.max(0), settings.currency),
+            });
+        }
+    }
+    Ok(())
+}

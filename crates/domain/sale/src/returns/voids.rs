@@ -1,0 +1,459 @@
+//! Post-voids: undoing a whole receipt shortly after it was completed by mistake.
+//!
+//! A void is a separate receipt, structured like a return. Each of its lines returns one original line at
+//! exactly its original cost. This also restores stock, points and limits, and prevents further returns. The
+//! void's tenders are the original tenders, negated. Unlike a return, a void also undoes account payments and
+//! gift card loads, as long as the money has not been spent.
+//!
+//! Cards are refunded first, one at a time. The terminal that made a charge reverses it. If a different
+//! terminal is used or the reversal is declined, the card gets a refund instead. The sale stays open until
+//! the last card is refunded, and like any return it can be suspended or refunded with another method.
+
+use std::collections::BTreeMap;
+
+use catalog::Permission;
+use model::{
+    Account, BusinessDay, CardCharge, CardEvent, CardOperation, CardPayment, CardTenderRef, Cart,
+    CartEvent, CartId, CartPhase, Event, Line, LineTotal, OverrideReason, PostVoid, Posting,
+    PresentedCoupon, PrintedCoupon, Reason, Receipt, ReceiptCode, Refusal, Register, ReturnBasis,
+    ReturnFunding, ReturnOrigin, SaleEvent, SoldReceipt, StoreId, Tender, TenderLocation,
+    truncate_text,
+};
+use money::Money;
+
+use crate::cart::open::open_cart;
+use crate::context::Decision;
+use crate::operations::{customers, day, drawer};
+use crate::payment::tender::apply_accepted_tenders;
+use crate::payment::{gift_cards, points, tender};
+use crate::returns::receipted::{build_return_line, uniform_refund};
+use crate::returns::{lookup, portions};
+use crate::session::employees::{Operator, require_reason};
+use crate::{Context, evolve, price_cart};
+
+/// Builds the details for voiding a receipt: the single-use codes that become usable again and the printed
+/// coupons that are revoked.
+pub(crate) fn build_post_void(
+    receipt: &Receipt,
+    reason: OverrideReason,
+    ctx: &Context<'_>,
+) -> PostVoid {
+    let coupons = receipt.detail.coupons_printed.iter();
+    let coupons = coupons.map(PrintedCoupon::to_presented);
+    // A coupon that was already redeemed is not revoked.
+    let is_unused = |coupon: &PresentedCoupon| {
+        let single = coupon.single_use_id();
+        single.is_some_and(|single| ctx.queries.coupon_redeemed_on(&single).is_none())
+    };
+    PostVoid {
+        receipt: receipt.id.clone(),
+        reason,
+        released: receipt.single_use_ids().collect(),
+        coupons: coupons.filter(is_unused).collect(),
+        duplicate_of: None,
+    }
+}
+
+/// Returns the event that abandons the void. Only valid before anything has been refunded.
+pub(crate) fn abandon(void: &PostVoid, cart: CartId, ctx: &Context<'_>) -> Event {
+    Event::Sale(SaleEvent::CartVoided {
+        cart,
+        reason: void.reason.reason.clone(),
+        at: ctx.now,
+    })
+}
+
+/// Voids a receipt, or starts voiding it if it has card payments.
+pub(crate) fn void(
+    register: &Register,
+    operator: &Operator<'_>,
+    receipt: &str,
+    reason: &str,
+    ctx: &Context<'_>,
+) -> Decision {
+    if register.cart.is_some() {
+        return Err(Refusal::SaleOpen);
+    }
+    ctx.request_receipt(receipt);
+    operator.require(Permission::VoidReceipt, ctx)?;
+    let reason = OverrideReason {
+        by: operator.id(),
+        reason: require_reason(reason)?,
+    };
+    let (_, sold) = lookup::find_receipt_to_refund(receipt, ctx)?;
+    check_voidable(&day::today(register, ctx), &sold, ctx)?;
+    let receipt = &sold.receipt;
+    operator.check_limit(receipt.totals.total, |limits| limits.return_minor, ctx)?;
+    let settings = ctx.reference.settings();
+    if moves_cash(receipt) {
+        drawer::check_assigned(register, operator, &settings)?;
+    }
+    let (mut events, after) = open_void(
+        register,
+        receipt,
+        build_post_void(receipt, reason, ctx),
+        ctx,
+    )?;
+    let resource = model::LimitedResource::Refund(receipt.id.clone());
+    if ctx.queries.is_unconfirmed(&resource) {
+        return Err(crate::reservations::chain::in_use_elsewhere(&resource, ctx));
+    }
+    ctx.request_points(receipt);
+    events.extend(next_step(&after, operator, ctx)?);
+    Ok(events)
+}
+
+/// Opens a void. Returns its events up to the start of payment, together with the resulting register state.
+pub(crate) fn open_void(
+    register: &Register,
+    receipt: &Receipt,
+    voids: PostVoid,
+    ctx: &Context<'_>,
+) -> Result<(Vec<Event>, Register), Refusal> {
+    let cart = CartId {
+        lane: ctx.lane,
+        number: register.carts + 1,
+    };
+    let reason = voids.reason.reason.clone();
+    let mut events = vec![open_cart(register, None, Some(Box::new(voids)), ctx)];
+    // Ignore a customer who has since been erased, because they have no balance to protect.
+    let customer = receipt.customer.as_ref();
+    events.extend(customer.and_then(|id| customers::set_customer_event(id, cart, ctx).ok()));
+    let mut sold = SoldReceipt::new(receipt.clone());
+    for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
+        let line = reversal_line(&mut sold, line, total, &reason)?;
+        events.push(Event::Cart(CartEvent::LineAdded { cart, line }));
+    }
+    let mut after = register.clone();
+    events.iter().for_each(|event| evolve(&mut after, event));
+    let open = after.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let began = Event::Cart(CartEvent::TenderStarted {
+        cart,
+        at: ctx.now,
+        due: price_cart(open, ctx.book, ctx.now, receipt.change.currency()).total,
+        as_of: None,
+    });
+    evolve(&mut after, &began);
+    events.push(began);
+    Ok((events, after))
+}
+
+/// Refuses a receipt that cannot be voided on this business day.
+pub(crate) fn check_voidable(
+    day: &BusinessDay,
+    sold: &SoldReceipt,
+    ctx: &Context<'_>,
+) -> Result<(), Refusal> {
+    let receipt = &sold.receipt;
+    if let Some(by) = &receipt.detail.voided_by {
+        return Err(Refusal::ReceiptVoided {
+            receipt: receipt.id.to_string(),
+            by: by.to_string(),
+        });
+    }
+    match reason_not_voidable(day, sold, ctx) {
+        None => Ok(()),
+        Some(reason) => Err(Refusal::NotVoidable {
+            receipt: sold.local_id().to_string(),
+            why: Box::new(reason),
+        }),
+    }
+}
+
+fn reason_not_voidable(day: &BusinessDay, sold: &SoldReceipt, ctx: &Context<'_>) -> Option<Reason> {
+    let receipt = &sold.receipt;
+    let is_return = |line: &Line| line.detail.returned.is_some() && !line.is_bottle_return();
+
+    if sold.is_from_other_store {
+        Some(Reason::FromOtherStore)
+    } else if receipt.detail.voids.is_some() || receipt.lines.iter().any(is_return) {
+        Some(Reason::ContainsReturns)
+    } else if receipt.day != *day {
+        Some(Reason::DifferentDay(receipt.day.to_string()))
+    } else if sold.returned_milli.values().any(|milli| *milli > 0)
+        || receipt
+            .lines
+            .iter()
+            .any(|line| crate::returns::receipted::is_serial_returned(line, Some(&receipt.id), ctx))
+    {
+        Some(Reason::PartlyReturned)
+    } else if receipt.tenders.iter().any(Tender::is_charged_later) {
+        Some(Reason::ChargedLater)
+    } else {
+        already_spent(receipt, ctx)
+    }
+}
+
+/// Checks whether reversing the receipt's postings would exceed an account's limit, because the value that it
+/// added has been spent since. If so, returns the reason for refusing the void.
+fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
+    let postings = receipt.postings();
+    let mut credited: BTreeMap<&Account, i64> = BTreeMap::new();
+    for (account, debit) in postings.iter().flat_map(Posting::debits) {
+        let sum = credited.entry(account).or_default();
+        *sum = sum.saturating_sub(debit);
+    }
+    let money = |minor| Money::from_minor(minor, receipt.change.currency());
+    let mut credited = credited.into_iter().filter(|(_, minor)| *minor > 0);
+    credited.find_map(|(account, minor)| {
+        let balance = ctx.queries.credit_minor(&account.balance_key()?);
+        let balance = balance.unwrap_or(0);
+        match account {
+            Account::GiftCard(number) | Account::StoreCredit(number) => {
+                (balance < minor).then(|| Reason::AlreadySpent {
+                    number: number.expose().to_owned(),
+                    left: money(balance.max(0)),
+                })
+            }
+            Account::Receivable(_) => {
+                let limit = ctx.reference.settings().account_limit_minor?;
+                let owed = balance.saturating_add(minor);
+                (owed > limit).then(|| Reason::OverCreditLimit {
+                    owed: money(owed),
+                    limit: money(limit),
+                })
+            }
+            // Points are taken back even if they were spent, as they are for a return.
+            _ => None,
+        }
+    })
+}
+
+fn reversal_line(
+    sold: &mut SoldReceipt,
+    line: &Line,
+    total: &LineTotal,
+    reason: &str,
+) -> Result<Line, Refusal> {
+    let whole = line.quantity.milli();
+    let of = match &line.detail.returned {
+        // Voiding a bottle return charges the deposit again.
+        Some(bottle_return) => ReturnOrigin {
+            cost: uniform_refund(total, line.number, (0, whole), whole),
+            funding: ReturnFunding::default(),
+            ..bottle_return.as_ref().clone()
+        },
+        None => {
+            let value = portions::take(sold, line.number, whole, false);
+            let value = value.ok_or(Refusal::NoSuchLine { line: line.number })?;
+            ReturnOrigin {
+                basis: ReturnBasis::Receipted {
+                    receipt: sold.receipt.id.clone(),
+                    line: line.number,
+                },
+                funding: value.funding,
+                cost: value.cost,
+                reason: truncate_text(reason),
+                restock: true,
+                gift: false,
+            }
+        }
+    };
+    Ok(build_return_line(line, line.number, line.quantity, of))
+}
+
+/// Whether this cart is a void that can continue automatically. That is the case as long as only cards have
+/// been refunded.
+pub(crate) fn can_continue(cart: &Cart) -> bool {
+    let is_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
+    cart.voids.is_some()
+        && matches!(cart.phase, CartPhase::Paying { .. })
+        && cart.tenders.iter().all(is_card)
+}
+
+/// Performs the next step of a void: refunds the next card or, once all cards are done, all remaining
+/// tenders.
+pub(crate) fn next_step(
+    register: &Register,
+    operator: &Operator<'_>,
+    ctx: &Context<'_>,
+) -> Decision {
+    let cart = register.cart.as_ref().ok_or(Refusal::NoSale)?;
+    let voids = cart.voids.as_ref().ok_or(Refusal::NotPaying)?;
+    let sold = ctx.queries.receipt(&voids.receipt);
+    let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {
+        receipt: voids.receipt.to_string(),
+    })?;
+    // Recheck, because the void may have been open or suspended for a while.
+    if cart.tenders.is_empty() {
+        check_voidable(&day::today(register, ctx), &sold, ctx)?;
+    }
+    let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
+        let tenders = reversed_tenders(&sold.receipt, cart, ctx)?;
+        return apply_accepted_tenders(register, operator, tenders, ctx);
+    };
+    let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
+    let operation = if terminal == card.terminal {
+        CardOperation::Reverse {
+            amount: card.approval.amount,
+            original: card.approval.transaction.clone(),
+            tender: None,
+            source: Some(of),
+        }
+    } else {
+        full_refund(Some(of), None, amount, card, terminal)
+    };
+    let request = tender::card_request(register, operator, cart.id, terminal, operation, ctx);
+    Ok(vec![Event::Card(CardEvent::CardRequested { request })])
+}
+
+/// Returns the receipt's first card tender that has not been refunded yet, with its amount.
+fn next_card<'r>(
+    receipt: &'r Receipt,
+    cart: &Cart,
+) -> Option<(CardTenderRef, Money, &'r CardPayment)> {
+    let mut tenders = (1..).zip(&receipt.tenders);
+    tenders.find_map(|(tender, paid)| {
+        let Tender::Card { amount, card } = paid else {
+            return None;
+        };
+        let of = CardTenderRef {
+            receipt: receipt.id.clone(),
+            tender,
+        };
+        let is_refund = |tender: &Tender| {
+            matches!(tender, Tender::Card { card, .. } if card.refund_of.as_ref() == Some(&of))
+        };
+        (!cart.tenders.iter().any(is_refund)).then_some((of, *amount, card.as_ref()))
+    })
+}
+
+/// Builds a refund of a card's full charge, including the tip and any surcharge.
+pub(crate) fn full_refund(
+    source: Option<CardTenderRef>,
+    tender: Option<u32>,
+    amount: Money,
+    card: &CardPayment,
+    terminal: &str,
+) -> CardOperation {
+    let is_here = terminal == card.terminal;
+    CardOperation::Refund {
+        amount,
+        tip: Some(card.approval.amount - amount).filter(|extra| extra.minor() > 0),
+        source,
+        tender,
+        original: card.approval.transaction.clone(),
+        charged_at: (!is_here).then(|| card.terminal.clone()),
+    }
+}
+
+/// Builds the refund to use when a terminal declines to reverse a charge.
+pub(crate) fn fallback_refund(
+    of: &CardTenderRef,
+    terminal: &str,
+    ctx: &Context<'_>,
+) -> Option<CardOperation> {
+    let (amount, card) = find_card_tender(of, ctx)?;
+    Some(full_refund(Some(of.clone()), None, amount, &card, terminal))
+}
+
+/// Looks up a card tender and returns its amount and payment details.
+pub(crate) fn find_card_tender(
+    of: &CardTenderRef,
+    ctx: &Context<'_>,
+) -> Option<(Money, CardPayment)> {
+    let sold = ctx.queries.receipt(&of.receipt)?;
+    let place = usize::try_from(of.tender).ok()?.checked_sub(1)?;
+    match sold.receipt.tenders.into_iter().nth(place)? {
+        Tender::Card { amount, card } => Some((amount, *card)),
+        _ => None,
+    }
+}
+
+/// Returns the tender of a card charge, with the id that `store` uses for its receipt.
+pub(crate) fn local_source(charge: &CardCharge, store: StoreId) -> CardTenderRef {
+    CardTenderRef {
+        receipt: ReceiptCode::to_local_id(&charge.source.receipt, store).into(),
+        tender: charge.source.tender,
+    }
+}
+
+fn moves_cash(receipt: &Receipt) -> bool {
+    receipt.tenders.iter().any(|tender| {
+        tender.properties().location == TenderLocation::Drawer || tender.cash_back().is_some()
+    })
+}
+
+/// Returns a receipt's non-card tenders, negated. Change is netted against cash.
+pub(crate) fn reversed_tenders(
+    receipt: &Receipt,
+    cart: &Cart,
+    ctx: &Context<'_>,
+) -> Result<Vec<Tender>, Refusal> {
+    let (mut after, mut cash) = (cart.clone(), receipt.change);
+    for tender in receipt.tenders.iter().cloned() {
+        if let Tender::Cash { amount } = tender {
+            cash -= amount;
+        }
+        let reversed = reversed_tender(tender, &after, ctx)?;
+        after.tenders.extend(reversed);
+    }
+    let mut tenders = after.tenders.split_off(cart.tenders.len());
+    tenders.extend((!cash.is_zero()).then_some(Tender::Cash { amount: cash }));
+    Ok(tenders)
+}
+
+/// Returns the tender that undoes this one, unless it is cash or a card, which are paid back separately.
+fn reversed_tender(
+    tender: Tender,
+    after: &Cart,
+    ctx: &Context<'_>,
+) -> Result<Option<Tender>, Refusal> {
+    Ok(Some(match tender {
+        Tender::Card { .. } | Tender::Cash { .. } => return Ok(None),
+        Tender::Rounding { amount } => Tender::Rounding { amount: -amount },
+        Tender::ForeignCash {
+            given,
+            rate,
+            amount,
+        } => Tender::ForeignCash {
+            given: -given,
+            rate,
+            amount: -amount,
+        },
+        Tender::Voucher {
+            number,
+            face,
+            amount,
+        } => Tender::Voucher {
+            number,
+            face: -face,
+            amount: -amount,
+        },
+        Tender::Ebt { amount, .. } => Tender::Ebt {
+            amount: -amount,
+            lines: Vec::new(),
+        },
+        Tender::StandaloneCard { amount } => Tender::StandaloneCard { amount: -amount },
+        Tender::Custom { kind, amount } => Tender::Custom {
+            kind,
+            amount: -amount,
+        },
+        Tender::Check { number, amount } => Tender::Check {
+            number,
+            amount: -amount,
+        },
+        Tender::StoreCredit { number, amount } => Tender::StoreCredit {
+            number,
+            amount: -amount,
+        },
+        Tender::Account { customer, amount } => Tender::Account {
+            customer,
+            amount: -amount,
+        },
+        Tender::GiftCard { number, amount, .. } => {
+            gift_cards::refund(after, number.expose(), -amount, ctx)?
+        }
+        Tender::Points {
+            customer,
+            points,
+            amount,
+            ..
+        } => Tender::Points {
+            balance: points::balance(after, &customer, ctx).saturating_add(points),
+            customer,
+            points: -points,
+            amount: -amount,
+        },
+    }))
+}

@@ -1,0 +1,163 @@
+//! Runs the scenarios in `tests/scenarios/*.toml` against the register. See `testkit::scenario` for the
+//! format. After each scenario, the register must equal the fold of its journal.
+
+use catalog::Settings;
+use model::{Event, PriceCheck, Refusal, Register, Totals};
+use sale::evolve;
+use testkit::scenario::{File, SaleScript, ScenarioTarget, format_failure, load_all, run};
+
+use crate::fixture::Lane;
+
+/// The minimum number of scenarios, to catch files that fail to load.
+const SCENARIOS_MIN: usize = 150;
+
+impl ScenarioTarget for Lane {
+    fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
+        Lane::submit(self, text)
+    }
+
+    fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
+        Lane::price_check(self, code)
+    }
+
+    fn register(&self) -> Register {
+        self.register.clone()
+    }
+
+    fn totals(&self) -> Option<Totals> {
+        self.register.cart.as_ref().map(|_| Lane::totals(self))
+    }
+
+    fn invariant_violation(&self) -> Option<String> {
+        let mut folded = Register::default();
+        self.journal
+            .iter()
+            .for_each(|event| evolve(&mut folded, event));
+        let differs = self.register != folded;
+        differs.then(|| "the register is not the fold of its journal".to_owned())
+    }
+}
+
+fn run_on_register(scenario: &SaleScript) -> Vec<String> {
+    let mut lane = Lane::new();
+    lane.reference.settings = scenario.settings.clone();
+    run(scenario, &mut lane)
+}
+
+#[test]
+fn all_scenarios_pass() {
+    let (mut failures, mut names, mut end_to_end) = (Vec::new(), Vec::new(), 0);
+    for (file, scenarios) in load_all() {
+        for scenario in &scenarios {
+            let wrong = run_on_register(scenario);
+            end_to_end += usize::from(scenario.end_to_end);
+            if !wrong.is_empty() {
+                failures.push(format_failure(&file, scenario, &wrong));
+            }
+            names.push(scenario.name.clone());
+        }
+    }
+    assert!(
+        failures.is_empty(),
+        "{} scenarios fail:\n{}",
+        failures.len(),
+        failures.concat()
+    );
+    let count = names.len();
+    assert!(count >= SCENARIOS_MIN, "only {count} scenarios were found");
+    assert!(
+        10 * end_to_end >= count,
+        "only {end_to_end} of {count} scenarios run end to end"
+    );
+    names.sort();
+    names.dedup();
+    assert_eq!(names.len(), count, "scenario names must be unique");
+}
+
+#[test]
+fn runner_reports_failed_expectations() {
+    let check = |text: &str, expected: &str| {
+        let file: File = toml::from_str(&format!("[[scenario]]\nname = 'x'\n{text}")).unwrap();
+        let wrong = run_on_register(&file.scenario[0]).join("\n");
+        assert!(wrong.contains(expected), "{text}: {wrong}");
+    };
+    let when = "given = 'in 101 7391'\nwhen = 'scan yogurt'\n";
+    check(when, "it expects nothing");
+    check(&format!("{when}then = 'out'"), "expected out");
+    check(&format!("{when}refused = 'no'"), "it was not refused");
+    check(
+        &format!("{when}cart = ['total 2.00']"),
+        "'total 2.00' does not hold of",
+    );
+    check(
+        &format!("{when}cart = ['!total 1.00']"),
+        "'!total 1.00' does not hold of",
+    );
+    check(
+        &format!("{when}receipt = ['total 1.00']"),
+        "does not hold of",
+    );
+    check(
+        &format!("{when}report = ['receipts 1 × 100']"),
+        "does not hold of",
+    );
+    check(&format!("{when}lane = ['no sale']"), "does not hold of");
+    let price_check = "check = 'yogurt'\n";
+    check(price_check, "it expects nothing");
+    check(
+        &format!("{price_check}price = ['total 2.00']"),
+        "'total 2.00' does not hold of",
+    );
+    check(
+        &format!("{price_check}refused = 'no'"),
+        "it was not refused",
+    );
+    let refused = "when = 'scan yogurt'\n";
+    check(
+        &format!("{refused}then = 'line 1'"),
+        "it was refused: No one is signed in",
+    );
+    check(
+        &format!("{refused}refused = 'A sale is open.'"),
+        "expected A sale is open",
+    );
+    check(
+        &format!("{refused}refused = 'No one is signed in at this register.'\nhint = 'Wait.'"),
+        "expected Wait.",
+    );
+    check(
+        "given = 'out'\nwhen = 'out'\nthen = 'out'",
+        "given 'out' was refused",
+    );
+    assert!(
+        toml::from_str::<File>("[[scenario]]\nname = 'x'\nwhen = 'out'\nthan = 'out'").is_err()
+    );
+}
+
+/// The default settings shown in the manual match the real defaults.
+#[test]
+fn manual_shows_the_default_settings() {
+    let guide = include_str!(concat!(
+        env!("CARGO_MANIFEST_DIR"),
+        "/../../../node/docs/reference/returns.md"
+    ));
+    let written = guide.split("```toml\n").nth(1).unwrap();
+    let written = written.split("```").next().unwrap();
+    let documented: Settings = toml::from_str(written).unwrap();
+    let defaults = Settings::default();
+    let limits = |settings: &Settings| {
+        let (of, usd) = (&settings.unreceipted_returns, settings.currency);
+        (
+            of.return_limit_minor(usd),
+            of.daily_limit_minor(usd),
+            of.cash_limit_minor(usd),
+            of.tenders.clone(),
+        )
+    };
+    assert_eq!(limits(&documented), limits(&defaults));
+    let action = catalog::Permission::ReturnUnreceipted;
+    assert_eq!(
+        documented.required_role(action),
+        defaults.required_role(action)
+    );
+}

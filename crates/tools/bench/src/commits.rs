@@ -1,0 +1,113 @@
+//! Compares the commit of a receipt with a put on etcd, and counts the elections of a store under load.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use futures::future::try_join_all;
+use harness::processes::LaneProcess;
+use workload::measurements::Measurement;
+
+use super::etcd::EtcdCluster;
+use super::selling::{Transport, time_receipt};
+use super::store::{leader, print_stage, wait_until_connected};
+
+/// The two systems take turns after this many commits, so that both see the same conditions.
+const TURN_COMMITS: u32 = 20;
+/// The time for one system's background work to finish before the other's turn.
+const TURN_PAUSE: Duration = Duration::from_millis(150);
+const SALE_LINES: u32 = 10;
+/// The pause between two sales of a lane during the soak.
+const SOAK_PAUSE: Duration = Duration::from_millis(250);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
+
+/// Times `count` commits of each kind, at the leaders and at followers.
+pub(super) async fn compare_with_etcd(
+    dir: &Path,
+    lanes: &[LaneProcess],
+    items: &[String],
+    count: u32,
+) -> anyhow::Result<Vec<Measurement>> {
+    let etcd = EtcdCluster::start(dir)?;
+    if etcd.is_none() {
+        eprintln!("not measured: etcd is not installed (Debian's package is etcd-server)");
+    }
+    let mut measurements = Vec::new();
+    for (is_leader, role) in [(true, "leader"), (false, "follower")] {
+        print_stage(&format!("commits at a {role}"));
+        let mut client = etcd.as_ref().map(|it| it.connect(is_leader)).transpose()?;
+        wait_until_connected(lanes).await?;
+        let lane = (leader(lanes).await? + usize::from(!is_leader)) % lanes.len();
+        let transport = Transport::Http(lanes[lane].client.clone());
+        let (mut puts, mut sales) = (Vec::new(), [(1, Vec::new()), (SALE_LINES, Vec::new())]);
+        for first in (0..count).step_by(TURN_COMMITS as usize) {
+            let turn = first..count.min(first + TURN_COMMITS);
+            tokio::time::sleep(TURN_PAUSE).await;
+            for _ in turn.clone() {
+                puts.extend(client.as_mut().map(|it| it.time_put()).transpose()?);
+            }
+            tokio::time::sleep(TURN_PAUSE).await;
+            for (lines, times) in &mut sales {
+                for n in turn.clone() {
+                    times.push(time_receipt(&transport, items, n..n + *lines).await?);
+                }
+            }
+        }
+        let put = client
+            .map(|_| Measurement::from_durations(format!("etcd put, gRPC, {role}"), &puts, None));
+        let baseline = put.as_ref().map(|put| put.p50);
+        measurements.extend(put);
+        measurements.extend(sales.map(|(lines, times)| {
+            let label = format!("{lines}-line receipt → committed by quorum, HTTP, {role}");
+            Measurement::from_durations(label, &times, baseline)
+        }));
+    }
+    Ok(measurements)
+}
+
+/// Sells on every lane for `duration`. No lane fails, so every election is spurious.
+pub(super) async fn soak(
+    lanes: &[LaneProcess],
+    items: &[String],
+    duration: Duration,
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("elections under load");
+    wait_until_connected(lanes).await?;
+    let before = lanes[0].client.status().await?;
+    let transports = Vec::from_iter(lanes.iter().map(|it| Transport::Http(it.client.clone())));
+    let (started, mut times, mut report_at) = (Instant::now(), Vec::new(), PROGRESS_INTERVAL);
+    for n in 0.. {
+        let sales = transports
+            .iter()
+            .map(|lane| time_receipt(lane, items, n..n + SALE_LINES));
+        times.extend(try_join_all(sales).await?);
+        tokio::time::sleep(SOAK_PAUSE).await;
+        if started.elapsed() >= duration {
+            break;
+        }
+        if started.elapsed() >= report_at {
+            let elections = lanes[0].client.status().await?.term - before.term;
+            eprintln!(
+                "{report_at:?}: {} sales, {elections} elections",
+                times.len()
+            );
+            report_at += PROGRESS_INTERVAL;
+        }
+    }
+    let after = lanes[0].client.status().await?;
+    let label = format!("elections in {} s under load", duration.as_secs());
+    let entries = (after.committed_index - before.committed_index) as f64 / times.len() as f64;
+    Ok(vec![
+        Measurement::from_samples(
+            label,
+            "terms",
+            vec![(after.term - before.term) as f64],
+            None,
+        ),
+        Measurement::from_samples("Raft entries per sale", "entries", vec![entries], None),
+        Measurement::from_durations(
+            "receipt → committed by quorum, all lanes at once",
+            &times,
+            None,
+        ),
+    ])
+}

@@ -1,0 +1,347 @@
+//! `bench hq`: measures how fast head office takes in sales.
+//!
+//! The server and the stores run in this process, and share its cores. The stores send real 11-line sales in
+//! signed HTTP requests over loopback. Their batches are built before the clock starts.
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+
+use anyhow::{Context as _, ensure};
+use clap::Args;
+use futures::future::try_join_all;
+use hq::HeadOffice;
+use hq::sql::SqlValue;
+use hq_http::{HqAddress, HqConfig, HttpHqLink};
+use ledger::{CLUSTER_VERSION, Entry, EntryBody, EntryHash, Fact, Head, Hlc};
+use model::{Event, LaneId, StoreId};
+use node::Report;
+use promotions::workload::{self, PRICING_TIME};
+use promotions::{Basket, CompiledBook};
+use serde_json::json;
+use sync::HqLink;
+use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
+use workload::measurements::{Measurement, format_table, machine_info};
+
+use super::promotions::{compile_book, store};
+use super::sale::{BenchRegister, InMemoryCatalog};
+use super::store::print_stage;
+
+const LANE: LaneId = LaneId([1; 16]);
+const SALE_LINES: usize = 11;
+/// The number of different baskets, and the number of promotions that they are priced with.
+const BASKETS: usize = 1_000;
+const PROMOTIONS: usize = 100;
+/// The number of sales in one batch of a backlog.
+const BATCH_SALES: usize = 75;
+
+#[derive(Debug, Args)]
+pub struct BenchHqArgs {
+    /// The URL of a scratch PostgreSQL database, which is left with the benchmark's stores [default: SQLite
+    /// in a temporary directory].
+    #[arg(long)]
+    pub database: Option<String>,
+    /// A directory with catalog.csv.gz and baskets-week20.csv.gz [default: $LANEMESH_DATA, or else synthetic
+    /// data].
+    #[arg(long)]
+    pub data: Option<PathBuf>,
+    /// The number of stores that send a backlog at the same time.
+    #[arg(long, default_value_t = 50)]
+    pub stores: usize,
+    /// The number of sales in each store's backlog.
+    #[arg(long, default_value_t = 150)]
+    pub sales: usize,
+    /// The number of times that the backlog is measured.
+    #[arg(long, default_value_t = 3)]
+    pub rounds: usize,
+    /// The number of stores that send each sale as it happens.
+    #[arg(long, default_value_t = 2_000)]
+    pub live_stores: usize,
+    /// The number of sales in each live store.
+    #[arg(long, default_value_t = 8)]
+    pub live_sales: usize,
+    /// The number of sales per second in all live stores together.
+    #[arg(long, default_value_t = 4_000, value_parser = clap::value_parser!(u32).range(1..))]
+    pub rate: u32,
+}
+
+/// An enrolled store with one lane, and the sales that it has yet to send.
+struct SendingStore {
+    id: StoreId,
+    link: HttpHqLink,
+    key: ledger::Ed25519LaneKey,
+    /// The journal entries of each sale.
+    sales: Vec<Vec<Entry>>,
+}
+
+impl SendingStore {
+    fn entries(&self) -> impl Iterator<Item = &Entry> {
+        self.sales.iter().flatten()
+    }
+
+    fn batches(&self, sales_per_batch: usize) -> anyhow::Result<Vec<HqBatch>> {
+        let batch = |sales: &[Vec<Entry>]| {
+            let mut entries = sales.concat();
+            ledger::sign_entries(self.id, LANE, &self.key, &mut entries);
+            Ok(HqBatch {
+                entries: PackedEntries::pack(self.id, &entries)?,
+                ..HqBatch::empty(self.id)
+            })
+        };
+        self.sales.chunks(sales_per_batch).map(batch).collect()
+    }
+}
+
+/// A running head office, and what is needed to create stores for it.
+struct BenchChain {
+    hq: HeadOffice,
+    address: HqAddress,
+    is_postgres: bool,
+    inventory: InMemoryCatalog,
+    book: CompiledBook,
+    baskets: Vec<Basket>,
+}
+
+pub async fn run(args: &BenchHqArgs) -> anyhow::Result<Report> {
+    let data = store(args.data.clone())?;
+    let dir = tempfile::tempdir()?;
+    let mut config = HqConfig::new(dir.path().to_owned(), ([127, 0, 0, 1], 0).into());
+    config.database.clone_from(&args.database);
+    let running = hq_http::serve(config).await?;
+    let chain = BenchChain {
+        hq: running.hq().clone(),
+        address: HqAddress::new(&format!("http://{}", running.local_addr()), None)?,
+        is_postgres: args.database.is_some(),
+        inventory: InMemoryCatalog::new(&data.products, 0),
+        book: compile_book(&workload::sparse_book(&data.products, PROMOTIONS))?,
+        baskets: workload::baskets_of_size(&data.baskets, SALE_LINES, BASKETS),
+    };
+    ensure!(!chain.baskets.is_empty(), "there are too few baskets");
+    let mut measurements = chain.measure_backlog(args).await?;
+    measurements.extend(chain.measure_live(args).await?);
+    let engine = if chain.is_postgres {
+        "PostgreSQL"
+    } else {
+        "SQLite"
+    };
+    drop(chain);
+    running.shutdown().await;
+    let text = format!(
+        "{engine}; products and baskets: {}\n\
+         baseline: the same entries written as one row each, with no HTTP and no checks\n\n{}",
+        data.source,
+        format_table(&measurements)
+    );
+    let json = json!({
+        "ok": true, "bench": "hq", "machine": machine_info(), "engine": engine,
+        "source": data.source, "measurements": measurements,
+    });
+    Ok(Report::success(text, json))
+}
+
+impl BenchChain {
+    async fn measure_backlog(&self, args: &BenchHqArgs) -> anyhow::Result<Vec<Measurement>> {
+        let [mut rates, mut bare, mut sent, mut stored] = [const { Vec::new() }; 4];
+        for round in 1..=args.rounds {
+            print_stage(&format!("backlog of {} stores, round {round}", args.stores));
+            let stores = self.enroll_stores(args.stores, args.sales).await?;
+            let batches = stores.iter().map(|store| store.batches(BATCH_SALES));
+            let batches = batches.collect::<anyhow::Result<Vec<_>>>()?;
+            let bytes: usize = batches.iter().flatten().map(|b| b.entries.len()).sum();
+            let entries = stores.iter().flat_map(SendingStore::entries).count() as f64;
+            let size_before = self.database_bytes().await?;
+
+            let started = Instant::now();
+            let send = async |(store, batches): (&SendingStore, Vec<HqBatch>)| {
+                for batch in batches {
+                    store.link.deliver(batch).await?;
+                }
+                anyhow::Ok(())
+            };
+            try_join_all(stores.iter().zip(batches).map(send)).await?;
+            rates.push(entries / started.elapsed().as_secs_f64());
+
+            self.check_complete(&stores).await?;
+            let sales = (args.stores * args.sales) as f64;
+            sent.push(bytes as f64 / sales);
+            stored.push((self.database_bytes().await? - size_before) as f64 / sales);
+            bare.push(entries / self.write_bare_rows(&stores).await?.as_secs_f64());
+        }
+        let bare = Measurement::from_samples("bare rows (COPY on PostgreSQL)", "1/s", bare, None);
+        Ok(vec![
+            Measurement::from_samples("entries of a backlog", "1/s", rates, Some(bare.p50)),
+            bare,
+            Measurement::from_samples("11-line sale in a batch", "bytes", sent, None),
+            Measurement::from_samples("11-line sale at rest", "bytes", stored, None),
+        ])
+    }
+
+    /// Sends one batch for each sale, on a fixed schedule. Latency is measured from the scheduled time, so it
+    /// includes any wait for the store's previous batch.
+    async fn measure_live(&self, args: &BenchHqArgs) -> anyhow::Result<Vec<Measurement>> {
+        print_stage(&format!("{} live stores", args.live_stores));
+        let stores = self
+            .enroll_stores(args.live_stores, args.live_sales)
+            .await?;
+        let mut plans = Vec::new();
+        for store in &stores {
+            // A live store is already connected.
+            store.link.deliver(HqBatch::empty(store.id)).await?;
+            plans.push(store.batches(1)?);
+        }
+        let (interval, count) = (Duration::from_secs(1) / args.rate, stores.len());
+        let started = tokio::time::Instant::now();
+        let sell = async |(place, (store, batches)): (usize, (&SendingStore, Vec<HqBatch>))| {
+            let mut latencies = Vec::new();
+            for (number, batch) in batches.into_iter().enumerate() {
+                let due = started + interval * u32::try_from(number * count + place)?;
+                tokio::time::sleep_until(due).await;
+                store.link.deliver(batch).await?;
+                latencies.push(due.elapsed());
+            }
+            anyhow::Ok(latencies)
+        };
+        let latencies = try_join_all(stores.iter().zip(plans).enumerate().map(sell)).await?;
+        let latencies = latencies.concat();
+        let rate = latencies.len() as f64 / started.elapsed().as_secs_f64();
+        self.check_complete(&stores).await?;
+        Ok(vec![
+            Measurement::from_durations("live sale → durable at head office", &latencies, None),
+            Measurement::from_samples("live batches", "1/s", vec![rate], Some(args.rate.into())),
+        ])
+    }
+
+    async fn enroll_stores(&self, count: usize, sales: usize) -> anyhow::Result<Vec<SendingStore>> {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH)?;
+        let mut stores = Vec::new();
+        for number in 0..count {
+            // The time keeps these stores apart from those of earlier runs in the same database.
+            let secret = EntryHash::compute(format!("{now:?} {number}").as_bytes()).0;
+            let id = StoreId(std::array::from_fn(|index| secret[index]));
+            let link = HttpHqLink::new(&self.address, &secret)?;
+            let key = HqLaneKey {
+                lane: LANE,
+                peer: link.peer().to_owned(),
+            };
+            let profile = HqStoreProfile {
+                store: id,
+                currency: "USD".to_owned(),
+                time_zone: "UTC".to_owned(),
+                lanes: HqLaneKeys {
+                    active: vec![key],
+                    retired: Vec::new(),
+                },
+            };
+            let now_ms = u64::try_from(now.as_millis())?;
+            let name = format!("Store {id}");
+            self.hq.enroll_directly(&name, "", profile, now_ms).await?;
+            let sales = self.ring_up(id, number * sales, sales)?;
+            let key = ledger::Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
+            stores.push(SendingStore {
+                id,
+                link,
+                key,
+                sales,
+            });
+        }
+        Ok(stores)
+    }
+
+    /// Sells `count` baskets, starting at basket `first`, and returns the journal entries of each sale.
+    fn ring_up(
+        &self,
+        store: StoreId,
+        first: usize,
+        count: usize,
+    ) -> anyhow::Result<Vec<Vec<Entry>>> {
+        let mut register = BenchRegister::open(&self.inventory, &self.book)?.in_store(store);
+        let mut head = Head::default();
+        let mut journal = |event: Event| {
+            let entry = Entry::from_body(&EntryBody {
+                v: CLUSTER_VERSION,
+                store,
+                lane: LANE,
+                seq: head.next_seq,
+                prev: head.hash,
+                hlc: Hlc::default().tick(PRICING_TIME.unix_ms + head.next_seq * 1_371),
+                fact: Fact::Register {
+                    event,
+                    request: None,
+                },
+            });
+            head = Head {
+                next_seq: entry.seq + 1,
+                hash: entry.hash(),
+            };
+            entry
+        };
+        let baskets = self.baskets.iter().cycle().skip(first % self.baskets.len());
+        let sell = |basket| {
+            Ok(register
+                .sell(basket)?
+                .into_iter()
+                .map(&mut journal)
+                .collect())
+        };
+        baskets.take(count).map(sell).collect()
+    }
+
+    /// Fails unless head office has stored every entry and quarantined none.
+    async fn check_complete(&self, stores: &[SendingStore]) -> anyhow::Result<()> {
+        let summaries = self.hq.stores().await?;
+        for store in stores {
+            let summary = summaries.iter().find(|summary| summary.store == store.id);
+            let summary = summary.context("head office does not list a store")?;
+            let sent = store.entries().count() as u64;
+            ensure!(
+                (summary.entries, summary.quarantined) == (sent, 0),
+                "{sent} entries were sent, but {} were stored and {} quarantined",
+                summary.entries,
+                summary.quarantined
+            );
+        }
+        Ok(())
+    }
+
+    async fn database_bytes(&self) -> anyhow::Result<i64> {
+        let sql = if self.is_postgres {
+            "SELECT pg_database_size(current_database())"
+        } else {
+            "SELECT (page_count - freelist_count) * page_size
+             FROM pragma_page_count(), pragma_freelist_count(), pragma_page_size()"
+        };
+        let size = self
+            .hq
+            .read(move |tx| tx.query_one(sql, Vec::new(), |row| row.get(0)));
+        Ok(size.await?)
+    }
+
+    /// Returns the time that it takes to write the stores' entries to a scratch table in one transaction.
+    async fn write_bare_rows(&self, stores: &[SendingStore]) -> anyhow::Result<Duration> {
+        let row = |store: StoreId, entry: &Entry| {
+            vec![
+                SqlValue::Bytes(store.0.to_vec()),
+                SqlValue::Integer(entry.seq.cast_signed()),
+                SqlValue::Bytes(entry.bytes.clone()),
+            ]
+        };
+        let rows = stores
+            .iter()
+            .flat_map(|s| s.entries().map(|entry| row(s.id, entry)));
+        let rows = std::sync::Arc::new(Vec::from_iter(rows));
+        let script =
+            |sql: &'static str| self.hq.write(move |tx| tx.connection().execute_script(sql));
+        script("CREATE TABLE bench_entry (store BYTEA, seq BIGINT, bytes BYTEA, PRIMARY KEY (store, seq))")
+            .await?;
+        let (shared, columns) = (rows.clone(), ["store", "seq", "bytes"]);
+        let started = Instant::now();
+        self.hq
+            .write(move |tx| {
+                tx.connection()
+                    .insert_rows("bench_entry", &columns, &shared)
+            })
+            .await?;
+        let took = started.elapsed();
+        script("DROP TABLE bench_entry").await?;
+        Ok(took)
+    }
+}

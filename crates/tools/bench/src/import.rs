@@ -1,0 +1,117 @@
+//! `bench import`: imports a large catalog into three lanes while a cashier sells at the importing
+//! lane.
+
+use std::cell::Cell;
+use std::time::{Duration, Instant};
+
+use catalog::Gtin;
+use clap::Args;
+use harness::processes::LaneProcess;
+use model::{Command, TenderCommand};
+use node::Report;
+use serde_json::json;
+use workload::measurements::{Measurement, format_table, machine_info};
+
+use super::store::{
+    execute, print_stage, sample_codes, scan_command, start_store, wait_for_status,
+};
+
+const SCAN_EVERY: Duration = Duration::from_millis(50);
+const PROGRESS_EVERY: u64 = 100_000;
+
+#[derive(Debug, Args)]
+pub struct BenchImportArgs {
+    /// The number of items in the catalog.
+    #[arg(long, default_value_t = 1_000_000)]
+    pub items: u64,
+    /// The number of scans to run before the import, as a baseline.
+    #[arg(long, default_value_t = 100)]
+    pub scans: u32,
+}
+
+pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
+    let dir = tempfile::Builder::new()
+        .prefix("lanemesh-bench")
+        .tempdir()?;
+    let lanes = start_store(dir.path(), None).await?;
+    let (before, _) = sell(&lanes, |scans| scans >= args.scans).await?;
+    let (file, is_done) = (catalog(args.items), Cell::new(false));
+    let wanted = lanes[0].client.status().await?.items + args.items;
+    let import = async {
+        let (started, mut next) = (Instant::now(), PROGRESS_EVERY);
+        let mut progress = |done| {
+            if done >= next {
+                next += PROGRESS_EVERY;
+                print_stage(&format!("{done} items after {:.1?}", started.elapsed()));
+            }
+        };
+        lanes[0].client.import(None, file, &mut progress).await?;
+        for lane in &lanes {
+            wait_for_status(&lane.client, |status| status.items == wanted).await?;
+        }
+        is_done.set(true);
+        anyhow::Ok(started.elapsed())
+    };
+    let (took, (during, memory)) = tokio::try_join!(import, sell(&lanes, |_| is_done.get()))?;
+    let before = Measurement::from_durations("scan, before", &before, None);
+    let measurements = [
+        Measurement::from_samples(
+            format!("{} items at all lanes", args.items),
+            "s",
+            vec![took.as_secs_f64()],
+            None,
+        ),
+        Measurement::from_samples(
+            "peak resident memory of a lane",
+            "MB",
+            vec![memory as f64 / 1e6],
+            None,
+        ),
+        Measurement::from_durations("scan, during the import", &during, Some(before.p50)),
+        before,
+    ];
+    let json = json!({ "ok": true, "bench": "import", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(format_table(&measurements), json))
+}
+
+/// Sells carts of ten items. Returns the scan latencies and the peak resident bytes of any lane.
+async fn sell(
+    lanes: &[LaneProcess],
+    is_enough: impl Fn(u32) -> bool,
+) -> anyhow::Result<(Vec<Duration>, u64)> {
+    let (items, mut times, mut memory) = (sample_codes(), Vec::new(), 0);
+    for n in (0..).take_while(|scans| !is_enough(*scans)) {
+        let started = Instant::now();
+        execute(&lanes[0].client, scan_command(&items, n)).await?;
+        times.push(started.elapsed());
+        if n % 10 == 9 {
+            execute(
+                &lanes[0].client,
+                Command::Tender(TenderCommand::TenderCash {
+                    amount: None,
+                    expect: None,
+                }),
+            )
+            .await?;
+        }
+        memory = lanes
+            .iter()
+            .filter_map(|lane| lane.process.resident_bytes())
+            .fold(memory, u64::max);
+        tokio::time::sleep(SCAN_EVERY).await;
+    }
+    Ok((times, memory))
+}
+
+/// Generates a catalog sorted by item number, with runs of 100 consecutive barcodes per manufacturer.
+fn catalog(items: u64) -> Vec<u8> {
+    let mut file = "item_id,gtin,description,department,price,tax\n".to_owned();
+    for n in 0..items {
+        let digits = 500_000_000_000 + n / 100 * 7_919 % 1_000_003 * 100 + n % 100;
+        let (check, aisle, price) = (Gtin::check_digit(digits), n % 40, n % 30);
+        file += &format!(
+            "B{n:07},{digits}{check},Article {n} of the range,Aisle {aisle},{price}.99,standard\n"
+        );
+    }
+    file.into_bytes()
+}

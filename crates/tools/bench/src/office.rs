@@ -1,0 +1,365 @@
+//! `bench office`: measures the back office's pages over HTTP, at a lane and at head office.
+//!
+//! The lane is a real process with its own back office. Its year of receipts is derived straight into `reports.db`,
+//! without passing through its journal. Head office runs in this process, and ingests signed batches.
+
+mod history;
+
+use std::cell::Cell;
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context as _, ensure};
+use clap::Args;
+use harness::processes::{LaneProcess, current_exe_command};
+use hq_http::HqConfig;
+use ledger::{Ed25519LaneKey, EntryHash};
+use model::StoreId;
+use node::Report;
+use reports::ReportFile;
+use serde_json::json;
+use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
+use workload::measurements::{Measurement, format_table, machine_info};
+
+use crate::store::{self, CART_LINES, SETTLE_LIMIT, execute, print_stage};
+use history::{LANE, PastJournal, PastSales};
+
+const YEAR_DAYS: u64 = 365;
+const YEARLY_REPORTS: [&str; 10] = [
+    "day",
+    "hour",
+    "item",
+    "department",
+    "cashier",
+    "tender",
+    "promotion",
+    "tax",
+    "cash",
+    "loss",
+];
+/// The number of receipts that are derived in one transaction.
+const BATCH_RECEIPTS: u64 = 10_000;
+const SCAN_INTERVAL: Duration = Duration::from_millis(10);
+
+#[derive(Debug, Args)]
+pub struct BenchOfficeArgs {
+    /// The URL of an empty PostgreSQL database for head office [default: SQLite in a temporary directory].
+    #[arg(long)]
+    pub database: Option<String>,
+    /// A directory with catalog.csv.gz and baskets-week20.csv.gz [default: $LANEMESH_DATA, or else synthetic
+    /// data].
+    #[arg(long)]
+    pub data: Option<PathBuf>,
+    /// The number of items in the store.
+    #[arg(long, default_value_t = 68_000, value_parser = clap::value_parser!(u32).range(1..))]
+    pub items: u32,
+    /// The number of 11-line receipts in the store's year. 0 skips the store.
+    #[arg(long, default_value_t = 164_000)]
+    pub receipts: u64,
+    /// The number of stores in the chain. 0 skips the chain.
+    #[arg(long, default_value_t = 2_000)]
+    pub stores: u64,
+    /// The number of requests for each page. Yearly reports get a fifth as many.
+    #[arg(long, default_value_t = 100)]
+    pub requests: usize,
+    /// The number of scans with and without reports running.
+    #[arg(long, default_value_t = 600)]
+    pub scans: u32,
+}
+
+pub async fn run(args: &BenchOfficeArgs) -> anyhow::Result<Report> {
+    let data = crate::promotions::store(args.data.clone())?;
+    let (history, dir) = (PastSales::new(&data, args)?, tempfile::tempdir()?);
+    let mut measurements = Vec::new();
+    if args.receipts > 0 {
+        measurements
+            .extend(Box::pin(measure_store(&dir.path().join("lane"), &history, args)).await?);
+    }
+    if args.stores > 0 {
+        measurements.extend(Box::pin(measure_chain(&dir.path().join("hq"), &history, args)).await?);
+    }
+    let text = format!(
+        "{}\nbaseline: the stylesheet for pages, and an idle back office for scans\n\n{}",
+        data.source,
+        format_table(&measurements)
+    );
+    let json = json!({ "ok": true, "bench": "office", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(text, json))
+}
+
+/// A signed-in client.
+struct Session {
+    client: reqwest::Client,
+    link: reqwest::Url,
+    cookie: String,
+    baseline: Option<f64>,
+}
+
+impl Session {
+    async fn open(link: &str) -> anyhow::Result<Session> {
+        let client = reqwest::Client::builder()
+            .no_proxy()
+            .redirect(reqwest::redirect::Policy::none())
+            .build()?;
+        let response = client.get(link).send().await?;
+        let cookie = response
+            .headers()
+            .get("set-cookie")
+            .context("the link did not sign in")?;
+        let cookie = cookie.to_str()?.split(';').take(1).collect();
+        let mut session = Session {
+            client,
+            link: link.parse()?,
+            cookie,
+            baseline: None,
+        };
+        let page = session.get("/").await?;
+        let stylesheet = page
+            .split('"')
+            .find(|text| text.contains(".css"))
+            .context("no stylesheet")?;
+        session.baseline = Some(session.measure("stylesheet", stylesheet, 20).await?.p50);
+        Ok(session)
+    }
+
+    async fn get(&self, path: &str) -> anyhow::Result<String> {
+        let response = self
+            .client
+            .get(self.link.join(path)?)
+            .header("cookie", &self.cookie)
+            .send()
+            .await?;
+        ensure!(
+            response.status() == 200,
+            "{path} returned {}",
+            response.status()
+        );
+        Ok(response.text().await?)
+    }
+
+    /// Times requests, after one that warms the caches. `{n}` in the path is replaced with a changing number.
+    async fn measure(
+        &self,
+        name: &str,
+        path: &str,
+        requests: usize,
+    ) -> anyhow::Result<Measurement> {
+        let mut times = Vec::new();
+        for n in 0..=requests.max(1) {
+            let started = Instant::now();
+            self.get(&path.replace("{n}", &(n * 7).to_string())).await?;
+            times.push(started.elapsed());
+        }
+        Ok(Measurement::from_durations(
+            name,
+            &times[1..],
+            self.baseline,
+        ))
+    }
+}
+
+/// Starts a lane with the catalog and a year of reports. Also returns the receipts derived per second.
+async fn start_lane(
+    dir: &Path,
+    history: &PastSales,
+    receipts: u64,
+) -> anyhow::Result<(LaneProcess, f64)> {
+    print_stage("importing the items");
+    node::create_store(dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
+    let mut lane = store::start_process(dir, &[]).await?;
+    store::import(&lane.client, None).await?;
+    lane.client
+        .import(Some("items"), history.item_file(), &mut |_| ())
+        .await?;
+    let wanted = history.items.len() as u64;
+    store::wait_for_status(&lane.client, |status| {
+        status.items >= wanted && status.unreplicated_entries == 0
+    })
+    .await?;
+    let id = lane.client.view().await?.store;
+    lane.process.kill();
+    store::wait_for_dir(dir).await?;
+
+    print_stage(&format!("deriving reports from {receipts} receipts"));
+    let (file, mut journal) = (
+        ReportFile::open(&dir.join("reports.db"), id, "")?,
+        PastJournal::new(id),
+    );
+    file.apply(&history.deliveries(&mut journal, YEAR_DAYS))?;
+    let started = Instant::now();
+    for first in (0..receipts).step_by(BATCH_RECEIPTS as usize) {
+        let numbers = first..receipts.min(first + BATCH_RECEIPTS);
+        file.apply(&Vec::from_iter(numbers.map(|number| {
+            history.sale(&mut journal, number, receipts, YEAR_DAYS)
+        })))?;
+    }
+    let rate = receipts as f64 / started.elapsed().as_secs_f64();
+    drop(file);
+    let mut lanemesh = current_exe_command()?;
+    lanemesh
+        .env(crate::RUN_AS_LANEMESH, "1")
+        .env_remove("LANEMESH_OFFICE");
+    Ok((
+        LaneProcess::start(lanemesh, dir, &["--until-stdin-closes"], SETTLE_LIMIT).await?,
+        rate,
+    ))
+}
+
+async fn measure_store(
+    dir: &Path,
+    history: &PastSales,
+    args: &BenchOfficeArgs,
+) -> anyhow::Result<Vec<Measurement>> {
+    let (lane, rate) = start_lane(dir, history, args.receipts).await?;
+    let bytes = std::fs::metadata(dir.join("reports.db"))?.len() as f64 / args.receipts as f64;
+    let session = Session::open(&lane.client.office_link().await?).await?;
+    let [first, last] = [YEAR_DAYS - 1, 0].map(|ago| history.time(ago, 0).business_day());
+    let year = format!("from={first}&to={last}");
+    let listed = session.get(&format!("/receipts?{year}")).await?;
+    ensure!(
+        listed.contains(&history::receipt_number(args.receipts - 1)),
+        "the history is not shown"
+    );
+    print_stage("the store's pages");
+    let mut all = vec![
+        Measurement::from_samples("receipts derived", "1/s", vec![rate], None),
+        Measurement::from_samples("reports.db per receipt", "bytes", vec![bytes], None),
+        session.measure("Today", "/", args.requests).await?,
+        session
+            .measure("item search", "/items?q=item+{n}", args.requests)
+            .await?,
+        session
+            .measure(
+                "receipt search in a year",
+                &format!("/receipts?{year}&q={{n}}.17"),
+                args.requests / 5,
+            )
+            .await?,
+    ];
+    let paths = YEARLY_REPORTS.map(|by| format!("/reports?by={by}&{year}"));
+    for (by, path) in YEARLY_REPORTS.iter().zip(&paths) {
+        all.push(
+            session
+                .measure(&format!("yearly report: {by}"), path, args.requests / 5)
+                .await?,
+        );
+    }
+    print_stage("scans");
+    all.extend(measure_scans(&lane, &session, &paths, args.scans).await?);
+    Ok(all)
+}
+
+/// Alternates between carts with and without reports, so that the machine's drift affects both alike.
+async fn measure_scans(
+    lane: &LaneProcess,
+    session: &Session,
+    paths: &[String],
+    scans: u32,
+) -> anyhow::Result<[Measurement; 2]> {
+    store::sign_in(&lane.client).await?;
+    let (items, mut paths, mut times) = (
+        store::sample_codes(),
+        paths.iter().cycle(),
+        [Vec::new(), Vec::new()],
+    );
+    for cart in 0..2 * scans.div_ceil(CART_LINES) as usize {
+        let is_reporting = Cell::new(cart % 2 == 1);
+        let report = async {
+            for path in paths.by_ref().take_while(|_| is_reporting.get()) {
+                session.get(path).await?;
+            }
+            anyhow::Ok(())
+        };
+        let scan = async {
+            for n in 0..CART_LINES.min(scans) {
+                tokio::time::sleep(SCAN_INTERVAL).await;
+                let started = Instant::now();
+                execute(&lane.client, store::scan_command(&items, n)).await?;
+                times[cart % 2].push(started.elapsed());
+            }
+            is_reporting.set(false);
+            execute(&lane.client, store::void_command()).await
+        };
+        tokio::try_join!(report, scan)?;
+    }
+    let idle = Measurement::from_durations("scan, back office idle", &times[0], None);
+    Ok([
+        Measurement::from_durations("scan, while reports run", &times[1], Some(idle.p50)),
+        idle,
+    ])
+}
+
+async fn add_store(hq: &hq::HeadOffice, history: &PastSales, number: u64) -> anyhow::Result<()> {
+    let secret = EntryHash::compute(&number.to_be_bytes()).0;
+    let store = StoreId(std::array::from_fn(|index| secret[index]));
+    let key = Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
+    let active = vec![HqLaneKey {
+        lane: LANE,
+        peer: key.peer().to_owned(),
+    }];
+    let profile = HqStoreProfile {
+        store,
+        currency: "USD".to_owned(),
+        time_zone: "UTC".to_owned(),
+        lanes: HqLaneKeys {
+            active,
+            retired: Vec::new(),
+        },
+    };
+    let (name, region) = (format!("Store {number}"), format!("region-{}", number % 12));
+    hq.enroll_directly(&name, &region, profile, history.now_ms)
+        .await?;
+    let mut entries = history.hourly_sales(&mut PastJournal::new(store));
+    ledger::sign_entries(store, LANE, &key, &mut entries);
+    let entries = PackedEntries::pack_fast(store, &entries)?;
+    hq.ingest(
+        HqBatch {
+            entries,
+            ..HqBatch::empty(store)
+        },
+        history.now_ms,
+    )
+    .await?;
+    Ok(())
+}
+
+async fn measure_chain(
+    dir: &Path,
+    history: &PastSales,
+    args: &BenchOfficeArgs,
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage(&format!("a chain of {} stores", args.stores));
+    let config = HqConfig {
+        database: args.database.clone(),
+        pages: Some(office_hq::pages),
+        ..HqConfig::new(dir, ([127, 0, 0, 1], 0).into())
+    };
+    let running = hq_http::serve(config).await?;
+    for number in 0..args.stores {
+        add_store(running.hq(), history, number).await?;
+    }
+    running.hq().project_reports().await?;
+    if args.database.is_some() {
+        // Autovacuum would do this within a minute.
+        running
+            .hq()
+            .write(|tx| tx.connection().execute_script("ANALYZE"))
+            .await?;
+    }
+    let session = Session::open(&running.operator().office_link().await?).await?;
+    let all = vec![
+        session
+            .measure("the chain's Today", "/", args.requests)
+            .await?,
+        session
+            .measure(
+                "the chain's sales by store",
+                "/reports?by=store",
+                args.requests / 5,
+            )
+            .await?,
+    ];
+    drop(session);
+    running.shutdown().await;
+    Ok(all)
+}

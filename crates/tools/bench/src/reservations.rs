@@ -1,0 +1,373 @@
+//! `bench reservations`: measures the cost of ensuring that limited resources are spent only once.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, bail, ensure};
+use api::{CommandRequest, LaneProblem};
+use clap::Args;
+use futures::future::try_join_all;
+use harness::processes::LaneProcess;
+use lane_http::LaneClient;
+use ledger::{Grant, Wallet};
+use model::{
+    CartEvent, Command, Event, ItemCommand, LimitedResource, PaymentMethod, Refusal, Reservation,
+    SaleEvent, TenderCommand,
+};
+use node::Report;
+use sale::Reservations;
+use serde_json::json;
+use workload::measurements::{Measurement, format_table, machine_info};
+
+use super::promotions::compile_book;
+use super::sale::{BenchRegister, InMemoryCatalog};
+use super::store::{
+    add_lane, execute, print_stage, sample_codes, scan_command, sign_in, start_store,
+    wait_for_status, wait_until_connected,
+};
+
+const OFFER: &str = "doorbuster";
+/// The sample store's 25.00 gift card.
+const GIFT_CARD: &str = "20160";
+/// The pause between timed commands, which lets the other lanes go idle.
+const PAUSE: Duration = Duration::from_millis(20);
+const CASH: Command = Command::Tender(TenderCommand::TenderCash {
+    amount: None,
+    expect: None,
+});
+
+#[derive(Debug, Args)]
+pub struct BenchReservationsArgs {
+    /// The number of times to spend from a lane's share in each in-memory measurement.
+    #[arg(long, default_value_t = 20_000, value_parser = clap::value_parser!(u32).range(1..))]
+    spends: u32,
+    /// The number of gift card payments, each of which needs a round trip for its grant.
+    #[arg(long, default_value_t = 300)]
+    grants: u32,
+    /// The number of lane processes that sell the limited item.
+    #[arg(long, default_value_t = 20, value_parser = clap::value_parser!(u32).range(3..=50))]
+    lanes: u32,
+    /// The sales of the limited item per second, across all lanes.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..))]
+    rate: u32,
+    /// The sales of the limited item per lane. The store's limit is exactly enough for all of them.
+    #[arg(long, default_value_t = 100, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    sales: u32,
+}
+
+pub async fn run(args: &BenchReservationsArgs) -> anyhow::Result<Report> {
+    print_stage("spending from a share");
+    let mut measurements = vec![measure_local_spends(args.spends)?];
+    measurements.extend(measure_limited_scans(args.spends)?);
+    let dir = tempfile::Builder::new()
+        .prefix("lanemesh-bench")
+        .tempdir()?;
+    print_stage("grants by round trip, in a store of three lanes");
+    let mut lanes = start_store(dir.path(), None).await?;
+    let mut follower = &lanes[1].client;
+    if follower.status().await?.is_leader {
+        follower = &lanes[2].client;
+    }
+    measurements.extend(grants(follower, args.grants).await?);
+    wait_until_connected(&lanes).await?;
+    while lanes.len() < args.lanes as usize {
+        print_stage(&format!("lane {} joins", lanes.len() + 1));
+        add_lane(dir.path(), &mut lanes).await?;
+    }
+    print_stage(&format!("{} lanes sell one limited item", args.lanes));
+    measurements.extend(measure_rush(&lanes, args).await?);
+    let json = json!({ "ok": true, "bench": "reservations", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(format_table(&measurements), json))
+}
+
+fn offer(item: &str, limit: u32) -> String {
+    format!(
+        "schema = 1\n[[promotion]]\nid = '{OFFER}'\nname = 'Door-buster'\nprice = '0.01'\nitems = ['{item}']\n\
+         limit = {{ store = {limit} }}\n"
+    )
+}
+
+/// Returns a wallet whose share covers the offer's entire limit, and a reservation for one unit of the offer.
+fn full_wallet(spends: u32) -> (Wallet, Reservation) {
+    let mut wallet = Wallet::new(1);
+    let resource = LimitedResource::Offer {
+        promotion: OFFER.to_owned(),
+        day: None,
+        customer: None,
+        limit: spends,
+    };
+    let units = spends.into();
+    let want = wallet.start_request(Reservation { resource, units }, 0);
+    wallet.finish_request(
+        &want,
+        Some(&Grant {
+            units,
+            shortage: None,
+        }),
+        0,
+    );
+    (
+        wallet,
+        Reservation {
+            units: 1,
+            ..want.share.reservation
+        },
+    )
+}
+
+/// Measures the in-memory work of spending from a share, excluding the journal write.
+fn measure_local_spends(spends: u32) -> anyhow::Result<Measurement> {
+    let ((mut wallet, reservation), mut times) = (full_wallet(spends), Vec::new());
+    for _ in 0..spends {
+        let began = Instant::now();
+        let (drawn, _) = Reservations::from_shares(&wallet.spendable_shares(0), false)
+            .draw_from_shares(&reservation);
+        wallet.spend(&drawn, 0);
+        times.push(began.elapsed().as_secs_f64() * 1e6);
+    }
+    ensure!(
+        wallet.spendable_shares(0).is_empty(),
+        "the share was not spent"
+    );
+    Ok(Measurement::from_samples(
+        "local spend from a share",
+        "µs",
+        times,
+        None,
+    ))
+}
+
+/// Compares the time to scan a limited item in two cases: the lane needs no reservations, or the lane draws
+/// on its share.
+fn measure_limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
+    let shelf = InMemoryCatalog::new(&[], 1);
+    let item = shelf.items.keys().next().context("the shelf has an item")?;
+    let (book, scan) = (
+        compile_book(&offer(&item.0, spends))?,
+        scan_command(&[shelf.barcode_for(item)?], 0),
+    );
+    let (start, (mut wallet, _)) = (BenchRegister::open(&shelf, &book)?, full_wallet(spends));
+    let (mut sole, mut shared) = (Vec::new(), Vec::new());
+    for _ in 0..spends {
+        let (mut one, mut other, began) = (start.clone(), start.clone(), Instant::now());
+        one.submit_with_reservations(&scan, Reservations::UNCONTENDED)?;
+        sole.push(began.elapsed().as_secs_f64() * 1e6);
+        let began = Instant::now();
+        for event in other.submit_with_reservations(
+            &scan,
+            Reservations::from_shares(&wallet.spendable_shares(0), false),
+        )? {
+            if let Event::Cart(CartEvent::ReservationsHeld { drawn, .. }) = event {
+                wallet.spend(&drawn, 0);
+            }
+        }
+        shared.push(began.elapsed().as_secs_f64() * 1e6);
+    }
+    ensure!(
+        wallet.spendable_shares(0).is_empty(),
+        "not every scan drew on the share"
+    );
+    let overhead = shared
+        .iter()
+        .zip(&sole)
+        .map(|(shared, sole)| shared - sole)
+        .collect();
+    let sole = Measurement::from_samples(
+        "scan of a limited item, without reservations",
+        "µs",
+        sole,
+        None,
+    );
+    let shared = Measurement::from_samples(
+        "the same, spending from a share",
+        "µs",
+        shared,
+        Some(sole.p50),
+    );
+    Ok([
+        sole,
+        shared,
+        Measurement::from_samples(
+            "the difference: one more pricing, and the spend",
+            "µs",
+            overhead,
+            None,
+        ),
+    ])
+}
+
+async fn timed(client: &LaneClient, command: Command) -> anyhow::Result<Duration> {
+    tokio::time::sleep(PAUSE).await;
+    let began = Instant::now();
+    // A grant can arrive too late, for example when a disk stalls. The cashier then retries, and the retry
+    // counts toward the time.
+    let request = CommandRequest { id: None, command };
+    match client.execute(&request).await? {
+        Ok(_) => {}
+        Err(LaneProblem::Refused {
+            refusal: Refusal::NotConfirmed { .. },
+            ..
+        }) => drop(execute(client, request.command).await?),
+        Err(problem) => bail!("a command failed: {problem:?}"),
+    }
+    Ok(began.elapsed())
+}
+
+async fn read_counter(client: &LaneClient, name: &str) -> anyhow::Result<u64> {
+    let counters = client.get_json("/v1/reservations").await?;
+    counters[name]
+        .as_u64()
+        .context("the lane counts round trips")
+}
+
+/// Alternates between paying one cent in cash and one cent by gift card.
+async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement; 3]> {
+    let (items, cent) = (sample_codes(), || Some("0.01".to_owned()));
+    let (mut cash, mut cards, before) = (
+        Vec::new(),
+        Vec::new(),
+        read_counter(client, "round_trips").await?,
+    );
+    let mut waits = Vec::new();
+    for n in 0..count {
+        let number = format!("BENCH-{n}");
+        let (code, serial) = (GIFT_CARD.to_owned(), Some(number.clone()));
+        let card = Command::Item(ItemCommand::Sell {
+            code,
+            serial,
+            quantity: None,
+            price: None,
+            chosen: Vec::new(),
+            lot: None,
+        });
+        for command in [
+            card,
+            CASH,
+            scan_command(&items, n),
+            Command::Tender(TenderCommand::TenderCash {
+                amount: cent(),
+                expect: None,
+            }),
+        ] {
+            execute(client, command).await?;
+        }
+        let seq = client.status().await?.journal_seq;
+        client.wait_until_committed(seq).await?;
+        let (with, amount) = (PaymentMethod::GiftCard { number }, cent());
+        let waited_us = read_counter(client, "waited_us").await?;
+        let gift_card = Command::Tender(TenderCommand::Tender {
+            with,
+            amount,
+            expect: None,
+        });
+        cards.push(timed(client, gift_card).await?);
+        waits.push(Duration::from_micros(
+            read_counter(client, "waited_us").await? - waited_us,
+        ));
+        let seq = client.status().await?.journal_seq;
+        client.wait_until_committed(seq).await?;
+        cash.push(
+            timed(
+                client,
+                Command::Tender(TenderCommand::TenderCash {
+                    amount: cent(),
+                    expect: None,
+                }),
+            )
+            .await?,
+        );
+        execute(client, CASH).await?;
+    }
+    ensure!(
+        read_counter(client, "round_trips").await? - before >= count.into(),
+        "not every card was granted by the store"
+    );
+    let cash = Measurement::from_durations("tender in cash, over HTTP", &cash, None);
+    let cards = Measurement::from_durations(
+        "tender by gift card, with its grant by round trip",
+        &cards,
+        Some(cash.p50),
+    );
+    let grant = Measurement::from_durations("of that, the grant", &waits, Some(cash.p50));
+    Ok([cash, cards, grant])
+}
+
+async fn measure_rush(
+    lanes: &[LaneProcess],
+    args: &BenchReservationsArgs,
+) -> anyhow::Result<[Measurement; 4]> {
+    let (items, limit) = (sample_codes(), args.sales * args.lanes);
+    start_offer(lanes, offer(&items[0], limit)).await?;
+    let (began, items) = (tokio::time::Instant::now(), &items);
+    let selling = (0..)
+        .zip(lanes)
+        .map(|(index, LaneProcess { client, .. })| async move {
+            let (before, mut scans, mut redeemed) =
+                (read_counter(client, "round_trips").await?, Vec::new(), 0);
+            for sale in 0..args.sales {
+                tokio::time::sleep_until(
+                    began + Duration::from_secs(1) * (sale * args.lanes + index) / args.rate,
+                )
+                .await;
+                let scanned = Instant::now();
+                execute(client, scan_command(items, 0)).await?;
+                scans.push(scanned.elapsed());
+                for event in execute(client, CASH).await?.events {
+                    if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
+                        let promotions = receipt.totals.promotions.iter();
+                        redeemed += promotions.map(|part| part.times).sum::<u32>();
+                    }
+                }
+            }
+            anyhow::Ok((
+                read_counter(client, "round_trips").await? - before,
+                redeemed,
+                scans,
+            ))
+        });
+    let sold = try_join_all(selling).await?;
+    let rate = f64::from(limit) / began.elapsed().as_secs_f64();
+    let (trips, redeemed): (u64, u32) = (
+        sold.iter().map(|lane| lane.0).sum(),
+        sold.iter().map(|lane| lane.1).sum(),
+    );
+    ensure!(
+        redeemed <= limit,
+        "the offer was applied {redeemed} times, but its limit is {limit}"
+    );
+    let percent = |label: &str, count: f64| {
+        Measurement::from_samples(label, "%", vec![100.0 * count / f64::from(limit)], None)
+    };
+    Ok([
+        Measurement::from_samples(
+            format!("sales at {} lanes", args.lanes),
+            "1/s",
+            vec![rate],
+            None,
+        ),
+        Measurement::from_durations(
+            "scans in those sales",
+            &Vec::from_iter(sold.into_iter().flat_map(|lane| lane.2)),
+            None,
+        ),
+        percent("round trips per 100 sales", trips as f64),
+        percent("sales that got the offer", redeemed.into()),
+    ])
+}
+
+/// Imports a promotion file, waits until every lane has it, and signs in at each of them.
+async fn start_offer(lanes: &[LaneProcess], file: String) -> anyhow::Result<()> {
+    let file = file.into_bytes();
+    lanes[0]
+        .client
+        .import(Some("promotions"), file, &mut |_| ())
+        .await?;
+    let applied = lanes[0].client.status().await?.applied_index;
+    for lane in lanes {
+        wait_for_status(&lane.client, |status| {
+            status.mode == api::Mode::Connected && status.applied_index >= applied
+        })
+        .await?;
+        sign_in(&lane.client).await?;
+    }
+    Ok(())
+}

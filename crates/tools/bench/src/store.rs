@@ -1,0 +1,613 @@
+//! `bench store`: benchmarks a store of three lane processes on this machine.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, bail};
+use api::{CommandOutput, CommandRequest, LaneStatus, Mode};
+use catalog::EmployeeId;
+use clap::{Args, ValueEnum};
+use harness::processes::{LaneProcess, Process, current_exe_command};
+use harness::sample;
+use lane_http::LaneClient;
+use model::{CartCommand, Command, ItemCommand, LineCommand, Pin, SessionCommand};
+use money::Unit;
+use node::{JoinArgs, NetworkOptions, Report, create_store, join_store, wait_until_released};
+use serde_json::json;
+use tokio::task::JoinSet;
+use workload::measurements::{Measurement, format_table, machine_info};
+
+use super::commits::{compare_with_etcd, soak};
+use super::pending::{LIMITED_PROMOTION, measure_with_pending};
+use super::selling::{measure_in_process, measure_over_http};
+use crate::RUN_AS_LANEMESH;
+
+pub(super) const LANES: usize = 3;
+/// The numbers of concurrent facts at which throughput is measured.
+const IN_FLIGHT: [usize; 3] = [1, 16, 128];
+/// The number of lines after which the benchmark starts a new cart.
+pub(super) const CART_LINES: u32 = 20;
+/// The maximum time to wait for the lanes to settle.
+pub(super) const SETTLE_LIMIT: Duration = Duration::from_secs(60);
+/// The maximum time from a lane's start until it responds or shows its window.
+const READY_LIMIT: Duration = Duration::from_secs(30);
+const WINDOW_POLL_INTERVAL: Duration = Duration::from_millis(5);
+/// The time that a window stays on the screen before it is measured.
+const WINDOW_SETTLE_TIME: Duration = Duration::from_secs(1);
+const POLL_INTERVAL: Duration = Duration::from_millis(20);
+
+#[derive(Debug, Args)]
+pub struct BenchStoreArgs {
+    /// A directory on the disk to benchmark [default: a temporary directory].
+    #[arg(long)]
+    pub dir: Option<PathBuf>,
+    /// The items to import first, as plain or gzipped CSV [default: the sample store's items].
+    #[arg(long)]
+    pub catalog: Option<PathBuf>,
+    /// The number of scans per measurement.
+    #[arg(long, default_value_t = 2000)]
+    pub scans: u32,
+    /// The number of times to kill the leader.
+    #[arg(long, default_value_t = 5)]
+    pub kills: u32,
+    /// The number of entries that an offline lane accumulates before its latency is measured.
+    #[arg(long, default_value_t = 10_000)]
+    pub pending: u64,
+    /// The duration of each throughput measurement, in milliseconds.
+    #[arg(long, default_value_t = 5_000)]
+    pub throughput_ms: u64,
+    /// How long all lanes sell while elections are counted, in seconds.
+    #[arg(long, default_value_t = 10)]
+    pub soak_s: u64,
+    #[command(flatten)]
+    pub process: ProcessBenchArgs,
+    /// Run only this part. Can be repeated [default: all parts].
+    #[arg(long, value_enum)]
+    pub only: Vec<BenchPart>,
+}
+
+/// The options that control how many starts and how much idle time are measured.
+#[derive(Debug, Args)]
+pub struct ProcessBenchArgs {
+    /// The number of starts per startup measurement.
+    #[arg(long, default_value_t = 5)]
+    pub starts: usize,
+    /// The duration of the idle measurement, in milliseconds.
+    #[arg(long, default_value_t = 10_000, value_parser = clap::value_parser!(u64).range(1..))]
+    idle_ms: u64,
+}
+
+impl ProcessBenchArgs {
+    pub fn idle_time(&self) -> Duration {
+        Duration::from_millis(self.idle_ms)
+    }
+}
+
+/// The parts of `bench store`, in the order in which they run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
+pub enum BenchPart {
+    /// The latency of scans, and of committing receipts.
+    Selling,
+    /// The latency of committing receipts, next to a put on etcd if that is installed.
+    Commits,
+    /// The number of facts committed per second.
+    Throughput,
+    /// The number of elections while all lanes sell and none fails.
+    Soak,
+    /// The CPU and memory use of an idle lane.
+    Idle,
+    /// The impact of killing the leader on the other lanes.
+    Failover,
+    /// The time from starting a lane to its first response, and to its window.
+    Start,
+    /// The latency of store queries, with no pending entries and with many.
+    Pending,
+}
+
+pub async fn run(args: &BenchStoreArgs) -> anyhow::Result<Report> {
+    let temporary = tempfile::Builder::new()
+        .prefix("lanemesh-bench")
+        .tempdir()?;
+    let dir = args.dir.clone().unwrap_or(temporary.path().to_owned());
+    create_dir(&dir)?;
+    print_stage("a store of three lanes");
+    let mut lanes = start_store(&dir, args.catalog.as_deref()).await?;
+    let items = sample_codes();
+    let mut measurements = Vec::new();
+    for part in BenchPart::value_variants() {
+        if args.only.is_empty() || args.only.contains(part) {
+            measurements.extend(measure(*part, &dir, &mut lanes, &items, args).await?);
+        }
+    }
+    let json = json!({ "ok": true, "bench": "store", "machine": machine_info(), "measurements": measurements });
+    Ok(Report::success(format_table(&measurements), json))
+}
+
+async fn measure(
+    part: BenchPart,
+    dir: &Path,
+    lanes: &mut [LaneProcess],
+    items: &[String],
+    args: &BenchStoreArgs,
+) -> anyhow::Result<Vec<Measurement>> {
+    match part {
+        BenchPart::Selling => {
+            let mut measurements =
+                measure_in_process(dir, &mut lanes[0], items, args.scans).await?;
+            // The lane that ran in this process was shut down, which locked the register.
+            sign_in(&lanes[0].client).await?;
+            measurements.extend(measure_over_http(dir, lanes, items, args.scans).await?);
+            Ok(measurements)
+        }
+        BenchPart::Commits => compare_with_etcd(dir, lanes, items, args.scans / 10).await,
+        BenchPart::Soak => soak(lanes, items, Duration::from_secs(args.soak_s)).await,
+        BenchPart::Throughput => {
+            throughputs(lanes, items, Duration::from_millis(args.throughput_ms)).await
+        }
+        BenchPart::Idle => measure_idle(lanes, args.process.idle_time()).await,
+        BenchPart::Failover => failovers(lanes, items, args.kills).await,
+        BenchPart::Start => measure_startup(&mut lanes[0], args.process.starts).await,
+        BenchPart::Pending => measure_with_pending(lanes, items, args).await,
+    }
+}
+
+pub(super) fn create_dir(dir: &Path) -> anyhow::Result<()> {
+    std::fs::create_dir_all(dir)
+        .with_context(|| format!("cannot create the directory {}", dir.display()))
+}
+
+pub(super) fn print_stage(label: &str) {
+    eprintln!("measuring: {label} …");
+}
+
+/// Starts a lane process in `dir`, using this executable. The lane exits when this process does.
+pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<LaneProcess> {
+    let mut lanemesh = current_exe_command()?;
+    lanemesh.env("LANEMESH_OFFICE", "off");
+    lanemesh.env(RUN_AS_LANEMESH, "1");
+    let args = [&["--until-stdin-closes"], extra_args].concat();
+    LaneProcess::start(lanemesh, dir, &args, READY_LIMIT).await
+}
+
+/// Waits until another lane can be started in `dir`.
+pub(super) async fn wait_for_dir(dir: &Path) -> anyhow::Result<()> {
+    tokio::time::timeout(SETTLE_LIMIT, wait_until_released(dir))
+        .await
+        .context("the lane did not release its data directory")
+}
+
+/// Kills a lane and restarts it in the same data directory.
+pub(super) async fn restart_lane(
+    lane: &mut LaneProcess,
+    extra_args: &[&str],
+) -> anyhow::Result<()> {
+    lane.process.kill();
+    // With `--window`, the killed process is only the supervisor. The lane is its child, and holds the
+    // directory until it has shut down.
+    wait_for_dir(&lane.dir).await?;
+    *lane = start_process(&lane.dir, extra_args).await?;
+    Ok(())
+}
+
+pub(super) async fn start_store(
+    dir: &Path,
+    catalog: Option<&Path>,
+) -> anyhow::Result<Vec<LaneProcess>> {
+    let first = dir.join("lane-1");
+    create_store(&first, "Bench store".to_owned(), "Lane 1".to_owned())?;
+    let mut lanes = vec![start_process(&first, &[]).await?];
+    import(&lanes[0].client, catalog).await?;
+    while lanes.len() < LANES {
+        add_lane(dir, &mut lanes).await?;
+    }
+    for lane in &lanes {
+        let voting = |status: &LaneStatus| {
+            status.lanes.iter().filter(|lane| lane.voter).count() == LANES
+                && status.lanes.iter().all(|lane| lane.reachable)
+                && status.leader.is_some()
+        };
+        wait_for_status(&lane.client, voting).await?;
+        sign_in(&lane.client).await?;
+    }
+    Ok(lanes)
+}
+
+pub(super) async fn add_lane(dir: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow::Result<()> {
+    let (number, invitation) = (lanes.len() + 1, lanes[0].client.invite().await?);
+    let joined = dir.join(format!("lane-{number}"));
+    join_store(&JoinArgs {
+        dir: joined.clone(),
+        code: invitation.code,
+        lane_name: format!("Lane {number}"),
+        again: false,
+        wait: 30,
+        network: NetworkOptions {
+            peers: invitation.addresses,
+            ..NetworkOptions::default()
+        },
+    })
+    .await?;
+    lanes.push(start_process(&joined, &[]).await?);
+    Ok(())
+}
+
+pub(super) async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {
+    for file in sample::SAMPLE_FILES {
+        let mut text = file.text.to_owned();
+        if file.kind == "promotions" {
+            text.push_str(LIMITED_PROMOTION);
+        }
+        client
+            .import(Some(file.kind), text.into_bytes(), &mut |_| ())
+            .await?;
+    }
+    if let Some(catalog) = catalog {
+        let bytes =
+            std::fs::read(catalog).with_context(|| format!("cannot read {}", catalog.display()))?;
+        client.import(Some("items"), bytes, &mut |_| ()).await?;
+    }
+    Ok(())
+}
+
+/// Returns the codes of sample items that can be scanned without a prompt.
+pub(super) fn sample_codes() -> Vec<String> {
+    const CODES: usize = 200;
+    let items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
+    let by_the_piece = items.filter(|item| item.sold_by == Unit::Each && item.age_min.is_none());
+    let plain = by_the_piece.filter(|item| item.selling.is_default());
+    plain.take(CODES).map(|item| item.id.0).collect()
+}
+
+pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
+    let people = sample::employees();
+    let person = people.first().context("the sample store has employees")?;
+    let command = Command::Session(SessionCommand::SignIn {
+        employee: EmployeeId(person.number.clone()),
+        pin: Pin(person.pin.clone()),
+    });
+    let register = client.view().await?.register;
+    if register.cashier.is_none() || register.locked {
+        execute(client, command).await?;
+    }
+    Ok(())
+}
+
+pub(super) async fn wait_for_status(
+    client: &LaneClient,
+    settled: impl Fn(&LaneStatus) -> bool,
+) -> anyhow::Result<()> {
+    let started = Instant::now();
+    loop {
+        if client.status().await.is_ok_and(|status| settled(&status)) {
+            return Ok(());
+        }
+        if started.elapsed() > SETTLE_LIMIT {
+            bail!("the lanes did not settle within {SETTLE_LIMIT:?}");
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Waits until every lane is a voter, can reach every peer, and has had its entire journal applied.
+pub(super) async fn wait_until_connected(lanes: &[LaneProcess]) -> anyhow::Result<()> {
+    let connected = |status: &LaneStatus| {
+        status.mode == Mode::Connected
+            && status.leader.is_some()
+            && status.unreplicated_entries == 0
+            && status.lanes.iter().all(|lane| lane.reachable && lane.voter)
+    };
+    for lane in lanes {
+        wait_for_status(&lane.client, connected).await?;
+    }
+    Ok(())
+}
+
+pub(super) async fn execute(
+    client: &LaneClient,
+    command: Command,
+) -> anyhow::Result<CommandOutput> {
+    let request = CommandRequest { id: None, command };
+    match client.execute(&request).await? {
+        Ok(result) => Ok(result),
+        Err(problem) => bail!("a command failed: {problem:?}"),
+    }
+}
+
+pub(super) fn scan_command(items: &[String], n: u32) -> Command {
+    Command::Item(ItemCommand::Scan {
+        code: items[n as usize % items.len()].clone(),
+        quantity: None,
+    })
+}
+
+pub(super) fn void_command() -> Command {
+    Command::Cart(CartCommand::VoidCart {
+        reason: "bench".to_owned(),
+    })
+}
+
+async fn throughputs(
+    lanes: &[LaneProcess],
+    items: &[String],
+    duration: Duration,
+) -> anyhow::Result<Vec<Measurement>> {
+    let mut measurements = Vec::new();
+    for in_flight in IN_FLIGHT {
+        print_stage(&format!("facts/s with {in_flight} in flight"));
+        let rate = throughput(lanes, items, in_flight, duration).await?;
+        let label = format!("facts committed, {in_flight} in flight over 3 lanes");
+        measurements.push(Measurement::from_samples(
+            label,
+            "facts/s",
+            vec![rate],
+            None,
+        ));
+    }
+    Ok(measurements)
+}
+
+/// Returns facts per second with `in_flight` concurrent commands across all lanes. Each command produces one
+/// fact. The clock runs until the last fact is committed.
+async fn throughput(
+    lanes: &[LaneProcess],
+    items: &[String],
+    in_flight: usize,
+    duration: Duration,
+) -> anyhow::Result<f64> {
+    let before = journal_ends(lanes).await?;
+    for lane in lanes {
+        execute(&lane.client, scan_command(items, 0)).await?;
+    }
+    let stop = Arc::new(AtomicBool::new(false));
+    let started = Instant::now();
+    let mut workers = JoinSet::new();
+    for worker in 0..in_flight {
+        let client = lanes[worker % lanes.len()].client.clone();
+        let stop = stop.clone();
+        workers.spawn(async move {
+            let mut n = 0_u32;
+            while !stop.load(Ordering::Relaxed) {
+                n += 1;
+                let quantity = (n % 9 + 1).to_string();
+                let command = Command::Line(LineCommand::SetQuantity {
+                    line: 1,
+                    quantity,
+                    reason: None,
+                });
+                execute(&client, command).await?;
+            }
+            anyhow::Ok(())
+        });
+    }
+    tokio::time::sleep(duration).await;
+    stop.store(true, Ordering::Relaxed);
+    while let Some(worker) = workers.join_next().await {
+        worker??;
+    }
+    let after = journal_ends(lanes).await?;
+    for (lane, end) in lanes.iter().zip(&after) {
+        while lane.client.wait_until_committed(*end).await? < *end {}
+    }
+    let elapsed = started.elapsed();
+    for lane in lanes {
+        execute(&lane.client, void_command()).await?;
+    }
+    let facts: u64 = after.iter().zip(&before).map(|(a, b)| a - b).sum();
+    Ok(facts as f64 / elapsed.as_secs_f64())
+}
+
+async fn journal_ends(lanes: &[LaneProcess]) -> anyhow::Result<Vec<u64>> {
+    let mut ends = Vec::new();
+    for lane in lanes {
+        ends.push(lane.client.status().await?.journal_seq);
+    }
+    Ok(ends)
+}
+
+async fn measure_idle(
+    lanes: &[LaneProcess],
+    duration: Duration,
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("idle lanes");
+    let cpu = |lane: &LaneProcess| lane.process.cpu_time().unwrap_or_default();
+    let before: Vec<Duration> = lanes.iter().map(cpu).collect();
+    tokio::time::sleep(duration).await;
+    let used = lanes
+        .iter()
+        .zip(before)
+        .map(|(lane, before)| 100.0 * (cpu(lane) - before).as_secs_f64() / duration.as_secs_f64());
+    let used = used.collect();
+    let memory = lanes
+        .iter()
+        .filter_map(|lane| lane.process.resident_bytes());
+    let memory = memory.map(|bytes| bytes as f64 / 1e6).collect();
+    Ok(vec![
+        Measurement::from_samples("CPU use of an idle lane", "% core", used, None),
+        Measurement::from_samples(
+            "resident memory of a lane without a window",
+            "MB",
+            memory,
+            None,
+        ),
+    ])
+}
+
+/// Kills the leader repeatedly. Measures the time to the next committed fact, and the longest response time
+/// that a cashier on a surviving lane sees during the failover.
+async fn failovers(
+    lanes: &mut [LaneProcess],
+    items: &[String],
+    kills: u32,
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("killing the leader");
+    let mut recoveries = Vec::new();
+    let mut gaps = Vec::new();
+    for _ in 0..kills {
+        // A lane that was restarted may not be a voter again yet.
+        wait_until_connected(lanes).await?;
+        let leader = leader(lanes).await?;
+        let others: Vec<usize> = (0..lanes.len()).filter(|i| *i != leader).collect();
+        let stop = Arc::new(AtomicBool::new(false));
+        let cashier = tokio::spawn(longest_wait(
+            lanes[others[1]].client.clone(),
+            items.to_vec(),
+            stop.clone(),
+        ));
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        lanes[leader].process.kill();
+        let killed = Instant::now();
+        let witness = &lanes[others[0]].client;
+        let fact = execute(witness, scan_command(items, 0)).await?;
+        while witness.wait_until_committed(fact.seq).await? < fact.seq {}
+        recoveries.push(killed.elapsed());
+        tokio::time::sleep(Duration::from_millis(500)).await;
+        stop.store(true, Ordering::Relaxed);
+        gaps.push(cashier.await??);
+        execute(witness, void_command()).await?;
+        restart_lane(&mut lanes[leader], &[]).await?;
+        let connected = |status: &LaneStatus| {
+            status.leader.is_some() && status.lanes.iter().all(|lane| lane.reachable)
+        };
+        for lane in lanes.iter() {
+            wait_for_status(&lane.client, connected).await?;
+            sign_in(&lane.client).await?;
+        }
+    }
+    let recovered = "leader killed → next committed fact";
+    let waited = "longest wait at another lane during failover";
+    Ok(vec![
+        Measurement::from_durations(recovered, &recoveries, None),
+        Measurement::from_durations(waited, &gaps, None),
+    ])
+}
+
+pub(super) async fn leader(lanes: &[LaneProcess]) -> anyhow::Result<usize> {
+    let started = Instant::now();
+    loop {
+        for (index, lane) in lanes.iter().enumerate() {
+            if lane.client.status().await?.is_leader {
+                return Ok(index);
+            }
+        }
+        if started.elapsed() > SETTLE_LIMIT {
+            bail!("no leader was elected within {SETTLE_LIMIT:?}");
+        }
+        tokio::time::sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Scans every 10 ms until `stop` is set, and returns the longest response time.
+async fn longest_wait(
+    client: LaneClient,
+    items: Vec<String>,
+    stop: Arc<AtomicBool>,
+) -> anyhow::Result<Duration> {
+    let mut longest = Duration::ZERO;
+    let mut n = 0;
+    while !stop.load(Ordering::Relaxed) {
+        let started = Instant::now();
+        execute(&client, scan_command(&items, n)).await?;
+        longest = longest.max(started.elapsed());
+        n += 1;
+        if n.is_multiple_of(CART_LINES) {
+            execute(&client, void_command()).await?;
+        }
+        tokio::time::sleep(Duration::from_millis(10)).await;
+    }
+    if !n.is_multiple_of(CART_LINES) {
+        execute(&client, void_command()).await?;
+    }
+    Ok(longest)
+}
+
+/// Measures startup without and with a window. Leaves the lane running without a window.
+async fn measure_startup(
+    lane: &mut LaneProcess,
+    starts: usize,
+) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("lane startup");
+    let times = start_times(lane, starts).await?;
+    let mut measurements = vec![Measurement::from_durations(
+        "start → first response",
+        &times,
+        None,
+    )];
+    print_stage("lane startup with a window");
+    match measure_first_frames(lane, starts).await {
+        Ok((frames, memory)) => {
+            let label = "start → first frame on the screen";
+            measurements.push(Measurement::from_durations(label, &frames, None));
+            let label = "resident memory of a lane with its window";
+            measurements.push(Measurement::from_samples(label, "MB", memory, None));
+        }
+        Err(error) => eprintln!("not measured: {error:#}"),
+    }
+    restart_lane(lane, &[]).await?;
+    Ok(measurements)
+}
+
+/// Measures the time from process start until the window is on the screen, and the memory use in MB at that
+/// point. Requires a display.
+pub(super) async fn measure_first_frames(
+    lane: &mut LaneProcess,
+    starts: usize,
+) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
+    let (mut times, mut memory) = (Vec::new(), Vec::new());
+    for _ in 0..starts {
+        restart_lane(lane, &["--window", "--json"]).await?;
+        wait_for_window(&lane.process, 0).await?;
+        times.push(lane.process.uptime());
+        tokio::time::sleep(WINDOW_SETTLE_TIME).await;
+        memory.extend(
+            lane.process
+                .resident_bytes()
+                .map(|bytes| bytes as f64 / 1e6),
+        );
+    }
+    Ok((times, memory))
+}
+
+/// Measures the time from killing the window until its replacement is on the screen.
+pub(super) async fn window_restart_times(
+    process: &Process,
+    starts: usize,
+) -> anyhow::Result<Vec<Duration>> {
+    let mut times = Vec::new();
+    for nth in 0..starts {
+        let pid = wait_for_window(process, nth).await?.to_string();
+        let killed = Instant::now();
+        std::process::Command::new("kill")
+            .args(["-KILL", &pid])
+            .status()?;
+        wait_for_window(process, nth + 1).await?;
+        times.push(killed.elapsed());
+        tokio::time::sleep(WINDOW_SETTLE_TIME).await;
+    }
+    Ok(times)
+}
+
+/// Waits for the lane's `nth` window (counting from 0) and returns that window's process id.
+async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u64> {
+    let started = Instant::now();
+    loop {
+        if let Some(pid) = process.window_pids().get(nth) {
+            return Ok(*pid);
+        }
+        let output = process.output();
+        if started.elapsed() > READY_LIMIT || output.contains("no window") {
+            bail!("{}", output.lines().last().unwrap_or_default());
+        }
+        tokio::time::sleep(WINDOW_POLL_INTERVAL).await;
+    }
+}
+
+async fn start_times(lane: &mut LaneProcess, starts: usize) -> anyhow::Result<Vec<Duration>> {
+    let mut times = Vec::new();
+    for _ in 0..starts {
+        restart_lane(lane, &[]).await?;
+        times.push(lane.ready_after);
+    }
+    Ok(times)
+}

@@ -1,0 +1,362 @@
+//! `bench ui`: measures how long a cashier waits for the window.
+//!
+//! The main measurement runs from a key press to the frame that shows the new line. The key is typed into the
+//! real window, and a real lane rings up the item and writes it to disk. This requires a display, such as one
+//! from `xvfb-run`. Item search is measured on the same name index that a lane uses.
+
+use std::path::Path;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::{Duration, Instant};
+
+use anyhow::ensure;
+use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
+use clap::Args;
+use lane::{ItemIndex, Lane};
+use model::{CartCommand, Command, ItemCommand, Pin, SessionCommand};
+use money::Rate;
+use node::{
+    LaneArgs, LaneOptions, Report, WindowArgs, WindowServer, create_store, show_window, start_lane,
+};
+use promotions::workload;
+use serde_json::json;
+use tokio::runtime::Handle;
+use ui::{Context, Event, Key, Modifiers};
+use workload::measurements::{Measurement, format_table, machine_info};
+
+use super::promotions::store;
+use super::sale::InMemoryCatalog;
+use super::store::{
+    ProcessBenchArgs, SETTLE_LIMIT, measure_first_frames, print_stage, start_process, wait_for_dir,
+    window_restart_times,
+};
+
+/// The number of lines in each measured range. Key presses are measured at the start, in the middle and at
+/// the end of a sale.
+const MEASURED_EACH: usize = 10;
+const CASHIER: &str = "101";
+const PIN: &str = "1357";
+/// The number of results that a search returns.
+const SEARCH_RESULTS: usize = 30;
+/// The time after startup by which a lane has indexed its items and gone idle.
+const INDEXED_AFTER: Duration = Duration::from_secs(3);
+const RECORDS_PER_CHANGE: usize = 500;
+/// Search terms, typed one character at a time. The hard cases come first: typos, words that never occur
+/// together, and words that do not occur at all.
+const SEARCH_TERMS: [&str; 15] = [
+    "baked beans",
+    "mild cheddar",
+    "yogurt",
+    "choclate",
+    "smokde tomatos",
+    "organic dark",
+    "quinoa",
+    "4006381333931",
+    "999999",
+    "banana",
+    "organic milk",
+    "900",
+    "tomato",
+    "dark choc",
+    "item 77",
+];
+const ADJECTIVES: [&str; 8] = [
+    "Organic", "Dark", "Fresh", "Sliced", "Small", "Mild", "Smoked", "Red",
+];
+const PRODUCT_NAMES: [&str; 8] = [
+    "bananas",
+    "milk",
+    "tomatoes",
+    "chocolate",
+    "bread",
+    "cheese",
+    "beans",
+    "tea",
+];
+
+#[derive(Debug, Args)]
+pub struct BenchUiArgs {
+    /// The number of items in the store. The sample store has about 2,000.
+    #[arg(long, default_value_t = 100_000)]
+    pub items: usize,
+    /// The number of active promotions.
+    #[arg(long, default_value_t = 1_000)]
+    pub promotions: usize,
+    /// The number of lines per sale.
+    #[arg(long, default_value_t = 160)]
+    pub lines: usize,
+    /// The number of sales.
+    #[arg(long, default_value_t = 10)]
+    pub sales: usize,
+    /// The number of items in the search index.
+    #[arg(long, default_value_t = 1_000_000)]
+    pub search_items: usize,
+    #[command(flatten)]
+    pub process: ProcessBenchArgs,
+}
+
+pub fn run(args: &BenchUiArgs) -> anyhow::Result<Report> {
+    ensure!(
+        (2 * MEASURED_EACH..=args.items).contains(&args.lines),
+        "--lines must be at least {} and at most --items",
+        2 * MEASURED_EACH
+    );
+    let mut measurements = vec![measure_search(args.search_items)];
+    let runtime = node::runtime()?;
+    let temporary = tempfile::Builder::new()
+        .prefix("lanemesh-bench")
+        .tempdir()?;
+    let dir = temporary.path().join("lane-1");
+    create_store(&dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
+    let running = runtime.block_on(start_lane(&dir, &LaneOptions::default()))?;
+    print_stage(&format!(
+        "{} items, {} promotions",
+        args.items, args.promotions
+    ));
+    let codes = runtime.block_on(populate_store(&running.lane, args))?;
+    print_stage("keys");
+    let times = Times::default();
+    let mut typist = Typist {
+        handle: runtime.handle().clone(),
+        lane: running.lane.clone(),
+        codes,
+        sales: args.sales,
+        typed_at: None,
+        times: times.clone(),
+    };
+    let types = move |context: &Context, lines| typist.next_input(context, lines);
+    let lane = LaneArgs {
+        dir: dir.clone(),
+        ..LaneArgs::default()
+    };
+    let server = runtime.block_on(WindowServer::start(&lane, Some(running)));
+    let window = WindowArgs {
+        dir: dir.clone(),
+        ..WindowArgs::default()
+    };
+    show_window(&runtime, &window, types)?;
+    runtime.block_on(server.close());
+    measurements.extend(key_measurements(
+        &times.lock().unwrap_or_else(PoisonError::into_inner),
+        args.lines,
+    ));
+    runtime.block_on(wait_for_dir(&dir))?;
+    measurements.extend(runtime.block_on(measure_startup(&dir, &args.process))?);
+    let json = json!({
+        "ok": true, "bench": "ui", "machine": machine_info(), "items": args.items,
+        "promotions": args.promotions, "measurements": measurements,
+    });
+    Ok(Report::success(format_table(&measurements), json))
+}
+
+/// Loads items, promotions and a cashier into the store. Returns the code to scan for each line of a sale.
+async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<String>> {
+    let mut products = store(None)?.products;
+    products.truncate(args.items);
+    let inventory = InMemoryCatalog::new(&products, args.items);
+    let employee = Employee {
+        id: CASHIER.into(),
+        name: "Ada".to_owned(),
+        role: Role::Supervisor,
+        pin_hash: lane_http::pins::hash(PIN, lane.providers().random.as_ref()),
+        left: false,
+    };
+    let tax = TaxCategory {
+        id: "standard".into(),
+        name: "Sales tax".to_owned(),
+        rate: Rate::from_percent(8),
+        included: false,
+        parts: Vec::new(),
+    };
+    let promotions = workload::sparse_book(&products, args.promotions);
+    let others = [Record::Tax(tax), Record::Employee(employee)];
+    import_records(lane, others.into()).await?;
+    let items: Vec<Record> = inventory
+        .items
+        .values()
+        .cloned()
+        .map(Record::Item)
+        .collect();
+    for records in items.chunks(RECORDS_PER_CHANGE) {
+        import_records(lane, records.to_vec()).await?;
+    }
+    import_records(lane, vec![Record::Promotions(promotions)]).await?;
+    let sign_in = Command::Session(SessionCommand::SignIn {
+        employee: CASHIER.into(),
+        pin: Pin(PIN.to_owned()),
+    });
+    command(lane, sign_in).await?;
+    let sold = products.iter().cycle().take(args.lines);
+    sold.map(|product| inventory.barcode_for(&product.id.as_str().into()))
+        .collect()
+}
+
+async fn import_records(lane: &Lane, records: Vec<Record>) -> anyhow::Result<()> {
+    lane.edit(ledger::Edit::new("bench", records)).await?;
+    Ok(())
+}
+
+async fn command(lane: &Lane, command: Command) -> anyhow::Result<()> {
+    let request = api::CommandRequest { id: None, command };
+    let response = lane.execute(request).await;
+    response
+        .map(drop)
+        .map_err(|problem| anyhow::anyhow!("{}", problem.message()))
+}
+
+/// For each key press, the number of the line that it added and the time until that line was on the screen.
+type Times = Arc<Mutex<Vec<(usize, Duration)>>>;
+
+/// Types item codes one at a time, each as soon as the previous item is on the screen.
+struct Typist {
+    handle: Handle,
+    lane: Lane,
+    codes: Vec<String>,
+    sales: usize,
+    typed_at: Option<Instant>,
+    times: Times,
+}
+
+impl Typist {
+    /// Returns the input to send after a frame with `lines` lines has been shown.
+    fn next_input(&mut self, context: &Context, lines: usize) -> Option<Vec<Event>> {
+        if let Some(typed_at) = self.typed_at.take() {
+            let mut times = self.times.lock().unwrap_or_else(PoisonError::into_inner);
+            times.push((lines, typed_at.elapsed()));
+        }
+        match lines {
+            0 if self.sales == 0 => {
+                ui::close(context);
+                return None;
+            }
+            0 => {
+                self.sales -= 1;
+                // Add the first line directly, because the window may not be ready for key presses yet.
+                self.command(Command::Item(ItemCommand::Scan {
+                    code: self.codes[0].clone(),
+                    quantity: None,
+                }));
+            }
+            _ if lines == self.codes.len() => self.command(Command::Cart(CartCommand::VoidCart {
+                reason: "measured".to_owned(),
+            })),
+            _ => {
+                self.typed_at = Some(Instant::now());
+                let [pressed, released] = [true, false].map(|pressed| Event::Key {
+                    key: Key::Enter,
+                    physical_key: None,
+                    pressed,
+                    repeat: false,
+                    modifiers: Modifiers::NONE,
+                });
+                return Some(vec![
+                    Event::Text(self.codes[lines].clone()),
+                    pressed,
+                    released,
+                ]);
+            }
+        }
+        Some(Vec::new())
+    }
+
+    fn command(&self, command: Command) {
+        let lane = self.lane.clone();
+        self.handle.spawn(async move {
+            if let Err(error) = self::command(&lane, command).await {
+                tracing::error!(%error, "a command of the bench failed");
+            }
+        });
+    }
+}
+
+fn key_measurements(times: &[(usize, Duration)], sale_lines: usize) -> Vec<Measurement> {
+    let measurements = [MEASURED_EACH, sale_lines / 2, sale_lines].map(|last| {
+        let first = last + 1 - MEASURED_EACH;
+        let lines = first..=last;
+        let times = times.iter().filter(|(line, _)| lines.contains(line));
+        let times: Vec<Duration> = times.map(|(_, time)| *time).collect();
+        Measurement::from_durations(
+            format!("key → its line on the screen, lines {first} to {last}"),
+            &times,
+            None,
+        )
+    });
+    measurements.into()
+}
+
+/// Measures the time from process start to the first frame, the memory use at that point, and the idle CPU
+/// use.
+async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<Vec<Measurement>> {
+    print_stage("lane startup with a window");
+    let mut lane = start_process(dir, &[]).await?;
+    let (frames, mut memory) = measure_first_frames(&mut lane, args.starts).await?;
+    tokio::time::sleep(INDEXED_AFTER).await;
+    memory.extend(
+        lane.process
+            .resident_bytes()
+            .map(|bytes| bytes as f64 / 1e6),
+    );
+    let window = lane
+        .process
+        .window_pids()
+        .last()
+        .and_then(|pid| u32::try_from(*pid).ok());
+    let of_window = || {
+        window
+            .and_then(harness::processes::cpu_time_of)
+            .ok_or_else(|| anyhow::anyhow!("the window's process is gone"))
+    };
+    let window_before = of_window()?;
+    let before = lane.process.cpu_time().unwrap_or_default();
+    tokio::time::sleep(args.idle_time()).await;
+    let used = lane.process.cpu_time().unwrap_or_default() - before;
+    let used = 100.0 * used.as_secs_f64() / args.idle_time().as_secs_f64();
+    let window_used = 100.0 * (of_window()? - window_before).div_duration_f64(args.idle_time());
+    let returns = window_restart_times(&lane.process, args.starts).await?;
+    lane.process.close(SETTLE_LIMIT).await;
+    Ok(vec![
+        Measurement::from_durations("window killed → back on the screen", &returns, None),
+        Measurement::from_durations("start → first frame on the screen", &frames, None),
+        Measurement::from_samples("resident memory with the window", "MB", memory, None),
+        Measurement::from_samples("idle CPU use, with the window", "% core", vec![used], None),
+        Measurement::from_samples("of that, by the window", "% core", vec![window_used], None),
+    ])
+}
+
+/// Measures search latency for each character typed.
+fn measure_search(items: usize) -> Measurement {
+    print_stage(&format!("searching {items} items"));
+    let mut index = ItemIndex::new(BookVersion(1), catalog::Language::English);
+    let blank = super::sale::item(
+        &workload::Product {
+            id: String::new(),
+            category: "grocery".to_owned(),
+            brand: String::new(),
+            price_minor: 100,
+        },
+        0,
+    );
+    for n in 0..items {
+        let (sort, product_name) = (ADJECTIVES[n % 8], PRODUCT_NAMES[n / 8 % 8]);
+        index.push(&Item {
+            id: n.to_string().as_str().into(),
+            description: format!("{sort} {product_name}, item {n}"),
+            codes: vec![catalog::ItemCode::Gtin(catalog::Gtin(
+                4_000_000_000_000 + 7_919 * n as u64,
+            ))],
+            ..blank.clone()
+        });
+    }
+    let mut times = Vec::new();
+    for word in SEARCH_TERMS {
+        for end in 2..=word.len() {
+            let started = Instant::now();
+            index.find(&word[..end], SEARCH_RESULTS, false);
+            times.push(started.elapsed());
+        }
+    }
+    Measurement::from_durations(
+        format!("search per keystroke in {items} items"),
+        &times,
+        None,
+    )
+}

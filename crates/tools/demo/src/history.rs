@@ -1,0 +1,467 @@
+//! The sample store's past weeks, which give the back office something to show.
+//!
+//! The history is written to the journals of lanes that have joined but not started yet. When they start, the
+//! store and head office receive it like the backlog of any lane that was offline. Lane 1 has no history,
+//! because it is already running and a journal's timestamps never decrease.
+//!
+//! The store applies these journals one after the other. So that this gives the same books as their true order,
+//! the first lane receives the deliveries, the last one closes the days, and costs change only at the very end.
+
+mod registers;
+
+use std::fmt::Write;
+use std::path::PathBuf;
+
+use anyhow::Context;
+use catalog::{Customer, Item, Role};
+use jiff::ToSpan;
+use jiff::civil::Date;
+use ledger::Fact;
+use model::{
+    CartCommand, Command, CountedCash, CustomerCommand, DrawerCommand, ItemCommand, LaneCondition,
+    LineCommand, PaymentMethod, Pin, PricingCommand, ReturnCommand, SessionCommand, StatusChange,
+    StockCommand, StockOperation, TenderCommand,
+};
+use money::Money;
+
+use harness::robots::SplitMix64;
+use harness::sample::{self, SampleEmployee};
+use registers::PastStore;
+
+pub const DAYS_DEFAULT: u16 = 21;
+/// The number of lanes that get a history.
+pub const LANES_MAX: usize = 2;
+
+const MINUTE_MS: u64 = 60_000;
+const HOUR_MS: u64 = 60 * MINUTE_MS;
+const OPENS_AT_HOUR: i8 = 8;
+/// The sales in each hour of an average day, in dollars. The store is quiet, because every process must apply
+/// every receipt before the demo starts.
+const SALES_BY_HOUR: [u64; 12] = [10, 15, 20, 27, 34, 28, 21, 20, 26, 34, 27, 13];
+/// The traffic from Monday to Sunday, as a percentage of the average.
+const TRAFFIC_BY_WEEKDAY: [u64; 7] = [80, 82, 88, 96, 118, 134, 104];
+/// The start and end of the outage, in minutes after opening.
+const OUTAGE_MINUTES: [u64; 2] = [107, 352];
+/// The items that sell, most popular first.
+const STAPLES: [&str; 40] = [
+    "16328", "12191", "12001", "11016", "10004", "13040", "15001", "12229", "16001", "17013",
+    "12105", "16025", "18117", "17124", "11042", "16102", "12031", "12176", "16239", "20048",
+    "21062", "16074", "15007", "11086", "13046", "12215", "16333", "17040", "18060", "20010",
+    "21020", "15060", "16150", "16200", "11003", "10003", "12152", "17090", "20080", "21094",
+];
+const BASKET_MINOR_MAX: u64 = 4600;
+const STAPLE_MIN_STOCK: u64 = 10;
+
+fn format_cents(minor: i64) -> String {
+    Money::from_minor(minor, sample::CURRENCY).to_string()
+}
+
+/// Returns a cost that leaves a margin of 26% to 43%.
+fn cost_minor(item: &Item) -> i64 {
+    let spread = ledger::short_digest(item.id.0.as_bytes()) % 18;
+    item.price.minor() * (57 + spread as i64) / 100
+}
+
+fn is_staple(item: &Item) -> bool {
+    let is_plain =
+        item.selling.is_default() && item.age_min.is_none() && !item.sold_by.is_measured();
+    is_plain && STAPLES.contains(&item.id.0.as_str())
+}
+
+fn sample_items() -> Vec<Item> {
+    sample::parse_items(sample::file_text("items").as_bytes())
+}
+
+/// Returns an item file with costs and opening stock. The staples get theirs from deliveries instead.
+pub fn stock_file() -> Vec<u8> {
+    let mut text = "item_id,cost,stock,min_stock\n".to_owned();
+    let mut rng = SplitMix64(crate::SEED);
+    for item in sample_items() {
+        let (id, cost) = (&item.id, format_cents(cost_minor(&item)));
+        if is_staple(&item) {
+            let _ = writeln!(text, "{id},,,{STAPLE_MIN_STOCK}");
+        } else if item.selling.is_default() {
+            let _ = writeln!(text, "{id},{cost},{},", rng.within(12..=60));
+        }
+    }
+    text.into_bytes()
+}
+
+/// Writes `days` closed days, and today so far, to the journals of the lanes in `dirs`.
+pub async fn write(founder: PathBuf, dirs: Vec<PathBuf>, days: u16) -> anyhow::Result<()> {
+    let generate = move || Shopkeeper::new(PastStore::open(&founder, &dirs)?).work(days);
+    for lane in tokio::task::spawn_blocking(generate).await??.lanes {
+        lane.save().await?;
+    }
+    Ok(())
+}
+
+/// Something that happens while the store is open.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Happening {
+    Sale { budget_minor: u64 },
+    Internet { works: bool },
+}
+
+/// Decides what happens in the store.
+struct Shopkeeper {
+    store: PastStore,
+    rng: SplitMix64,
+    /// The staples and their stock.
+    shelves: Vec<(Item, u64)>,
+    customers: Vec<Customer>,
+    staff: Vec<SampleEmployee>,
+    /// The lane of the cashier who stands out in the loss prevention report, on the days when they work.
+    careless_lane: Option<usize>,
+}
+
+impl Shopkeeper {
+    fn new(store: PastStore) -> Shopkeeper {
+        let mut staples: Vec<Item> = sample_items().into_iter().filter(is_staple).collect();
+        staples.sort_by_key(|item| STAPLES.iter().position(|id| *id == item.id.0));
+        // The cards that the demo suggests keep their offers for a first purchase.
+        let suggested = sample::suggested_cards();
+        let mut customers = sample::customers();
+        customers
+            .retain(|it| it.detail.is_empty() && suggested.iter().all(|card| card.scan != it.id.0));
+        customers.truncate(30);
+        Shopkeeper {
+            store,
+            rng: SplitMix64(crate::SEED),
+            shelves: staples.into_iter().map(|item| (item, 0)).collect(),
+            customers,
+            staff: sample::employees(),
+            careless_lane: None,
+        }
+    }
+
+    fn work(mut self, days: u16) -> anyhow::Result<PastStore> {
+        // Leave time for the last sale and for counting the drawers.
+        let end = jiff::Timestamp::now() - 5.minutes();
+        let end_ms = end.as_millisecond().unsigned_abs();
+        let today = end.to_zoned(self.store.zone.clone()).date();
+        for ago in (0..=days).rev() {
+            let date = today - i64::from(ago).days();
+            let opens = date
+                .at(OPENS_AT_HOUR, 0, 0, 0)
+                .to_zoned(self.store.zone.clone())?;
+            let opens_ms = opens.timestamp().as_millisecond().unsigned_abs();
+            if opens_ms > end_ms {
+                break;
+            }
+            self.store.now_ms = opens_ms - 20 * MINUTE_MS;
+            if ago == days {
+                self.store.start_lanes();
+            }
+            if ago == days || ago % 7 == 5 {
+                self.restock(date)?;
+            }
+            self.open_drawers(usize::from(ago))?;
+            for (at_ms, happening) in self.plan_day(date, opens_ms, end_ms) {
+                self.store.now_ms = self.store.now_ms.max(at_ms);
+                match happening {
+                    Happening::Sale { budget_minor } => self.serve_customer(budget_minor)?,
+                    Happening::Internet { works } => self.record_internet(at_ms, works),
+                }
+            }
+            let closes_ms = opens_ms + SALES_BY_HOUR.len() as u64 * HOUR_MS;
+            self.store.now_ms = self.store.now_ms.max(closes_ms.min(end_ms));
+            self.count_drawers(ago)?;
+            if ago > 0 {
+                self.close_day()?;
+            }
+        }
+        self.raise_costs()?;
+        Ok(self.store)
+    }
+
+    /// Returns what happens before `end_ms`, in order. The outage is on the last day that has room for it.
+    fn plan_day(&mut self, date: Date, opens_ms: u64, end_ms: u64) -> Vec<(u64, Happening)> {
+        let weekday = date.weekday().to_monday_zero_offset().unsigned_abs();
+        // Business has been growing for the last three weeks.
+        let growth = 42_u64.saturating_sub((end_ms - opens_ms) / (12 * HOUR_MS));
+        let traffic = TRAFFIC_BY_WEEKDAY[usize::from(weekday)] + growth;
+        let mut plan = Vec::new();
+        for (hour, dollars) in (0..).zip(SALES_BY_HOUR) {
+            let sales = (dollars * traffic).div_ceil(BASKET_MINOR_MAX);
+            let budget_minor = dollars * traffic / sales;
+            for place in 0..sales {
+                let offset_ms = (place * HOUR_MS + self.rng.below(50 * MINUTE_MS)) / sales;
+                plan.push((
+                    opens_ms + hour * HOUR_MS + offset_ms,
+                    Happening::Sale { budget_minor },
+                ));
+            }
+        }
+        let [down_ms, up_ms] = OUTAGE_MINUTES.map(|minutes| opens_ms + minutes * MINUTE_MS);
+        if (up_ms..up_ms + 24 * HOUR_MS).contains(&end_ms) {
+            plan.push((down_ms, Happening::Internet { works: false }));
+            plan.push((up_ms, Happening::Internet { works: true }));
+        }
+        plan.retain(|(at_ms, _)| *at_ms <= end_ms);
+        plan.sort_unstable();
+        plan
+    }
+
+    fn record_internet(&mut self, at_ms: u64, works: bool) {
+        let changes = vec![StatusChange {
+            at_ms,
+            condition: LaneCondition::HeadOffice { reachable: works },
+            outages: u32::from(works),
+            outage_ms: u64::from(works) * (OUTAGE_MINUTES[1] - OUTAGE_MINUTES[0]) * MINUTE_MS,
+            merged: 0,
+        }];
+        self.store.record(0, Fact::StatusChanged { changes });
+    }
+
+    /// Signs in the employee with this role whose turn it is.
+    fn sign_in(&mut self, lane: usize, role: Role, turn: usize) -> anyhow::Result<()> {
+        let mut people = self.staff.iter().filter(|it| it.role == role).cycle();
+        let person = people.nth(turn).context("nobody has this role")?;
+        let (employee, pin) = (person.number.as_str().into(), Pin(person.pin.clone()));
+        self.store.run(
+            lane,
+            Command::Session(SessionCommand::SignIn { employee, pin }),
+        )
+    }
+
+    fn sign_out(&mut self, lane: usize) -> anyhow::Result<()> {
+        self.store
+            .run(lane, Command::Session(SessionCommand::SignOut))
+    }
+
+    /// Receives about ten days' supply of the staples that need it, and writes off a few damaged ones.
+    fn restock(&mut self, date: Date) -> anyhow::Result<()> {
+        self.sign_in(0, Role::Manager, 1)?;
+        for (rank, (item, stock)) in (0..).zip(&mut self.shelves) {
+            let wanted: u64 = 22 + 200 / (rank + 6);
+            let pieces = wanted.saturating_sub(*stock) / 12 * 12;
+            if pieces > 0 {
+                *stock += pieces;
+                let note = date.strftime("DN-%m%d").to_string();
+                self.store
+                    .run(0, delivery(item, pieces, cost_minor(item), note))?;
+            }
+        }
+        let (item, stock) = &mut self.shelves[1];
+        *stock -= 2;
+        let write_off = StockCommand::Stock {
+            code: item.id.to_string(),
+            quantity: "-2".to_owned(),
+            operation: StockOperation::Adjust {
+                reason: "Damaged".to_owned(),
+            },
+            lot: None,
+            cost: None,
+        };
+        self.store.run(0, Command::Stock(write_off))?;
+        self.sign_out(0)?;
+        self.store.commit()
+    }
+
+    fn raise_costs(&mut self) -> anyhow::Result<()> {
+        let lane = self.store.lanes.len() - 1;
+        self.sign_in(lane, Role::Manager, 1)?;
+        for (item, _) in self.shelves.iter().step_by(5).take(3) {
+            let cost = cost_minor(item) * 112 / 100;
+            self.store
+                .run(lane, delivery(item, 24, cost, "DN-EXPRESS".to_owned()))?;
+        }
+        self.sign_out(lane)
+    }
+
+    fn open_drawers(&mut self, ago: usize) -> anyhow::Result<()> {
+        let lanes = 0..self.store.lanes.len();
+        self.careless_lane = lanes.clone().find(|lane| (ago + lane) % 4 == 1);
+        for lane in lanes {
+            self.sign_in(lane, Role::Cashier, ago + lane)?;
+            let float = "150.00".to_owned();
+            self.store
+                .run(lane, Command::Drawer(DrawerCommand::OpenDrawer { float }))?;
+        }
+        Ok(())
+    }
+
+    fn count_drawers(&mut self, ago: u16) -> anyhow::Result<()> {
+        for lane in 0..self.store.lanes.len() {
+            let difference = match (ago, self.careless_lane == Some(lane)) {
+                (1, true) => -2000,
+                (9 | 16, true) => -475,
+                (12, false) => 25,
+                _ => 0,
+            };
+            let drawer = self.store.lanes[lane].register.drawer.as_ref();
+            let mut left = u32::try_from(drawer.context("no drawer")?.cash_minor + difference)?;
+            let mut counted = Vec::new();
+            for cents in [2000, 500, 100, 25, 1] {
+                let (value, pieces) = (format_cents(cents.into()), left / cents);
+                counted.extend((pieces > 0).then_some(CountedCash {
+                    value,
+                    pieces,
+                    kind: None,
+                }));
+                left %= cents;
+            }
+            self.store.run(
+                lane,
+                Command::Drawer(DrawerCommand::CountDrawer { counted }),
+            )?;
+            self.sign_out(lane)?;
+        }
+        Ok(())
+    }
+
+    fn close_day(&mut self) -> anyhow::Result<()> {
+        let last = self.store.lanes.len() - 1;
+        for lane in 0..=last {
+            self.sign_in(lane, Role::Manager, 0)?;
+            self.store
+                .run(lane, Command::Drawer(DrawerCommand::CloseDay))?;
+            self.store
+                .run(lane, Command::Drawer(DrawerCommand::ReportZ))?;
+            if lane == last {
+                self.store.commit()?;
+                self.store.run(
+                    lane,
+                    Command::Drawer(DrawerCommand::CloseStore { day: None }),
+                )?;
+            }
+            self.sign_out(lane)?;
+        }
+        Ok(())
+    }
+
+    fn serve_customer(&mut self, budget_minor: u64) -> anyhow::Result<()> {
+        let lane = self.rng.below(self.store.lanes.len() as u64) as usize;
+        let lines = self.scan_basket(lane, budget_minor)?;
+        if lines == 0 {
+            return Ok(());
+        }
+        if self.rng.below(4) == 0 {
+            self.store.commit()?;
+            let customer = self.rng.choose(&self.customers).id.clone();
+            self.store.run(
+                lane,
+                Command::Customer(CustomerCommand::SetCustomer { customer }),
+            )?;
+        }
+        let one_in = if self.careless_lane == Some(lane) {
+            14
+        } else {
+            90
+        };
+        let incident = self.rng.below(one_in);
+        if let Some(command) = correction(incident, lines) {
+            self.store.run(lane, command)?;
+        }
+        if self.store.lanes[lane].register.cart.is_none() {
+            return Ok(());
+        }
+        let by_card = incident != 4 && self.rng.below(100) < 62;
+        self.pay(lane, by_card)?;
+        match incident {
+            4 => self.refund_last_sale(lane),
+            5 => {
+                let reason = "Making change".to_owned();
+                self.store
+                    .run(lane, Command::Drawer(DrawerCommand::NoSale { reason }))
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Scans a few different staples, and returns the number of lines.
+    fn scan_basket(&mut self, lane: usize, budget_minor: u64) -> anyhow::Result<usize> {
+        let (mut taken, mut left_minor) = (Vec::new(), budget_minor);
+        for _ in 0..6 {
+            let among = self.rng.within(4..=self.shelves.len() as u64 * 3 / 2);
+            let rank = self.rng.below(among.min(self.shelves.len() as u64)) as usize;
+            let (item, stock) = &mut self.shelves[rank];
+            let price = item.price.minor().unsigned_abs();
+            let pieces = ((left_minor.min(1400) + price / 3) / price.max(1)).min(4);
+            if pieces == 0
+                || left_minor < budget_minor / 8
+                || taken.contains(&rank)
+                || *stock < pieces + 3
+            {
+                continue;
+            }
+            *stock -= pieces;
+            left_minor = left_minor.saturating_sub(price * pieces);
+            taken.push(rank);
+            let (code, quantity) = (item.id.to_string(), Some(pieces.to_string()));
+            self.store
+                .run(lane, Command::Item(ItemCommand::Scan { code, quantity }))?;
+        }
+        Ok(taken.len())
+    }
+
+    fn pay(&mut self, lane: usize, by_card: bool) -> anyhow::Result<()> {
+        let (amount, expect) = (None, None);
+        let tender = if by_card {
+            let with = PaymentMethod::Card { tip: None };
+            TenderCommand::Tender {
+                with,
+                amount,
+                expect,
+            }
+        } else {
+            TenderCommand::TenderCash { amount, expect }
+        };
+        match self.store.run(lane, Command::Tender(tender)) {
+            Ok(()) => self.store.approve_card(lane, self.rng.below(10_000)),
+            // The store has a minimum for cards.
+            Err(_) if by_card => self.pay(lane, false),
+            Err(error) => Err(error),
+        }
+    }
+
+    fn refund_last_sale(&mut self, lane: usize) -> anyhow::Result<()> {
+        self.store.commit()?;
+        let last = self.store.lanes[lane].register.last_receipt.as_ref();
+        let command = ReturnCommand::Return {
+            receipt: last.context("no receipt")?.id.to_string(),
+            line: 1,
+            quantity: None,
+            reason: "Wrong item".to_owned(),
+            restock: true,
+            serial: None,
+        };
+        self.store.run(lane, Command::Return(command))?;
+        self.pay(lane, false)
+    }
+}
+
+/// Returns the correction that a cashier makes before payment. Most incident numbers stand for none.
+fn correction(incident: u64, lines: usize) -> Option<Command> {
+    Some(match incident {
+        0 | 1 if lines > 1 => Command::Line(LineCommand::VoidLine { line: 1 }),
+        2 => Command::Cart(CartCommand::VoidCart {
+            reason: "Customer left".to_owned(),
+        }),
+        3 => Command::Pricing(PricingCommand::Discount {
+            line: Some(1),
+            percent: Some("15".to_owned()),
+            amount: None,
+            reason: "Dented package".to_owned(),
+        }),
+        6 => Command::Line(LineCommand::OverridePrice {
+            line: 1,
+            unit_price: "0.95".to_owned(),
+            reason: "Shelf price differs".to_owned(),
+        }),
+        _ => return None,
+    })
+}
+
+fn delivery(item: &Item, pieces: u64, cost_minor: i64, note: String) -> Command {
+    Command::Stock(StockCommand::Stock {
+        code: item.id.to_string(),
+        quantity: pieces.to_string(),
+        operation: StockOperation::Receive {
+            reference: Some(note),
+        },
+        lot: None,
+        cost: Some(format_cents(cost_minor)),
+    })
+}

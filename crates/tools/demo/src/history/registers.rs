@@ -1,0 +1,262 @@
+//! Registers that run in memory, on a clock that is set by hand. They follow the same rules as a lane, and
+//! produce the same journal entries.
+
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+use std::time::Duration;
+
+use anyhow::{Context as _, anyhow, ensure};
+use catalog::{CustomerField, Reference, Role};
+use jiff::tz::TimeZone;
+use lane::Identity;
+use ledger::{
+    CLUSTER_VERSION, CustomerRecord, Entry, EntryBody, Fact, Head, Hlc, MemoryTables, Proposal,
+    StoreView, Table, Tables,
+};
+use model::{
+    CardApproval, CardResponse, CardTransaction, Command, Event, LocalTime, Pin, Refusal, Register,
+    SessionCommand,
+};
+use promotions::{CompiledBook, PromotionFile};
+use sale::{Context, Reservations};
+use storage::{FileDisk, Journal, OfflineState};
+
+use harness::sample::{self, SampleEmployee};
+
+/// The time that each command takes.
+const STEP_MS: u64 = 2_000;
+/// More rows than any table of the sample store has.
+const ROWS_MAX: usize = 1_000_000;
+const APPEND_ENTRIES: usize = 500;
+
+pub(super) struct PastLane {
+    dir: PathBuf,
+    identity: Identity,
+    pub register: Register,
+    head: Head,
+    entries: Vec<Entry>,
+}
+
+/// A copy of the store's state, and the lanes that work on it. Lanes are identified by their index.
+pub(super) struct PastStore {
+    tables: MemoryTables,
+    index: u64,
+    book: CompiledBook,
+    manager: SampleEmployee,
+    hlc: Hlc,
+    unapplied: Vec<Entry>,
+    pub zone: TimeZone,
+    pub now_ms: u64,
+    pub lanes: Vec<PastLane>,
+}
+
+impl PastStore {
+    /// Copies the state of the lane in `founder`. The lanes in `dirs` must have joined, but never started.
+    pub fn open(founder: &Path, dirs: &[PathBuf]) -> anyhow::Result<PastStore> {
+        let state = OfflineState::open(founder)?;
+        let mut tables = MemoryTables::default();
+        for table in Table::ALL {
+            for (key, value) in state.tables().scan(table, &[], ROWS_MAX)? {
+                tables.set(table, &key, Some(&value))?;
+            }
+        }
+        // Customers are kept outside the replicated state.
+        for customer in sample::customers() {
+            let mut record = CustomerRecord::new(customer.id.clone(), None);
+            for field in [CustomerField::Name, CustomerField::Tier] {
+                record.write(field, &customer.field_text(field), LocalTime::EARLIEST_MS);
+            }
+            let key = customer.id.0.as_bytes();
+            tables.set(Table::Customer, key, Some(&record.to_bytes()))?;
+        }
+        let lanes = dirs.iter().map(|dir| {
+            anyhow::Ok(PastLane {
+                dir: dir.clone(),
+                identity: Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?,
+                register: Register::default(),
+                head: Head::default(),
+                entries: Vec::new(),
+            })
+        });
+        let book = PromotionFile::parse(sample::file_text("promotions"))
+            .and_then(|file| CompiledBook::compile(&file, sample::CURRENCY));
+        let manager = sample::employees()
+            .into_iter()
+            .find(|person| person.role == Role::Manager);
+        let zone = TimeZone::get(&StoreView::new(&tables).settings().time_zone);
+        Ok(PastStore {
+            tables,
+            index: state.applied_index()?,
+            book: book.map_err(|problems| anyhow!("invalid promotions: {problems:?}"))?,
+            manager: manager.context("the store has no manager")?,
+            hlc: Hlc::default(),
+            unapplied: Vec::new(),
+            zone: zone.unwrap_or(TimeZone::UTC),
+            now_ms: 0,
+            lanes: lanes.collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// Adds a fact to a lane's journal.
+    pub fn record(&mut self, lane: usize, fact: Fact) {
+        let lane = &mut self.lanes[lane];
+        self.hlc = self.hlc.tick(self.now_ms);
+        let entry = Entry::from_body(&EntryBody {
+            v: CLUSTER_VERSION,
+            store: lane.identity.store,
+            lane: lane.identity.lane,
+            seq: lane.head.next_seq,
+            prev: lane.head.hash,
+            hlc: self.hlc,
+            fact,
+        });
+        lane.head = Head {
+            next_seq: entry.seq + 1,
+            hash: entry.hash(),
+        };
+        lane.entries.push(entry.clone());
+        self.unapplied.push(entry);
+    }
+
+    pub fn start_lanes(&mut self) {
+        for lane in 0..self.lanes.len() {
+            let started = Fact::LaneStarted {
+                name: self.lanes[lane].identity.lane_name.clone(),
+                release: env!("CARGO_PKG_VERSION").to_owned(),
+                supports: CLUSTER_VERSION,
+            };
+            self.record(lane, started);
+        }
+    }
+
+    /// Makes the entries so far visible to later commands.
+    pub fn commit(&mut self) -> anyhow::Result<()> {
+        let entries = std::mem::take(&mut self.unapplied);
+        self.index += 1;
+        ledger::apply(&mut self.tables, self.index, &Proposal::Ingest { entries })?;
+        Ok(())
+    }
+
+    /// Executes a command, with the manager's approval if the cashier alone is refused.
+    pub fn run(&mut self, lane: usize, command: Command) -> anyhow::Result<()> {
+        if self
+            .decide(lane, |register, ctx| {
+                sale::decide_without_fetching(register, &command, ctx)
+            })
+            .is_ok()
+        {
+            return Ok(());
+        }
+        let approved = Command::Session(SessionCommand::Approved {
+            employee: self.manager.number.as_str().into(),
+            pin: Pin(self.manager.pin.clone()),
+            command: Box::new(command),
+            reason: "Routine".to_owned(),
+            request: None,
+        });
+        self.decide(lane, |register, ctx| {
+            sale::decide_without_fetching(register, &approved, ctx)
+        })
+        .with_context(|| format!("{approved:?} was refused"))
+    }
+
+    /// Answers the lane's card request, if it has one.
+    pub fn approve_card(&mut self, lane: usize, digits: u64) -> anyhow::Result<()> {
+        let Some(pending) = &self.lanes[lane].register.cards.in_flight else {
+            return Ok(());
+        };
+        let number = pending.request.number;
+        let brand = if digits < 6_000 { "VISA" } else { "Mastercard" };
+        let approval = Box::new(CardApproval {
+            amount: pending.request.operation.amount(),
+            cash_back: None,
+            tip: None,
+            transaction: CardTransaction {
+                id: format!("sample-{lane}-{number}"),
+                time: pending.request.at.to_iso_string(),
+            },
+            brand: Some(brand.to_owned()),
+            last_four: Some(format!("{digits:04}")),
+            token: None,
+            approval_code: Some(format!("A{number:05}")),
+            offline: false,
+            charge_at: None,
+            slip: Vec::new(),
+            customer_slip: Vec::new(),
+            signature: false,
+        });
+        let response = CardResponse::Approved { approval };
+        self.decide(lane, |register, ctx| {
+            sale::handle_card_response(register, number, &response, ctx)
+        })
+    }
+
+    fn decide(
+        &mut self,
+        lane: usize,
+        rule: impl FnOnce(&Register, &Context<'_>) -> Result<Vec<Event>, Refusal>,
+    ) -> anyhow::Result<()> {
+        self.now_ms += STEP_MS;
+        let timestamp = jiff::Timestamp::from_millisecond(self.now_ms.try_into()?)?;
+        let PastLane {
+            identity,
+            register,
+            head,
+            ..
+        } = &self.lanes[lane];
+        let store = StoreView::new(&self.tables);
+        let context = Context {
+            reference: &store,
+            book: &self.book,
+            latest_book: &self.book,
+            in_training: false,
+            now: LocalTime {
+                unix_ms: self.now_ms,
+                offset_minutes: self.zone.to_offset(timestamp).seconds() / 60,
+            },
+            store: identity.store,
+            lane: identity.lane,
+            lane_number: identity.number,
+            lane_name: &identity.lane_name,
+            queries: &store,
+            lookups: None,
+            reservations: Reservations::UNCONTENDED,
+            terminal: Some("sample"),
+            keyed_hash: &|text| ledger::short_digest(&[&head.hash.0, text.as_bytes()].concat()),
+            pin_matches: &|_, _| true,
+        };
+        for event in rule(register, &context).map_err(|refusal| anyhow!("{refusal:?}"))? {
+            sale::evolve(&mut self.lanes[lane].register, &event);
+            self.record(
+                lane,
+                Fact::Register {
+                    event,
+                    request: None,
+                },
+            );
+        }
+        Ok(())
+    }
+}
+
+impl PastLane {
+    /// Writes the journal to the lane's directory, and waits until the directory is unlocked again.
+    pub async fn save(self) -> anyhow::Result<()> {
+        let (journal, _) = Journal::open(Arc::new(FileDisk::new(&self.dir)?), self.identity.store)?;
+        ensure!(
+            journal.head(self.identity.lane) == Head::default(),
+            "the lane has already started"
+        );
+        for entries in self.entries.chunks(APPEND_ENTRIES) {
+            journal.append(entries.to_vec()).await?;
+        }
+        drop(journal);
+        let unlocked = async {
+            while FileDisk::new(&self.dir).is_err() {
+                tokio::time::sleep(Duration::from_millis(10)).await;
+            }
+        };
+        let unlocked = tokio::time::timeout(Duration::from_secs(60), unlocked).await;
+        unlocked.context("the journal did not close")
+    }
+}

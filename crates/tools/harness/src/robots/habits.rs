@@ -1,0 +1,154 @@
+//! Shopper behaviors other than scanning and paying, such as voids, suspends and returns.
+//!
+//! Anything that the lane refuses, such as returning a non-returnable item, is skipped.
+
+use api::CommandOutput;
+use model::{
+    CartCommand, Command, Event, LineCommand, PricingCommand, Receipt, ReturnCommand, SaleEvent,
+    TenderCommand,
+};
+use money::Money;
+use workload::baskets::{ShopperBehavior, ShoppingTrip};
+
+use super::cashier::{BasketError, Shift, find_receipt};
+use super::retrying_client::RobotError;
+
+const RETURN_REASON: &str = "not as expected";
+/// The discount for damaged packaging. It exceeds the cashier's limit, so it requires approval.
+const DAMAGED_PERCENT: &str = "10";
+
+impl Shift<'_> {
+    /// Simulates the shopper's behavior between the last scan and payment. Returns the ticket number if the
+    /// sale was suspended.
+    pub(super) async fn act_before_payment(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+        lines: &[u32],
+    ) -> Result<Option<String>, BasketError> {
+        match (basket.behavior, lines) {
+            (ShopperBehavior::ChangesMind, [_, .., last]) => {
+                let void = Command::Line(LineCommand::VoidLine { line: *last });
+                self.try_step(basket, attempt, "mind", void).await?;
+            }
+            (ShopperBehavior::FindsDamage, [.., last]) => {
+                let discount = Command::Pricing(PricingCommand::Discount {
+                    line: Some(*last),
+                    percent: Some(DAMAGED_PERCENT.to_owned()),
+                    amount: None,
+                    reason: "damaged packaging".to_owned(),
+                });
+                self.try_step(basket, attempt, "damage", discount).await?;
+            }
+            (ShopperBehavior::SuspendsSale, [_, ..]) => return self.suspend(basket, attempt).await,
+            (ShopperBehavior::ReturnsBottles, [_, ..]) => {
+                self.return_bottles(basket, attempt).await?
+            }
+            _ => {}
+        }
+        Ok(None)
+    }
+
+    /// Rings up a bottle return for the first item that has a deposit.
+    async fn return_bottles(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<(), BasketError> {
+        for (place, line) in basket.lines.iter().enumerate() {
+            let bottle_return = Command::Return(ReturnCommand::BottleReturn {
+                code: line.code.clone(),
+                quantity: None,
+            });
+            let step = format!("empties-{place}");
+            let taken = self.try_step(basket, attempt, &step, bottle_return).await?;
+            if taken.is_some() {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Suspends the sale, as if the shopper forgot something, and returns the ticket number.
+    async fn suspend(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<Option<String>, BasketError> {
+        let suspended = self.try_step(
+            basket,
+            attempt,
+            "aside",
+            Command::Cart(CartCommand::Suspend),
+        );
+        let done = suspended.await?;
+        let events = done.into_iter().flat_map(|done| done.events);
+        let mut tickets = events.filter_map(|event| match event {
+            Event::Sale(SaleEvent::Suspended { ticket, .. }) => Some(ticket),
+            _ => None,
+        });
+        Ok(tickets.next())
+    }
+
+    /// Returns the first item on the receipt for a refund, if the shopper's behavior calls for it. The result
+    /// is the gross total of the refund receipt.
+    pub(super) async fn act_after_payment(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+        receipt: &Receipt,
+    ) -> Result<Option<Money>, BasketError> {
+        let line = receipt.lines.iter().find(|line| !line.voided);
+        let Some(line) = line.filter(|_| basket.behavior == ShopperBehavior::ReturnsItem) else {
+            return Ok(None);
+        };
+        // Set `reference` to mark this as a robot's cart. If the cart is left open, a later robot will then
+        // void it.
+        let open = Command::Cart(CartCommand::OpenCart {
+            reference: Some(format!("{}-back", basket.id)),
+        });
+        let return_item = Command::Return(ReturnCommand::Return {
+            receipt: receipt.id.to_string(),
+            line: line.number,
+            quantity: None,
+            reason: RETURN_REASON.to_owned(),
+            restock: true,
+            serial: None,
+        });
+        let refund = Command::Tender(TenderCommand::TenderCash {
+            amount: None,
+            expect: None,
+        });
+        let mut done = None;
+        for (step, command) in [
+            ("back-open", open),
+            ("back", return_item),
+            ("refund", refund),
+        ] {
+            done = self.try_step(basket, attempt, step, command).await?;
+            if done.is_none() {
+                let reason = RETURN_REASON.to_owned();
+                let void = Command::Cart(CartCommand::VoidCart { reason });
+                self.try_step(basket, attempt, "back-void", void).await?;
+                break;
+            }
+        }
+        let refunded = done.as_ref().and_then(find_receipt);
+        Ok(refunded.map(|receipt| receipt.totals.gross))
+    }
+
+    /// Executes a step, and returns `None` if the lane refuses it.
+    pub(super) async fn try_step(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+        step: &str,
+        command: Command,
+    ) -> Result<Option<CommandOutput>, BasketError> {
+        match self.run_step(basket, attempt, step, command).await {
+            Ok(done) => Ok(Some(done)),
+            Err(RobotError::Refused { .. }) => Ok(None),
+            Err(error) => Err(error.into()),
+        }
+    }
+}

@@ -1,0 +1,239 @@
+//! Takes payment from the robots' shoppers: in cash, by card, on account or with other tenders.
+
+use std::time::Duration;
+
+use model::{CartCommand, CartId, Command, PaymentMethod, Receipt, Refusal, TenderCommand};
+use money::{Currency, Money};
+use workload::baskets::{ShopperBehavior, ShoppingTrip};
+
+use super::cashier::{BasketError, FinishedBasket, Shift, find_receipt};
+use super::retrying_client::RobotError;
+
+/// How often to poll for the card terminal's response.
+const CARD_POLL_INTERVAL: Duration = Duration::from_millis(50);
+/// The maximum number of polls while a card payment's outcome is unknown. After that, the payment is left for
+/// a person to resolve.
+const UNKNOWN_POLLS_MAX: u32 = 100;
+/// The value of a voucher, in major units.
+const VOUCHER_AMOUNT: &str = "5";
+
+impl Shift<'_> {
+    /// Takes payment for the open sale, then performs any return that follows it.
+    pub(super) async fn pay(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+        cart: CartId,
+    ) -> Result<FinishedBasket, BasketError> {
+        let receipt = match self.pay_without_cash(basket, attempt, cart).await? {
+            Some(receipt) => Some(receipt),
+            None => self.pay_in_cash(basket, attempt, cart).await?,
+        };
+        let Some(receipt) = receipt else {
+            return self.give_up(basket, attempt).await;
+        };
+        self.record_receipt(basket, &receipt);
+        let refund = self.act_after_payment(basket, attempt, &receipt).await?;
+        self.report.receipts += 1 + u64::from(refund.is_some());
+        let gross = receipt.totals.gross;
+        Ok(FinishedBasket {
+            lines: receipt.lines.len() as u64,
+            gross: refund.map_or(gross, |refund| gross + refund),
+        })
+    }
+
+    /// Pays all or part of the sale with non-cash tenders. Returns the receipt if that completed the sale.
+    async fn pay_without_cash(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+        cart: CartId,
+    ) -> Result<Option<Receipt>, BasketError> {
+        let mut tenders = Vec::new();
+        match basket.behavior {
+            ShopperBehavior::PaysByCard => return self.pay_by_card(basket, attempt, cart).await,
+            ShopperBehavior::PaysOnAccount => {
+                tenders.push(("account", PaymentMethod::Account, None))
+            }
+            ShopperBehavior::SplitsTender => {
+                tenders.push(("points", PaymentMethod::Points, None));
+                if let Some(number) = self.gift_cards.pop() {
+                    tenders.push(("gift-card", PaymentMethod::GiftCard { number }, None));
+                }
+                let number = format!("V-{}", basket.id);
+                let worth = Some(VOUCHER_AMOUNT.to_owned());
+                tenders.push(("voucher", PaymentMethod::Voucher { number }, worth));
+            }
+            _ => {}
+        }
+        for (step, with, amount) in tenders {
+            let pay = Command::Tender(TenderCommand::Tender {
+                with,
+                amount,
+                expect: None,
+            });
+            let done = self.try_step(basket, attempt, step, pay).await?;
+            if let Some(receipt) = done.as_ref().and_then(find_receipt) {
+                return Ok(Some(receipt.clone()));
+            }
+        }
+        Ok(None)
+    }
+
+    async fn pay_by_card(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+        cart: CartId,
+    ) -> Result<Option<Receipt>, BasketError> {
+        let card = Command::Tender(TenderCommand::Tender {
+            with: PaymentMethod::Card { tip: None },
+            amount: None,
+            expect: None,
+        });
+        let requested = self.try_step(basket, attempt, "card", card).await?;
+        if requested.is_none() {
+            return Ok(None);
+        }
+        self.wait_for_card(basket, attempt).await?;
+        let register = self.lane.fetch_view().await?.register;
+        // The cart is still open, so the card was declined.
+        if register.cart.is_some_and(|open| open.id == cart) {
+            return Ok(None);
+        }
+        let receipt = register.last_receipt.filter(|last| last.cart == cart);
+        receipt
+            .map(|receipt| Some(*receipt))
+            .ok_or(BasketError::CartGone)
+    }
+
+    /// Waits until the pending card payment is resolved.
+    pub(super) async fn wait_for_card(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<(), BasketError> {
+        let mut unknown_polls = 0;
+        while let Some(open) = self.lane.fetch_view().await?.register.cards.in_flight {
+            unknown_polls += u32::from(open.unknown_reason.is_some());
+            if unknown_polls > UNKNOWN_POLLS_MAX {
+                let reason = "the terminal did not report a result".to_owned();
+                let leave = Command::Tender(TenderCommand::DeferCard { reason });
+                self.try_step(basket, attempt, "defer-card", leave).await?;
+            }
+            tokio::time::sleep(CARD_POLL_INTERVAL).await;
+        }
+        Ok(())
+    }
+
+    /// Pays the remaining balance in cash. Returns `None` if the cart has nothing to pay for.
+    async fn pay_in_cash(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+        cart: CartId,
+    ) -> Result<Option<Receipt>, BasketError> {
+        let amount = match self.due(cart).await? {
+            Some(due) => cash_for(due, &basket.id).map(|cash| cash.to_string()),
+            None => None,
+        };
+        let pay = Command::Tender(TenderCommand::TenderCash {
+            amount,
+            expect: None,
+        });
+        let mut done = self.run_step(basket, attempt, "pay", pay).await;
+        if let Ok(part) = &done
+            && find_receipt(part).is_none()
+        {
+            // The cash did not cover the total, because an offer expired after the total was read. Pay the
+            // rest.
+            let rest = Command::Tender(TenderCommand::TenderCash {
+                amount: None,
+                expect: None,
+            });
+            done = self.run_step(basket, attempt, "pay-rest", rest).await;
+        }
+        match done {
+            Ok(done) => {
+                let receipt = find_receipt(&done).ok_or(BasketError::CartGone)?;
+                Ok(Some(receipt.clone()))
+            }
+            // The cart is empty because the lane refused every item.
+            Err(RobotError::Refused {
+                refusal: Refusal::NothingToPay,
+                ..
+            }) => Ok(None),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    async fn give_up(
+        &mut self,
+        basket: &ShoppingTrip,
+        attempt: u32,
+    ) -> Result<FinishedBasket, BasketError> {
+        let void = Command::Cart(CartCommand::VoidCart {
+            reason: "none of the items could be sold".to_owned(),
+        });
+        self.run_step(basket, attempt, "void", void).await?;
+        Ok(FinishedBasket {
+            lines: 0,
+            gross: Money::zero(Currency::USD),
+        })
+    }
+
+    /// Returns the balance due, or `None` if the cart is already closed.
+    async fn due(&mut self, cart: CartId) -> Result<Option<Money>, RobotError> {
+        let view = self.lane.fetch_view().await?;
+        let open = view.register.cart.filter(|open| open.id == cart);
+        let due = open.zip(view.totals).map(|(open, totals)| {
+            let paid = open
+                .amount_paid()
+                .unwrap_or(Money::zero(totals.total.currency()));
+            totals.total - paid
+        });
+        Ok(due)
+    }
+}
+
+/// Returns the cash that the customer hands over, or `None` if they pay the exact amount. The amount due is
+/// rounded up to a multiple of 5, 10 or 20 major units. The choice is deterministic for each basket.
+fn cash_for(due: Money, basket: &str) -> Option<Money> {
+    let bills = [0, 5, 10, 20];
+    let choice = usize::from(blake3::hash(basket.as_bytes()).as_bytes()[0]) % bills.len();
+    let bill = bills[choice] * 10_i64.pow(due.currency().minor_digits());
+    if bill == 0 {
+        return None;
+    }
+    let minor = due.minor().div_euclid(bill) * bill;
+    let enough = if minor < due.minor() {
+        minor + bill
+    } else {
+        minor
+    };
+    Some(Money::from_minor(enough, due.currency()))
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn cash_covers_the_amount_due_and_is_deterministic() {
+        let due = Money::parse("17.31", Currency::USD).unwrap();
+        let mut paid = BTreeSet::new();
+        for basket in (0..64).map(|n| n.to_string()) {
+            let cash = cash_for(due, &basket);
+            assert_eq!(cash, cash_for(due, &basket));
+            paid.insert(cash.map_or("exact".to_owned(), |cash| cash.to_string()));
+        }
+        let paid: Vec<&str> = paid.iter().map(String::as_str).collect();
+        assert_eq!(paid, ["20.00", "exact"]);
+        let round = Money::parse("40.00", Currency::USD).unwrap();
+        for basket in (0..64).map(|n| n.to_string()) {
+            assert_eq!(cash_for(round, &basket).unwrap_or(round), round);
+        }
+    }
+}

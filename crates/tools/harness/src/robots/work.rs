@@ -1,0 +1,336 @@
+//! The queue of baskets to ring up, shared by all robots.
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::{Mutex, PoisonError};
+
+use workload::baskets::ShoppingTrip;
+
+use super::generate::TripGenerator;
+use super::progress::ProgressFile;
+
+/// How many times a robot skips a sale that it suspended itself, to give another robot a chance to resume it.
+const OWN_SKIPS_MAX: u32 = 2;
+/// How many times a lane may fail to find a suspended sale before the robots give up on it.
+const UNKNOWN_MAX: u32 = 20;
+
+/// The source of the robots' baskets.
+pub enum BasketSource {
+    /// A fixed list of baskets, each rung up once.
+    Fixed(Vec<ShoppingTrip>),
+    /// An endless sequence of generated baskets.
+    Generated(TripGenerator),
+}
+
+/// A basket assigned to one robot.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RobotJob {
+    pub basket: ShoppingTrip,
+    /// The attempt number, starting from 1.
+    pub attempt: u32,
+    /// Whether an earlier robot may have rung up part of the basket.
+    pub is_started: bool,
+}
+
+/// A sale that a robot suspended.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct SuspendedJob {
+    pub basket: ShoppingTrip,
+    pub attempt: u32,
+    /// The number of the suspend ticket.
+    pub ticket: String,
+    /// The lane that suspended the sale.
+    lane: String,
+    skips: u32,
+    unknown: u32,
+}
+
+impl SuspendedJob {
+    pub fn new(basket: &ShoppingTrip, attempt: u32, ticket: String, lane: &str) -> SuspendedJob {
+        SuspendedJob {
+            basket: basket.clone(),
+            attempt,
+            ticket,
+            lane: lane.to_owned(),
+            skips: 0,
+            unknown: 0,
+        }
+    }
+}
+
+/// The work queue that all robots share. Each basket is handed out once.
+pub struct WorkQueue {
+    state: Mutex<State>,
+}
+
+struct State {
+    source: Baskets,
+    progress: ProgressFile,
+    /// Suspended sales, oldest first. Any that remain when the robots stop are left for a person.
+    suspended: VecDeque<SuspendedJob>,
+}
+
+enum Baskets {
+    Fixed {
+        baskets: BTreeMap<String, ShoppingTrip>,
+        /// The ids of the unclaimed baskets in reverse file order, so that the next one is last.
+        waiting: Vec<String>,
+    },
+    Generated {
+        shoppers: TripGenerator,
+        next: u64,
+    },
+}
+
+impl WorkQueue {
+    /// Creates a queue from `source`, leaving out the baskets that `progress` lists as finished.
+    pub fn new(source: BasketSource, progress: ProgressFile) -> WorkQueue {
+        let source = match source {
+            BasketSource::Fixed(given) => {
+                let untouched = given.iter().filter(|b| !progress.is_claimed(&b.id)).rev();
+                Baskets::Fixed {
+                    waiting: untouched.map(|basket| basket.id.clone()).collect(),
+                    baskets: given.into_iter().map(|b| (b.id.clone(), b)).collect(),
+                }
+            }
+            BasketSource::Generated(shoppers) => {
+                let last = progress
+                    .claimed_ids()
+                    .filter_map(TripGenerator::parse_shopper_number)
+                    .max();
+                let next = last.unwrap_or(0) + 1;
+                Baskets::Generated { shoppers, next }
+            }
+        };
+        WorkQueue {
+            state: Mutex::new(State {
+                source,
+                progress,
+                suspended: VecDeque::new(),
+            }),
+        }
+    }
+
+    fn with_state<T>(&self, act: impl FnOnce(&mut State) -> T) -> T {
+        act(&mut self.state.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// Claims the next basket for the robot on `lane`, or returns `None` if none are left. A basket that an
+    /// earlier robot left unfinished on that lane comes first. The claim is written to disk before this
+    /// returns.
+    pub fn claim_next(&self, lane: &str) -> std::io::Result<Option<RobotJob>> {
+        self.with_state(|state| {
+            if let Some(job) = state.unfinished_job(lane) {
+                return Ok(Some(job));
+            }
+            let Some(basket) = state.next_unclaimed() else {
+                return Ok(None);
+            };
+            state.progress.record_claim(&basket.id, lane, 1)?;
+            Ok(Some(RobotJob {
+                basket,
+                attempt: 1,
+                is_started: false,
+            }))
+        })
+    }
+
+    /// Records a new attempt at a basket on the same lane.
+    pub fn record_retry(&self, lane: &str, basket: &str, attempt: u32) -> std::io::Result<()> {
+        self.with_state(|state| state.progress.record_claim(basket, lane, attempt))
+    }
+
+    /// Queues a suspended sale for the next robot.
+    pub fn push_suspended(&self, suspended: SuspendedJob) {
+        self.with_state(|state| state.suspended.push_back(suspended));
+    }
+
+    /// Requeues a suspended sale that could not be resumed because it had not been replicated to the resuming
+    /// lane yet.
+    pub fn requeue_suspended(&self, mut suspended: SuspendedJob) {
+        suspended.unknown += 1;
+        if suspended.unknown < UNKNOWN_MAX {
+            self.push_suspended(suspended);
+        }
+    }
+
+    /// Takes a suspended sale for the robot on `lane` to resume. A sale suspended on that same lane is
+    /// skipped a few times first, to give other robots a chance.
+    pub fn take_suspended(&self, lane: &str) -> Option<SuspendedJob> {
+        self.with_state(|state| {
+            let place = state.suspended.iter_mut().position(|suspended| {
+                suspended.skips += u32::from(suspended.lane == lane);
+                suspended.lane != lane || suspended.skips > OWN_SKIPS_MAX
+            });
+            state.suspended.remove(place?)
+        })
+    }
+
+    /// Returns the oldest suspended sale, from any lane.
+    pub fn take_any_suspended(&self) -> Option<SuspendedJob> {
+        self.with_state(|state| state.suspended.pop_front())
+    }
+
+    pub fn mark_finished(&self, basket: &str) -> std::io::Result<()> {
+        self.with_state(|state| state.progress.record_finished(basket))
+    }
+
+    /// Returns the number of unfinished baskets, or `None` if the source is endless.
+    pub fn remaining_count(&self) -> Option<usize> {
+        self.with_state(|state| match &state.source {
+            Baskets::Fixed { baskets, .. } => Some(
+                baskets
+                    .len()
+                    .saturating_sub(state.progress.finished_count()),
+            ),
+            Baskets::Generated { .. } => None,
+        })
+    }
+
+    /// Returns the lanes that have an unfinished basket.
+    pub fn pending_lanes(&self) -> Vec<String> {
+        self.with_state(|state| state.progress.pending_lanes().map(str::to_owned).collect())
+    }
+}
+
+impl State {
+    fn unfinished_job(&self, lane: &str) -> Option<RobotJob> {
+        let pending = self.progress.pending_basket(lane)?;
+        let basket = match &self.source {
+            Baskets::Fixed { baskets, .. } => baskets.get(&pending.basket)?.clone(),
+            Baskets::Generated { shoppers, .. } => {
+                shoppers.generate_trip(TripGenerator::parse_shopper_number(&pending.basket)?)
+            }
+        };
+        Some(RobotJob {
+            basket,
+            attempt: pending.attempt,
+            is_started: true,
+        })
+    }
+
+    fn next_unclaimed(&mut self) -> Option<ShoppingTrip> {
+        match &mut self.source {
+            Baskets::Fixed { baskets, waiting } => baskets.get(&waiting.pop()?).cloned(),
+            Baskets::Generated { shoppers, next } => {
+                let basket = shoppers.generate_trip(*next);
+                *next += 1;
+                Some(basket)
+            }
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::sample;
+    use std::path::Path;
+
+    fn basket(id: &str) -> ShoppingTrip {
+        ShoppingTrip {
+            id: id.to_owned(),
+            customer: None,
+            lines: Vec::new(),
+            behavior: Default::default(),
+        }
+    }
+
+    fn given(path: &Path) -> WorkQueue {
+        let baskets = ["a", "b", "c"].map(basket).to_vec();
+        WorkQueue::new(
+            BasketSource::Fixed(baskets),
+            ProgressFile::open(path).unwrap(),
+        )
+    }
+
+    fn take(work: &WorkQueue, lane: &str) -> Option<(String, bool)> {
+        let job = work.claim_next(lane).unwrap();
+        job.map(|job| (job.basket.id, job.is_started))
+    }
+
+    #[test]
+    fn baskets_are_handed_out_once_and_stay_on_their_lane() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("p.jsonl");
+        let first = given(&path);
+        assert_eq!(first.remaining_count(), Some(3));
+        assert_eq!(take(&first, "lane-1"), Some(("a".to_owned(), false)));
+        assert_eq!(take(&first, "lane-2"), Some(("b".to_owned(), false)));
+        first.mark_finished("a").unwrap();
+        drop(first);
+
+        let second = given(&path);
+        assert_eq!(second.remaining_count(), Some(2));
+        assert_eq!(second.pending_lanes(), ["lane-2"]);
+        assert_eq!(take(&second, "lane-1"), Some(("c".to_owned(), false)));
+        assert_eq!(take(&second, "lane-2"), Some(("b".to_owned(), true)));
+        second.record_retry("lane-2", "b", 2).unwrap();
+        second.mark_finished("c").unwrap();
+        second.mark_finished("b").unwrap();
+        assert_eq!(take(&second, "lane-1"), None);
+        assert_eq!(second.remaining_count(), Some(0));
+    }
+
+    #[test]
+    fn a_suspended_sale_goes_to_another_lane_first() {
+        let dir = tempfile::tempdir().unwrap();
+        let work = given(&dir.path().join("p.jsonl"));
+        let ticket = |suspended: Option<SuspendedJob>| suspended.map(|suspended| suspended.ticket);
+        let put = |ticket: &str| {
+            work.push_suspended(SuspendedJob::new(
+                &basket("a"),
+                1,
+                ticket.to_owned(),
+                "lane-1",
+            ));
+        };
+        put("S1-1");
+        assert_eq!(ticket(work.take_suspended("lane-1")), None);
+        let suspended = work.take_suspended("lane-2").unwrap();
+        assert_eq!(suspended.ticket, "S1-1");
+        // The sale had not reached the other lane yet.
+        work.requeue_suspended(suspended);
+        assert_eq!(
+            ticket(work.take_suspended("lane-2")),
+            Some("S1-1".to_owned())
+        );
+        // No other robot takes the sale.
+        put("S1-2");
+        let own = (0..3).map(|_| ticket(work.take_suspended("lane-1")));
+        assert_eq!(
+            own.collect::<Vec<_>>(),
+            [None, None, Some("S1-2".to_owned())]
+        );
+        put("S1-3");
+        assert_eq!(ticket(work.take_any_suspended()), Some("S1-3".to_owned()));
+        assert_eq!(work.take_any_suspended(), None);
+    }
+
+    #[test]
+    fn generated_baskets_continue_from_the_last_number() {
+        let dir = tempfile::tempdir().unwrap();
+        let path = dir.path().join("p.jsonl");
+        let items = sample::parse_items(sample::file_text("items").as_bytes());
+        let shoppers = TripGenerator::new(items, Vec::new(), 1).unwrap();
+        let open = || {
+            let progress = ProgressFile::open(&path).unwrap();
+            WorkQueue::new(BasketSource::Generated(shoppers.clone()), progress)
+        };
+        let first = open();
+        let (id, _) = take(&first, "lane-1").unwrap();
+        first.mark_finished(&id).unwrap();
+        let (begun, _) = take(&first, "lane-1").unwrap();
+        assert_eq!(
+            (id.as_str(), begun.as_str()),
+            ("robot-000001", "robot-000002")
+        );
+        drop(first);
+
+        let second = open();
+        assert_eq!(take(&second, "lane-1"), Some((begun, true)));
+        assert_eq!(
+            take(&second, "lane-2"),
+            Some(("robot-000003".to_owned(), false))
+        );
+    }
+}

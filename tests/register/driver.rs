@@ -1,0 +1,460 @@
+//! A store of real lane processes, and checkout windows that run without a display.
+//!
+//! A [`TestWindow`] uses the same connection as `lanemesh window`. It receives real pointer and key events,
+//! and reads the screen through AccessKit. Every frame is checked for technical details.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+use std::path::{Path, PathBuf};
+use std::rc::Rc;
+use std::sync::LazyLock;
+use std::time::{Duration, Instant};
+
+use api::{LanePort, LaneView, Query, RequestId, Update};
+use catalog::{Role, Settings};
+use harness::processes::Process;
+
+use devices::nexo::{PaymentBehavior, Simulator};
+use devices::printer::PrinterSimulator;
+use egui::epaint::ClippedShape;
+use egui::{Context, Event, Key, Modifiers, PointerButton, Pos2, RawInput, Rect, Vec2, pos2, vec2};
+use lane_http::LaneClient;
+use model::Command;
+use raster::Raster;
+use tempfile::TempDir;
+use testkit::overrides;
+use tokio::runtime::Runtime;
+use ui::checkout::Checkout;
+use ui::contents::{ScreenElement, elements, find_target};
+use ui::state::{Model, TOUCH_DEBOUNCE_MS};
+
+use crate::common::{Lane, Store, lanemesh_command, path_str, runtime};
+use crate::wording::assert_plain;
+
+const SCREEN_SIZE: Vec2 = vec2(1280.0, 800.0);
+const FRAME_INTERVAL: Duration = Duration::from_millis(15);
+const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
+/// How long an input waits for the lane's responses. A lane that is down or busy takes longer, and the test
+/// then continues without them.
+const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
+
+static RUNTIME: LazyLock<Runtime> = LazyLock::new(runtime);
+
+/// Sends a signal, such as `-STOP`, to a process.
+pub fn send_signal(pid: u64, signal: &str) {
+    let sent = std::process::Command::new("kill")
+        .args([signal, &pid.to_string()])
+        .status();
+    assert!(sent.is_ok_and(|status| status.success()));
+}
+
+pub fn block_on<T>(future: impl Future<Output = T>) -> T {
+    RUNTIME.block_on(future)
+}
+
+/// The sample store. Its registers are numbered from 1.
+pub struct TestStore {
+    pub processes: Store,
+}
+
+impl TestStore {
+    pub fn start(registers: usize) -> TestStore {
+        let processes = block_on(Store::start(registers, false));
+        TestStore { processes }
+    }
+
+    pub fn lane(&self, number: usize) -> &Lane {
+        &self.processes.lanes[number - 1]
+    }
+
+    pub fn window(&self, number: usize) -> TestWindow {
+        let mut window = TestWindow::open(&self.lane(number).dir);
+        window.wait_until("the lane's view", |model| model.view.is_some());
+        window
+    }
+
+    /// Kills a lane with SIGKILL.
+    pub fn kill(&mut self, number: usize) {
+        self.processes.lanes[number - 1].process.kill();
+    }
+
+    /// Kills a lane if it is running, and starts it with these command-line options.
+    pub fn restart(&mut self, number: usize, options: &[&str]) {
+        self.kill(number);
+        let dir = self.processes.lane_dir(number);
+        self.processes.lanes[number - 1] = block_on(Lane::start_with(&dir, options));
+    }
+
+    /// Restarts a lane with a simulated printer and terminal.
+    pub fn attach(&mut self, number: usize, devices: &TestDevices) {
+        let (printer, terminal) = (devices.printer_address(), devices.terminal_address());
+        let terminal = format!("POI-1@{terminal}");
+        self.restart(number, &["--printer", &printer, "--terminal", &terminal]);
+    }
+
+    /// Imports a file, such as `items` or `promotions`.
+    pub fn import(&self, kind: &str, text: &str) {
+        let client = &self.lane(1).client;
+        let report = block_on(client.import(Some(kind), text.into(), &mut |_| ()));
+        let report = report.expect("the file imports");
+        assert_eq!(report["problem_count"], 0, "{report}");
+        block_on(self.processes.wait_replicated());
+    }
+
+    /// Imports the sample store's settings with a change.
+    pub fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
+        let sample = harness::sample::file_text("settings");
+        let mut settings: Settings = toml::from_str(sample).expect("the sample settings");
+        change(&mut settings);
+        self.import("settings", &toml::to_string(&settings).expect("TOML"));
+    }
+}
+
+/// A register that starts from an empty folder, as it does on a store's first day.
+pub struct NewRegister {
+    pub dir: PathBuf,
+    _process: Process,
+    _parent: TempDir,
+}
+
+impl NewRegister {
+    /// Starts the lane process that `lanemesh lane DIR --window` would start, with additional options.
+    pub fn start(options: &[&str]) -> NewRegister {
+        let parent = tempfile::tempdir().expect("a temporary folder");
+        let dir = parent.path().join("register");
+        let mut program = lanemesh_command();
+        program.env(overrides::ENV_VAR, overrides::FAST);
+        program.args(["lane", path_str(&dir), "--window", "--supervised"]);
+        program.args(options);
+        let process = Process::start(program, &dir.with_extension("out"));
+        NewRegister {
+            dir,
+            _process: process.expect("the binary runs"),
+            _parent: parent,
+        }
+    }
+
+    pub fn window(&self) -> TestWindow {
+        TestWindow::open(&self.dir)
+    }
+
+    /// Returns a client for the lane's API, which is available once the store is set up.
+    pub fn client(&self) -> LaneClient {
+        LaneClient::from_dir(&self.dir).expect("the lane is running")
+    }
+}
+
+/// A simulated network printer and card terminal.
+pub struct TestDevices {
+    pub printer: PrinterSimulator,
+    pub terminal: Simulator,
+}
+
+impl TestDevices {
+    /// Starts devices whose terminal approves every card.
+    pub fn start() -> TestDevices {
+        let terminal = Simulator::start(0, Box::new(|_| PaymentBehavior::Approve));
+        TestDevices {
+            printer: PrinterSimulator::start(0).expect("a free port"),
+            terminal: terminal.expect("a free port"),
+        }
+    }
+
+    pub fn printer_address(&self) -> String {
+        self.printer.address().to_string()
+    }
+
+    pub fn terminal_address(&self) -> String {
+        self.terminal.address().to_string()
+    }
+
+    /// Waits for a printout that contains `text`, and returns the newest one.
+    #[track_caller]
+    pub fn wait_for_printout(&self, text: &str) -> String {
+        let started = Instant::now();
+        loop {
+            let printouts = self.printer.printouts();
+            if let Some(found) = printouts.iter().rfind(|printout| printout.contains(text)) {
+                return found.clone();
+            }
+            let printed = printouts.join("\n");
+            assert!(
+                started.elapsed() < WAIT_TIMEOUT,
+                "'{text}' was not printed:\n{printed}"
+            );
+            std::thread::sleep(FRAME_INTERVAL);
+        }
+    }
+}
+
+/// A connection that records which requests have no response yet.
+struct TrackedLane {
+    lane: Box<dyn LanePort>,
+    pending: Rc<RefCell<BTreeSet<RequestId>>>,
+}
+
+impl LanePort for TrackedLane {
+    fn submit(&mut self, request_id: RequestId, command: Command) {
+        self.pending.borrow_mut().insert(request_id);
+        self.lane.submit(request_id, command);
+    }
+
+    fn send_query(&mut self, request_id: RequestId, query: Query) {
+        self.pending.borrow_mut().insert(request_id);
+        self.lane.send_query(request_id, query);
+    }
+
+    fn poll_updates(&mut self) -> Vec<Update> {
+        let updates = self.lane.poll_updates();
+        for update in &updates {
+            if let Update::CommandResult { request_id, .. } | Update::Reply { request_id, .. } =
+                update
+            {
+                self.pending.borrow_mut().remove(request_id);
+            }
+        }
+        updates
+    }
+}
+
+pub struct TestWindow {
+    checkout: Checkout,
+    context: Context,
+    raster: Raster,
+    shapes: Vec<ClippedShape>,
+    elements: Vec<ScreenElement>,
+    pending: Rc<RefCell<BTreeSet<RequestId>>>,
+    opened: Instant,
+    /// The time that the window's clock has skipped.
+    skipped: Duration,
+}
+
+impl TestWindow {
+    /// Opens a window for the lane in `dir`. Dropping it is like killing the window's process.
+    pub fn open(dir: &Path) -> TestWindow {
+        let context = Context::default();
+        ui::theme::install(&context);
+        context.enable_accesskit();
+        let pending = Rc::default();
+        let lane = TrackedLane {
+            lane: node::connect_window(&RUNTIME, dir, &context),
+            pending: Rc::clone(&pending),
+        };
+        let mut window = TestWindow {
+            checkout: Checkout::new(Box::new(lane), ui::sound::Speaker::silent()),
+            context,
+            raster: Raster::default(),
+            shapes: Vec::new(),
+            elements: Vec::new(),
+            pending,
+            opened: Instant::now(),
+            skipped: Duration::ZERO,
+        };
+        window.input(Vec::new());
+        window
+    }
+
+    fn frame(&mut self, events: Vec<Event>) {
+        let input = RawInput {
+            screen_rect: Some(Rect::from_min_size(Pos2::ZERO, SCREEN_SIZE)),
+            time: Some((self.opened.elapsed() + self.skipped).as_secs_f64()),
+            events,
+            ..RawInput::default()
+        };
+        let mut output = self.context.run_ui(input, |ui| self.checkout.show(ui));
+        self.raster.update_textures(&mut output.textures_delta);
+        let tree = output.platform_output.accesskit_update;
+        let shown = elements(&tree.expect("AccessKit is enabled"), 1.0);
+        for element in shown
+            .iter()
+            .filter(|element| !self.elements.contains(element))
+        {
+            assert_plain(&element.label);
+        }
+        (self.elements, self.shapes) = (shown, output.shapes);
+    }
+
+    /// Delivers events, and then draws frames until the lane has responded to everything that they caused.
+    fn input(&mut self, events: Vec<Event>) -> &mut TestWindow {
+        self.frame(events);
+        let started = Instant::now();
+        while !self.pending.borrow().is_empty() && started.elapsed() < RESPONSE_TIMEOUT {
+            std::thread::sleep(FRAME_INTERVAL);
+            self.frame(Vec::new());
+        }
+        self.pending.borrow_mut().clear();
+        self.frame(Vec::new());
+        self
+    }
+
+    /// Advances the window's clock without waiting. The lane's clock is not affected.
+    pub fn skip(&mut self, time: Duration) -> &mut TestWindow {
+        self.skipped += time;
+        self.frame(Vec::new());
+        self
+    }
+
+    /// Waits for a touch target with this label, and touches its center.
+    #[track_caller]
+    pub fn tap(&mut self, label: &str) -> &mut TestWindow {
+        self.wait(&format!("a touch target '{label}'"), |window| {
+            window.has_target(label)
+        });
+        self.skip(Duration::from_millis(TOUCH_DEBOUNCE_MS));
+        let Some(target) = find_target(&self.elements, label) else {
+            panic!("'{label}' disappeared from:\n{}", self.text());
+        };
+        let pos = pos2(target.x, target.y);
+        let button = |pressed| Event::PointerButton {
+            pos,
+            button: PointerButton::Primary,
+            pressed,
+            modifiers: Modifiers::NONE,
+        };
+        self.frame(vec![Event::PointerMoved(pos), button(true)]);
+        self.input(vec![button(false)])
+    }
+
+    /// Types on the on-screen keypad or keyboard.
+    #[track_caller]
+    pub fn type_by_touch(&mut self, text: &str) -> &mut TestWindow {
+        for character in text.chars() {
+            let key = match character {
+                ' ' => self.model().localize("space").to_owned(),
+                _ => character.to_string(),
+            };
+            if !self.has_target(&key) {
+                self.tap(self.model().localize("shift"));
+            }
+            self.tap(&key);
+        }
+        self
+    }
+
+    /// Presses a key, such as `F12`, `Enter`, `Escape`, `Ctrl+P` or `Shift+Tab`.
+    #[track_caller]
+    pub fn key(&mut self, name: &str) -> &mut TestWindow {
+        let (modifiers, name) = match name.split_once('+') {
+            Some(("Ctrl", name)) => (Modifiers::COMMAND | Modifiers::CTRL, name),
+            Some(("Shift", name)) => (Modifiers::SHIFT, name),
+            _ => (Modifiers::NONE, name),
+        };
+        let key = Key::from_name(name).expect("the name of a key");
+        let event = |pressed| Event::Key {
+            key,
+            physical_key: None,
+            pressed,
+            repeat: false,
+            modifiers,
+        };
+        self.input(vec![event(true), event(false)])
+    }
+
+    /// Types on the physical keyboard.
+    pub fn type_text(&mut self, text: &str) -> &mut TestWindow {
+        self.input(vec![Event::Text(text.to_owned())])
+    }
+
+    /// Types text followed by Enter, as a scanner does.
+    pub fn scan(&mut self, code: &str) -> &mut TestWindow {
+        self.type_text(code).key("Enter")
+    }
+
+    /// Signs in the sample store's first employee with this role, by keyboard.
+    #[track_caller]
+    pub fn sign_in(&mut self, role: Role) -> &mut TestWindow {
+        let mut employees = harness::sample::employees().into_iter();
+        let employee = employees.find(|employee| employee.role == role);
+        let employee = employee.expect("the sample store has every role");
+        self.scan(&employee.number).scan(&employee.pin);
+        self.wait_until("the sign-in", |model| model.signed_in_role() == Some(role))
+    }
+
+    /// Returns all text on screen, one element per line.
+    pub fn text(&self) -> String {
+        let elements = self.elements.iter();
+        let texts = elements.flat_map(|element| [element.label.as_str(), element.value.as_str()]);
+        Vec::from_iter(texts.filter(|text| !text.is_empty())).join("\n")
+    }
+
+    pub fn sees(&self, text: &str) -> bool {
+        self.text().contains(text)
+    }
+
+    pub fn has_target(&self, label: &str) -> bool {
+        find_target(&self.elements, label).is_some()
+    }
+
+    pub fn model(&self) -> &Model {
+        self.checkout.model()
+    }
+
+    pub fn view(&self) -> &LaneView {
+        self.model().view.as_deref().expect("the lane has started")
+    }
+
+    #[track_caller]
+    pub fn wait_for(&mut self, text: &str) -> &mut TestWindow {
+        self.wait(&format!("'{text}'"), |window| window.sees(text))
+    }
+
+    #[track_caller]
+    pub fn wait_until_gone(&mut self, text: &str) -> &mut TestWindow {
+        self.wait(&format!("'{text}' to disappear"), |window| {
+            !window.sees(text)
+        })
+    }
+
+    #[track_caller]
+    pub fn wait_until(
+        &mut self,
+        description: &str,
+        condition: impl Fn(&Model) -> bool,
+    ) -> &mut TestWindow {
+        self.wait(description, |window| condition(window.model()))
+    }
+
+    #[track_caller]
+    fn wait(
+        &mut self,
+        description: &str,
+        condition: impl Fn(&TestWindow) -> bool,
+    ) -> &mut TestWindow {
+        let started = Instant::now();
+        while !condition(self) {
+            let is_in_time = started.elapsed() < WAIT_TIMEOUT;
+            assert!(
+                is_in_time,
+                "timed out waiting for {description}. The screen shows:\n{}",
+                self.text()
+            );
+            std::thread::sleep(FRAME_INTERVAL);
+            self.frame(Vec::new());
+        }
+        self
+    }
+
+    /// Saves the screen as `NAME.png` in the folder that `LANEMESH_SCREENSHOTS` names, if it is set.
+    pub fn screenshot(&mut self, name: &str) -> &mut TestWindow {
+        let Some(dir) = std::env::var_os("LANEMESH_SCREENSHOTS").map(PathBuf::from) else {
+            return self;
+        };
+        let (width, height) = (SCREEN_SIZE.x as u32, SCREEN_SIZE.y as u32);
+        let triangles = self.context.tessellate(self.shapes.clone(), 1.0);
+        self.raster
+            .paint([width as usize, height as usize], 1.0, &triangles);
+        let pixels = self.raster.pixels().iter().flat_map(|pixel| {
+            let [_, rgb @ ..] = pixel.to_be_bytes();
+            rgb
+        });
+        std::fs::create_dir_all(&dir).expect("the folder can be created");
+        let file = std::fs::File::create(dir.join(format!("{name}.png"))).expect("a new file");
+        let mut encoder = png::Encoder::new(file, width, height);
+        encoder.set_color(png::ColorType::Rgb);
+        let mut writer = encoder.write_header().expect("the file is writable");
+        writer
+            .write_image_data(&Vec::from_iter(pixels))
+            .expect("the file is writable");
+        self
+    }
+}
