@@ -123,7 +123,8 @@ mod tests {
     fn voters_take_turns_unless_the_leader_has_stalled_recently() {
         // Each message from node 2 has a term and a time.
         let check = |me, messages: &[(u64, u64)], expected_ms: Option<u64>| {
-            let (detector, timing) = (FailureDetector::default(), Timing::default());
+            let detector = FailureDetector::default();
+            let timing = Timing::default();
             for (term, at_ms) in messages {
                 detector.record_message((*term, 2), Duration::from_millis(*at_ms), &timing);
             }

@@ -130,10 +130,8 @@ impl Connection {
             return Ok(false);
         }
         if self.log_end.is_none() {
-            let (term, limit) = (
-                request.vote.leader_id.term,
-                self.shared.timing.append_timeout,
-            );
+            let term = request.vote.leader_id.term;
+            let limit = self.shared.timing.append_timeout;
             let body = RaftRequest::LogEnd { term };
             let answer = self.call(StreamClass::Append, RPCTypes::AppendEntries, limit, body);
             match Box::pin(answer).await? {
@@ -223,7 +221,8 @@ impl Connection {
 
 /// Drops the entries beyond `bytes_max`, except the first one. Returns the size of the remaining payloads.
 fn truncate_batch(entries: &mut Vec<LogEntry>, bytes_max: usize) -> usize {
-    let (mut count, mut bytes) = (0, 0);
+    let mut count = 0;
+    let mut bytes = 0;
     for entry in entries.iter() {
         if let EntryPayload::Normal(payload) = &entry.payload {
             if count > 0 && bytes + payload.0.len() > bytes_max {
@@ -261,10 +260,8 @@ impl RaftNetworkV2<Types> for Connection {
             StreamClass::Append => timing.append_timeout,
             _ => timing.rpc_timeout,
         };
-        let (logs, term) = (
-            &self.shared.liveness.acknowledged,
-            request.vote.leader_id.term,
-        );
+        let logs = &self.shared.liveness.acknowledged;
+        let term = request.vote.leader_id.term;
         let must_match = request
             .prev_log_id
             .is_some_and(|id| logs.includes(self.target, term, id.index()));

@@ -208,7 +208,9 @@ impl Consensus {
         config.defer_elections |= is_only_voter && config.defer_if_only_voter;
         let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()), condition);
         let liveness = Arc::new(Liveness::new(clock.clone(), gate));
-        let (group, me, timing) = (config.group, config.me, config.timing);
+        let group = config.group;
+        let me = config.me;
+        let timing = config.timing;
         let connections = ConnectionFactory {
             group: group.clone(),
             me,
@@ -242,7 +244,8 @@ impl Consensus {
         inner.update_gate(|_| ());
         inner.spawn_supervisors(stopping);
         let inner = Arc::new(inner);
-        let (weak, waiting) = (Arc::downgrade(&inner), inner.free_space.waiting());
+        let weak = Arc::downgrade(&inner);
+        let waiting = inner.free_space.waiting();
         Types::spawn(step_down_while_disk_is_full(weak, waiting));
         Ok(Consensus { inner })
     }

@@ -173,7 +173,8 @@ impl Worker {
         match job {
             Job::Build(reply) => drop(reply.send(self.snapshots.build(&self.state))),
             Job::BuildEpoch(index, values, reply) => {
-                let (snapshots, state) = (&self.snapshots, &self.state);
+                let snapshots = &self.snapshots;
+                let state = &self.state;
                 drop(reply.send(snapshots.build_relabeled(
                     state,
                     index,

@@ -181,7 +181,8 @@ fn build_status(
 
 impl Metrics {
     pub fn current_status(&self, liveness: &Liveness, timing: &Timing) -> RaftStatus {
-        let (group, log) = (self.group.borrow_watched(), self.log.borrow_watched());
+        let group = self.group.borrow_watched();
+        let log = self.log.borrow_watched();
         build_status(&group, &log, liveness, timing)
     }
 
@@ -192,7 +193,8 @@ impl Metrics {
         timing: &Timing,
         status: &watch::Sender<RaftStatus>,
     ) {
-        let (group, log) = (self.group.borrow_watched(), self.log.borrow_watched());
+        let group = self.group.borrow_watched();
+        let log = self.log.borrow_watched();
         if let Some(source) = source
             .as_ref()
             .filter(|source| source.is_unchanged(&group, &log))

@@ -408,7 +408,8 @@ async fn a_dead_voter_is_replaced() {
     let spare = *status.learners.first().unwrap();
     let leads = leader(&nodes).await.id;
     let mut others = status.voters.iter().copied().filter(|node| *node != leads);
-    let (dead, alive) = (others.next().unwrap(), others.next().unwrap());
+    let dead = others.next().unwrap();
+    let alive = others.next().unwrap();
     take(&mut nodes, dead).kill();
     let wanted = set(&[leads, alive, spare]);
     for node in &nodes {

@@ -10,7 +10,10 @@ use simulations::{Options, scenario, simulate};
 pub fn run_campaign(flips: usize, first_seed: u64, json: bool) -> anyhow::Result<bool> {
     let scenarios = scenario::load_by_name("bit-rot")?;
     let mut by_file: BTreeMap<String, usize> = BTreeMap::new();
-    let (mut seed, mut done, mut sales, mut failed) = (first_seed, 0, 0, Vec::new());
+    let mut seed = first_seed;
+    let mut done = 0;
+    let mut sales = 0;
+    let mut failed = Vec::new();
     while done < flips {
         let report = simulate(&scenarios[0], seed, Options::default())?;
         let before = done;
@@ -41,7 +44,8 @@ pub fn run_campaign(flips: usize, first_seed: u64, json: bool) -> anyhow::Result
         for (file, count) in by_file {
             println!("{count:>7}  {file}");
         }
-        let (runs, failures) = (seed - first_seed, failed.len());
+        let runs = seed - first_seed;
+        let failures = failed.len();
         println!("{done} flips during {sales} sales; {failures} of {runs} runs broke a guarantee");
         failed.iter().for_each(|replay| println!("{replay}"));
     }

@@ -193,7 +193,8 @@ fn is_omission(violation: &Violation) -> bool {
 
 /// Returns a moment at which `fails` starts to hold, given that it holds at `end_ms`.
 fn bisect(end_ms: u64, mut fails: impl FnMut(u64) -> anyhow::Result<bool>) -> anyhow::Result<u64> {
-    let (mut passing, mut failing) = (0, end_ms.div_ceil(POLL_MS));
+    let mut passing = 0;
+    let mut failing = end_ms.div_ceil(POLL_MS);
     while failing - passing > 1 {
         let middle = passing.midpoint(failing);
         if fails(middle * POLL_MS)? {
@@ -215,7 +216,8 @@ fn fails_after(
     let failed = original.violations.iter().filter(|it| !is_omission(it));
     let checks = Vec::from_iter(failed.map(|it| it.check));
     let is_same = move |it: &Violation| checks.contains(&it.check) && !is_omission(it);
-    let (is_decisive, mut intervene) = (is_same.clone(), Some(intervene));
+    let is_decisive = is_same.clone();
+    let mut intervene = Some(intervene);
     let observer = Box::new(move |store: &Store| {
         if let Some(intervene) = intervene.take_if(|_| store.timeline.elapsed_ms() >= at_ms) {
             intervene(store);

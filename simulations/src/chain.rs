@@ -302,7 +302,8 @@ impl TwoStores {
 
     /// Reports every exception that should not have been raised, and returns their number.
     fn check_exceptions(&self) -> u64 {
-        let (first, mut count) = (&self.stores[0], 0);
+        let first = &self.stores[0];
+        let mut count = 0;
         for (slot, process) in self.stores.iter().flat_map(|store| store.running_lanes()) {
             let exceptions = process
                 .lane

@@ -107,7 +107,8 @@ impl OutageCost {
         self.hq_lag.p50_ms = self.hq_lag.p50_ms.max(run.hq_lag.p50_ms);
         self.hq_lag.max_ms = self.hq_lag.max_ms.max(run.hq_lag.max_ms);
         self.wan_bytes_sent += run.wan_bytes_sent;
-        let (cards, more) = (&mut self.offline_cards, run.offline_cards);
+        let cards = &mut self.offline_cards;
+        let more = run.offline_cards;
         cards.payments += more.payments;
         cards.accepted_minor += more.accepted_minor;
         cards.peak_minor = cards.peak_minor.max(more.peak_minor);
@@ -117,11 +118,15 @@ impl OutageCost {
 
     /// Describes each bound that this cost exceeds, and each bound that had nothing to judge.
     fn broken_bounds(&self, expect: &ScenarioExpectations) -> Vec<String> {
-        let (requests, lag) = (self.requests, self.hq_lag);
+        let requests = self.requests;
+        let lag = self.hq_lag;
         let sales = lag.arrived + lag.missing;
-        let (refusals, exceptions) = (self.refusal_count(), self.exception_count());
-        let (risked, losses) = (Cents(self.risked_minor), Cents(self.risk_losses_minor));
-        let (p50, max) = (Span(lag.p50_ms), Span(lag.max_ms));
+        let refusals = self.refusal_count();
+        let exceptions = self.exception_count();
+        let risked = Cents(self.risked_minor);
+        let losses = Cents(self.risk_losses_minor);
+        let p50 = Span(lag.p50_ms);
+        let max = Span(lag.max_ms);
         let is_lag_bounded = expect.hq_lag_max.or(expect.hq_lag_p50_max).is_some();
         let bytes = self.wan_bytes_sent.checked_div(sales).unwrap_or(0);
         let broken = [
@@ -173,14 +178,16 @@ fn by_kind<K: fmt::Display>(counts: &BTreeMap<K, u64>) -> String {
 /// Formats the cost as one line per measure.
 impl fmt::Display for OutageCost {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (refusals, kinds) = (self.refusal_count(), by_kind(&self.refusals));
+        let refusals = self.refusal_count();
+        let kinds = by_kind(&self.refusals);
         writeln!(
             f,
             "refusals: {refusals} of {} requests{kinds}",
             self.requests
         )?;
         writeln!(f, "manager approvals: {}", self.approvals)?;
-        let (risked, losses) = (Cents(self.risked_minor), Cents(self.risk_losses_minor));
+        let risked = Cents(self.risked_minor);
+        let losses = Cents(self.risk_losses_minor);
         writeln!(f, "money put at risk: {risked}, with losses of {losses}")?;
         let cards = self.offline_cards;
         if cards.payments > 0 {
@@ -193,7 +200,8 @@ impl fmt::Display for OutageCost {
                 Cents(cards.declined_minor)
             )?;
         }
-        let (exceptions, kinds) = (self.exception_count(), by_kind(&self.exceptions));
+        let exceptions = self.exception_count();
+        let kinds = by_kind(&self.exceptions);
         writeln!(f, "exceptions: {exceptions}{kinds}")?;
         let lag = self.hq_lag;
         write!(
@@ -356,7 +364,8 @@ impl Store {
 
     /// Records which sales have reached head office's database since the last poll.
     pub fn poll_hq_lag(&self) {
-        let (inner, requests) = (&mut *self.cost.lock(), self.office.request_count());
+        let inner = &mut *self.cost.lock();
+        let requests = self.office.request_count();
         if inner.awaited.is_empty() || inner.hq_requests == requests {
             return;
         }

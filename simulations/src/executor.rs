@@ -370,7 +370,8 @@ impl Executor {
             &[process.0, id.number, u64::from(from.line())],
             || {
                 let file = from.file().rsplit('/').next().unwrap_or_default();
-                let (process, task) = (process.0, id.number);
+                let process = process.0;
+                let task = id.number;
                 format!("process {process} task {task} at {file}:{}", from.line())
             },
         );

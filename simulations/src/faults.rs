@@ -66,7 +66,8 @@ pub fn spawn_faults(
     until: Instant,
     joined: &tokio::sync::mpsc::UnboundedSender<Arc<LaneSlot>>,
 ) -> Vec<JoinHandle<()>> {
-    let (scenario, mut faults) = (&store.scenario, Vec::new());
+    let scenario = &store.scenario;
+    let mut faults = Vec::new();
     for (number, spec) in scenario.faults.iter().enumerate() {
         if spec.manual {
             continue;
@@ -519,7 +520,8 @@ impl FaultDriver {
         else {
             return;
         };
-        let (begun, timeline) = (Instant::now(), &self.store.timeline);
+        let begun = Instant::now();
+        let timeline = &self.store.timeline;
         let changed = process.create_invitation().await;
         let took = begun.elapsed();
         self.store

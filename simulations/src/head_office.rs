@@ -379,7 +379,8 @@ impl SimHeadOffice {
     }
 
     fn ingest(&self, batch: HqBatch) -> Result<HqAck, HqLinkError> {
-        let (received_ms, id) = (self.clock.wall_ms(), batch.store);
+        let received_ms = self.clock.wall_ms();
+        let id = batch.store;
         let taken = self.try_query(async |store| store.ingest(batch, received_ms).await);
         let taken = taken.ok_or_else(not_running)?;
         let ack = taken.map_err(|error| HqLinkError::Refused(error.to_string()))?;
@@ -582,17 +583,16 @@ impl SimHqLink {
     ) -> Result<HqReservationResponse, HqLinkError> {
         let waits = matches!(request, HqReservationRequest::Exchange { .. });
         let mut response = self.office.reservations(store, request);
-        let (mut changes, until) = (
-            self.office.transfers_changed.subscribe(),
-            Instant::now() + wire::HQ_LONG_POLL_TIMEOUT,
-        );
+        let mut changes = self.office.transfers_changed.subscribe();
+        let until = Instant::now() + wire::HQ_LONG_POLL_TIMEOUT;
         while waits
             && response
                 .as_ref()
                 .is_ok_and(|response| !response.has_transfers())
             && timeout_at(until, changes.changed()).await.is_ok()
         {
-            let (sent, received) = (Vec::new(), Vec::new());
+            let sent = Vec::new();
+            let received = Vec::new();
             response = self
                 .office
                 .reservations(store, HqReservationRequest::Exchange { sent, received });

@@ -80,9 +80,11 @@ pub fn run_histories(args: &HistoriesArgs, json: bool) -> anyhow::Result<bool> {
 }
 
 fn run_in_threads(args: &HistoriesArgs, seeds: Range<u64>) -> anyhow::Result<Results> {
-    let (next, has_failed) = (AtomicU64::new(seeds.start), AtomicBool::new(false));
+    let next = AtomicU64::new(seeds.start);
+    let has_failed = AtomicBool::new(false);
     let work = |shows_progress: bool| {
-        let (histories, mut results) = (Histories::default(), Results::default());
+        let histories = Histories::default();
+        let mut results = Results::default();
         let mut shown = Instant::now();
         while args.keep_going || !has_failed.load(Ordering::Relaxed) {
             let seed = next.fetch_add(1, Ordering::Relaxed);

@@ -339,7 +339,8 @@ fn shrink(
     };
     fs::write(out, shrunk.scenario.to_string())
         .with_context(|| format!("cannot write {}", out.display()))?;
-    let (before, after) = (shrunk.faults_before, shrunk.scenario.faults.len());
+    let before = shrunk.faults_before;
+    let after = shrunk.scenario.faults.len();
     let replay = simulations::replay(&out.display().to_string(), seed);
     if json {
         let report = serde_json::json!({
@@ -606,7 +607,8 @@ fn print_failure(report: &RunReport) {
 }
 
 fn run_uploads(seeds: std::ops::Range<u64>, json: bool) -> anyhow::Result<bool> {
-    let (runs, mut shown) = (seeds.end - seeds.start, Instant::now());
+    let runs = seeds.end - seeds.start;
+    let mut shown = Instant::now();
     for seed in seeds {
         simulations::simulate_uploads(seed).with_context(|| format!("with --seed {seed}"))?;
         if shown.elapsed() > PROGRESS_INTERVAL {
@@ -632,11 +634,9 @@ fn run_contests(
         .into_iter()
         .filter(|contest| only.is_none_or(|only| only == *contest))
     {
-        let (start, begun, mut shown) = (
-            contest.create_store(contest.lane_count()),
-            Instant::now(),
-            Instant::now(),
-        );
+        let start = contest.create_store(contest.lane_count());
+        let begun = Instant::now();
+        let mut shown = Instant::now();
         for seed in seeds.clone() {
             start
                 .clone()
@@ -647,11 +647,9 @@ fn run_contests(
                 eprintln!("  {contest:?}: seed {seed}");
             }
         }
-        let (runs, lanes, seconds) = (
-            seeds.end - seeds.start,
-            contest.lane_count(),
-            begun.elapsed().as_secs(),
-        );
+        let runs = seeds.end - seeds.start;
+        let lanes = contest.lane_count();
+        let seconds = begun.elapsed().as_secs();
         rows.push(
             serde_json::json!({ "contest": format!("{contest:?}"), "runs": runs, "lanes": lanes }),
         );

@@ -135,7 +135,8 @@ impl TerminalLog {
 
     /// Records a refund or a reversal of `charge`. `minor` is positive.
     pub fn record_refund(&mut self, id: &str, charge: &str, minor: i64) {
-        let (minor, charge) = (-minor, Some(charge.to_owned()));
+        let minor = -minor;
+        let charge = Some(charge.to_owned());
         self.by_id
             .insert(id.to_owned(), TerminalTransaction { minor, charge });
     }
@@ -368,7 +369,8 @@ fn check_totals(sales: &[&TracedSale]) -> TrailVerdict {
         let given = given + sale.unreceipted_minor + sale.bottles_minor;
         let received: i64 = sale.bought.iter().map(|line| line.minor).sum();
         if given != received {
-            let (id, off) = (&sale.id, Cents((given - received).abs()));
+            let id = &sale.id;
+            let off = Cents((given - received).abs());
             return Err(format!("the tenders of receipt {id} are off by {off}"));
         }
     }
@@ -402,7 +404,8 @@ fn check_lines(sales: &[&TracedSale]) -> TrailVerdict {
             ));
         }
         if minor > line.minor || (milli == line.milli && minor != line.minor && !has_risk) {
-            let (paid, refunded) = (Cents(line.minor), Cents(minor));
+            let paid = Cents(line.minor);
+            let refunded = Cents(minor);
             return Err(format!("{} cost {paid}, but refunded {refunded}", what()));
         }
     }
@@ -435,7 +438,8 @@ impl fmt::Display for TracedSale {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let returns = self.returned.iter().map(|returned| {
             let TracedReturn { receipt, line, .. } = returned;
-            let (units, value) = (returned.milli as f64 / 1000.0, Cents(returned.minor));
+            let units = returned.milli as f64 / 1000.0;
+            let value = Cents(returned.minor);
             let gift = if returned.has_gift_receipt {
                 "gift "
             } else {
@@ -450,7 +454,8 @@ impl fmt::Display for TracedSale {
         let others = others.into_iter().filter(|(minor, _)| *minor > 0);
         let others = others.map(|(minor, what)| format!("takes back {what} for {}", Cents(minor)));
         let lines = self.bought.iter().map(|line| {
-            let (units, price) = (line.milli as f64 / 1000.0, Cents(line.minor));
+            let units = line.milli as f64 / 1000.0;
+            let price = Cents(line.minor);
             format!(
                 "sells {units} {} (line {}) for {price}",
                 line.item, line.number

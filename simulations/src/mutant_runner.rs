@@ -125,7 +125,8 @@ fn catching_checks(caught: &Value) -> (&str, Vec<&str>) {
 
 fn print(outcome: &Value) {
     let caught = &outcome["caught"];
-    let (name, scenario) = (text(&outcome["mutant"]), text(&outcome["scenario"]));
+    let name = text(&outcome["mutant"]);
+    let scenario = text(&outcome["scenario"]);
     if caught.is_null() {
         println!(
             "{name:<36} {scenario:<16} {:>5}  NOT CAUGHT: {}; failed checks: {}",

@@ -1181,7 +1181,8 @@ impl Mutant {
                 message,
             }))
         };
-        let (mut caught, mut tripped) = (None, BTreeSet::new());
+        let mut caught = None;
+        let mut tripped = BTreeSet::new();
         self.inject()?;
         let range = first_seed..first_seed + seeds_max;
         let known = Some(self.known_seed).filter(|seed| range.contains(seed));

@@ -250,10 +250,8 @@ impl<'a> OutageReplay<'a> {
     }
 
     fn visits_of(&self, recording: &LaneRecording) -> Vec<VisitSpec> {
-        let (lane, mut sales) = (
-            self.simulated_number(recording.number),
-            recording.sales(&self.window),
-        );
+        let lane = self.simulated_number(recording.number);
+        let mut sales = recording.sales(&self.window);
         let mut requests = recording.visits(&self.window);
         requests.retain(|visit| visit.last.kind.is_some_and(VisitSpec::can_spend));
         let mut visits = Vec::new();
@@ -322,7 +320,8 @@ impl<'a> OutageReplay<'a> {
 
     /// Describes where the scenario is known to depart from what happened.
     pub fn notes(&self) -> Vec<String> {
-        let (window, mut notes) = (&self.window, Vec::new());
+        let window = &self.window;
+        let mut notes = Vec::new();
         if !self
             .numbers
             .iter()
@@ -374,10 +373,8 @@ impl<'a> OutageReplay<'a> {
         }) {
             notes.push("risks from the previous 24 hours do not count toward the daily limit; include them with --from".to_owned());
         }
-        let (policy, mut records) = (
-            self.policy(),
-            self.lanes().flat_map(|lane| lane.records_in(window)),
-        );
+        let policy = self.policy();
+        let mut records = self.lanes().flat_map(|lane| lane.records_in(window));
         if records.any(|it| matches!(&it.event, FlightEvent::Policy(other) if *other != policy)) {
             notes.push(
                 "the offline settings changed in this period, but the scenario keeps them fixed"

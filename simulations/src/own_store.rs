@@ -197,7 +197,8 @@ impl OwnStore {
         let mut offers = Vec::new();
         for promotion in file.promotions {
             // The accounts name offers by static strings. A process loads only a few stores.
-            let (id, limits) = (&*promotion.id.0.leak(), promotion.limits);
+            let id = &*promotion.id.0.leak();
+            let limits = promotion.limits;
             if limits.day.or(limits.customer_day).is_some() {
                 self.notes.push(format!(
                     "the daily limit of {id} is checked as if the run were one business day"
@@ -225,7 +226,8 @@ impl OwnStore {
             parse_minute_of_day(text)
                 .with_context(|| format!("'{text}' is not a time of day such as 9:30"))
         };
-        let (opens, closes) = (minute(&file.opens)?, minute(&file.closes)?);
+        let opens = minute(&file.opens)?;
+        let closes = minute(&file.closes)?;
         let minutes = (closes + MINUTES_PER_DAY - opens - 1) % MINUTES_PER_DAY + 1;
         self.hours = Some((opens, minutes));
         self.date = file.date.map(|date| date.parse()).transpose()?;
@@ -249,7 +251,8 @@ impl OwnStore {
                 self.on_sale.push(id.clone());
             }
         }
-        let (all, sold) = (self.items.len(), self.on_sale.len());
+        let all = self.items.len();
+        let sold = self.on_sale.len();
         ensure!(
             sold > 0 || all == 0,
             "simulated cashiers can sell none of the {all} items"

@@ -268,7 +268,8 @@ impl Contest {
 
 impl ReducedStore {
     fn admit(&mut self, lane: usize) {
-        let (invitation, peer) = (lane as u32, lane.to_string());
+        let invitation = lane as u32;
+        let peer = lane.to_string();
         self.commit(&Proposal::Invite {
             invitation,
             code_hash: [0; 32],
@@ -519,7 +520,8 @@ impl ReducedStore {
 
     fn review(&mut self, lane: usize, passed_ms: u64) {
         let store = self.store.clone();
-        let (view, till) = (StoreView::new(store.as_ref()), self.lane_mut(lane));
+        let view = StoreView::new(store.as_ref());
+        let till = self.lane_mut(lane);
         till.now_ms += passed_ms;
         if till.unreplicated.is_empty() {
             till.wallet.forget_returned();
@@ -578,10 +580,8 @@ impl ReducedStore {
     }
 
     fn random_move(&mut self, rng: &mut SimRng) {
-        let (lane, is_stale) = (
-            1 + rng.pick_index(self.lane_count()),
-            rng.chance_permille(500),
-        );
+        let lane = 1 + rng.pick_index(self.lane_count());
+        let is_stale = rng.chance_permille(500);
         let index = rng.pick_index(self.request_count().max(1));
         match rng.between(1, 16) {
             1..=3 => self.apply_move(Move::Try { lane, is_stale }),

@@ -53,7 +53,8 @@ fn as_options(window: &FlightPeriod) -> String {
 
 impl ReplayBundleArgs {
     fn choose_window(&self, bundle: &FlightBundle) -> anyhow::Result<FlightPeriod> {
-        let (outages, all) = (find_outages(bundle), recorded_period(bundle));
+        let outages = find_outages(bundle);
+        let all = recorded_period(bundle);
         eprintln!("outages in the recording: {}", outages.len());
         for (window, refusals) in outages.iter().take(OUTAGES_SHOWN) {
             eprintln!("  {}  ({refusals} refusals)", as_options(window));
@@ -84,10 +85,8 @@ impl ReplayBundleArgs {
         let window = self.choose_window(&bundle)?;
         let replay = OutageReplay::new(&bundle, window.clone())?;
         replay.write_scenario(&self.out)?;
-        let (scenario, varied) = (
-            scenario::load_by_name(&out)?.remove(0),
-            scenario::load_for_store(&out, &self.store)?.remove(0),
-        );
+        let scenario = scenario::load_by_name(&out)?.remove(0);
+        let varied = scenario::load_for_store(&out, &self.store)?.remove(0);
         let notes = [&replay.notes(), varied.store_notes()].concat();
         notes.iter().for_each(|note| eprintln!("note: {note}"));
         eprintln!("wrote {out}; replaying {}", as_options(&window));
@@ -102,10 +101,8 @@ impl ReplayBundleArgs {
             eprintln!("wrote the timeline to {}", path.display());
         }
         let violations = Vec::from_iter(runs.iter().flat_map(|(_, run)| &run.report.violations));
-        let (comparison, what_if) = (
-            replay.compare(&run),
-            what_if.as_ref().map(|run| replay.compare(run).replayed),
-        );
+        let comparison = replay.compare(&run);
+        let what_if = what_if.as_ref().map(|run| replay.compare(run).replayed);
         let ok = comparison.matches() && violations.is_empty();
         if json {
             let report = json!({

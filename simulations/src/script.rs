@@ -72,7 +72,8 @@ pub async fn run_script(store: Arc<Store>, mut rng: SimRng) {
         let number = resources[&(spec.action, &spec.resource)]
             .as_deref()
             .unwrap_or_default();
-        let (mut at, mut visits) = (opened + after, Vec::new());
+        let mut at = opened + after;
+        let mut visits = Vec::new();
         for lane in &spec.lanes {
             visits.push(send(store, *lane, spec.action, number, Some(at)));
             at += draw(spec.interval_ms);

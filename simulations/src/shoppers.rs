@@ -290,7 +290,8 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
         self.finish_tickets().await?;
         let mut lines: BTreeMap<usize, Vec<ReturnedLine>> = BTreeMap::new();
         for (place, line, _) in self.household().trail.unreturned() {
-            let (line, quantity) = (line.number, None);
+            let line = line.number;
+            let quantity = None;
             (lines.entry(place).or_default()).push(ReturnedLine { line, quantity });
         }
         let last = lines.keys().next_back().copied();
@@ -319,7 +320,8 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
         for ticket in tickets {
             verdict = verdict.and(self.resume(ticket).await);
         }
-        let (household, store) = (self.household(), self.checkout.store());
+        let household = self.household();
+        let store = self.checkout.store();
         match household.tickets.iter().find(|it| it.store == store) {
             None => verdict,
             Some(HeldTicket { number, .. }) => Err(self.with_refusals(&format!(
@@ -336,7 +338,8 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     }
 
     fn take_ticket(&mut self) -> Option<HeldTicket> {
-        let (mut household, store) = (self.household(), self.checkout.store());
+        let mut household = self.household();
+        let store = self.checkout.store();
         let place = household.tickets.iter().position(|it| it.store == store)?;
         Some(household.tickets.remove(place))
     }
@@ -429,7 +432,8 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
                 if line.number == first.number || self.chance(400) {
                     let part = if line.milli % 1000 == 0 { "1" } else { "0.2" };
                     let is_part = *left > 1000 && self.chance(600);
-                    let (line, quantity) = (line.number, is_part.then(|| part.to_owned()));
+                    let line = line.number;
+                    let quantity = is_part.then(|| part.to_owned());
                     lines.push(ReturnedLine { line, quantity });
                 }
             }
@@ -501,7 +505,8 @@ impl<'a, C: SimCheckout> SimShopper<'a, C> {
     }
 
     async fn scan(&mut self, code: &str, quantity: String) {
-        let (code, quantity) = (code.to_owned(), Some(quantity));
+        let code = code.to_owned();
+        let quantity = Some(quantity);
         let scan = Command::Item(ItemCommand::Scan { code, quantity });
         self.attempt(scan).await;
     }

@@ -146,7 +146,8 @@ pub fn simulate_with_progress(
     let total_ms = scenario.hours.map_or(scenario.duration.0, |hours| {
         u64::from(hours.days) * 86_400_000
     });
-    let (begun, mut due) = (std::time::Instant::now(), interval);
+    let begun = std::time::Instant::now();
+    let mut due = interval;
     let observer = Box::new(move |store: &Store| {
         if begun.elapsed() >= due {
             due = begun.elapsed() + interval;
@@ -489,7 +490,8 @@ impl Run {
     /// Checks that card charges match the receipts, and that overpayments do not exceed what the scenario
     /// allows.
     fn check_overpayments(&self) {
-        let (timeline, accounts) = (&self.timeline, &self.store.accounts);
+        let timeline = &self.timeline;
+        let accounts = &self.store.accounts;
         timeline.record_judged(Check::ChargedOnce, accounts.charge_count());
         timeline.record_judged(Check::NeverOverspent, accounts.payout_count());
         for message in self.store.accounts.charge_mismatches() {
@@ -511,7 +513,8 @@ impl Run {
 
     /// Counts the cases behind each expectation that the scenario sets, and fails those that have none.
     fn check_exercised(&self) {
-        let (expect, judged) = (&self.scenario.expect, self.timeline.judged());
+        let expect = &self.scenario.expect;
+        let judged = self.timeline.judged();
         let failovers = self.store.counters().failovers_ms.len();
         let limits = [
             (

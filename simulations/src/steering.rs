@@ -74,7 +74,8 @@ impl Steering {
 
     /// Starts the manual faults that are due.
     pub fn start_due_faults(&self, store: &Arc<Store>, rng: &SimRng) {
-        let (timeline, scenario) = (&store.timeline, &store.scenario);
+        let timeline = &store.timeline;
+        let scenario = &store.scenario;
         let Some(opened_ms) = timeline.opened_ms() else {
             return;
         };

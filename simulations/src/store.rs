@@ -512,7 +512,8 @@ impl Store {
         let offset_max = self.scenario.clocks.offset_ms_max;
         let drift_max = self.scenario.clocks.drift_ppm_max;
         let mut around_zero = |max: u64| rng.between(0, 2 * max) as i64 - max as i64;
-        let (offset_ms, drift_ppm) = (around_zero(offset_max), around_zero(drift_max));
+        let offset_ms = around_zero(offset_max);
+        let drift_ppm = around_zero(drift_max);
         let up_for = Duration::from_secs(rng.between(0, 1_000_000));
         SimClock::new(self.timeline.started_at(), offset_ms, drift_ppm, up_for)
     }
@@ -524,7 +525,8 @@ impl Store {
             state.incarnations += 1;
             state.incarnations
         };
-        let (store, died) = (Arc::downgrade(self), Arc::downgrade(slot));
+        let store = Arc::downgrade(self);
+        let died = Arc::downgrade(slot);
         let id = self.executor.new_process(move || {
             if let (Some(store), Some(slot)) = (store.upgrade(), Weak::upgrade(&died)) {
                 store.terminate(&slot, "crashes at a disk operation or await point");
@@ -744,9 +746,11 @@ impl Store {
         let terminals = self.terminals.lock();
         let mut terminals = terminals.unwrap_or_else(PoisonError::into_inner);
         let terminal = terminals.entry(slot.name.clone()).or_insert_with(|| {
-            let (timeline, accounts) = (self.timeline.clone(), self.accounts.clone());
+            let timeline = self.timeline.clone();
+            let accounts = self.accounts.clone();
             let uses_wan = self.scenario.offline_cards_max.is_some();
-            let (office, location) = (self.office.clone(), slot.location.clone());
+            let office = self.office.clone();
+            let location = slot.location.clone();
             Arc::new(SimTerminal::new(
                 &slot.name,
                 &self.rng,

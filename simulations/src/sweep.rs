@@ -215,12 +215,14 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
             ..SweepRow::default()
         });
     }
-    let (mut failures, mut coverage) = (Vec::new(), SweepCoverage::default());
+    let mut failures = Vec::new();
+    let mut coverage = SweepCoverage::default();
     let mut last_seed = sweep.seeds.0;
     // These threads are never joined, because a stuck simulation would never finish.
     let (done, reports) = channel();
     for _ in 0..sweep.jobs.max(1) {
-        let (done, work) = (done.clone(), work.clone());
+        let done = done.clone();
+        let work = work.clone();
         thread::spawn(move || {
             while let Some((scenario, seed)) = work.next() {
                 let report = work.simulate(scenario, seed);

@@ -125,7 +125,8 @@ impl SimTerminal {
                 charge_at: None,
                 ..stored.card.approval.clone()
             });
-            let (id, amount) = (&approval.transaction.id, approval.amount);
+            let id = &approval.transaction.id;
+            let amount = approval.amount;
             let is_bad = self.accounts.with_charges(|it| it.bad_cards.contains(id));
             if rng.chance_permille(DECLINED_LATER_PERMILLE) || is_bad {
                 self.accounts.with_charges(|charges| {

@@ -137,7 +137,8 @@ pub fn first_difference(one: &Trace, other: &Trace) -> Option<String> {
         return None;
     }
     let lines = |trace: &Trace| -> Vec<String> { trace.text.lines().map(str::to_owned).collect() };
-    let (one, other) = (lines(one), lines(other));
+    let one = lines(one);
+    let other = lines(other);
     let place = (0..one.len().max(other.len())).find(|n| one.get(*n) != other.get(*n))?;
     let mut output = format!("event {place} differs\n");
     for line in &one[place.saturating_sub(LINES_BEFORE)..place.min(one.len())] {

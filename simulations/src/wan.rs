@@ -87,7 +87,8 @@ mod tests {
     /// Sends messages at once over 8,000 bytes per second, and compares the tenths of a second that each
     /// takes. A sender gives up after 5 s.
     async fn check(messages: &[(WanDirection, usize)], expected: &[u128]) {
-        let (line, begun) = (&WanLine::new(Some(64_000)), Instant::now());
+        let line = &WanLine::new(Some(64_000));
+        let begun = Instant::now();
         let sent = messages.iter().map(|(direction, bytes)| async move {
             let carried = line.carry(*direction, bytes - HEADER_BYTES as usize, || true);
             timeout(Duration::from_secs(5), carried).await.ok();

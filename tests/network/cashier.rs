@@ -18,13 +18,11 @@ impl Lane {
     pub async fn try_command(&self, words: &str) -> Result<CommandOutput, Refusal> {
         let started = Instant::now();
         loop {
-            let (client, request) = (
-                self.client.clone(),
-                CommandRequest {
-                    id: None,
-                    command: command(words),
-                },
-            );
+            let client = self.client.clone();
+            let request = CommandRequest {
+                id: None,
+                command: command(words),
+            };
             match self
                 .host
                 .run(async move { client.execute(&request).await })
@@ -47,7 +45,8 @@ impl Lane {
     pub async fn run_commands(&self, commands: &str) -> Vec<Event> {
         let mut events = Vec::new();
         for words in commands.split(" / ").filter(|words| !words.is_empty()) {
-            let (started, mut result) = (Instant::now(), self.try_command(words).await);
+            let started = Instant::now();
+            let mut result = self.try_command(words).await;
             // On a busy machine, a lane may briefly lose contact with its leader.
             while matches!(
                 result,
@@ -78,7 +77,8 @@ impl Lane {
     }
 
     pub async fn get_json(&self, path: &str) -> Value {
-        let (client, path) = (self.client.clone(), path.to_owned());
+        let client = self.client.clone();
+        let path = path.to_owned();
         self.host
             .run(async move { client.get_json(&path).await })
             .await
@@ -107,7 +107,8 @@ impl Lane {
     }
 
     pub async fn import(&self, kind: &'static str, content: &str) {
-        let (client, bytes) = (self.client.clone(), content.as_bytes().to_vec());
+        let client = self.client.clone();
+        let bytes = content.as_bytes().to_vec();
         let imported = self.host.run(async move {
             client
                 .import(Some(kind), bytes, &mut |_| ())

@@ -29,10 +29,8 @@ fn a_leader_that_cannot_write_steps_down() {
             store.wait_replicated().await;
         }
         let full = store.leader_index().await;
-        let (pid, rest) = (
-            store.lanes[full].process.pid().to_string(),
-            store.other_indexes(&[full]),
-        );
+        let pid = store.lanes[full].process.pid().to_string();
+        let rest = store.other_indexes(&[full]);
         run("prlimit", &["--pid", &pid, "--fsize=1:"]);
         let other = &store.lanes[rest[0]];
         other.complete_sale("scan kettle / cash").await;
@@ -95,7 +93,8 @@ fn the_first_sale_after_starting_with_a_wrong_clock_has_the_right_date() {
         restart_with_clock(&mut store.lanes[2], &preload, "+1d").await;
         let sold = store.lanes[2].complete_sale("scan kettle / cash").await;
         let right = store.lanes[0].complete_sale("scan kettle / cash").await;
-        let (sold, right) = (sold.priced_at, right.priced_at);
+        let sold = sold.priced_at;
+        let right = right.priced_at;
         assert!(
             sold.unix_ms.abs_diff(right.unix_ms) < 5 * 60_000,
             "{sold} and {right}"
@@ -146,7 +145,8 @@ fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
         let Some(store) = Store::start_with_kettles().await else {
             return;
         };
-        let (one, other) = (&store.lanes[0], &store.lanes[2]);
+        let one = &store.lanes[0];
+        let other = &store.lanes[2];
         store.lan.partition(
             &[&store.hq_host],
             &Vec::from_iter(store.lanes.iter().map(|lane| &lane.host)),
@@ -207,10 +207,8 @@ fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
         };
         let mut receipts = vec![store.lanes[2].complete_sale("scan kettle / cash").await.id];
         store.lanes[2].close();
-        let (original, copy) = (
-            store.lanes[2].dir.clone(),
-            store.lanes[2].dir.with_file_name("copy"),
-        );
+        let original = store.lanes[2].dir.clone();
+        let copy = store.lanes[2].dir.with_file_name("copy");
         run("cp", &["-a", path_str(&original), path_str(&copy)]);
         let host = store.lan.add_host();
         // Start the clone right after the original has made a sale.
@@ -231,7 +229,8 @@ fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
         store.lanes.pop();
         store.leader_index().await;
         store.join_lane(4).await;
-        let (new, started) = (&store.lanes[2], Instant::now());
+        let new = &store.lanes[2];
+        let started = Instant::now();
         while new.applied_receipt_counts().await.get(&3) != Some(&3) {
             assert!(
                 started.elapsed() < TIMEOUT,

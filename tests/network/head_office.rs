@@ -219,7 +219,8 @@ async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
         .await;
     let sent = sent_bytes(&lane.host);
     let used = (sent - before) as f64 / elapsed.as_secs_f64() / BYTES_PER_SECOND;
-    let (per_sale, percent) = (sent / SALES as u64, used * 100.0);
+    let per_sale = sent / SALES as u64;
+    let percent = used * 100.0;
     println!("{per_sale} bytes per sale, using {percent:.0}% of the line");
     // This includes all headers, retransmissions, heartbeats and polls. The `slow-line` simulation bounds the
     // payload exactly.

@@ -92,7 +92,8 @@ fn remove_stale_namespaces() {
         .flatten();
     for name in names.filter_map(|entry| entry.file_name().into_string().ok()) {
         let mut parts = name.split('-');
-        let (prefix, pid) = (parts.next(), parts.next().map(str::to_owned));
+        let prefix = parts.next();
+        let pid = parts.next().map(str::to_owned);
         let pid = pid.filter(|pid| prefix == Some(NAMESPACE_PREFIX) && pid.parse::<u32>().is_ok());
         if pid.is_some_and(|pid| !Path::new("/proc").join(pid).exists()) {
             remove(&name);
@@ -153,7 +154,8 @@ impl Lan {
         self.hosts += 1;
         let number = self.hosts;
         let namespace = Namespace::add().unwrap_or_else(|error| panic!("{error}"));
-        let (switch, name) = (&self.switch.name, &namespace.name);
+        let switch = &self.switch.name;
+        let name = &namespace.name;
         let port = format!("port{number}");
         ip(&format!(
             "-n {switch} link add {port} type veth peer name eth0 netns {name}"
@@ -279,13 +281,15 @@ impl Host {
 
     /// Adds an address in another network.
     pub fn add_network(&self, network: &str) {
-        let (name, address) = (&self.namespace.name, self.address_in(network));
+        let name = &self.namespace.name;
+        let address = self.address_in(network);
         ip(&format!("-n {name} address add {address}/24 dev eth0"));
     }
 
     /// Adds a route to the initial address of `other`, so that this host can reach it from any network.
     pub fn add_route_to(&self, other: &Host) {
-        let (name, address) = (&self.namespace.name, other.address_in(INITIAL_NETWORK));
+        let name = &self.namespace.name;
+        let address = other.address_in(INITIAL_NETWORK);
         ip(&format!("-n {name} route add {address}/32 dev eth0"));
     }
 

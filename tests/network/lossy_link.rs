@@ -122,7 +122,8 @@ fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
         // The robots can sell faster than such a link can carry, so the backlog would grow for as long as they work.
         let receipts = robots.finish().await;
         let started = Instant::now();
-        let (mut progress, mut longest_stall) = ((0, started), Duration::ZERO);
+        let mut progress = (0, started);
+        let mut longest_stall = Duration::ZERO;
         loop {
             let applied = store.lanes[0].applied_receipt_counts().await;
             let all = (1_u64..).zip(&sold);

@@ -61,7 +61,8 @@ fn a_gift_card_works_at_a_lane_whose_link_to_the_leader_is_broken() {
         let Some(store) = start_with_fixed_leader().await else {
             return;
         };
-        let (leader, lane) = (&store.lanes[0], &store.lanes[2]);
+        let leader = &store.lanes[0];
+        let lane = &store.lanes[2];
         let items = "item_id,description,department,price,tax\nkettle,Kettle,Household,9.60,none\n";
         leader.import("items", items).await;
         leader
@@ -102,7 +103,8 @@ fn a_lane_that_cannot_hear_the_leader_replicates_through_a_peer() {
             return;
         };
         let robots = Robots::start(&store);
-        let (leader, lane) = (&store.lanes[0], &store.lanes[2]);
+        let leader = &store.lanes[0];
+        let lane = &store.lanes[2];
         let term = leader.status().await.term;
 
         store.lan.cut_one_way(&leader.host, &lane.host);
@@ -144,7 +146,8 @@ fn a_leader_that_cannot_send_is_replaced() {
         let leader_index = store.leader_index().await;
         let rest = store.other_indexes(&[leader_index]);
         for other in &rest {
-            let (from, to) = (&store.lanes[leader_index].host, &store.lanes[*other].host);
+            let from = &store.lanes[leader_index].host;
+            let to = &store.lanes[*other].host;
             store.lan.cut_one_way(from, to);
         }
         store.wait_for_leader_among(&rest).await;

@@ -96,7 +96,8 @@ fn only_one_connected_lane_gets_a_resource() {
         }
         // If a lane's reservation arrives too late, the lane sells at the regular price and the offer stays
         // available. Retry until one lane sells at the offer price.
-        let (mut sold, started) = (race_for_doorbuster(&lanes).await, std::time::Instant::now());
+        let mut sold = race_for_doorbuster(&lanes).await;
+        let started = std::time::Instant::now();
         while sold == 0 && started.elapsed() < crate::store::TIMEOUT {
             sold = race_for_doorbuster(&lanes).await;
         }
@@ -134,10 +135,8 @@ fn only_the_majority_gets_a_resource_during_a_partition() {
         store.wait_replicated().await;
         // Cut the leader off from the other lanes. At first, it does not know that it is offline.
         let cut = store.leader_index().await;
-        let (offline, other) = (
-            &store.lanes[cut],
-            &store.lanes[store.other_indexes(&[cut])[0]],
-        );
+        let offline = &store.lanes[cut];
+        let other = &store.lanes[store.other_indexes(&[cut])[0]];
         store.partition_lane(cut);
         for resource in &resources {
             let refusals = race(&[offline], resource).await;
@@ -178,7 +177,8 @@ fn only_the_majority_gets_a_resource_during_a_partition() {
 fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
     runtime().block_on(async {
         let Some(store) = store().await else { return };
-        let (other, offline) = (&store.lanes[0], &store.lanes[2]);
+        let other = &store.lanes[0];
+        let offline = &store.lanes[2];
         other
             .import(
                 "settings",
@@ -225,10 +225,8 @@ fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
         );
         assert_eq!(count_exceptions(&exceptions), 2, "{exceptions}");
         for number in 1..=2 {
-            let (client, path) = (
-                other.client.clone(),
-                format!("/v1/exceptions/{number}/settle"),
-            );
+            let client = other.client.clone();
+            let path = format!("/v1/exceptions/{number}/settle");
             let body =
                 serde_json::json!({ "manager": "101", "pin": "4071", "decision": "written off" });
             other
@@ -246,7 +244,8 @@ fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
 fn ordered_and_serialized_items_are_sold_once() {
     runtime().block_on(async {
         let Some(store) = store().await else { return };
-        let (one, other) = (&store.lanes[0], &store.lanes[1]);
+        let one = &store.lanes[0];
+        let other = &store.lanes[1];
         one.import("items", "item_id,stock\nkettle,3\n").await;
         let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) = one
             .run_commands("scan kettle x 2 / customer 500002 / keep order")
@@ -301,7 +300,8 @@ fn ordered_and_serialized_items_are_sold_once() {
 fn the_exception_for_a_coupon_used_twice_states_the_amount() {
     runtime().block_on(async {
         let Some(store) = store().await else { return };
-        let (other, offline) = (&store.lanes[0], &store.lanes[2]);
+        let other = &store.lanes[0];
+        let offline = &store.lanes[2];
         store.wait_replicated().await;
         store.partition_lane(2);
         store.wait_partitioned(2).await;

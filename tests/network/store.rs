@@ -272,10 +272,8 @@ impl Store {
     async fn create(&mut self) {
         let dir = self.lane_dir(1);
         let address = self.hq_host.address_in(INITIAL_NETWORK);
-        let (hq, url) = (
-            self.dir.path().join("hq"),
-            format!("https://{address}:{HQ_PORT}"),
-        );
+        let hq = self.dir.path().join("hq");
+        let url = format!("https://{address}:{HQ_PORT}");
         let mut enroll = self.hq_host.command(LANEMESH);
         enroll.args(["hq", "enroll", "--dir", path_str(&hq)]);
         enroll.args(["--name", "Test store", "--url", &url]);
@@ -301,7 +299,8 @@ impl Store {
 
     /// Publishes a file at head office.
     pub fn publish(&self, name: &str, content: &str) {
-        let (file, office) = (self.dir.path().join(name), self.dir.path().join("hq"));
+        let file = self.dir.path().join(name);
+        let office = self.dir.path().join("hq");
         std::fs::write(&file, content).expect("the folder can be written");
         let mut publish = self.hq_host.command(LANEMESH);
         publish.args(["hq", "publish", path_str(&file), "--dir", path_str(&office)]);

@@ -23,10 +23,8 @@ async fn attach_terminal(
                 .unwrap_or(&PaymentBehavior::Approve)
         });
         let simulator = Simulator::start(0, script).expect("a free port");
-        let (inside, outside) = (
-            simulator.address(),
-            TcpListener::bind("0.0.0.0:0").await.expect("a free port"),
-        );
+        let inside = simulator.address();
+        let outside = TcpListener::bind("0.0.0.0:0").await.expect("a free port");
         let port = outside.local_addr().expect("an address").port();
         tokio::spawn(async move {
             while let Ok((mut lane, _)) = outside.accept().await {
@@ -72,7 +70,8 @@ fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
         store.lanes[0].process.kill();
-        let (killed, new_lane) = (Instant::now(), &store.lanes[1]);
+        let killed = Instant::now();
+        let new_lane = &store.lanes[1];
         assert_eq!(new_lane.get_json("/v1/open-sales").await[0]["open_at"]["lane"], 1);
         while new_lane.try_command("take over 1").await.is_err() {
             assert!(killed.elapsed() < TIMEOUT, "the sale is not taken over");
@@ -102,7 +101,8 @@ fn a_card_payment_on_two_receipts_counts_once() {
         };
         let terminal = attach_terminal(&mut store, 0, SLOW).await;
         attach_terminal(&mut store, 1, &[]).await;
-        let (old, new_lane) = (&store.lanes[0], &store.lanes[1]);
+        let old = &store.lanes[0];
+        let new_lane = &store.lanes[1];
         old.run_commands("scan kettle x 2 / with card").await;
         store.wait_replicated().await;
         store.partition_lane(0);
@@ -142,7 +142,8 @@ fn a_late_charge_by_the_old_lane_is_reversed() {
             return;
         };
         let terminal = attach_terminal(&mut store, 0, &[]).await;
-        let (old, new_lane) = (&store.lanes[0], &store.lanes[1]);
+        let old = &store.lanes[0];
+        let new_lane = &store.lanes[1];
         old.run_commands("scan kettle x 2").await;
         store.wait_replicated().await;
         store.partition_lane(0);
@@ -187,7 +188,8 @@ fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns() {
             .await;
         store.wait_replicated().await;
         store.lanes[2].process.kill();
-        let (killed, new_lane) = (Instant::now(), &store.lanes[0]);
+        let killed = Instant::now();
+        let new_lane = &store.lanes[0];
         new_lane
             .wait_for_exception("Register 3 cannot be reached and has an open sale with 9.60 paid")
             .await;
@@ -205,7 +207,8 @@ fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns() {
 
         // Without a quorum, a takeover needs a manager's approval. Nothing stops the original lane from also
         // completing the sale.
-        let (old, offline) = (&store.lanes[0], &store.lanes[1]);
+        let old = &store.lanes[0];
+        let offline = &store.lanes[1];
         old.run_commands("scan kettle x 2 / cash 9.60").await;
         store.wait_replicated().await;
         store.partition_lane(1);

@@ -31,7 +31,8 @@ fn a_browser_is_paired_approved_and_revoked_at_another_register() {
     let runtime = runtime();
     let store = runtime.block_on(Store::start(2, false));
     runtime.block_on(store.wait_replicated());
-    let (serving, other) = (&store.lanes[0], &store.lanes[1]);
+    let serving = &store.lanes[0];
+    let other = &store.lanes[1];
     let links = [serving, other].map(lane_link);
     browser.resize(PHONE);
     browser.open(&format!("{}/devices", origin(&links[0])));
@@ -81,7 +82,8 @@ async fn status(request: reqwest::RequestBuilder) -> u16 {
 fn forgeries_floods_and_former_employees_are_refused() {
     runtime().block_on(async {
         let store = Store::start(1, false).await;
-        let (lane, http) = (&store.lanes[0], http_client().build().unwrap());
+        let lane = &store.lanes[0];
+        let http = http_client().build().unwrap();
         let link = lane_link(lane);
         let url = |path| format!("{}{path}", origin(&link));
         let cookie = first_cookie(&http.get(&link).send().await.unwrap());
@@ -107,7 +109,8 @@ fn forgeries_floods_and_former_employees_are_refused() {
         assert_eq!(status(devices()).await, 200);
 
         let colleague = harness::sample::employees().swap_remove(1);
-        let (number, pin) = (colleague.number.as_str().into(), Pin(colleague.pin));
+        let number = colleague.number.as_str().into();
+        let pin = Pin(colleague.pin);
         lane.client
             .deactivate_employee(&"101".into(), &number, &pin)
             .await

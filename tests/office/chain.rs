@@ -171,7 +171,8 @@ async fn a_regional_manager_sees_one_region_and_needs_approval() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let (south, north) = (Store::start(1, true).await, Store::start(1, false).await);
+    let south = Store::start(1, true).await;
+    let north = Store::start(1, false).await;
     south.wait_uploaded().await;
     let lane = &north.lanes[0];
     browser.open(&hq_link(&south));

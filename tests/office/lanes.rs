@@ -133,7 +133,8 @@ async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
     browser.expect_at("/receipts", "1-000001");
 
     // The lane restarts a back office that has crashed.
-    let (reports, address) = (dir.join("reports.db"), dir.join("office-address"));
+    let reports = dir.join("reports.db");
+    let address = dir.join("office-address");
     std::fs::remove_file(&reports).expect("the reports exist");
     std::fs::remove_file(&address).expect("the address exists");
     let pid = office_pid(lane).expect("a process");
@@ -162,7 +163,8 @@ async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
     browser.click("Get a join code");
     approve(&browser, &store.lanes[0], &[]);
     let code = browser.wait_until("document.querySelector('.big')?.innerText");
-    let (second, code) = (store.lane_dir(2), code.as_str().expect("a code"));
+    let second = store.lane_dir(2);
+    let code = code.as_str().expect("a code");
     let addresses = store.lanes[0]
         .client
         .invite()

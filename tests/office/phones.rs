@@ -40,7 +40,8 @@ async fn move_to(lan: &mut Lan, store: &mut Store) -> Vec<Register> {
     store.lanes.iter_mut().for_each(|lane| lane.process.kill());
     let mut registers = Vec::new();
     for old in &store.lanes {
-        let (host, dir) = (lan.add_host(), old.dir.clone());
+        let host = lan.add_host();
+        let dir = old.dir.clone();
         let mut program = host.command(env!("CARGO_BIN_EXE_lanemesh"));
         program.env(overrides::ENV_VAR, overrides::FAST);
         let started =
@@ -166,7 +167,8 @@ fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
     runtime().block_on(async {
         let mut store = Store::start(2, false).await;
         let mut registers = move_to(&mut lan, &mut store).await;
-        let (phone, first) = (&lan.add_host(), &registers[0]);
+        let phone = &lan.add_host();
+        let first = &registers[0];
         let link = first
             .host
             .run(first.lane.client.office_link())
@@ -207,7 +209,8 @@ fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
         let serving = eventually("the name resolves", look_up).await;
         registers.sort_by_key(|register| register.address != serving);
         registers[0].host.unplug();
-        let (lost, survivor) = (Instant::now(), &registers[1]);
+        let lost = Instant::now();
+        let survivor = &registers[1];
         let moved = eventually("the name moves", async || {
             open_by_name(look_up().await?).await
         });

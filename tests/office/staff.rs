@@ -8,7 +8,8 @@ use crate::common::{Lane, Store, path_str, runtime};
 use crate::fixture::{approve, hq_link, lane_link};
 
 async fn can_sign_in(lane: &Lane, employee: &str, pin: &str) -> bool {
-    let (employee, pin) = (employee.into(), Pin(pin.to_owned()));
+    let employee = employee.into();
+    let pin = Pin(pin.to_owned());
     let sign_in = Command::Session(SessionCommand::SignIn { employee, pin });
     let is_accepted = lane.try_execute(sign_in).await.is_ok();
     if is_accepted {
@@ -30,7 +31,8 @@ fn staff_changes_are_approved_at_a_register_and_audited() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let (runtime, printer) = (runtime(), PrinterSimulator::start(0).expect("a free port"));
+    let runtime = runtime();
+    let printer = PrinterSimulator::start(0).expect("a free port");
     let mut store = runtime.block_on(Store::start(1, true));
     store.lanes[0].stop();
     let options = ["--printer", &printer.address().to_string()];

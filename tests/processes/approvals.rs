@@ -113,7 +113,8 @@ fn a_supervisor_approves_from_another_lane() {
         }
         let left = (1..4).find(|number| !gone.contains(number));
         let left = left.expect("one of three is left");
-        let (requester, other) = (&store.lanes[0], &store.lanes[left]);
+        let requester = &store.lanes[0];
+        let other = &store.lanes[left];
         requester
             .wait_for_status("there is no quorum", |status| {
                 matches!(status.mode, api::Mode::Partial { .. })

@@ -60,7 +60,8 @@ fn assert_damage_is_reported_and_repaired(lane: &Lane, drive: &Path) {
 fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped() {
     runtime().block_on(async {
         let mut store = Store::start(2, true).await;
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         let drive = first.dir.with_file_name("usb");
         assert!(
             first

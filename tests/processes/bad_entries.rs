@@ -57,7 +57,8 @@ async fn call_head_office(store: &Store, path: &str, body: Option<Vec<u8>>) -> S
     let token =
         std::fs::read_to_string(store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE)).expect("a token");
     let client = reqwest::Client::builder().no_proxy().build();
-    let (client, url) = (client.expect("a client"), format!("{url}{path}"));
+    let client = client.expect("a client");
+    let url = format!("{url}{path}");
     let request = match body {
         Some(body) => client.post(url).body(body),
         None => client.get(url),

@@ -202,7 +202,8 @@ fn a_card_is_charged_once_despite_failures() {
 
 #[test]
 fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
-    let (read_by, other) = (simulator(Vec::new()), simulator(Vec::new()));
+    let read_by = simulator(Vec::new());
+    let other = simulator(Vec::new());
     read_by.set_unreachable(true);
     runtime().block_on(async {
         let mut store = Store::start(2, false).await;
@@ -210,7 +211,8 @@ fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
         let client = &store.lanes[0].client;
         let report = client.import(Some("settings"), settings, &mut |_| ()).await;
         assert_eq!(report.expect("settings")["problem_count"], 0);
-        let (first, terminal) = (&mut store.lanes[0], format!("POI-1@{}", other.address()));
+        let first = &mut store.lanes[0];
+        let terminal = format!("POI-1@{}", other.address());
         let overrides = "offline_cards_poll_ms=500,adopt_cards_after_ms=3000";
         first.stop();
         *first =
@@ -283,7 +285,8 @@ fn offline_card_payments_on_all_lanes_share_the_store_limit() {
                 scan_for_a_card(lane).await;
             }
             for _ in 0..5 {
-                let (with, amount) = (PaymentMethod::Card { tip: None }, Some("6.00".to_owned()));
+                let with = PaymentMethod::Card { tip: None };
+                let amount = Some("6.00".to_owned());
                 lane.execute(Command::Tender(TenderCommand::Tender { with, amount, expect: None })).await;
                 let started = Instant::now();
                 while register(lane).await.cards.in_flight.is_some() {

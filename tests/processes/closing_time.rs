@@ -132,12 +132,14 @@ async fn assert_everything_works(lane: &Lane, round: usize, receipt: &str) {
     assert_sells_for(lane, "lamp", price * 100).await;
 
     let (leaver, pin) = LEAVERS[round];
-    let (manager, managers_pin) = (EmployeeId::from("101"), Pin("4071".to_owned()));
+    let manager = EmployeeId::from("101");
+    let managers_pin = Pin("4071".to_owned());
     let left = lane
         .client
         .deactivate_employee(&leaver.into(), &manager, &managers_pin);
     left.await.expect("the cashier has left");
-    let (sign_in, started) = (format!("in {leaver} {pin}"), Instant::now());
+    let sign_in = format!("in {leaver} {pin}");
+    let started = Instant::now();
     loop {
         lane.execute(Command::Session(SessionCommand::SignOut))
             .await;

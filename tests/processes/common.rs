@@ -58,7 +58,8 @@ pub fn with_manager_auth<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
     let file = Path::new(arguments[1]).with_extension("manager-pin");
     let manager = sample::employees().swap_remove(0);
     std::fs::write(&file, manager.pin).expect("the temporary folder can be written");
-    let (number, file): (&str, &str) = (manager.number.leak(), path_str(&file).to_owned().leak());
+    let number: &str = manager.number.leak();
+    let file: &str = path_str(&file).to_owned().leak();
     [arguments, &["--manager", number, "--pin-file", file]].concat()
 }
 
@@ -173,7 +174,8 @@ impl Lane {
     /// Sends a command, retrying while the lane reports that a reservation is not yet confirmed. On a busy
     /// machine, the confirmation may arrive late.
     pub async fn try_execute(&self, command: model::Command) -> Result<CommandOutput, LaneProblem> {
-        let (request, started) = (CommandRequest { id: None, command }, Instant::now());
+        let request = CommandRequest { id: None, command };
+        let started = Instant::now();
         loop {
             match self
                 .client

@@ -84,7 +84,8 @@ fn customer_edits_during_a_partition_converge() {
             other => panic!("{other:?}"),
         };
         offline.execute(create("A. King", "555-7192")).await;
-        let (first, second) = (&*ada.to_string(), &*ada.0.replace("K1-1-", "K1-2-"));
+        let first = &*ada.to_string();
+        let second = &*ada.0.replace("K1-1-", "K1-2-");
         let values = [
             (CustomerField::Phone, "555-0193"),
             (CustomerField::Email, "x@example.org"),
@@ -228,7 +229,9 @@ fn a_customer_is_shared_by_the_chain_and_erased_from_every_file() {
         let import = ["import", path_str(&home.lanes[0].dir), &imported];
         assert_eq!(run_json(&with_manager_auth(&import)).0, 0);
         assert_eq!(run_hq_command(&home, &["publish", &published]).0, 0);
-        let (one, far, item) = (&home.lanes[0], &branch.lanes[0], &plain_items(1)[0]);
+        let one = &home.lanes[0];
+        let far = &branch.lanes[0];
+        let item = &plain_items(1)[0];
         for lane in [one, &home.lanes[1], far] {
             lane.sign_in_as(Role::Manager).await;
         }

@@ -38,7 +38,8 @@ fn runtime() -> tokio::runtime::Runtime {
 fn a_sale_suspended_on_one_lane_resumes_on_another() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         first.sign_in().await;
         second.sign_in().await;
         first.scan(&plain_items(1)[0]).await;
@@ -82,7 +83,8 @@ fn a_sale_suspended_on_one_lane_resumes_on_another() {
 fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         first.sign_in().await;
         second.sign_in().await;
         let listed = |lane: &Lane| {
@@ -178,7 +180,8 @@ fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
             lane.sell(item).await;
             lane.wait_replicated().await;
         }
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         first.wait_caught_up_with(second).await;
         let last_receipt = async || {
             let view = second.client.view().await.expect("a view");

@@ -208,7 +208,8 @@ fn write_baskets(path: &Path, baskets: u64) -> u64 {
     for basket in 1..=baskets {
         for line in 1..=1 + basket % 9 {
             let item = 11001 + (basket * 7 + line * 3) % 60;
-            let (paid, off) = (100 + basket * 13 + line, line % 3 * 25);
+            let paid = 100 + basket * 13 + line;
+            let off = line % 3 * 25;
             let pieces = 1 + (basket + line) % 4;
             cents += paid + off;
             text.push_str(&format!(
@@ -261,7 +262,8 @@ fn without_a_display_the_demo_plays_black_friday() {
     let mut process = KillOnDrop(command.spawn().unwrap());
 
     // Observe the lanes directly while the demo runs, instead of trusting its output.
-    let (mut leaders, mut uploads_failed) = (BTreeSet::new(), false);
+    let mut leaders = BTreeSet::new();
+    let mut uploads_failed = false;
     while process.0.try_wait().unwrap().is_none() {
         let leads = |number: &u32| demo.status(*number).is_some_and(|status| status.is_leader);
         leaders.extend((1..=3).filter(leads).filter_map(|number| demo.pid(number)));
@@ -491,7 +493,8 @@ fn a_simulator_scenario_runs_on_real_lanes() {
         output.status.success() && report["ok"] == true,
         "{report:#}"
     );
-    let (events, totals) = (report["events"].to_string(), &report["totals"]);
+    let events = report["events"].to_string();
+    let totals = &report["totals"];
     for kind in ["wan-down", "crash", "split", "freeze"] {
         assert!(events.contains(&format!("{kind} ends")), "{report:#}");
     }

@@ -34,7 +34,8 @@ fn diagnose(dir: &Path) -> (Value, FlightBundle) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
     let mut store = Store::start(2, false).await;
-    let (voter, item) = (store.leader_index().await, plain_items(1).remove(0));
+    let voter = store.leader_index().await;
+    let item = plain_items(1).remove(0);
     let [voter_dir, other_dir] = [voter + 1, 2 - voter].map(|number| store.lane_dir(number));
     let lane = &store.lanes[voter];
     lane.sign_in().await;

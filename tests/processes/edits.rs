@@ -54,7 +54,8 @@ fn an_import_that_is_killed_leaves_no_partial_price_list() {
         let mut store = Store::start(3, false).await;
         import(&store.lanes[2], price_list(ITEMS, "1.00")).await;
         let before = store.lanes[2].status().await.journal_seq;
-        let (client, file) = (store.lanes[2].client.clone(), price_list(ITEMS, "2.00"));
+        let client = store.lanes[2].client.clone();
+        let file = price_list(ITEMS, "2.00");
         let importing =
             tokio::spawn(async move { client.import(None, file, &mut |_| ()).await.is_ok() });
         // Kill the lane as soon as it has journaled the first parts.
@@ -91,8 +92,8 @@ fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
         store.lanes[leader].process.kill();
         let other = 1 - leader;
         import(&store.lanes[other], price_list(300, "3.00")).await;
-        let ((employee, pin), (manager, managers_pin)) =
-            (person(Role::Cashier), person(Role::Manager));
+        let (employee, pin) = person(Role::Cashier);
+        let (manager, managers_pin) = person(Role::Manager);
         let left =
             store.lanes[other]
                 .client

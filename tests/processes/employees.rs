@@ -20,7 +20,8 @@ fn person(role: Role) -> (EmployeeId, Pin) {
 
 /// Signs in and then signs out again.
 async fn sign_in(lane: &Lane, employee: &EmployeeId, pin: &Pin) -> Result<(), Refusal> {
-    let (employee, pin) = (employee.clone(), pin.clone());
+    let employee = employee.clone();
+    let pin = pin.clone();
     match lane
         .try_execute(Command::Session(SessionCommand::SignIn { employee, pin }))
         .await

@@ -136,7 +136,8 @@ impl Thief {
 fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
     runtime().block_on(async {
         let mut store = Store::start(3, false).await;
-        let (victim_dir, stolen_dir) = (store.lane_dir(2), store.lane_dir(3));
+        let victim_dir = store.lane_dir(2);
+        let stolen_dir = store.lane_dir(3);
         store.lanes[0].sign_in().await;
         let invitation = store.lanes[0].client.invite().await.expect("a code");
         store.lanes[1].sign_in().await;
@@ -145,7 +146,8 @@ fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
         store.lanes[1].stop();
         store.lanes[2].stop();
 
-        let (victim, stolen) = (identity(&victim_dir), identity(&stolen_dir));
+        let victim = identity(&victim_dir);
+        let stolen = identity(&stolen_dir);
         let secret = std::fs::read(stolen_dir.join("lane.key")).expect("a key");
         let key = Ed25519LaneKey::from_secret(&secret).expect("a key");
         let mut thief = Thief::connect(&stolen_dir, &secret, &invitation.addresses).await;

@@ -92,7 +92,8 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
         lane.sell(&item).await;
     }
     space.fill(lane);
-    let (mut receipts, mut lines) = (2, 0);
+    let mut receipts = 2;
+    let mut lines = 0;
     let mut stopped = None;
     for _ in 0..COMMANDS_MAX {
         let command = match lines {
@@ -184,7 +185,8 @@ fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
 fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
     runtime().block_on(async {
         let mut store = Store::start(2, false).await;
-        let (dir, item) = (store.lane_dir(2), plain_items(1).remove(0));
+        let dir = store.lane_dir(2);
+        let item = plain_items(1).remove(0);
         store.lanes[1].stop();
         let Some(space) = SpaceLimit::mount_small_disk(&dir) else {
             return eprintln!("skipped: cannot mount a disk here");

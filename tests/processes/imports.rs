@@ -378,7 +378,8 @@ fn written_barcodes_win_and_dated_rows_wait() {
 fn opening_balances_are_imported_once() {
     runtime().block_on(async {
         let store = Store::start(2, true).await;
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         let cards = "gift_card_number,balance\nOLD-1,25.00";
         let refusal = import(first, "cards.csv", cards, &[]).to_string();
         assert!(refusal.contains("opening_balances_store"), "{refusal}");

@@ -156,10 +156,12 @@ fn stock(code: &str, quantity: &str, operation: StockOperation) -> Command {
 fn stock_is_moved_on_one_lane_and_seen_on_another() {
     runtime().block_on(async {
         let store = Store::start(2, false).await;
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         let items = plain_items(2);
         let row = |lane: &crate::common::Lane, code: &str| {
-            let (client, path) = (lane.client.clone(), format!("/v1/stock/{code}"));
+            let client = lane.client.clone();
+            let path = format!("/v1/stock/{code}");
             async move { client.get_json(&path).await.expect("a row")["stock_milli"].clone() }
         };
         assert_eq!(row(first, &items[0]).await, Value::Null);

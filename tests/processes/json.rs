@@ -108,7 +108,8 @@ fn commands_that_need_no_store_print_json() {
 fn commands_report_a_missing_lane_in_json() {
     let dir = tempfile::tempdir().expect("a temporary folder");
     let path = |name: &str| path_str(&dir.path().join(name)).to_owned();
-    let (none, file) = (path("none"), write(dir.path(), "file", "no folder"));
+    let none = path("none");
+    let file = write(dir.path(), "file", "no folder");
     let made = path("made");
 
     check(&["store", "create", &made], DONE, &["store", "lane"]);

@@ -126,7 +126,8 @@ fn a_doorbuster_limit_holds_across_all_lanes() {
         }
         // Sell at all lanes simultaneously until the offer is used up. A lane whose share of the limit
         // arrives late sells at the regular price, so this may take several rounds.
-        let (mut total, started) = (0, Instant::now());
+        let mut total = 0;
+        let started = Instant::now();
         while total < STORE_LIMIT && started.elapsed() < TIMEOUT {
             let sold = store
                 .lanes
@@ -159,7 +160,8 @@ fn a_customer_limit_holds_across_lanes_and_is_restored_by_a_return() {
         for lane in &store.lanes {
             lane.sign_in().await;
         }
-        let (one, other) = (&store.lanes[0], &store.lanes[1]);
+        let one = &store.lanes[0];
+        let other = &store.lanes[1];
         let (first, times) = sell_once(one, &offers).await;
         assert_eq!(times, 1);
         store.wait_replicated().await;
@@ -242,7 +244,8 @@ fn r1_r6_r9_stamps_gifts_and_printed_coupons_work_across_lanes() {
     runtime().block_on(async {
 let store = Store::start(2, false).await;
 let offers = LimitedItems::import_offers(&store).await;
-let (gift, coffee) = (&offers.limited, &offers.once);
+let gift = &offers.limited;
+let coffee = &offers.once;
 let promotions = format!(
 r#"schema = 1
 promotion = [
@@ -250,7 +253,8 @@ promotion = [
   {{ id = "print", name = "Print", next_coupon = {{ code = "BACK", valid_days = 14 }} }},
   {{ id = "gift", name = "Gift", percent_off = 100, items = ["{gift}"], add_gift = true, coupon = "BACK" }},
 ]"#);
-let (first, second) = (&store.lanes[0], &store.lanes[1]);
+let first = &store.lanes[0];
+let second = &store.lanes[1];
 let report = first.client.import(Some("promotions"), promotions.clone().into_bytes(), &mut |_| ()).await.expect("the import succeeds");
 assert_eq!(report["warnings"][0], "line 3: card: the item 'typo' is not in the catalog");
 store.wait_replicated().await;

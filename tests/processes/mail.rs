@@ -54,7 +54,8 @@ async fn is_queued(lane: &Lane, to: &str) -> bool {
 fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = listener.local_addr().expect("an address").port();
-    let (online, (inbox, arrived)) = (Arc::new(AtomicBool::new(false)), channel());
+    let online = Arc::new(AtomicBool::new(false));
+    let (inbox, arrived) = channel();
     let is_online = online.clone();
     std::thread::spawn(move || {
         for stream in listener.incoming().flatten() {

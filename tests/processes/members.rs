@@ -69,7 +69,8 @@ fn retire(member: &Lane, lane: u32, pin: &str) -> (i32, Value) {
 }
 
 fn recover(lane: &Lane, pin: &str) -> (i32, Value) {
-    let ((number, _), file) = (manager(), pin_file(&lane.dir, pin));
+    let (number, _) = manager();
+    let file = pin_file(&lane.dir, pin);
     let arguments = [
         "recover",
         path_str(&lane.dir),
@@ -210,7 +211,8 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
         sell_and_replicate(lane, 2).await;
     }
     store.wait_uploaded().await;
-    let (pin, item) = (manager().1, plain_items(1).remove(0));
+    let pin = manager().1;
+    let item = plain_items(1).remove(0);
 
     // Lane 2 is gone permanently. Lane 1 makes a sale that no other lane sees before it goes down.
     store.lanes[1].process.kill();
@@ -283,7 +285,8 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
     const REPORT_DELAY: Duration = Duration::from_secs(3);
     let mut store = start_with_gift_cards(true).await;
     store.lanes[0].process.kill();
-    let (survivor, pin) = (&store.lanes[1], manager().1);
+    let survivor = &store.lanes[1];
+    let pin = manager().1;
     let killed = Instant::now();
     assert_fails(retire(survivor, 1, &pin), "lanemesh recover");
     assert!(

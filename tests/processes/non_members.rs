@@ -73,7 +73,9 @@ async fn send_request(stream: &mut FrameStream, id: u64, request: LaneRequest) -
 fn send_garbage_on_tcp(addresses: &[String]) {
     let tcp = addresses.iter().find_map(|address| {
         let mut parts = address.split('/').skip(2);
-        let (ip, kind, port) = (parts.next()?, parts.next()?, parts.next()?);
+        let ip = parts.next()?;
+        let kind = parts.next()?;
+        let port = parts.next()?;
         (kind == "tcp").then(|| format!("{ip}:{port}"))
     });
     let mut stream =

@@ -89,7 +89,8 @@ fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
     runtime().block_on(async {
         let mut home = Store::start(1, true).await;
         let branch = home.start_branch().await;
-        let (seller, refunder) = (&home.lanes[0], &branch.lanes[0]);
+        let seller = &home.lanes[0];
+        let refunder = &branch.lanes[0];
         for lane in [seller, refunder] {
             lane.sign_in().await;
         }
@@ -196,7 +197,8 @@ fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     runtime().block_on(async {
         let mut store = Store::start(1, true).await;
         let other = store.start_branch().await;
-        let (home, branch) = (&store.lanes[0], &other.lanes[0]);
+        let home = &store.lanes[0];
+        let branch = &other.lanes[0];
         let files = [
             (
                 "items.csv",
@@ -338,7 +340,8 @@ fn points_are_reversed_when_another_store_refunds_the_items() {
     runtime().block_on(async {
         let store = Store::start(1, true).await;
         let other = store.start_branch().await;
-        let (home, branch) = (&store.lanes[0], &other.lanes[0]);
+        let home = &store.lanes[0];
+        let branch = &other.lanes[0];
         let file = store.dir.path().join("customers.csv");
         std::fs::write(&file, "customer_id,name\n900,Grace\n").expect("a file");
         assert_eq!(run_hq_command(&store, &["publish", path_str(&file)]).0, 0);
@@ -382,7 +385,8 @@ fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller() {
     runtime().block_on(async {
         let mut store = Store::start(1, true).await;
         let other = store.start_branch().await;
-        let (home, branch) = (&store.lanes[0], &other.lanes[0]);
+        let home = &store.lanes[0];
+        let branch = &other.lanes[0];
         for lane in [home, branch] {
             lane.sign_in_as(catalog::Role::Manager).await;
         }
@@ -423,8 +427,10 @@ fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller() {
             .expect("the manager accepts the risk");
         wait_uploaded(branch).await;
 
-        let (lane_dir, hq_dir) = (store.lane_dir(1), store.hq_dir());
-        let (at_lane, at_hq) = ([path_str(&lane_dir)], ["--hq", path_str(&hq_dir)]);
+        let lane_dir = store.lane_dir(1);
+        let hq_dir = store.hq_dir();
+        let at_lane = [path_str(&lane_dir)];
+        let at_hq = ["--hq", path_str(&hq_dir)];
         let entry = export(&at_lane, "journal");
         assert!(
             entry.contains(",closed,1300,Due from Other Stores,other-store:"),

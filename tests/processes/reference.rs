@@ -52,7 +52,8 @@ fn api_page(openapi: &Value) -> String {
     );
     for (path, methods) in openapi["paths"].as_object().expect("paths") {
         for (method, operation) in methods.as_object().expect("methods") {
-            let (method, summary) = (method.to_uppercase(), cell(&operation["summary"]));
+            let method = method.to_uppercase();
+            let summary = cell(&operation["summary"]);
             page += &format!("| `{method} {path}` | {summary} |\n");
         }
     }

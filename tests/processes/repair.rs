@@ -132,7 +132,8 @@ impl Patient {
 
     /// Waits until the lane reports a repair, following it through its own restarts.
     async fn wait_for_report(&mut self, text: &str) {
-        let (lane, started) = (&mut self.store.lanes[self.index], Instant::now());
+        let lane = &mut self.store.lanes[self.index];
+        let started = Instant::now();
         loop {
             if let Ok(client) = LaneClient::from_dir(&self.dir)
                 && let Ok(status) = client.status().await
@@ -270,10 +271,8 @@ fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
 fn random_bit_flips_do_no_harm() {
     let setting =
         |name, default| std::env::var(name).map_or(default, |text| text.parse().expect("a number"));
-    let (flips, mut seed) = (
-        setting("LANEMESH_BIT_FLIPS", 6_u64),
-        setting("LANEMESH_SEED", 1),
-    );
+    let flips = setting("LANEMESH_BIT_FLIPS", 6_u64);
+    let mut seed = setting("LANEMESH_SEED", 1);
     let mut below = |end: usize| {
         seed = seed
             .wrapping_mul(6_364_136_223_846_793_005)
@@ -292,7 +291,8 @@ fn random_bit_flips_do_no_harm() {
                 }
                 let files = stored_files(&lane.dir, flip % 3 == 2);
                 let (file, len) = files.iter().nth(below(files.len())).expect("a file");
-                let (at, bit) = (below(*len), below(8));
+                let at = below(*len);
+                let bit = below(8);
                 println!("flip {flip}: bit {bit} of byte {at} in {}", file.display());
                 xor(file, at, &[1 << bit]);
                 assert_eq!(lane.export().as_ref(), Some(&lane.exported));

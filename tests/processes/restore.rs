@@ -110,7 +110,8 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
 /// Sells 4.00 at the last lane, copies it, sells 100.00 twice, stops it, and puts the copy back.
 async fn roll_back(store: &mut Store, is_in_place: bool) -> PathBuf {
     let last = store.lanes.len() - 1;
-    let (dir, old) = (store.lanes[last].dir.clone(), store.dir.path().join("old"));
+    let dir = store.lanes[last].dir.clone();
+    let old = store.dir.path().join("old");
     sell(&store.lanes[last], "4.00").await;
     store.lanes[last].stop();
     copy(&dir, &old);
@@ -191,7 +192,8 @@ fn an_older_copy_that_cannot_reach_head_office_becomes_a_new_lane() {
 
 /// Backs up the first lane, and returns the file with the recovery key.
 fn back_up(store: &Store, destination: &[&str]) -> PathBuf {
-    let (dir, file) = (store.lane_dir(1), store.dir.path().join("key"));
+    let dir = store.lane_dir(1);
+    let file = store.dir.path().join("key");
     let run = |options: &[&str]| {
         succeed(&with_manager_auth(
             &[&["backup", path_str(&dir)], options].concat(),
@@ -233,7 +235,8 @@ fn destroy(store: &mut Store) -> String {
 
 /// Kills a restore while it waits for head office, which is frozen.
 fn interrupt(store: &Store, restore: &[&str]) {
-    let (dir, (hq, _)) = (store.lane_dir(1), store.hq.as_ref().expect("head office"));
+    let dir = store.lane_dir(1);
+    let (hq, _) = store.hq.as_ref().expect("head office");
     let signal = |name: &str| {
         std::process::Command::new("kill")
             .args([name, &hq.pid().to_string()])
@@ -241,7 +244,8 @@ fn interrupt(store: &Store, restore: &[&str]) {
             .expect("kill runs")
     };
     signal("-STOP");
-    let (mut process, started) = (common::start(&dir, restore), Instant::now());
+    let mut process = common::start(&dir, restore);
+    let started = Instant::now();
     while !dir.join("customers.db").exists() {
         assert!(started.elapsed() < TIMEOUT, "{}", process.output());
         std::thread::sleep(Duration::from_millis(5));
@@ -288,7 +292,8 @@ async fn check_approvals(lane: &Lane) {
 fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
     runtime().block_on(async {
         let mut store = start_store(1, true).await;
-        let (dir, usb) = (store.lane_dir(1), store.dir.path().join("usb"));
+        let dir = store.lane_dir(1);
+        let usb = store.dir.path().join("usb");
         run(&store.lanes[0], "sell 20160 no GC-1 / cash").await;
         let key = back_up(&store, &["--to", path_str(&usb)]);
         store.join_lane(2).await;
@@ -339,11 +344,9 @@ fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
 fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
     runtime().block_on(async {
         let mut store = start_store(1, true).await;
-        let (dir, old, usb) = (
-            store.lane_dir(1),
-            store.lane_dir(2),
-            store.dir.path().join("usb"),
-        );
+        let dir = store.lane_dir(1);
+        let old = store.lane_dir(2);
+        let usb = store.dir.path().join("usb");
         let key = back_up(&store, &["--to", path_str(&usb)]);
         store.join_lane(2).await;
         store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;

@@ -135,7 +135,8 @@ fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
 fn old_segments_are_left_to_head_office_and_fetched_again() {
     runtime().block_on(async {
         let mut store = start_store(2, true).await;
-        let (first, sold) = (&store.lanes[0], sell(&store.lanes[1]).await);
+        let first = &store.lanes[0];
+        let sold = sell(&store.lanes[1]).await;
         let expected = export(&store.lanes[1]).expect("an export");
         keep_days(first, 1).await;
         wait_sealed(first, sold, SegmentPresence::Dropped).await;
@@ -168,7 +169,8 @@ fn old_segments_are_left_to_head_office_and_fetched_again() {
 fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     runtime().block_on(async {
         let store = start_store(2, false).await;
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         let [old, new] = ["old", "new"].map(|name| first.dir.with_file_name(name));
         let back_up = |drive| {
             let arguments = ["backup", path_str(&first.dir), "--to", path_str(drive)];
@@ -192,7 +194,8 @@ fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
 }
 
 fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
-    let (text, after) = (text.to_owned(), after.map(str::to_owned));
+    let text = text.to_owned();
+    let after = after.map(str::to_owned);
     match ask(
         lane,
         Query::Receipts(api::ReceiptSearch {
@@ -210,7 +213,8 @@ fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
 fn sealed_receipts_are_found_reported_and_refunded_once() {
     runtime().block_on(async {
         let store = start_store(2, false).await;
-        let (first, second) = (&store.lanes[0], &store.lanes[1]);
+        let first = &store.lanes[0];
+        let second = &store.lanes[1];
         wait_sealed(first, sell(second).await, SegmentPresence::Held).await;
         first.sign_in_as(catalog::Role::Manager).await;
         assert_eq!(

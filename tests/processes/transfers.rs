@@ -31,7 +31,9 @@ fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_note() {
     runtime().block_on(async {
         let mut home = Store::start(1, true).await;
         let branch = home.start_branch().await;
-        let (warehouse, shop, item) = (&home.lanes[0], &branch.lanes[0], &plain_items(1)[0]);
+        let warehouse = &home.lanes[0];
+        let shop = &branch.lanes[0];
+        let item = &plain_items(1)[0];
         for (lane, quantity, cost) in [(warehouse, "100", "0.40"), (shop, "3", "0.80")] {
             lane.sign_in_as(Role::Manager).await;
             let delivery = json!({
@@ -40,7 +42,8 @@ fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_note() {
             lane.execute(command(delivery)).await;
         }
         shop.sell(item).await;
-        let (price, level) = (format!("/v1/prices/{item}"), format!("/v1/stock/{item}"));
+        let price = format!("/v1/prices/{item}");
+        let level = format!("/v1/stock/{item}");
         wait_for(warehouse, &price, "/other_stores/0/milli", json!(2000)).await;
         let check = wait_for(shop, &price, "/other_stores/0/milli", json!(100_000)).await;
 

@@ -74,7 +74,8 @@ fn soap(name: &str, price: &str) -> String {
 /// Returns variants of every API command, one for each of its text fields. Each variant has `secret` in that
 /// field.
 fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
-    let (mut all, item) = (Vec::new(), &plain_items(1)[0]);
+    let mut all = Vec::new();
+    let item = &plain_items(1)[0];
     for schema in description["components"]["schemas"]["Command"]["oneOf"]
         .as_array()
         .expect("commands")

@@ -130,7 +130,8 @@ fn an_intact_store_passes_and_everything_is_checked() {
     let result = verify_all(&store);
     result.assert_ok();
     let entries = store.entries.len() as u64;
-    let (lanes, sales) = (LANE_COUNT as u64, entries - LANE_COUNT as u64);
+    let lanes = LANE_COUNT as u64;
+    let sales = entries - LANE_COUNT as u64;
     let expected = BTreeMap::from([
         (DIRECTORIES, lanes),
         (FILES, 3 * lanes),
@@ -514,7 +515,8 @@ fn reports_entries_that_head_office_quarantined() {
             let mut entry = store.forked_last_entry(2);
             // This changes the previous hash, so that the entry belongs to no branch.
             entry.bytes[70] ^= 1;
-            let (lane, mut entries) = (entry.lane, [entry]);
+            let lane = entry.lane;
+            let mut entries = [entry];
             ledger::sign_entries(store.store, lane, &fixture::key_of(lane), &mut entries);
             store.send_batch(store.hq_batch_of(&entries));
         },

@@ -128,7 +128,8 @@ impl Screen {
 
     fn touch(&self, [x, y]: [u32; 2]) {
         sleep(PAUSE);
-        let (x, y) = (x.to_string(), y.to_string());
+        let x = x.to_string();
+        let y = y.to_string();
         self.xdotool(&["mousemove", &x, &y, "click", "1"]);
     }
 }

@@ -40,7 +40,8 @@ impl BlockingLink {
         let mut stream = TcpStream::connect(format!("127.0.0.1:{}", address["port"]))?;
         stream.write_all(&from_value::<Vec<u8>>(address["window_secret"].take())?)?;
         stream.read_exact(&mut [0; 16])?;
-        let (lines, (sender, updates)) = (BufReader::new(stream.try_clone()?).lines(), channel());
+        let lines = BufReader::new(stream.try_clone()?).lines();
+        let (sender, updates) = channel();
         std::thread::spawn(move || {
             for line in lines.map_while(Result::ok) {
                 let _ = sender.send(serde_json::from_str(&line).expect("an update"));
@@ -216,10 +217,8 @@ fn every_path_works_on_real_lanes() {
     let runtime = runtime();
     let mut store = runtime.block_on(Store::start(2, false));
     let terminal = faulty_terminal();
-    let (terminal_at, printer_file) = (
-        format!("POI-1@{}", terminal.address()),
-        store.dir.path().join("printouts.txt"),
-    );
+    let terminal_at = format!("POI-1@{}", terminal.address());
+    let printer_file = store.dir.path().join("printouts.txt");
     // The first lane's printer is turned off.
     let devices: [&[&str]; 2] = [
         &["--terminal", &terminal_at, "--printer", "127.0.0.1:9"],
@@ -282,7 +281,8 @@ fn every_path_works_on_real_lanes() {
 
 #[test]
 fn the_first_run_ends_when_staff_are_imported() {
-    let (runtime, here) = (runtime(), tempfile::tempdir().expect("a folder"));
+    let runtime = runtime();
+    let here = tempfile::tempdir().expect("a folder");
     let dir = here.path().join("lane");
     assert!(
         crate::common::run_lanemesh(&["store", "create", path_str(&dir)])

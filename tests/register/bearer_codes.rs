@@ -37,7 +37,8 @@ fn receipt(events: Vec<Event>) -> Receipt {
 
 /// Issues or presents a code of every kind, and returns the codes. One sale is left suspended, and one open.
 fn use_every_kind_of_code(store: &TestStore) -> Vec<String> {
-    let (lane, item) = (store.lane(1), plain_items(1).remove(0));
+    let lane = store.lane(1);
+    let item = plain_items(1).remove(0);
     store.import("promotions", PROMOTIONS);
     block_on(lane.sign_in_as(Role::Manager));
     store
@@ -61,10 +62,8 @@ fn use_every_kind_of_code(store: &TestStore) -> Vec<String> {
         Event::Sale(SaleEvent::Suspended { open, .. }) => open.ticket_secret,
         _ => None,
     });
-    let (credit, coupon) = (
-        number.expose(),
-        paid.detail.coupons_printed[0].to_presented(),
-    );
+    let credit = number.expose();
+    let coupon = paid.detail.coupons_printed[0].to_presented();
     run(
         lane,
         &format!("coupon {coupon} / {pay_in_part} / with credit {credit} 0.01"),
@@ -136,7 +135,8 @@ fn streamed_during(lane: &Lane, commands: &str) -> String {
 #[test]
 fn no_route_or_screen_shows_a_bearer_code_again() {
     let store = TestStore::start(1);
-    let (lane, codes) = (store.lane(1), use_every_kind_of_code(&store));
+    let lane = store.lane(1);
+    let codes = use_every_kind_of_code(&store);
     let assert_masked = |place: &str, text: &str| {
         let leaked = codes.iter().find(|code| text.contains(*code));
         assert_eq!(leaked, None, "{place}: {text}");
@@ -169,10 +169,12 @@ fn no_route_or_screen_shows_a_bearer_code_again() {
 
 #[test]
 fn a_reprint_has_no_coupon_and_needs_an_employee_for_its_barcode() {
-    let (mut store, devices) = (TestStore::start(1), TestDevices::start());
+    let mut store = TestStore::start(1);
+    let devices = TestDevices::start();
     store.attach(1, &devices);
     store.import("promotions", PROMOTIONS);
-    let (lane, sale) = (store.lane(1), format!("scan {} / cash", plain_items(1)[0]));
+    let lane = store.lane(1);
+    let sale = format!("scan {} / cash", plain_items(1)[0]);
     block_on(lane.sign_in());
     let first = receipt(run(lane, &sale));
     let coupon = &first.detail.coupons_printed[0].serial;

@@ -7,7 +7,8 @@ use catalog::Role;
 use crate::driver::{TestDevices, TestStore, TestWindow, block_on};
 
 fn start_store(registers: usize) -> (TestStore, TestDevices) {
-    let (mut store, devices) = (TestStore::start(registers), TestDevices::start());
+    let mut store = TestStore::start(registers);
+    let devices = TestDevices::start();
     store.attach(1, &devices);
     store.change_settings(|settings| {
         // Keep the start of the business day twelve hours away.
@@ -50,7 +51,8 @@ fn count(window: &mut TestWindow, tens: &str) {
 #[test]
 fn two_registers_end_a_day_that_nobody_opened() {
     let (mut store, devices) = start_store(2);
-    let (mut first, mut second) = (store.window(1), store.window(2));
+    let mut first = store.window(1);
+    let mut second = store.window(2);
     sell(first.sign_in(Role::Manager), "MUG");
     sell(&mut first, "PEN");
     sell(second.sign_in(Role::Manager), "MUG");

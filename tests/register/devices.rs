@@ -40,7 +40,8 @@ fn sell_bananas_by_card(window: &mut TestWindow) {
 
 #[test]
 fn devices_work_at_once_and_after_a_restart() {
-    let (mut store, devices) = (TestStore::start(1), TestDevices::start());
+    let mut store = TestStore::start(1);
+    let devices = TestDevices::start();
     let scale = ScaleSimulator::start(0).expect("a free port");
     scale.set_load(ScaleLoad::Weight(
         Quantity::parse("3.25", Unit::Pound).expect("a weight"),
@@ -97,7 +98,8 @@ fn devices_work_at_once_and_after_a_restart() {
 
 #[test]
 fn a_change_loses_no_receipt_and_interrupts_no_card_payment() {
-    let (store, devices) = (TestStore::start(1), TestDevices::start());
+    let store = TestStore::start(1);
+    let devices = TestDevices::start();
     let slow = Simulator::start(
         0,
         Box::new(|_| PaymentBehavior::Delay(Duration::from_secs(3))),

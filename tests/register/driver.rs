@@ -87,7 +87,8 @@ impl TestStore {
 
     /// Restarts a lane with a simulated printer and terminal.
     pub fn attach(&mut self, number: usize, devices: &TestDevices) {
-        let (printer, terminal) = (devices.printer_address(), devices.terminal_address());
+        let printer = devices.printer_address();
+        let terminal = devices.terminal_address();
         let terminal = format!("POI-1@{terminal}");
         self.restart(number, &["--printer", &printer, "--terminal", &terminal]);
     }
@@ -439,7 +440,8 @@ impl TestWindow {
         let Some(dir) = std::env::var_os("LANEMESH_SCREENSHOTS").map(PathBuf::from) else {
             return self;
         };
-        let (width, height) = (SCREEN_SIZE.x as u32, SCREEN_SIZE.y as u32);
+        let width = SCREEN_SIZE.x as u32;
+        let height = SCREEN_SIZE.y as u32;
         let triangles = self.context.tessellate(self.shapes.clone(), 1.0);
         self.raster
             .paint([width as usize, height as usize], 1.0, &triangles);

@@ -40,7 +40,8 @@ impl Drop for RealRegister {
 impl RealRegister {
     /// Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
     fn start(options: &[&str]) -> Option<RealRegister> {
-        let (display, parent) = (HeadlessDisplay::start()?, TempDir::new().expect("a folder"));
+        let display = HeadlessDisplay::start()?;
+        let parent = TempDir::new().expect("a folder");
         let dir = parent.path().join("register");
         let mut program = lanemesh_command();
         program
@@ -84,7 +85,9 @@ impl RealRegister {
         settled: Duration,
         find: impl Fn(&[ScreenElement]) -> Option<T>,
     ) -> T {
-        let (started, mut changed, mut screen) = (Instant::now(), Instant::now(), self.screen());
+        let started = Instant::now();
+        let mut changed = Instant::now();
+        let mut screen = self.screen();
         loop {
             if let Some(found) = find(&screen).filter(|_| changed.elapsed() >= settled) {
                 return found;
@@ -247,7 +250,8 @@ fn add_register(first: &RealRegister) -> RealRegister {
 
 #[test]
 fn a_store_opens_sells_and_closes_by_touch_alone() {
-    let (started, devices) = (Instant::now(), TestDevices::start());
+    let started = Instant::now();
+    let devices = TestDevices::start();
     let Some(first) = RealRegister::start(&[]) else {
         return;
     };

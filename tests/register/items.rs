@@ -22,7 +22,8 @@ fn wait_for_price(window: &mut TestWindow, store: &TestStore, code: &str, expect
 #[test]
 fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
     let store = TestStore::start(2);
-    let (mut manager, mut cashier) = (store.window(1), store.window(2));
+    let mut manager = store.window(1);
+    let mut cashier = store.window(2);
     cashier
         .sign_in(Role::Cashier)
         .wait_for("Bananas")

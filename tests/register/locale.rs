@@ -10,7 +10,8 @@ const ITEMS: &str =
 
 #[test]
 fn a_us_store_shows_and_prints_us_formats() {
-    let (mut store, devices) = (TestStore::start(1), TestDevices::start());
+    let mut store = TestStore::start(1);
+    let devices = TestDevices::start();
     store.attach(1, &devices);
     store.import("items", ITEMS);
     store.import("promotions", "schema = 1\npromotion = []");
@@ -38,7 +39,8 @@ fn a_us_store_shows_and_prints_us_formats() {
 
 #[test]
 fn a_german_store_explains_prices_in_german() {
-    let (store, item) = (TestStore::start(1), plain_items(1).remove(0));
+    let store = TestStore::start(1);
+    let item = plain_items(1).remove(0);
     store.change_settings(|settings| {
         (settings.language, settings.country) = (Language::German, "DE".parse().ok());
     });

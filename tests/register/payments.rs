@@ -27,7 +27,8 @@ fn assert_unpaid(window: &TestWindow) {
 #[test]
 fn a_payment_at_a_dead_register_is_never_replayed() {
     let mut store = TestStore::start(2);
-    let (mut first, mut second) = (store.window(1), store.window(2));
+    let mut first = store.window(1);
+    let mut second = store.window(2);
     first.sign_in(Role::Supervisor);
     second
         .sign_in(Role::Cashier)
@@ -114,7 +115,8 @@ fn refused_scans_survive_the_window_and_the_lane() {
 
 #[test]
 fn a_refund_offers_only_the_tender_that_paid() {
-    let (mut store, devices) = (TestStore::start(1), TestDevices::start());
+    let mut store = TestStore::start(1);
+    let devices = TestDevices::start();
     store.attach(1, &devices);
     let mut window = store.window(1);
     window
@@ -123,7 +125,8 @@ fn a_refund_offers_only_the_tender_that_paid() {
         .key("F11")
         .wait_for("No change");
     let receipt = window.model().receipt.as_ref().expect("a receipt");
-    let (total, receipt) = (receipt.totals.total, receipt.barcode());
+    let total = receipt.totals.total;
+    let receipt = receipt.barcode();
     window
         .scan(&receipt)
         .wait_for("Changed their mind")

@@ -7,7 +7,8 @@ use crate::driver::{TestStore, block_on};
 #[test]
 fn a_receipt_from_another_register_is_found_and_voided() {
     let store = TestStore::start(2);
-    let (mut first, mut second) = (store.window(1), store.window(2));
+    let mut first = store.window(1);
+    let mut second = store.window(2);
     first.sign_in(Role::Manager).type_text("500002").key("F5");
     first.wait_until("the customer is added", |model| model.customer.is_some());
     let customer = first.model().customer.clone().unwrap().found;

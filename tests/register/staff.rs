@@ -29,7 +29,8 @@ fn touch_pin(window: &mut TestWindow, role: Role) {
 fn request_pay_out(lane: &Lane) -> ApprovalRequest {
     let float = "100".to_owned();
     block_on(lane.execute(Command::Drawer(DrawerCommand::OpenDrawer { float })));
-    let (amount, reason) = ("20".to_owned(), "Window cleaner".to_owned());
+    let amount = "20".to_owned();
+    let reason = "Window cleaner".to_owned();
     let command = Command::Drawer(DrawerCommand::PayOut { amount, reason });
     let request = block_on(lane.client.request_approval(&command, ""));
     request
@@ -45,9 +46,11 @@ fn journal(store: &TestStore) -> String {
 #[test]
 fn a_request_is_declined_approved_or_withdrawn_across_registers() {
     let store = TestStore::start(2);
-    let (mut first, mut second) = (store.window(1), store.window(2));
+    let mut first = store.window(1);
+    let mut second = store.window(2);
     first.sign_in(Role::Cashier);
-    let (cashier, supervisor) = (person(Role::Cashier), person(Role::Supervisor));
+    let cashier = person(Role::Cashier);
+    let supervisor = person(Role::Supervisor);
     request_pay_out(store.lane(1));
     second
         .tap("Approval requested")
@@ -75,7 +78,8 @@ fn a_request_is_declined_approved_or_withdrawn_across_registers() {
         .screenshot("own-approval")
         .key("Escape")
         .wait_for("Request withdrawn.");
-    let (employee, pin) = (supervisor.number.as_str().into(), Pin(supervisor.pin));
+    let employee = supervisor.number.as_str().into();
+    let pin = Pin(supervisor.pin);
     let late = block_on(store.lane(2).client.approve(&withdrawn.id, &employee, &pin));
     assert!(late.expect("the lane answers").is_err());
     second
@@ -269,7 +273,9 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
 #[test]
 fn a_manager_resets_a_pin_on_the_command_line() {
     let store = TestStore::start(1);
-    let (cashier, manager, lane) = (person(Role::Cashier), person(Role::Manager), store.lane(1));
+    let cashier = person(Role::Cashier);
+    let manager = person(Role::Manager);
+    let lane = store.lane(1);
     let reset = |new: &str| {
         let files = ["manager", "new"].map(|name| lane.dir.with_extension(name));
         std::fs::write(&files[0], &manager.pin)
@@ -292,6 +298,7 @@ fn a_manager_resets_a_pin_on_the_command_line() {
         program.output().expect("the binary runs").status.success()
     };
     assert_eq!((reset("0000"), reset("7391")), (false, true));
-    let (employee, pin) = (cashier.number.as_str().into(), Pin("7391".to_owned()));
+    let employee = cashier.number.as_str().into();
+    let pin = Pin("7391".to_owned());
     block_on(lane.execute(Command::Session(SessionCommand::SignIn { employee, pin })));
 }

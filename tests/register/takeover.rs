@@ -14,10 +14,8 @@ fn idle_neighbors_offer_a_dead_registers_sale_until_it_returns_or_is_taken() {
     }
     second.scan("6*4225").scan("4046").wait_for("7 items");
     let total = second.model().total_due().expect("an open sale");
-    let (name, shown) = (
-        &second.view().lane_name,
-        format_total(total, second.model().locale()),
-    );
+    let name = &second.view().lane_name;
+    let shown = format_total(total, second.model().locale());
     let offer = format!("{name} is down. Take over 7 items, {shown}?");
     drop(second);
 

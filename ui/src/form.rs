@@ -395,7 +395,8 @@ impl FormKind {
         Some(match self {
             FormKind::CloseWindow => FormResult::Close,
             FormKind::Email { receipt, .. } => {
-                let (receipt, to) = (receipt.clone(), text(values, 0));
+                let receipt = receipt.clone();
+                let to = text(values, 0);
                 FormResult::Query(Query::Email { receipt, to })
             }
             FormKind::Return { receipt, lines } => FormResult::Commands(vec![return_command(

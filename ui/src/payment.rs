@@ -61,7 +61,8 @@ impl PaymentAttempt {
     }
 
     pub fn into_command(self) -> Command {
-        let (amount, expect) = (self.amount, Some(self.sale));
+        let amount = self.amount;
+        let expect = Some(self.sale);
         Command::Tender(match self.with {
             None => TenderCommand::TenderCash { amount, expect },
             Some(with) => TenderCommand::Tender {
@@ -229,7 +230,8 @@ impl Model {
 
     /// Returns the cart and the balance that are on screen.
     pub fn shown_sale(&self) -> Option<ExpectedSale> {
-        let (cart, due) = (self.cart()?.id, self.balance_due()?);
+        let cart = self.cart()?.id;
+        let due = self.balance_due()?;
         Some(ExpectedSale { cart, due })
     }
 

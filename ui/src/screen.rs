@@ -190,7 +190,8 @@ impl Screen {
         if damage.is_empty() && !is_exposed {
             return Ok(());
         }
-        let (mut buffer, pixels) = (self.surface.buffer_mut()?, self.raster.pixels());
+        let mut buffer = self.surface.buffer_mut()?;
+        let pixels = self.raster.pixels();
         // A partial update works only if the buffer still holds the previous frame.
         if is_exposed || buffer.age() != 1 {
             buffer.copy_from_slice(pixels);
@@ -204,7 +205,8 @@ impl Screen {
             }
             let [width, height] = [columns, rows]
                 .map(|side| NonZeroU32::new(side.len() as u32).unwrap_or(NonZeroU32::MIN));
-            let (x, y) = (columns.start as u32, rows.start as u32);
+            let x = columns.start as u32;
+            let y = rows.start as u32;
             rects.push(softbuffer::Rect {
                 x,
                 y,

@@ -48,7 +48,8 @@ pub fn status_text(view: &LaneView) -> StatusText {
             String::new(),
         ),
         Mode::Partial { reachable, lanes } => {
-            let (reachable, lanes) = (reachable.to_string(), lanes.to_string());
+            let reachable = reachable.to_string();
+            let lanes = lanes.to_string();
             let with = [("reachable", reachable.as_str()), ("lanes", lanes.as_str())];
             make_text(
                 StatusLevel::Notice,
@@ -76,7 +77,8 @@ pub fn status_text(view: &LaneView) -> StatusText {
 /// Says which registers to switch on.
 fn waiting_headline(view: &LaneView) -> String {
     let awaited = view.status.awaited_lane_names();
-    let (names, count) = (awaited.join(", "), awaited.len().to_string());
+    let names = awaited.join(", ");
+    let count = awaited.len().to_string();
     if awaited.len() > 1 && names.chars().count() > NAMES_CHARS_MAX {
         localize_with_args(view.locale(), "state-waiting-many", &[("count", &count)])
     } else {

@@ -291,7 +291,8 @@ mod tests {
             };
             0.2126 * part(color.r()) + 0.7152 * part(color.g()) + 0.0722 * part(color.b())
         };
-        let (one, other) = (light(one), light(other));
+        let one = light(one);
+        let other = light(other);
         (one.max(other) + 0.05) / (one.min(other) + 0.05)
     }
 

@@ -302,10 +302,8 @@ fn queue(model: &mut Model, job: Job) {
         return;
     }
     if model.outbox.len() >= OUTBOX_JOBS_MAX {
-        let (message, hint) = (
-            model.localize("notice-busy"),
-            model.localize("notice-busy-hint"),
-        );
+        let message = model.localize("notice-busy");
+        let hint = model.localize("notice-busy-hint");
         return notify(model, NoticeKind::Failed, message, hint);
     }
     let is_urgent = matches!(&job, Job::Send(command) if ends_card_payment(command));

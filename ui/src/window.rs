@@ -321,7 +321,8 @@ impl CheckoutWindows {
     }
 
     fn run_customer_frame(&mut self, events: &ActiveEventLoop) -> Result<(), WindowError> {
-        let (model, open) = (self.checkout.model(), self.customer.take());
+        let model = self.checkout.model();
+        let open = self.customer.take();
         let viewport = ViewportBuilder::default()
             .with_title(model.localize("action-customer-display"))
             .with_active(false);

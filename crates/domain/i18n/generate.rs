@@ -94,8 +94,11 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
         );
         return;
     }
-    let (mut types, mut bounds) = (Vec::new(), Vec::new());
-    let (mut fields, mut values, mut noted) = (String::new(), String::new(), String::new());
+    let mut types = Vec::new();
+    let mut bounds = Vec::new();
+    let mut fields = String::new();
+    let mut values = String::new();
+    let mut noted = String::new();
     for (index, argument) in message.arguments.iter().enumerate() {
         let kind = format!("T{index}");
         let (bound, value) = if message.numbers.contains(argument) {
@@ -109,7 +112,8 @@ fn write_message(code: &mut String, message: &Message, name: &str) {
         bounds.push(format!("{kind}: {bound}"));
         types.push(kind);
     }
-    let (types, bounds) = (types.join(", "), bounds.join(", "));
+    let types = types.join(", ");
+    let bounds = bounds.join(", ");
     let _ = writeln!(
         code,
         "#[derive(Clone, Copy, Debug)]\npub struct {name}<{types}> {{ {fields} }}\n\

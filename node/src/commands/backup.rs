@@ -125,7 +125,8 @@ pub fn run(args: &StoreBackupArgs) -> anyhow::Result<Report> {
 }
 
 fn back_up_stopped(disk: &SharedDisk, media: &SystemBackupMedia) -> anyhow::Result<Report> {
-    let (signer, now_ms) = (signing_key(&media.lane_key), SystemClock::new().wall_ms());
+    let signer = signing_key(&media.lane_key);
+    let now_ms = SystemClock::new().wall_ms();
     let status =
         lane::back_up_stopped_lane(&media.dir, disk, &signer, media, now_ms, show_progress);
     Ok(result_report(
@@ -302,7 +303,9 @@ fn inspect(
     destinations: &[BackupDestination],
     is_check: bool,
 ) -> Report {
-    let (mut is_ok, mut lines, mut all) = (true, Vec::new(), Vec::new());
+    let mut is_ok = true;
+    let mut lines = Vec::new();
+    let mut all = Vec::new();
     for destination in destinations {
         let (generations, error) = match read_vault(identity, key, destination, is_check) {
             Ok((generations, 0)) => (generations, None),

@@ -39,7 +39,8 @@ async fn ask_lane(dir: &Path, days: u64) -> anyhow::Result<FlightBundle> {
 }
 
 fn collect(args: &DiagnoseArgs) -> anyhow::Result<FlightBundle> {
-    let (runtime, mut stores) = (super::runtime()?, BTreeSet::new());
+    let runtime = super::runtime()?;
+    let mut stores = BTreeSet::new();
     let mut lanes: Vec<LaneRecording> = Vec::new();
     for dir in &args.dirs {
         let identity = storage::read_checked_offline(dir, LANE_FILE).with_context(|| {
@@ -79,7 +80,9 @@ fn collect(args: &DiagnoseArgs) -> anyhow::Result<FlightBundle> {
 }
 
 pub fn run(args: &DiagnoseArgs) -> anyhow::Result<Report> {
-    let (bundle, out, always) = (collect(args)?, args.out.display(), 0..u64::MAX);
+    let bundle = collect(args)?;
+    let out = args.out.display();
+    let always = 0..u64::MAX;
     let bytes = serde_json::to_vec(&bundle)?;
     std::fs::write(&args.out, &bytes)
         .with_context(|| format!("cannot write {out}; choose another file with --out"))?;
@@ -89,12 +92,10 @@ pub fn run(args: &DiagnoseArgs) -> anyhow::Result<Report> {
     );
     let mut lanes = Vec::new();
     for lane in &bundle.lanes {
-        let (number, records, refusals, damaged) = (
-            lane.number,
-            lane.records.len(),
-            lane.refusals(&always),
-            lane.damaged_bytes,
-        );
+        let number = lane.number;
+        let records = lane.records.len();
+        let refusals = lane.refusals(&always);
+        let damaged = lane.damaged_bytes;
         text += &format!("  lane {number}: {records} records, {refusals} refusals");
         text.extend((damaged > 0).then(|| format!(", {damaged} damaged bytes left out")));
         text.push('\n');

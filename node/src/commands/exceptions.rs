@@ -35,7 +35,8 @@ pub struct ExceptionsArgs {
 }
 
 pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
-    let (runtime, client) = (super::runtime()?, LaneClient::from_dir(&args.dir)?);
+    let runtime = super::runtime()?;
+    let client = LaneClient::from_dir(&args.dir)?;
     if let Some(number) = args.settle {
         let pin = pin::read(args.pin.pin_file.as_deref())?;
         let body = json!({ "manager": args.manager, "pin": pin, "decision": args.decision,

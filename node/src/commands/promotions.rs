@@ -191,7 +191,8 @@ fn read_item_column(
         let place = headers.iter().position(|title| title == name);
         place.with_context(|| format!("the {file_label} has no column '{name}'"))
     };
-    let (item, value) = (column("item")?, column(value)?);
+    let item = column("item")?;
+    let value = column(value)?;
     let read = rows.records().zip(1_u32..).map(|(row, number)| {
         let row =
             row.with_context(|| format!("row {number} of the {file_label} cannot be read"))?;

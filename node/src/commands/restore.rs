@@ -110,7 +110,8 @@ pub fn restore(
     };
     let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
     lane::check_restorable(&disk)?;
-    let (lane_key, number) = (open_key(&disk)?, LaneRecord::NUMBER_PLACEHOLDER);
+    let lane_key = open_key(&disk)?;
+    let number = LaneRecord::NUMBER_PLACEHOLDER;
     let restored = lane::restore_store(RestoreDeps {
         disk,
         clock: Arc::new(SystemClock::new()),

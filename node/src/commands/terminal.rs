@@ -158,7 +158,8 @@ impl EventCursor {
         self.shown = shown.len();
         let charges = simulator.charges();
         for (index, charge) in charges.iter().enumerate() {
-            let (number, amount) = (&charge.service_id, &charge.amount);
+            let number = &charge.service_id;
+            let amount = &charge.amount;
             if index >= self.charges {
                 let (name, words) = if charge.refund {
                     ("refunded", "refunded")

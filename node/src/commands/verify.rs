@@ -12,6 +12,7 @@ pub fn run(args: &VerifyArgs) -> anyhow::Result<Report> {
             eprintln!("{progress}");
         }
     })?;
-    let (text, json) = (findings.to_text(), findings.to_json());
+    let text = findings.to_text();
+    let json = findings.to_json();
     Ok(Report::from_check(findings.is_ok(), text, json))
 }

@@ -199,7 +199,8 @@ impl DeviceManager {
         change: DeviceChange,
     ) -> Result<(), DeviceFailure> {
         let mut stored = self.stored.lock().await;
-        let (mut new, mut standalone) = (stored.clone(), None);
+        let mut new = stored.clone();
+        let mut standalone = None;
         let kind = match change {
             DeviceChange::Mail { server, password } => {
                 return self.save_mail(lane, author, server, password).await;
@@ -225,7 +226,8 @@ impl DeviceManager {
             return Err(device::OVERRIDDEN.into());
         }
         new.validate(kind)?;
-        let (before, after) = (stored.describe(kind), new.describe(kind));
+        let before = stored.describe(kind);
+        let after = new.describe(kind);
         if after.as_deref().is_some_and(catalog::contains_card_data) {
             let language = lane.view().borrow().language;
             return Err(LaneProblem::from_refusal(Refusal::CardData, language).into());
@@ -276,7 +278,8 @@ impl DeviceManager {
         server: MailServer,
         DeviceSecret(password): DeviceSecret,
     ) -> Result<(), DeviceFailure> {
-        let (mailer, has_login) = (self.mailer(), !server.user.is_empty());
+        let mailer = self.mailer();
+        let has_login = !server.user.is_empty();
         if !server.server.is_empty() && !is_email(&server.from) {
             return Err(mail::NO_ADDRESS.into());
         } else if has_login && server.security == MailSecurity::None {
@@ -346,7 +349,8 @@ impl DeviceManager {
         if server.server.is_empty() {
             return Err(device::NOT_SET_UP.into());
         }
-        let (address, text) = (server.from.clone(), mail::TEST_BODY.localize(language));
+        let address = server.from.clone();
+        let text = mail::TEST_BODY.localize(language);
         let email = Email {
             id: hex::encode(lane.providers().random.next_id()),
             sender_name: settings.store_name.clone(),

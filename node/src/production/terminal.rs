@@ -142,7 +142,8 @@ impl CardTerminal for NexoTerminal {
         delivery: DeliveryState,
         style: TerminalPreferences,
     ) -> BoxFuture<'static, CardResponse> {
-        let (terminal, request) = (self.terminal.with_preferences(style), request.clone());
+        let terminal = self.terminal.with_preferences(style);
+        let request = request.clone();
         spawn_request(thread_ended(), move || match delivery {
             DeliveryState::NotSent => {
                 terminal.execute_request(&request, &iso_8601(request.at), RELEASE_VERSION)
@@ -161,7 +162,8 @@ impl CardTerminal for NexoTerminal {
     }
 
     fn charge_offline(&self, stored: &OfflineCardPayment) -> BoxFuture<'static, CardResponse> {
-        let (terminal, stored) = (self.quick.clone(), stored.clone());
+        let terminal = self.quick.clone();
+        let stored = stored.clone();
         spawn_request(thread_ended(), move || {
             terminal.charge_stored_card(&stored, &iso_8601(stored.at), RELEASE_VERSION)
         })

@@ -195,7 +195,8 @@ impl Account {
             .filter_map(|entry| entry.position(favor))
             .collect();
         entries.sort_by_key(|(at, _)| *at);
-        let (mut held, mut excess) = (initial_balance, Excess::default());
+        let mut held = initial_balance;
+        let mut excess = Excess::default();
         for (_, change) in entries {
             match change {
                 Change::Added(units) => held += units,
@@ -269,7 +270,8 @@ impl fmt::Display for Overpayment {
         for (number, given) in self.payouts.iter().enumerate() {
             let comma = if number == 0 { "" } else { "," };
             let at = given.at_ms as f64 / 1000.0;
-            let (lane, document) = (&given.lane, &given.document);
+            let lane = &given.lane;
+            let document = &given.document;
             write!(
                 f,
                 "{comma} {} at {lane} at {at:.3} s ({document})",

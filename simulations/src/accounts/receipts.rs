@@ -185,7 +185,8 @@ impl Inner {
         receipt: &Receipt,
         response: Option<&ObservedResponse>,
     ) {
-        let (units, minor) = (line.quantity.milli(), refund_minor(line, total));
+        let units = line.quantity.milli();
+        let minor = refund_minor(line, total);
         let sold = TrackedResource::Line((of.to_owned(), number));
         self.add(
             sold,

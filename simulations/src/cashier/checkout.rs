@@ -63,7 +63,8 @@ impl SimCheckout for LaneCheckout {
         }
         for event in &done.events {
             if let (Event::Sale(SaleEvent::Completed { receipt, .. }), Some(lane)) = (event, lane) {
-                let (seq, receipt) = (done.seq, receipt.as_ref().clone());
+                let seq = done.seq;
+                let receipt = receipt.as_ref().clone();
                 let sale = AcknowledgedSale { lane, seq, receipt };
                 cashier.store.record_sale(&cashier.slot.name, sale);
             }

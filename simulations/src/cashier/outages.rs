@@ -50,7 +50,8 @@ impl SimCashier {
 
     /// Reports a violation if the lane blames an outage although it has a working store to ask.
     pub(super) fn check_outage_is_real(&self, command: &Command, refusal: &Refusal) {
-        let (store, timeline) = (&self.store, &self.store.timeline);
+        let store = &self.store;
+        let timeline = &self.store.timeline;
         let is_quiet = !timeline.had_fault_within_ms(RECOVERY_MS)
             && store.lost_lanes().is_empty()
             && store.clone_statuses().is_empty();
@@ -122,10 +123,8 @@ impl SimCashier {
         held: &SimJournalHeads,
         refusal: &Refusal,
     ) {
-        let (issued_ms, now_ms) = (
-            self.store.cost.issued_ms(at),
-            self.store.timeline.elapsed_ms(),
-        );
+        let issued_ms = self.store.cost.issued_ms(at);
+        let now_ms = self.store.timeline.elapsed_ms();
         if !at.is_covered_by(held)
             && issued_ms.is_some_and(|issued_ms| issued_ms + WALK_MS <= now_ms)
         {
@@ -146,7 +145,8 @@ impl SimCashier {
 
     /// Records a completed sale, and the offers that its customer missed although they were not sold out.
     pub(super) fn record_sale_cost(&mut self, receipt: &Receipt, place: JournalPosition) {
-        let (store, withheld) = (&self.store, std::mem::take(&mut self.withheld_offers));
+        let store = &self.store;
+        let withheld = std::mem::take(&mut self.withheld_offers);
         // The journal of a fenced machine never reaches head office under the lane's id.
         if !self.slot.is_superseded() {
             store.cost.record_sale(place, store.timeline.elapsed_ms());

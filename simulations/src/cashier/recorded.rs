@@ -27,7 +27,8 @@ const REACTION_MS: u64 = 500;
 impl SimCashier {
     pub(super) async fn serve_recorded(&mut self, recorded: &RecordedSpec) {
         self.is_scripted = true;
-        let (mut visits, lane) = (Vec::new(), self.slot.number());
+        let mut visits = Vec::new();
+        let lane = self.slot.number();
         for (index, visit) in recorded
             .visits
             .iter()
@@ -159,7 +160,8 @@ impl SimCashier {
         {
             self.store
                 .record_approval(&self.slot.name, request, refusal);
-            let (command, reason) = (Box::new(command.clone()), "a regular".to_owned());
+            let command = Box::new(command.clone());
+            let reason = "a regular".to_owned();
             let at_risk = Command::Session(SessionCommand::AtRisk { command, reason });
             response = self
                 .send_command(with_approval(fixtures::MANAGER_ID, at_risk))
@@ -200,10 +202,8 @@ fn commands_of(visit: &VisitSpec, number: String) -> (Option<Command>, Command) 
             )
         }
         Some(ResourceKind::Voucher) => {
-            let (with, amount) = (
-                PaymentMethod::Voucher { number },
-                Some(Cents(visit.price_minor()).to_string()),
-            );
+            let with = PaymentMethod::Voucher { number };
+            let amount = Some(Cents(visit.price_minor()).to_string());
             (
                 None,
                 Command::Tender(TenderCommand::Tender {

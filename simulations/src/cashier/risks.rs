@@ -157,7 +157,8 @@ impl SimCashier {
         let total = self.store.cost.record_risk(&self.slot.name, day, minor);
         let limit = self.store.scenario.daily_risk_limit_minor();
         if total > limit {
-            let (total, limit) = (Cents(total), Cents(limit));
+            let total = Cents(total);
+            let limit = Cents(limit);
             let message = format!("it risked {total} on {day}, but the daily limit is {limit}");
             self.report_violation(Check::NeverOverspent, message);
         }

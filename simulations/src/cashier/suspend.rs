@@ -28,7 +28,8 @@ impl SimCashier {
         let Some(done) = self.expect_ok(Command::Cart(CartCommand::Suspend)).await else {
             return false;
         };
-        let (lane, seq) = (self.lane_id(), done.seq);
+        let lane = self.lane_id();
+        let seq = done.seq;
         let suspended = done.events.into_iter().find_map(|event| match event {
             Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => Some((ticket, open)),
             _ => None,
@@ -40,7 +41,8 @@ impl SimCashier {
         self.store
             .accounts
             .record_suspend(&number, self.observed_response());
-        let (who, timeline) = (&self.slot.name, &self.store.timeline);
+        let who = &self.slot.name;
+        let timeline = &self.store.timeline;
         timeline.record_event(who, format!("suspends a cart, ticket {number}"));
         let ticket = SimTicket {
             number,
@@ -112,7 +114,8 @@ impl SimCashier {
                         .record_resume(&ticket.number, place, &held);
                     self.report_if_some(Check::ClaimedOnce, wrong);
                 }
-                let (who, timeline) = (&self.slot.name, &self.store.timeline);
+                let who = &self.slot.name;
+                let timeline = &self.store.timeline;
                 timeline.record_event(
                     who,
                     format!("resumes the cart with ticket {}", ticket.number),
@@ -141,7 +144,8 @@ impl SimCashier {
         let customers = &self.store.customers;
         let wrong = customers.check_resume_refusal(&ticket.number, ticket.at, held);
         self.report_if_some(Check::CartSurvives, wrong);
-        let (who, timeline) = (&self.slot.name, &self.store.timeline);
+        let who = &self.slot.name;
+        let timeline = &self.store.timeline;
         timeline.record_event(who, format!("does not know ticket {}", ticket.number));
         customers.retry_ticket(ticket);
     }

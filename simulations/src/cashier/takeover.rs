@@ -143,7 +143,8 @@ impl SimCashier {
         let has_terminal = store.scenario.all_tenders;
         if has_terminal && self.rng.chance_permille(PARTITION_PERMILLE) {
             let peers = Vec::from_iter(store.slots().iter().map(|slot| slot.location.clone()));
-            let (fault, cuts) = (fault("isolate"), links_between(&self.slot.location, &peers));
+            let fault = fault("isolate");
+            let cuts = links_between(&self.slot.location, &peers);
             store
                 .timeline
                 .record_event(&self.slot.name, "is partitioned");

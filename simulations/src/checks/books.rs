@@ -28,7 +28,8 @@ pub fn check_money_trail<'a>(store: &Store, receipts: impl Iterator<Item = &'a R
         unreceipted_cash_max_minor: 5_000,
         ..MoneyTrail::default()
     };
-    let (rules, risks) = (StoreRules::of(&store.scenario), store.accounts.risks());
+    let rules = StoreRules::of(&store.scenario);
+    let risks = store.accounts.risks();
     let mut seen = BTreeSet::new();
     for receipt in receipts.filter(|receipt| seen.insert(&receipt.id)) {
         trail.add_receipt(receipt, rules, &risks);

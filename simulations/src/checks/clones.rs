@@ -107,7 +107,8 @@ pub fn check_fenced(
             "{copy:?} was fenced, but the ledger does not record it"
         ));
     }
-    let (mut reported, mut lanes) = (reported, Vec::new());
+    let mut reported = reported;
+    let mut lanes = Vec::new();
     lanes.extend(named.iter().map(|(lane, _)| Some(*lane)));
     reported.sort();
     lanes.sort();

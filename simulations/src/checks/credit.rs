@@ -81,7 +81,8 @@ impl ExpectedBalances {
             let lines = returned.entry(of.as_str()).or_default();
             *lines.entry(number).or_default() += milli;
         }
-        let (mut least, mut most) = (0, 0_i64);
+        let mut least = 0;
+        let mut most = 0_i64;
         for (of, lines) in returned {
             // The sale may not have been applied yet, or may be from another store.
             let earned = self.earned.get(of);

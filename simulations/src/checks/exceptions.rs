@@ -71,7 +71,8 @@ pub fn check_exceptions(
     super::offline_cards::check_offline_cards(store, exceptions);
     let counted = super::provoked::check_counts(store, exceptions, applied);
     let is_wrong = |exception: &&ExceptionRecord| {
-        let (kind, message) = (exception.kind, exception.message.to_string());
+        let kind = exception.kind;
+        let message = exception.message.to_string();
         let place = exception.lane.zip(exception.seq);
         let mut entries = applied.iter().map(|(_, entry)| entry);
         let entry = entries.find(|entry| Some((entry.lane, entry.seq)) == place);

@@ -68,7 +68,8 @@ impl Applied {
     fn from_entries(entries: Vec<(u64, Entry)>) -> Applied {
         let each = || entries.iter().map(|(_, entry)| entry);
         let (conflicts, credits) = conflicts::expected_conflicts(each());
-        let (mut receipts, mut stock_requests) = (Vec::new(), BTreeSet::new());
+        let mut receipts = Vec::new();
+        let mut stock_requests = BTreeSet::new();
         for body in each().flat_map(Entry::body) {
             tracing::trace!("applied {:?}/{}: {:?}", body.lane, body.seq, body.fact);
             if let Fact::Register { event, request } = body.fact {
@@ -210,7 +211,8 @@ pub fn check_receipts_only(
         let applied = applied_entries(lane)?;
         let receipts = applied.iter().filter_map(|(_, entry)| receipt_of(entry));
         check.check_receipts(&slot.name, &Vec::from_iter(receipts));
-        let (office, lane) = (&store.office, lane.identity().lane);
+        let office = &store.office;
+        let lane = lane.identity().lane;
         let journal = office.query(async |db| read_hq_journal(db, store.id, lane).await)?;
         at_hq.extend(journal.iter().filter_map(receipt_of));
     }
@@ -320,7 +322,8 @@ fn read_snapshot(
 /// Returns whether a lane's state holds exactly these entries, without loading a second copy of all of them.
 fn has_applied(lane: &Lane, expected: &[(u64, Entry)]) -> anyhow::Result<bool> {
     Ok(lane.read_committed(|tables| {
-        let (view, mut after) = (StoreView::new(tables), 0);
+        let view = StoreView::new(tables);
+        let mut after = 0;
         for page in expected.chunks(PAGE_SIZE) {
             if view.entries_after(after, page.len())? != page {
                 return Ok(false);
@@ -592,10 +595,8 @@ impl FinalChecker<'_> {
         let who = &snapshot.name;
         self.check_totals(who, &snapshot.totals);
         let receipts = self.acknowledged.iter().map(|it| &it.receipt);
-        let (requests, skew) = (
-            &snapshot.applied.stock_requests,
-            self.store.clock_skew_reached(),
-        );
+        let requests = &snapshot.applied.stock_requests;
+        let skew = self.store.clock_skew_reached();
         let mut stock = BTreeMap::new();
         for (item, expected) in self.store.shelf.expected(receipts, requests, skew) {
             let is_excused = expected.is_order_unknowable
@@ -657,7 +658,8 @@ impl FinalChecker<'_> {
             credits,
             ..
         } = snapshot.applied.as_ref();
-        let (mut found, mut expected) = (found.to_vec(), expected.clone());
+        let mut found = found.to_vec();
+        let mut expected = expected.clone();
         if self.store.scenario.seal_after_s.is_some() {
             // An exception about a sealed receipt waits for its review, so later ones may overtake it.
             found.sort();

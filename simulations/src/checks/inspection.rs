@@ -70,7 +70,8 @@ pub fn inspect(store: &Store) -> BTreeSet<InspectedDamage> {
 }
 
 fn inspect_journals(lane: &Lane) -> Findings {
-    let (view, mut findings) = (lane.view().borrow().clone(), Findings::new());
+    let view = lane.view().borrow().clone();
+    let mut findings = Findings::new();
     for owner in lane.journal().heads().into_keys() {
         match read_journal(lane, owner) {
             Ok(entries) if owner == view.lane => {

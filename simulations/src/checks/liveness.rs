@@ -109,7 +109,8 @@ fn is_selling(clone: &LaneSlot) -> bool {
 impl Obligations {
     /// Returns the store's health, and the links whose cut is too recent for the lanes to have noticed.
     fn read_health(&mut self, store: &Store) -> (StoreHealth, LinkSet) {
-        let (slots, clones) = (store.slots(), store.clones());
+        let slots = store.slots();
+        let clones = store.clones();
         let opened_at = *self.opened_at.get_or_insert_with(|| {
             self.model = QuorumModel::new(slots.iter().map(|slot| slot.number()).collect());
             Instant::now()
@@ -123,7 +124,8 @@ impl Obligations {
             ..StoreHealth::default()
         };
         for slot in &slots {
-            let (lane, phase) = (slot.number(), slot.phase());
+            let lane = slot.number();
+            let phase = slot.phase();
             match phase {
                 LanePhase::Closed => health.closed.extend([lane]),
                 LanePhase::Closing { .. } => health.closing.extend([lane]),
@@ -173,7 +175,8 @@ impl Obligations {
         if (self.changed_at).is_some_and(|at| at.elapsed() <= PROMOTION_LAG) {
             self.seq_at_change.clear();
         }
-        let (mut lanes, mut advanced) = (BTreeMap::new(), BTreeMap::new());
+        let mut lanes = BTreeMap::new();
+        let mut advanced = BTreeMap::new();
         for (slot, process) in store.running_lanes() {
             let view = process.lane.view().borrow().clone();
             let written = || {

@@ -129,7 +129,8 @@ impl Logs {
             let follows = known.before.is_none() || before.is_none() || known.before == before;
             if known.bytes != bytes || !follows {
                 let Leader { term, node_id } = id.leader_id;
-                let (index, other) = (id.index, &known.lane);
+                let index = id.index;
+                let other = &known.lane;
                 wrong.get_or_insert_with(|| {
                     format!(
                         "its log differs from {other}'s at or before entry {index} of node \

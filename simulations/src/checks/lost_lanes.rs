@@ -134,7 +134,8 @@ impl LostLane {
 
     /// Describes the loss for the timeline.
     pub fn describe_loss(&self) -> String {
-        let (kept, all) = (self.entries_min(), self.entries.len());
+        let kept = self.entries_min();
+        let all = self.entries.len();
         format!("loses its disk; peers hold {kept} of its {all} entries")
     }
 
@@ -195,7 +196,8 @@ impl LostLane {
     /// Reports a violation if the prefix is too short.
     fn surviving_entries(&self, store: &Store, applied: Seq) -> &[Entry] {
         let applied = usize::try_from(applied).unwrap_or(usize::MAX);
-        let (kept, least) = (applied.min(self.entries.len()), self.entries_min());
+        let kept = applied.min(self.entries.len());
+        let least = self.entries_min();
         if kept < least {
             let message = format!(
                 "{kept} entries of its journal survived, but its peers held {least} of {}",

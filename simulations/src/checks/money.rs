@@ -168,8 +168,8 @@ impl CashFlows {
                 let sum: i128 = pieces
                     .map(|(value, count)| i128::from(value.minor()) * i128::from(*count))
                     .sum();
-                let (counted, expected) =
-                    (i128::from(counted.minor()), i128::from(expected.minor()));
+                let counted = i128::from(counted.minor());
+                let expected = i128::from(expected.minor());
                 let there = self.drawer.take();
                 if (sum, Some(expected)) != (counted, there) {
                     self.errors.push(format!(

@@ -299,11 +299,13 @@ impl Monitor {
             || slot.is_clone()
             || self.split_epochs.contains(&Epoch::of(status.applied_index));
         (store.timeline).record_judged(Check::ConnectedIsCurrent, (!may_stall).into());
-        let (run, held) = (process.run, status.applied_index);
+        let run = process.run;
+        let held = status.applied_index;
         if may_stall || (run, held) != (seen.stalled_at.0, seen.stalled_at.1) {
             seen.stalled_at = (run, held, Instant::now());
         }
-        let (since, store_had) = (seen.stalled_at.2, self.applied.front().map_or(0, |it| it.1));
+        let since = seen.stalled_at.2;
+        let store_had = self.applied.front().map_or(0, |it| it.1);
         if since.elapsed() > LAG_MAX
             && held < store_had
             && !cannot_know_epoch(store, slot, held)
@@ -321,10 +323,12 @@ impl Monitor {
         let wrong =
             |check, message: String| store.timeline.record_violation(check, &slot.name, message);
         let view = process.lane.view().borrow().clone();
-        let (written, lag) = (view.status.journal_seq, view.status.hq.lag_entries);
+        let written = view.status.journal_seq;
+        let lag = view.status.hq.lag_entries;
         let held = store.office.acknowledged_of_lane(view.lane);
         (store.timeline).record_judged(Check::HqStatus, view.status.hq.configured.into());
-        let (unsent, sales) = (view.status.unreplicated_sales, view.status.receipts);
+        let unsent = view.status.unreplicated_sales;
+        let sales = view.status.receipts;
         if unsent > sales {
             wrong(
                 Check::NoPhantomReceipts,
@@ -480,7 +484,8 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
         for lost in store.lost_lanes() {
             let held = held.remove(&lost.lane).map_or(0, |head| head.next_seq - 1);
             if applied_of(&process.lane, lost.lane).is_ok_and(|applied| applied < held) {
-                let (name, holder) = (&lost.name, &slot.name);
+                let name = &lost.name;
+                let holder = &slot.name;
                 return Some(format!("{holder}'s replica of {name} is not fully applied"));
             }
         }

@@ -116,11 +116,13 @@ impl PriceWrites {
         let sold =
             lines.filter(|line| line.detail.returned.is_none() && line.detail.account.is_none());
         let wrong = sold.filter_map(|line| {
-            let (item, charged, price) =
-                (&line.item, line.unit_price.minor(), prices.get(&line.item));
+            let item = &line.item;
+            let charged = line.unit_price.minor();
+            let price = prices.get(&line.item);
             let is_known = self.has_price(item, charged) || history.was_requested(item, charged);
             (price != Some(&charged) && !(receipt.cart.lane != lane && is_known)).then(|| {
-                let (id, pinned) = (&receipt.id, receipt.book);
+                let id = &receipt.id;
+                let pinned = receipt.book;
                 format!(
                     "receipt {id} charges {charged} for {item}, but version {pinned} has {price:?}"
                 )
@@ -132,7 +134,8 @@ impl PriceWrites {
 
 /// Checks that a receipt has the timed offer exactly if it was priced during the offer's hours.
 fn check_timed_offer(store: &Store, receipt: &Receipt) {
-    let (hours, (offer, item)) = (&store.scenario.timed_offers, fixtures::TIMED_OFFER);
+    let hours = &store.scenario.timed_offers;
+    let (offer, item) = fixtures::TIMED_OFFER;
     if hours.is_empty() || store.scenario.own_store.is_some() {
         return;
     }
@@ -155,7 +158,8 @@ pub fn check_prices(
     entries: &[(u64, Entry)],
     receipts: &[(LaneId, &Receipt)],
 ) -> anyhow::Result<()> {
-    let (writes, history) = (PriceWrites::from_entries(entries), store.history());
+    let writes = PriceWrites::from_entries(entries);
+    let history = store.history();
     let report =
         |check, who: &str, message: String| store.timeline.record_violation(check, who, message);
     let lanes = store.running_lanes();

@@ -45,7 +45,8 @@ pub struct StoreHealth {
 
 /// Returns the lanes in `lanes` that are connected to `from` by links that are not cut.
 fn reachable(from: &LaneSet, lanes: &LaneSet, cut: &LinkSet) -> LaneSet {
-    let (mut found, mut queue) = (from.clone(), Vec::from_iter(from.iter().copied()));
+    let mut found = from.clone();
+    let mut queue = Vec::from_iter(from.iter().copied());
     while let Some(one) = queue.pop() {
         for &other in lanes {
             if !cut.contains(&(one.min(other), one.max(other))) && found.insert(other) {
@@ -69,7 +70,8 @@ fn tolerated_losses(lanes: usize) -> usize {
 impl StoreHealth {
     /// Returns the connected groups of healthy lanes.
     fn groups(&self) -> Vec<LaneSet> {
-        let (mut left, mut groups) = (self.healthy.clone(), Vec::new());
+        let mut left = self.healthy.clone();
+        let mut groups = Vec::new();
         while let Some(first) = left.pop_first() {
             let group = reachable(&[first].into(), &left, &self.recently_cut);
             left = &left - &group;

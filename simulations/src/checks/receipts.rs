@@ -61,7 +61,8 @@ struct Cost {
 
 impl Cost {
     fn from_sale(line: &Line, total: &LineTotal) -> Cost {
-        let (extended, discount) = (extended(line), minor(total.discount));
+        let extended = extended(line);
+        let discount = minor(total.discount);
         Cost {
             extended,
             discount,
@@ -82,7 +83,8 @@ impl Cost {
     fn from_return(line: &Line, refund: &LineTotal, sold: &ReceiptsById<'_>) -> Option<Cost> {
         let Some((id, number, milli)) = line.receipted_return() else {
             // Without a receipt, an item is refunded at its current price.
-            let (extended, discount) = (extended(line), minor(refund.discount));
+            let extended = extended(line);
+            let discount = minor(refund.discount);
             return Some(Cost {
                 extended: -extended,
                 discount,
@@ -93,7 +95,8 @@ impl Cost {
         let receipt = sold.get(id.as_str())?;
         let mut lines = receipt.lines.iter().zip(&receipt.totals.lines);
         let (source, total) = lines.find(|(source, _)| source.number == number)?;
-        let (milli, whole) = (i128::from(milli), i128::from(source.quantity.milli()));
+        let milli = i128::from(milli);
+        let whole = i128::from(source.quantity.milli());
         let is_it = source.item == line.item && source.exact_price() == line.exact_price();
         if !is_it || source.detail.returned.is_some() || milli > whole {
             return None;
@@ -105,7 +108,8 @@ impl Cost {
             deposit: minor(refund.deposit),
             tax: minor(refund.tax),
         };
-        let (net, paid_net) = (cost.discount - cost.extended, paid.extended - paid.discount);
+        let net = cost.discount - cost.extended;
+        let paid_net = paid.extended - paid.discount;
         let mut prices = Vec::new();
         for units in &total.units {
             prices.extend(vec![minor(units.paid); units.count as usize]);

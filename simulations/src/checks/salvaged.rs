@@ -59,7 +59,9 @@ fn duplicate_voids(
     let voids = applied_entries(&process.lane)?
         .into_iter()
         .filter_map(|(_, entry)| {
-            let (receipt, lane, seq) = (receipt_of(&entry)?, entry.lane, entry.seq);
+            let receipt = receipt_of(&entry)?;
+            let lane = entry.lane;
+            let seq = entry.seq;
             let first = receipt.detail.voids.as_ref()?.duplicate_of.as_ref()?;
             let cart = given
                 .iter()

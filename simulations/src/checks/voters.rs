@@ -24,7 +24,8 @@ pub fn voter_mismatch(store: &Store) -> Option<String> {
     if raft.is_changing {
         return Some(format!("{} is in the middle of a voter change", slot.name));
     }
-    let (voters, lanes) = (raft.voters.len(), raft.members.len());
+    let voters = raft.voters.len();
+    let lanes = raft.members.len();
     let wanted = planned_voter_count(lanes);
     (voters != wanted)
         .then(|| format!("{voters} of {lanes} lanes are voters, but {wanted} should be"))

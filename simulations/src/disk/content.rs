@@ -185,7 +185,8 @@ mod tests {
                 .iter()
                 .all(|it| matches!(it, Chunk::Spilled(_)))
         );
-        let (copy, mut changed) = (content.clone(), bytes.clone());
+        let copy = content.clone();
+        let mut changed = bytes.clone();
         for at in [5, CHUNK_BYTES - 1, 7] {
             content.write(at, b"new");
             changed[at..at + 3].copy_from_slice(b"new");
@@ -199,7 +200,8 @@ mod tests {
     fn behaves_like_a_plain_vector() {
         for seed in 0..30 {
             let mut rng = SimRng::new(seed);
-            let (mut plain, mut content) = (Vec::new(), Content::default());
+            let mut plain = Vec::new();
+            let mut content = Content::default();
             for step in 0..60 {
                 let offset = rng.pick_index(3 * CHUNK_BYTES);
                 let len = rng.pick_index(2 * CHUNK_BYTES);

@@ -566,7 +566,9 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_power_cut_loses_keeps_or_tears_unsynced_writes() {
-        let (mut lost, mut kept, mut torn) = (0, 0, 0);
+        let mut lost = 0;
+        let mut kept = 0;
+        let mut torn = 0;
         for seed in 0..200 {
             let mut device = device(seed);
             device.create("a");

@@ -79,7 +79,8 @@ fn a_crash_at_any_step_of_sealing_loses_no_entry() {
 
 #[tokio::test(start_paused = true)]
 async fn a_full_disk_keeps_the_rows() {
-    let (device, written) = (SimDevice::new(SimRng::new(1)), entries(Head::default(), 40));
+    let device = SimDevice::new(SimRng::new(1));
+    let written = entries(Head::default(), 40);
     let (_, journal) = open(&device, "full");
     journal.append(written.clone()).await.unwrap();
     device.limit_free_space(Some(100));

@@ -185,7 +185,8 @@ impl FaultDriver {
     /// Waits while some lanes have applied the original's journal and others the clone's. openraft may panic when
     /// their logs meet. Such a lane restarts, as the real program does.
     async fn supervise_split_brain(&self, rivals: &Rivals) {
-        let (store, deadline) = (&self.store, Instant::now() + WARNING_TIMEOUT);
+        let store = &self.store;
+        let deadline = Instant::now() + WARNING_TIMEOUT;
         let is_split =
             || rivals.is_chosen(store, &rivals.original) && rivals.is_chosen(store, &rivals.copy);
         while self.spec.companion.is_some() && is_split() && Instant::now() < deadline {
@@ -301,7 +302,8 @@ impl FaultDriver {
 
     /// Waits until the store has chosen one machine, and the other one says so or is gone.
     async fn wait_for_winner(&mut self, rivals: &Rivals) -> Option<Winner> {
-        let (Rivals { original, copy, .. }, store) = (rivals, self.store.clone());
+        let Rivals { original, copy, .. } = rivals;
+        let store = self.store.clone();
         let is_unanimous = || rivals.is_chosen(&store, original) && !rivals.is_chosen(&store, copy);
         let is_decided = || {
             let has_lost = copy.is_gone() || copy.shows_fork() || copy.shows_unknown_peers();

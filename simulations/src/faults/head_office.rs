@@ -32,7 +32,8 @@ impl FaultDriver {
             return;
         };
         let fault_id = self.record_start(&[&slot], Vec::new());
-        let (timeline, office) = (&self.store.timeline, &self.store.office);
+        let timeline = &self.store.timeline;
+        let office = &self.store.office;
         timeline.record_event(&slot.name, "loses its WAN connection");
         office.cut_wan_at(&slot.location);
         sleep_until(end).await;

@@ -30,12 +30,15 @@ impl FaultDriver {
         let Some((mut slot, process)) = self.pick_target() else {
             return;
         };
-        let (store, lane) = (self.store.clone(), process.lane.identity().lane);
+        let store = self.store.clone();
+        let lane = process.lane.identity().lane;
         let written = |process: &SimProcess| process.lane.journal().head(lane).next_seq - 1;
-        let (image, copied) = (self.take_image(&slot), written(&process));
+        let image = self.take_image(&slot);
+        let copied = written(&process);
         let mut known_peers = store.slots();
         known_peers.retain(|other| other.peer != slot.peer);
-        let (was_alone, is_damaged) = (known_peers.is_empty(), slot.device.is_corrupted());
+        let was_alone = known_peers.is_empty();
+        let is_damaged = slot.device.is_corrupted();
         // A peer may still be joining.
         let members = process.lane.read_committed(|it| StoreView::new(it).lanes());
         let was_only_member = was_alone || members.is_ok_and(|lanes| lanes.len() == 1);
@@ -104,7 +107,8 @@ impl FaultDriver {
 
     /// Returns whether the lane's disk holds nothing that a rollback would lose.
     fn is_safe_elsewhere(&self, process: &SimProcess) -> bool {
-        let (store, lane) = (&self.store, process.lane.identity().lane);
+        let store = &self.store;
+        let lane = process.lane.identity().lane;
         let written = |process: &SimProcess| process.lane.journal().head(lane).next_seq - 1;
         let last = written(process);
         store.office.acknowledged_of_lane(lane) >= last

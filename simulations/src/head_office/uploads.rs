@@ -131,7 +131,8 @@ fn batch(store: StoreId, entries: &[Entry]) -> anyhow::Result<HqBatch> {
 }
 
 fn batch_signed_by(store: StoreId, entries: &[Entry], key: &SimLaneKey) -> anyhow::Result<HqBatch> {
-    let (mut entries, mut roster) = (entries.to_vec(), HqRoster::default());
+    let mut entries = entries.to_vec();
+    let mut roster = HqRoster::default();
     if let Some(lane) = entries.first().map(|entry| entry.lane) {
         ledger::sign_entries(store, lane, key, &mut entries);
         roster.lanes.push(HqLane {
@@ -206,7 +207,8 @@ impl UploadingChain {
 
     fn step(&mut self) -> anyhow::Result<()> {
         for _ in 0..self.rng.between(0, 4) {
-            let (day, minor) = (*self.rng.pick(&DAYS), self.rng.between(1, 9_999) as i64);
+            let day = *self.rng.pick(&DAYS);
+            let minor = self.rng.between(1, 9_999) as i64;
             let index = self.rng.pick_index(self.journals.len());
             let journal = &mut self.journals[index];
             let sale = journal.sale_after(journal.entries.len(), day, minor);
@@ -331,7 +333,8 @@ impl UploadingChain {
             *total += row.total.total;
         }
         for journal in self.journals.iter().filter(|j| !j.entries.is_empty()) {
-            let (store, lane) = (journal.store, journal.lane);
+            let store = journal.store;
+            let lane = journal.lane;
             let page =
                 self.ask(async |hq| hq.lane_entries(store, lane, 1, PAGE_ENTRIES_MAX).await)?;
             let held = Vec::from_iter(page.entries.iter().map(|entry| entry.to_entry(lane)));

@@ -99,7 +99,8 @@ impl LiveSession {
     fn work(self: Arc<Self>) {
         loop {
             let state = self.wait_while(|state| state.run.is_done);
-            let (id, scenario) = (state.run.id, state.scenario.clone());
+            let id = state.run.id;
+            let scenario = state.scenario.clone();
             drop(state);
             let result = catch_unwind(AssertUnwindSafe(|| self.run(id, &scenario)));
             let result =
@@ -113,7 +114,8 @@ impl LiveSession {
 
     fn run(self: &Arc<Self>, id: u64, scenario: &Scenario) -> anyhow::Result<()> {
         frame::take_traffic();
-        let (session, mut cursor) = (self.clone(), TimelineCursor::default());
+        let session = self.clone();
+        let mut cursor = TimelineCursor::default();
         let observer = Box::new(move |store: &Store| session.observe(id, store, &mut cursor));
         let report = simulate_observed(scenario, self.seed, Options::default(), observer)?;
         let mut report = report
@@ -178,7 +180,8 @@ impl LiveSession {
     }
 
     fn status(&self, state: &State) -> Value {
-        let (scenario, run) = (&state.scenario, &state.run);
+        let scenario = &state.scenario;
+        let run = &state.run;
         json!({
             "name": scenario.name,
             "description": scenario.description,
@@ -230,7 +233,8 @@ impl LiveSession {
         change: impl FnOnce(&mut Scenario, u64) -> anyhow::Result<bool>,
     ) -> anyhow::Result<()> {
         let state = &mut *self.lock();
-        let (old, mut new) = (&state.scenario, state.scenario.clone());
+        let old = &state.scenario;
+        let mut new = state.scenario.clone();
         let now_ms = state.frames.get(frame).and_then(|frame| frame.open_for_ms);
         let now_ms = now_ms.context("the store has not opened yet")?;
         ensure!(

@@ -152,10 +152,8 @@ impl<'a> Network<'a> {
 
     /// Lets an origin flow out of a place through the newest leg. Returns the variable for that flow.
     fn take(&mut self, place: Place<'a>, origin: Origin<'a>, weight: i64) -> usize {
-        let (variable, balance) = (
-            self.program.add_variable(weight),
-            self.balance(place, origin),
-        );
+        let variable = self.program.add_variable(weight);
+        let balance = self.balance(place, origin);
         let leg = self.legs.last_mut().expect("a leg was added");
         leg.variables.push(variable);
         self.program.add_term(leg.constraint, variable, 1);
@@ -228,13 +226,12 @@ impl<'a> Network<'a> {
             let lines = sale.bought.iter().filter(|line| line.eligibility == wanted);
             lines.map(|line| line.minor).sum()
         };
-        let (food, general) = (
-            cost(Eligibility::EbtAndVouchers),
-            cost(Eligibility::Vouchers),
-        );
+        let food = cost(Eligibility::EbtAndVouchers);
+        let general = cost(Eligibility::Vouchers);
         let restricted = self.program.add_constraint(food + general);
         let others = general + cost(Eligibility::Neither);
-        let (receipt, source) = (sale.id.as_str(), Place::Sale(&sale.id));
+        let receipt = sale.id.as_str();
+        let source = Place::Sale(&sale.id);
         for (is_eligible, minor) in [(true, food), (false, others)] {
             if minor == 0 {
                 continue;

@@ -44,7 +44,8 @@ impl RecordedRisks {
 impl TerminalLog {
     /// Records an operation that a terminal approved.
     pub fn record_approval(&mut self, operation: &CardOperation, approval: &CardApproval) {
-        let (id, minor) = (&approval.transaction.id, approval.amount.minor());
+        let id = &approval.transaction.id;
+        let minor = approval.amount.minor();
         match operation {
             CardOperation::Pay { .. } => self.record_charge(id, minor),
             CardOperation::Refund { original, .. } => self.record_refund(id, &original.id, minor),
@@ -78,7 +79,8 @@ impl MoneyTrail {
         }
         let mut cash = -receipt.change.minor();
         for tender in &receipt.tenders {
-            let ((kind, reference), minor) = (identify(tender), tender.amount().minor());
+            let (kind, reference) = identify(tender);
+            let minor = tender.amount().minor();
             if let Tender::Card { card, .. } = tender {
                 sale.card_extras_minor += card.approval.amount.minor() * minor.signum() - minor;
             }

@@ -40,7 +40,8 @@ impl Program {
 
     /// Solves the program. Panics unless the constraints bound every variable.
     pub fn solve(&self) -> Optimum {
-        let (columns, objective) = (self.weights.len(), self.constraints.len());
+        let columns = self.weights.len();
+        let objective = self.constraints.len();
         // The last column holds the bounds, and the last row the objective.
         let mut rows = vec![vec![0; columns + 1]; objective + 1];
         for (row, (terms, bound)) in rows.iter_mut().zip(&self.constraints) {

@@ -48,7 +48,8 @@ fn parse_part(trail: &mut MoneyTrail, sale: &mut TracedSale, part: &str) {
         }
         [name, value] => match tender(name, cents(value)) {
             Some(tender) => {
-                let (charge, id) = (&tender.reference, format!("refund {part} on {}", sale.id));
+                let charge = &tender.reference;
+                let id = format!("refund {part} on {}", sale.id);
                 match (tender.kind, tender.minor) {
                     (TracedKind::Card, 0..) => trail.terminals.record_charge(charge, tender.minor),
                     (TracedKind::Card, minor) => trail.terminals.record_refund(&id, charge, -minor),
@@ -156,10 +157,8 @@ fn a_gift_stays_store_credit_through_an_exchange() {
 
 #[test]
 fn the_cash_limit_without_a_receipt_survives_an_exchange() {
-    let (history, right) = (
-        ["unreceipted 50, lamp 50"],
-        "return 1.1, cash -10, credit:C -40",
-    );
+    let history = ["unreceipted 50, lamp 50"];
+    let right = "return 1.1, cash -10, credit:C -40";
     check(&history, right, "return 1.1, cash -50", "40.00 of that");
 }
 
@@ -176,17 +175,16 @@ fn two_stores_do_not_refund_one_charge_twice() {
 #[test]
 fn an_override_frees_the_method_but_not_the_card_limit() {
     let history = ["lamps 100, card:A 50, gift-card:G 50"];
-    let (right, wrong) = (
-        "override, return 1.1, cash -100",
-        "override, return 1.1, card:A -100",
-    );
+    let right = "override, return 1.1, cash -100";
+    let wrong = "override, return 1.1, card:A -100";
     check(&history, right, wrong, "50.00 more than it was charged");
 }
 
 #[test]
 fn only_a_recorded_risk_excuses_a_second_refund() {
     let history = ["radio 99, cash 99", "elsewhere, return 1.1, cash -99"];
-    let (right, wrong) = ("risk, return 1.1, cash -99", "void, return 1.1, cash -99");
+    let right = "risk, return 1.1, cash -99";
+    let wrong = "void, return 1.1, cash -99";
     check(&history, right, wrong, "was refunded twice");
 }
 
@@ -203,7 +201,8 @@ fn a_duplicate_refund_may_leave_only_store_credit() {
 
 #[test]
 fn a_gift_receipt_does_not_free_ebt() {
-    let (right, wrong) = ("gift 1.1, ebt -40", "gift 1.1, credit:C -40");
+    let right = "gift 1.1, ebt -40";
+    let wrong = "gift 1.1, credit:C -40";
     check(&["ham 40, ebt 40"], right, wrong, "40.00 of that");
 }
 
@@ -230,7 +229,8 @@ fn an_exchange_keeps_the_restrictions_of_a_voucher_and_of_ebt() {
 
 #[test]
 fn a_line_refunds_exactly_its_price() {
-    let (history, right) = (["lamp 50, cash 50"], "return 1.1, cash -50");
+    let history = ["lamp 50, cash 50"];
+    let right = "return 1.1, cash -50";
     check(
         &history,
         right,
@@ -265,7 +265,8 @@ fn balances_and_vouchers_are_spent_once() {
         assert_eq!(message.is_some(), fault.is_some(), "{message:?}");
         assert!(message.unwrap_or_default().contains(fault.unwrap_or("")));
     };
-    let (voucher, load) = ("gum 22, voucher:V 22", "load 20, cash 20");
+    let voucher = "gum 22, voucher:V 22";
+    let load = "load 20, cash 20";
     check(&[voucher, voucher], Some("voucher V"));
     check(&[voucher, "void, return 1.1, voucher:V -22", voucher], None);
     check(&[voucher, "risk, gum 22, voucher:V 22"], None);

@@ -234,10 +234,8 @@ impl Fabric {
         cut.faults += 1;
         for stream in inner.live_streams() {
             if stream.drop_frames_between(from, to) {
-                let (one, other) = (
-                    millis(&mut inner.rng, DETECTION_DELAY_MS),
-                    millis(&mut inner.rng, DETECTION_DELAY_MS),
-                );
+                let one = millis(&mut inner.rng, DETECTION_DELAY_MS);
+                let other = millis(&mut inner.rng, DETECTION_DELAY_MS);
                 stream.break_both_sides(one, other);
             }
         }

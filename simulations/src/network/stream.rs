@@ -239,7 +239,8 @@ impl Sink {
 
     fn trace(&self, frame: &Bytes) {
         let [from, to] = self.direction();
-        let (class, len) = (self.stream.class, frame.len());
+        let class = self.stream.class;
+        let len = frame.len();
         crate::live::record_message([Some(from), Some(to)], &class, len);
         let hash = trace::hash_bytes(frame);
         let fields = [class as u64, len as u64, hash];

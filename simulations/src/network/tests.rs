@@ -16,10 +16,8 @@ fn peer(name: &str) -> PeerId {
 /// Creates lanes `a` and `b`, which know and admit each other.
 fn two_lanes(seed: u64) -> (Arc<Fabric>, SimNet, SimNet) {
     let fabric = Fabric::new(SimRng::new(seed), DELAY_MS);
-    let (a, b) = (
-        fabric.plug_in(peer("a"), peer("a")),
-        fabric.plug_in(peer("b"), peer("b")),
-    );
+    let a = fabric.plug_in(peer("a"), peer("a"));
+    let b = fabric.plug_in(peer("b"), peer("b"));
     for (net, other) in [(&a, "b"), (&b, "a")] {
         net.set_members(BTreeSet::from([peer("a"), peer("b")]));
         net.add_address(&peer(other), &format!("/simulated/{other}"));

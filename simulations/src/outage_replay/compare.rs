@@ -52,7 +52,8 @@ fn compare_modes(
     simulated: &LaneRecording,
     window: &FlightPeriod,
 ) -> ModeDifference {
-    let (ours, theirs) = (real.states(window), simulated.states(window));
+    let ours = real.states(window);
+    let theirs = simulated.states(window);
     let changes = ours
         .windows(2)
         .filter(|pair| pair[0].1.mode() != pair[1].1.mode())
@@ -69,7 +70,8 @@ fn compare_modes(
             .iter()
             .take_while(|(other, _)| other.start < period.end)
         {
-            let (recorded, replayed) = (state.mode(), other_state.mode());
+            let recorded = state.mode();
+            let replayed = other_state.mode();
             if recorded == replayed {
                 current = None;
                 continue;

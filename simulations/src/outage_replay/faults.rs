@@ -62,10 +62,8 @@ impl OutageReplay<'_> {
                  period,
                  details,
              }| {
-                let (mut at, mut end) = (
-                    self.scenario_time(period.start),
-                    self.scenario_time(period.end),
-                );
+                let mut at = self.scenario_time(period.start);
+                let mut end = self.scenario_time(period.end);
                 if period.start <= self.window.start {
                     at.0 -= SETTLE_MS;
                 }
@@ -81,7 +79,8 @@ impl OutageReplay<'_> {
     }
 
     fn process_faults(&self) -> Vec<InferredFault> {
-        let (window, mut faults) = (&self.window, Vec::new());
+        let window = &self.window;
+        let mut faults = Vec::new();
         for number in &self.numbers {
             let mut add = |kind, periods: Vec<FlightPeriod>| {
                 let details = format!("lane = {}\n", self.simulated_number(*number));
@@ -156,7 +155,8 @@ impl OutageReplay<'_> {
     }
 
     fn cuts_seen_by(&self, lane: &LaneRecording, peer: u32) -> Vec<Cut> {
-        let (window, other) = (&self.window, self.bundle.lane(peer));
+        let window = &self.window;
+        let other = self.bundle.lane(peer);
         let symptoms = Vec::from_iter(
             other
                 .into_iter()
@@ -240,10 +240,8 @@ impl OutageReplay<'_> {
                 self.simulated_number(*to)
             )
         });
-        let (links, delay_ms) = (
-            Vec::from_iter(links),
-            cut.noticed_ms.saturating_sub(cut.period.start),
-        );
+        let links = Vec::from_iter(links);
+        let delay_ms = cut.noticed_ms.saturating_sub(cut.period.start);
         InferredFault {
             kind: FaultKind::Split,
             period: cut.period.clone(),

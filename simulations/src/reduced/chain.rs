@@ -46,7 +46,8 @@ fn deliver(stores: &mut [ReducedStore; 2], transfer: Transfer) {
 
 pub fn run_two_stores(start: ReducedStore, mut rng: SimRng) -> Result<(), String> {
     let supply = 2 * start.contest.total_supply();
-    let (mut stores, mut transfers) = ([start.clone(), start], Vec::new());
+    let mut stores = [start.clone(), start];
+    let mut transfers = Vec::new();
     for _ in 0..rng.between(1, 80) {
         let store = rng.pick_index(2);
         match rng.between(1, 10) {

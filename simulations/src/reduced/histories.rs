@@ -66,7 +66,8 @@ impl Default for Histories {
             points_spent: 0,
             transcript: None,
         };
-        let (household, mut rng) = (Mutex::default(), SimRng::new(0));
+        let household = Mutex::default();
+        let mut rng = SimRng::new(0);
         let mut shopper = SimShopper::new(&mut checkout, &household, &mut rng);
         let prepared = shopper.prepare().now_or_never().expect(NEVER_WAITS);
         prepared.expect("a cash sale succeeds");
@@ -93,7 +94,8 @@ impl Histories {
     }
 
     fn run_at(&self, at: &mut PureCheckout, seed: u64, cases: &mut HistoryCases) -> TrailVerdict {
-        let (shared, mut rng) = (Mutex::new(self.household.clone()), SimRng::new(seed));
+        let shared = Mutex::new(self.household.clone());
+        let mut rng = SimRng::new(seed);
         at.rng = rng.fork("terminal");
         for _ in 0..*rng.pick(&VISITS) {
             let mut shopper = SimShopper::new(at, &shared, &mut rng);

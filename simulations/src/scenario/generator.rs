@@ -68,7 +68,8 @@ impl GeneratorExclusion {
 
 impl fmt::Display for GeneratorExclusion {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (these, with) = (self.these.join(", "), self.with.join(", "));
+        let these = self.these.join(", ");
+        let with = self.with.join(", ");
         write!(f, "[{these}] with [{with}], because {}", self.because)
     }
 }
@@ -107,7 +108,8 @@ impl GeneratorSpec {
             features.extend(fits.then(|| new.to_owned()));
             fits
         };
-        let (mut kinds, mut order) = (FaultKind::ALL.to_vec(), rng.fork("order"));
+        let mut kinds = FaultKind::ALL.to_vec();
+        let mut order = rng.fork("order");
         order.shuffle(&mut kinds);
         kinds.truncate(*order.pick(&self.fault_counts));
         for kind in kinds.clone() {
@@ -149,7 +151,8 @@ impl GeneratorSpec {
     }
 
     fn draw_fault(&self, kind: FaultKind, rng: &SimRng) -> Table {
-        let (name, mut fault) = (kind.name(), Table::new());
+        let name = kind.name();
+        let mut fault = Table::new();
         let choices = [ANY_FAULT, &name].map(|name| self.faults.get(name));
         for (key, values) in choices.into_iter().flatten().flatten() {
             let value = rng.fork(&format!("{name} {key}")).pick(values);
@@ -186,7 +189,8 @@ impl Scenario {
         let mut drawn = Err(anyhow!("nothing was drawn"));
         for attempt in 0..ATTEMPTS_MAX {
             let rng = SimRng::new(seed).fork(&format!("generator {attempt}"));
-            let (mut file, (low, high)) = (template.clone(), self.lane_count_range());
+            let mut file = template.clone();
+            let (low, high) = self.lane_count_range();
             set(
                 &mut file,
                 "lanes",
@@ -220,7 +224,8 @@ mod tests {
 
     #[test]
     fn every_fault_and_errand_is_drawn_but_no_excluded_pair() {
-        let (swarm, mut seen) = (swarm(), BTreeSet::new());
+        let swarm = swarm();
+        let mut seen = BTreeSet::new();
         for seed in 0..300 {
             let drawn = swarm.for_seed(seed).unwrap();
             let faults = drawn.faults.iter().map(|fault| fault.kind.name());

@@ -155,7 +155,8 @@ mod tests {
 
     #[test]
     fn a_resized_scenario_is_replayed_with_its_size() {
-        let (lanes, days) = (Some(3), Some(5));
+        let lanes = Some(3);
+        let days = Some(5);
         let month = load_by_name("month").unwrap().remove(0);
         let month = month.resized(ScenarioSize { lanes, days });
         assert_eq!(month.lane_count_range(), (3, 3));

@@ -594,7 +594,8 @@ impl fmt::Display for Scenario {
         write!(f, "{}", self.wan)?;
         self.write_tuning(f)?;
         self.hours.map_or(Ok(()), |hours| write!(f, "{hours}"))?;
-        let (offset, drift) = (self.clocks.offset_ms_max, self.clocks.drift_ppm_max);
+        let offset = self.clocks.offset_ms_max;
+        let drift = self.clocks.drift_ppm_max;
         writeln!(
             f,
             "\n[clocks]\noffset_ms_max = {offset}\ndrift_ppm_max = {drift}"

@@ -280,7 +280,8 @@ mod tests {
                 expected,
             );
         };
-        let (three, lasting) = ("lanes = 3", "at = \"1s\"\nduration = \"5s\"");
+        let three = "lanes = 3";
+        let lasting = "at = \"1s\"\nduration = \"5s\"";
         fault(three, "split", lasting, "ok");
         fault(three, "crash", "at = \"59s\"", "ok");
         fault(

@@ -91,7 +91,8 @@ impl RecordedSpec {
             .iter()
             .filter(|visit| visit.spends == Some(ResourceKind::Coupon));
         BTreeSet::from_iter(visits.map(|visit| {
-            let (code, amount) = (visit.coupon_code(), visit.amount.max(Cents(1)));
+            let code = visit.coupon_code();
+            let amount = visit.amount.max(Cents(1));
             format!(
                 "\n[[promotion]]\nid = '{code}'\nname = '{code}'\ncoupon = '{code}'\n\
                  total_amount_off = '{amount}'\nlimit = {{ basket = 1 }}\n"

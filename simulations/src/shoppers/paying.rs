@@ -57,7 +57,8 @@ impl<C: SimCheckout> SimShopper<'_, C> {
         }
         if self.cart.is_some() && is_suspended {
             self.household().count("suspended sales");
-            let (kind, until) = (DocumentKind::Order, None);
+            let kind = DocumentKind::Order;
+            let until = None;
             let order = Command::Cart(CartCommand::SaveDocument { kind, until });
             if self.attempt(order).await || self.attempt(Command::Cart(CartCommand::Suspend)).await
             {
@@ -87,7 +88,8 @@ impl<C: SimCheckout> SimShopper<'_, C> {
     }
 
     async fn tender(&mut self, kind: TracedKind, minor: Option<i64>, is_payment: bool) -> bool {
-        let (amount, expect) = (minor.map(|minor| Cents(minor).to_string()), None);
+        let amount = minor.map(|minor| Cents(minor).to_string());
+        let expect = None;
         let with = match kind {
             TracedKind::Cash | TracedKind::Other => {
                 let cash = TenderCommand::TenderCash { amount, expect };

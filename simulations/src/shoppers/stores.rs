@@ -119,7 +119,8 @@ impl ShopperRun {
                 tally.false_exceptions += self.check_no_exceptions(store)?;
             }
         }
-        let (first, others) = (&self.stores[0], &self.stores[1..]);
+        let first = &self.stores[0];
+        let others = &self.stores[1..];
         let elsewhere = others.iter().map(|store| store.acknowledged_sales().len());
         first.update_counters(|counts| counts.sales_in_chain = elsewhere.sum::<usize>() as u64);
         (first.timeline).record_judged(Check::MoneyTrail, trail.sales.len());

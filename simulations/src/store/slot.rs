@@ -269,7 +269,8 @@ impl LaneSlot {
     /// Completes once the process has stopped selling because another machine has its lane identity.
     pub async fn wait_fenced(&self) {
         if !self.is_clone() {
-            let (mut superseded, mut process) = (self.superseded.subscribe(), self.watch_process());
+            let mut superseded = self.superseded.subscribe();
+            let mut process = self.watch_process();
             let fails = superseded.wait_for(|superseded| *superseded).await.is_err()
                 || process.wait_for(Option::is_some).await.is_err();
             if fails {

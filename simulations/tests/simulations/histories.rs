@@ -4,7 +4,8 @@ use simulations::reduced::{Histories, HistoryCases};
 
 #[test]
 fn every_refund_is_explained_by_what_was_paid() {
-    let (histories, mut cases) = (Histories::default(), HistoryCases::new());
+    let histories = Histories::default();
+    let mut cases = HistoryCases::new();
     for seed in 1..=80 {
         if let Err(fault) = histories.run(seed, &mut cases) {
             panic!("seed {seed}: {fault}");

@@ -22,7 +22,8 @@ fn a_real_outage_is_reproduced_and_other_settings_change_its_cost() {
     workspace.write("strict.toml", "[offline]\nrisk_max_minor = 0");
     // The command fails unless the modes and the refusals match.
     let report = workspace.run("replay bundle.json --store strict.toml --timeline page.html");
-    let (replayed, strict) = (&report["comparison"]["replayed"], &report["what_if"]);
+    let replayed = &report["comparison"]["replayed"];
+    let strict = &report["what_if"];
     assert!(
         replayed["refusals"].as_u64() > Some(10) && replayed["approvals"].as_u64() > Some(0),
         "{report}"

@@ -64,7 +64,9 @@ fn vault(blobs: &Arc<MemoryBlobs>) -> Vault {
 
 /// Backs up a journal whose first two entries are sealed, and whose others are not applied. Returns it.
 fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> anyhow::Result<Vec<Entry>> {
-    let (store, lane, name) = (STORE, OLD_LANE, || "Old".to_owned());
+    let store = STORE;
+    let lane = OLD_LANE;
+    let name = || "Old".to_owned();
     let (entries, head) = signed_journal(length)?;
     let (sealed, unapplied) = entries.split_at(2);
     let mut state = MemoryTables::default();
@@ -113,7 +115,8 @@ fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> anyhow::Result<Vec<Entry>> 
         heads: [(lane, head)].into(),
         hq: None,
     };
-    let (vault, segment) = (vault(blobs), Segment::pack(store, sealed.to_vec())?);
+    let vault = vault(blobs);
+    let segment = Segment::pack(store, sealed.to_vec())?;
     let mut writer = BackupWriter::begin(&vault, header, BTreeMap::new(), sections)?;
     writer.write_segment(
         &backup::segment_address(1, segment.id().end),
@@ -124,16 +127,16 @@ fn back_up(blobs: &Arc<MemoryBlobs>, length: u64) -> anyhow::Result<Vec<Entry>> 
 }
 
 fn signed_journal(length: u64) -> anyhow::Result<(Vec<Entry>, Head)> {
-    let (store, lane) = (STORE, OLD_LANE);
-    let (mut entries, mut head) = (Vec::new(), Head::default());
+    let store = STORE;
+    let lane = OLD_LANE;
+    let mut entries = Vec::new();
+    let mut head = Head::default();
     let key = ledger::Ed25519LaneKey::from_secret(&[3; 32]).expect("a key");
     for seq in 1..=length {
-        let (v, prev, hlc, fact) = (
-            ledger::CLUSTER_VERSION,
-            head.hash,
-            Hlc::default(),
-            Fact::LaneClosed,
-        );
+        let v = ledger::CLUSTER_VERSION;
+        let prev = head.hash;
+        let hlc = Hlc::default();
+        let fact = Fact::LaneClosed;
         let mut entry = [Entry::from_body(&EntryBody {
             v,
             store,
@@ -195,7 +198,8 @@ fn assert_restored(device: &SimDevice, entries: &[Entry]) -> anyhow::Result<()> 
         WorkerMode::Manual(Arc::default()),
         || (),
     ));
-    let (identity, (state, _)) = (Identity::read(&disk)?, StateDb::open(disk.clone())?);
+    let identity = Identity::read(&disk)?;
+    let (state, _) = StateDb::open(disk.clone())?;
     let mut members = state
         .reader
         .read(|tables| StoreView::new(tables).lanes())??;
@@ -242,7 +246,8 @@ fn a_restore_can_be_repeated_after_a_power_cut_at_any_operation() -> anyhow::Res
 #[test]
 fn a_restore_reports_damage_and_never_takes_the_same_number_twice() -> anyhow::Result<()> {
     let blobs = Arc::new(MemoryBlobs::default());
-    let (older, older_blobs) = (back_up(&blobs, 3)?, blobs.list()?);
+    let older = back_up(&blobs, 3)?;
+    let older_blobs = blobs.list()?;
     back_up(&blobs, 4)?;
     let check = |is_damaged: &dyn Fn(&String) -> bool| {
         for name in blobs.list()?.into_iter().filter(is_damaged) {

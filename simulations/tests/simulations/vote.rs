@@ -230,7 +230,8 @@ impl State {
 
     /// Returns the lanes that would accept `lane` as their leader.
     fn followers(&self, lane: usize) -> LaneSet {
-        let (mut set, index) = (self.reachable(lane), self.lanes[lane].log.index);
+        let mut set = self.reachable(lane);
+        let index = self.lanes[lane].log.index;
         for peer in LANES {
             let Lane { log, promises, .. } = &self.lanes[peer];
             if log.index > index || promises.newest.base() > index {
@@ -302,7 +303,8 @@ impl Store {
 
     /// Applies the followers' journals and then `change`, and replicates the result.
     fn commit(&self, state: &mut State, leader: usize, change: impl FnOnce(&mut Log)) {
-        let (followers, before) = (state.followers(leader), state.lanes[leader].log);
+        let followers = state.followers(leader);
+        let before = state.lanes[leader].log;
         let mut log = before;
         for at in LANES.into_iter().filter(|at| has(followers, *at)) {
             let lane = &mut state.lanes[at];
@@ -394,7 +396,8 @@ impl Store {
 /// The rules of the witness and of new epochs.
 impl Store {
     fn deliver(&self, state: &mut State, request: Request) -> WitnessRecord {
-        let (mut record, mut kept) = (state.witness_record(), state.witness.1);
+        let mut record = state.witness_record();
+        let mut kept = state.witness.1;
         match request {
             Request::Report(index) => record.apply(WitnessRequest::Report {
                 index,
@@ -434,7 +437,8 @@ impl Store {
                 let replay = log
                     .replay
                     .filter(|_| !self.is(Bug::ReplayLeftOutOfClosingRecord));
-                let (index, books) = (log.index, replay.unwrap_or(log.books));
+                let index = log.index;
+                let books = replay.unwrap_or(log.books);
                 if is_answered || !self.is(Bug::DepositRecordedAfterResponse) {
                     promises.deposited = Some(index);
                     promises.learn(promises.newest);
@@ -482,7 +486,8 @@ impl Store {
                 request
             },
         );
-        let (closing, lane) = (state.witness.1, &mut state.lanes[at]);
+        let closing = state.witness.1;
+        let lane = &mut state.lanes[at];
         match (phase, request) {
             (Phase::Downloaded(closing), Request::Claim(_, epoch))
                 if record.claimed_for(epoch).is_some() =>
@@ -510,7 +515,8 @@ impl Store {
 
     /// If the requests are not answered, the last peer does not receive its request.
     fn ask_peers(&self, state: &mut State, at: usize, is_answered: bool) -> Option<()> {
-        let (index, present) = (state.lanes[at].promises.deposited?, state.reachable(at));
+        let index = state.lanes[at].promises.deposited?;
+        let present = state.reachable(at);
         if present != ALL && !self.is(Bug::ReclaimedFromSomePeers) {
             return None;
         }
@@ -541,7 +547,8 @@ impl Store {
     }
 
     fn begin_claimed_epoch(&self, lane: &mut Lane, at: usize, closing: Closing) {
-        let (epoch, mut books) = (epoch_after(closing, at), closing.books);
+        let epoch = epoch_after(closing, at);
+        let mut books = closing.books;
         if self.is(Bug::SharesNotRestored) {
             books.holder = 0;
         }
@@ -556,7 +563,8 @@ impl Store {
     }
 
     fn continue_alone(&self, state: &mut State, at: usize) {
-        let (reachable, lane) = (state.reachable(at), &mut state.lanes[at]);
+        let reachable = state.reachable(at);
+        let lane = &mut state.lanes[at];
         lane.log.books.missing |= if self.is(Bug::OnlyAbsentVotersAreMissing) {
             (lane.log.voters[0] | lane.log.voters[1]) & !reachable
         } else {

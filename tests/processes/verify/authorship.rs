@@ -15,7 +15,8 @@ fn a_history_that_was_rewritten_and_signed_again_does_not_match_the_printed_head
             store.sell(0);
         })
     };
-    let (original, rewritten) = (with_sale(50_000), with_sale(1_000));
+    let original = with_sale(50_000);
+    let rewritten = with_sale(1_000);
     let head = JournalMark::new(1, original.entries.last().unwrap()).to_string();
     let check = |store: &StoreFixture| verify(&[store.dir(0)], &["--head", &head]);
     check(&original).assert_ok();

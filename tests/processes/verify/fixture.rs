@@ -160,7 +160,8 @@ impl StoreFixture {
             entries: Vec::new(),
         };
         for lane in 0..LANE_COUNT {
-            let (name, release) = (format!("Lane {}", lane + 1), "1".to_owned());
+            let name = format!("Lane {}", lane + 1);
+            let release = "1".to_owned();
             store.record(
                 lane,
                 Fact::LaneStarted {

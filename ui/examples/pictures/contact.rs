@@ -15,7 +15,8 @@ pub fn reduce(picture: &ColorImage) -> ColorImage {
     let factor = width.div_ceil(WIDTH_MAX);
     let size = [width / factor, height / factor];
     let pixels = (0..size[0] * size[1]).map(|i| {
-        let (left, top) = (i % size[0] * factor, i / size[0] * factor);
+        let left = i % size[0] * factor;
+        let top = i / size[0] * factor;
         let block = (0..factor * factor)
             .map(|j| picture.pixels()[(top + j / factor) * width + left + j % factor]);
         let sums = block.fold([0; 3], |sums, pixel| {
@@ -34,10 +35,8 @@ pub fn arrange(pictures: &[ColorImage]) -> ColorImage {
     let size = [COLUMNS * (width + GAP) + GAP, rows * (height + GAP) + GAP];
     let mut pixels = vec![Color32::GRAY; size[0] * size[1]];
     for (i, picture) in pictures.iter().enumerate() {
-        let (left, top) = (
-            GAP + i % COLUMNS * (width + GAP),
-            GAP + i / COLUMNS * (height + GAP),
-        );
+        let left = GAP + i % COLUMNS * (width + GAP);
+        let top = GAP + i / COLUMNS * (height + GAP);
         for (y, row) in picture.pixels().chunks(width).enumerate() {
             pixels[(top + y) * size[0] + left..][..width].copy_from_slice(row);
         }

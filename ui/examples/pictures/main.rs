@@ -107,7 +107,8 @@ fn main() -> Result<(), Box<dyn error::Error>> {
         appearance: Appearance::default(),
         for_customer: false,
     };
-    let (mut names, mut wants_all) = (Vec::new(), false);
+    let mut names = Vec::new();
+    let mut wants_all = false;
     for word in options {
         let sides = word.split_once('x');
         let sides = sides.and_then(|(x, y)| Some(vec2(x.parse().ok()?, y.parse().ok()?)));

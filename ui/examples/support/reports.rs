@@ -66,7 +66,8 @@ impl FakeLaneState {
 
     /// Returns the store's sales. Only today has any.
     pub(super) fn store_sales(&self, day: Option<BusinessDay>) -> StoreSales {
-        let (today, nothing) = (NOW.business_day(), Tally::default());
+        let today = NOW.business_day();
+        let nothing = Tally::default();
         let totals = |day| {
             if day == today {
                 &self.day.totals

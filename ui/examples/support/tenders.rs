@@ -39,7 +39,8 @@ impl FakeLaneState {
     }
 
     pub fn accept_euros(&mut self) {
-        let (currency, rate) = (Currency::EUR, "1.08".to_owned());
+        let currency = Currency::EUR;
+        let rate = "1.08".to_owned();
         self.store.settings.foreign_cash = vec![ForeignRate { currency, rate }];
     }
 

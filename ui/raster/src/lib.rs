@@ -103,10 +103,8 @@ impl Raster {
             .enumerate();
         let damage = Vec::from_iter(bands.map(|(band, (now, before))| {
             let differs = |tile: &usize| now[*tile] != before[*tile];
-            let (first, last) = (
-                (0..tiles_per_row).find(differs)?,
-                (0..tiles_per_row).rfind(differs)?,
-            );
+            let first = (0..tiles_per_row).find(differs)?;
+            let last = (0..tiles_per_row).rfind(differs)?;
             Some(PixelArea {
                 columns: first * TILE_WIDTH..width.min((last + 1) * TILE_WIDTH),
                 rows: band * TILE_HEIGHT..height.min((band + 1) * TILE_HEIGHT),
@@ -213,7 +211,8 @@ mod tests {
 
     #[test]
     fn an_incremental_repaint_matches_a_full_repaint() {
-        let (context, mut raster) = (Context::default(), Raster::default());
+        let context = Context::default();
+        let mut raster = Raster::default();
         frame(&context, &mut raster, "Total 111111.22");
         let damage = frame(&context, &mut raster, "Total 2.21");
         assert_eq!(

@@ -81,7 +81,8 @@ impl Triangle {
         let mut corners = self.corners;
         corners.sort_unstable_by(|one, other| one.pos.y.total_cmp(&other.pos.y));
         let [top, middle, bottom] = corners.map(|corner| corner.pos);
-        let (near, far) = (middle - top, bottom - top);
+        let near = middle - top;
+        let far = bottom - top;
         let size = near.x * far.y - near.y * far.x;
         if size == 0.0 {
             return;
@@ -116,7 +117,8 @@ impl Triangle {
                 continue;
             }
             for (pixel, column) in span.iter_mut().zip(columns) {
-                let (right, down) = (column as f32 + 0.5 - top.x, y - top.y);
+                let right = column as f32 + 0.5 - top.x;
+                let down = y - top.y;
                 let here = from_fn(|i| a[i] + per_x[i] * right + per_y[i] * down);
                 let texel = texel.unwrap_or_else(|| sample(texture, &here));
                 if texel != [0; 4] {
@@ -148,10 +150,8 @@ fn edge_x_at(above: Pos2, below: Pos2, y: f32) -> f32 {
 
 fn varying(corner: &Vertex, texture: &ColorImage) -> Varying {
     let [red, green, blue, alpha] = corner.color.to_array().map(f32::from);
-    let (x, y) = (
-        corner.uv.x * texture.width() as f32,
-        corner.uv.y * texture.height() as f32,
-    );
+    let x = corner.uv.x * texture.width() as f32;
+    let y = corner.uv.y * texture.height() as f32;
     [red, green, blue, alpha, x - 0.5, y - 0.5]
 }
 

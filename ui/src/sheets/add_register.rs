@@ -66,7 +66,8 @@ impl Sheet for AddRegisterSheet {
         let page = Page::new(model.localize("action-invite"));
         let button = |id, label| SheetButton::new(id, model.localize(label));
         let problem = |title, text| {
-            let (title, text) = (model.localize(title), model.localize(text));
+            let title = model.localize(title);
+            let text = model.localize(text);
             PageBlock::hero(Icon::MonitorX, Tone::Warning, title, text)
         };
         match &self.stage {

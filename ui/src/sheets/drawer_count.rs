@@ -64,7 +64,8 @@ impl CountEntry {
 
 /// Returns the bills and coins, followed by the totals of everything else that the drawer can hold.
 fn entries(model: &Model) -> Vec<CountEntry> {
-    let (locale, currency) = (model.locale(), store_currency(model));
+    let locale = model.locale();
+    let currency = store_currency(model);
     let digits = currency.minor_digits();
     let no_cents = format!(
         "{}{}",
@@ -203,7 +204,8 @@ impl DrawerCounter {
             SheetEvent::Pressed(COMMIT) | SheetEvent::Done(FLOAT, _) => {
                 let counted = entries(cx.model).into_iter().filter_map(|entry| {
                     let (value, pieces) = entry.counted(cx.values())?;
-                    let (value, kind) = (value.to_string(), entry.kind);
+                    let value = value.to_string();
+                    let kind = entry.kind;
                     Some(CountedCash {
                         value,
                         pieces,

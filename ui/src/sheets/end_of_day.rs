@@ -87,10 +87,8 @@ fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
 fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     let text = |id| model.localize(id);
     if model.cart().is_some() {
-        let (title, advice) = (
-            text("end-of-day-sale-open"),
-            text("end-of-day-sale-open-advice"),
-        );
+        let title = text("end-of-day-sale-open");
+        let advice = text("end-of-day-sale-open-advice");
         return page
             .block(PageBlock::hero(
                 Icon::ShoppingCart,
@@ -106,7 +104,8 @@ fn open_sales_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
             .counts
             .as_ref()
             .map_or("end-of-day-count-next", |_| "drawer-count-closed");
-        let (title, next) = (text("end-of-day-no-open-sales"), text(next));
+        let title = text("end-of-day-no-open-sales");
+        let next = text(next);
         return page.block(PageBlock::hero(Icon::CircleCheck, Tone::Good, title, next));
     }
     let table = PageTable::new([
@@ -144,7 +143,8 @@ fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     let Some((number, report)) = &status.z_report else {
         return page;
     };
-    let (tables, print) = (ReportTables::new(model), print_button(model));
+    let tables = ReportTables::new(model);
+    let print = print_button(model);
     let id = if print.is_enabled {
         "end-of-day-z-printed"
     } else {
@@ -161,7 +161,8 @@ fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
 }
 
 fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreSales) -> Page {
-    let (tables, totals) = (ReportTables::new(model), &sales.figures.totals);
+    let tables = ReportTables::new(model);
+    let totals = &sales.figures.totals;
     let is_last = sales
         .lanes
         .iter()

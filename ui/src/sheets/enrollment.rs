@@ -33,9 +33,11 @@ fn connection_blocks(model: &Model) -> Vec<PageBlock> {
 impl Sheet for EnrollmentSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let text = |id| model.localize(id);
-        let (page, connection) = (Page::new(text("head-office")), connection_blocks(model));
+        let page = Page::new(text("head-office"));
+        let connection = connection_blocks(model);
         if self.is_enrolled {
-            let (title, detail) = (text("enrollment-done"), text("enrollment-done-text"));
+            let title = text("enrollment-done");
+            let detail = text("enrollment-done-text");
             return page
                 .block(PageBlock::hero(
                     Icon::CircleCheck,

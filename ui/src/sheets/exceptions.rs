@@ -85,7 +85,8 @@ fn resolve_form(model: &Model, exception: &OpenException) -> FormSheet {
         .iter()
         .map(|(value, id)| (*value, model.localize(id)));
     let decision = SheetField::choice(DECISION, model.localize(label), labeled).required();
-    let (number, field) = (exception.number, decision.clone());
+    let number = exception.number;
+    let field = decision.clone();
     let build = move |_: &Model, values: &FieldValues| {
         let label = field.display_value(values);
         Submission::Query(Query::Settle {

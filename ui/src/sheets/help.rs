@@ -69,7 +69,8 @@ impl Sheet for HelpSheet {
                 cx.close();
                 // The scan is meant for the sale only if nothing else is open.
                 if cx.model.sheets.is_empty() && cx.model.sheet_user().is_some() {
-                    let (code, quantity) = (code.to_owned(), None);
+                    let code = code.to_owned();
+                    let quantity = None;
                     cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
                 }
             }

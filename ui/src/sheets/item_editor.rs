@@ -125,7 +125,8 @@ impl ItemEditor {
             return cx.set_error(AGE, cx.model.localize("item-age-invalid"));
         }
         // A fraction of a cent needs the locale's own decimal separator, because the other one marks thousands.
-        let (locale, text) = (cx.model.locale(), cx.values().text(PRICE));
+        let locale = cx.model.locale();
+        let text = cx.values().text(PRICE);
         let typed = locale
             .parse_amount(text)
             .filter(|_| text.contains(locale.decimal_separator()));
@@ -144,7 +145,8 @@ impl ItemEditor {
     }
 
     fn save_query(&self, price: UnitPrice, values: &FieldValues) -> Query {
-        let (name, tax) = (values.text(NAME), values.text(TAX));
+        let name = values.text(NAME);
+        let tax = values.text(TAX);
         let unit = UNITS
             .iter()
             .find(|(_, value, _)| *value == values.text(UNIT));
@@ -223,7 +225,8 @@ impl ItemEditor {
             cx.send(Command::Pricing(PricingCommand::Reprice));
         }
         if was_refused && !saved.archived {
-            let (code, quantity) = (self.code.clone(), None);
+            let code = self.code.clone();
+            let quantity = None;
             cx.send(Command::Item(ItemCommand::Scan { code, quantity }));
         }
     }

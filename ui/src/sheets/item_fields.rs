@@ -65,7 +65,8 @@ pub(super) fn tax_field(model: &Model) -> SheetField {
 
 /// Sets the tax to the usual one for the chosen department, and returns that department.
 pub(super) fn follow_department(cx: &mut SheetContext<'_>) -> Option<DepartmentTiles> {
-    let (tiles, chosen) = (&cx.model.tiles, cx.values().text(DEPARTMENT));
+    let tiles = &cx.model.tiles;
+    let chosen = cx.values().text(DEPARTMENT);
     let department = tiles
         .departments
         .iter()
@@ -101,7 +102,8 @@ pub(super) struct PriceDoubt {
 impl PriceDoubt {
     /// Returns a doubt if `price`, which was typed as `typed`, is implausible.
     pub fn about(price: Money, typed: &str, old: Option<Money>) -> Option<PriceDoubt> {
-        let (currency, minor) = (price.currency(), price.minor());
+        let currency = price.currency();
+        let minor = price.minor();
         let unit = 10_i64.pow(currency.minor_digits());
         let lacks_separator = unit > 1 && !typed.contains(['.', ',']);
         let is_large = |minor: i64| minor >= currency.approx_minor_for_usd(WHOLE_PRICE_MIN_USD);

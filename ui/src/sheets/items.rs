@@ -33,9 +33,11 @@ impl Default for ItemsSheet {
 
 impl ItemsSheet {
     fn unknown_blocks(&self, model: &Model) -> Vec<PageBlock> {
-        let (locale, text) = (model.locale(), |id| model.localize(id));
+        let locale = model.locale();
+        let text = |id| model.localize(id);
         if self.unknown.is_empty() {
-            let (title, help) = (text("items-help-title"), text("items-help"));
+            let title = text("items-help-title");
+            let help = text("items-help");
             return vec![PageBlock::hero(Icon::ScanBarcode, Tone::Muted, title, help)];
         }
         let rows = self.unknown.iter().map(|sold| {

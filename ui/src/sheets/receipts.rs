@@ -169,7 +169,8 @@ fn void_form(model: &Model, found: &ReceiptLookup) -> FormSheet {
     let total = model.locale().format_money(found.receipt.totals.total);
     let args = [("receipt", found.receipt.id.as_str()), ("amount", &total)];
     let warning = localize_with_args(model.locale(), "receipts-void-warning", &args);
-    let (title, receipt) = (model.localize("action-void-receipt"), found.name.clone());
+    let title = model.localize("action-void-receipt");
+    let receipt = found.name.clone();
     let build = move |model: &Model, values: &FieldValues| {
         Submission::Command(Command::Return(ReturnCommand::VoidReceipt {
             receipt: receipt.clone(),
@@ -190,7 +191,8 @@ fn email_form(model: &Model, found: &ReceiptLookup) -> FormSheet {
     };
     let receipt = found.name.clone();
     let build = move |_: &Model, values: &FieldValues| {
-        let (receipt, to) = (receipt.clone(), values.text("address").to_owned());
+        let receipt = receipt.clone();
+        let to = values.text("address").to_owned();
         Submission::Query(Query::Email { receipt, to })
     };
     FormSheet::new(

@@ -58,7 +58,8 @@ impl Sheet for NewCodeSheet {
             return code_page(model, code, "recovery-replaced");
         }
         let text = |id| model.localize(id);
-        let (title, explanation) = (text("recovery-lost"), text("recovery-lost-hint"));
+        let title = text("recovery-lost");
+        let explanation = text("recovery-lost-hint");
         Page::new(text("recovery-code"))
             .block(PageBlock::hero(
                 Icon::KeyRound,
@@ -123,7 +124,8 @@ impl Sheet for ForgotPinSheet {
             return code_page(model, code, "recovery-pin-changed");
         }
         let text = |id| model.localize(id);
-        let (managers, label) = (managers(model), text("staff-role-manager"));
+        let managers = managers(model);
+        let label = text("staff-role-manager");
         let manager = if managers.len() > MANAGER_CHOICES_MAX {
             SheetField::list("manager", label, managers)
         } else {

@@ -74,7 +74,8 @@ fn parse_time(text: &str) -> Option<String> {
         [digits] if (3..=4).contains(&digits.len()) => digits.split_at(digits.len() - 2),
         _ => return None,
     };
-    let (hour, minute): (u8, u8) = (hour.parse().ok()?, minute.parse().ok()?);
+    let hour: u8 = hour.parse().ok()?;
+    let minute: u8 = minute.parse().ok()?;
     let hour = match (text.contains('p'), text.contains('a')) {
         (true, _) if hour <= 12 => hour % 12 + 12,
         (_, true) if hour <= 12 => hour % 12,

@@ -89,7 +89,8 @@ impl ReportTables<'_> {
 
     /// Returns the key figures in large type.
     pub fn headline(&self, totals: &Tally) -> PageBlock {
-        let (net, receipts) = (totals.sales().net, totals.receipts);
+        let net = totals.sales().net;
+        let receipts = totals.receipts;
         let count = i64::try_from(receipts.count.max(1)).unwrap_or(i64::MAX);
         let total = Money::from_minor(receipts.amount, self.currency);
         let average = total.mul_ratio(1, count, Rounding::HalfUp).minor();
@@ -253,7 +254,8 @@ impl ReportTables<'_> {
 
     /// Compares the counted with the expected amounts. `counts` is keyed like [`Tally::counts`].
     pub fn drawer_counts(&self, counts: &BTreeMap<String, DrawerCountTotals>) -> Vec<PageBlock> {
-        let (locale, code) = (self.model.locale(), self.currency.code());
+        let locale = self.model.locale();
+        let code = self.currency.code();
         let cash = counts.get(code).copied().unwrap_or_default();
         let amount = self.money(cash.over_short().saturating_abs());
         let (verdict, tone) = match cash.over_short() {
@@ -307,7 +309,8 @@ impl ReportTables<'_> {
             .iter()
             .filter(|lane| lane.status == LaneDayStatus::Missing);
         let names = Vec::from_iter(missing.map(|lane| lane.name.as_str()));
-        let (count, list) = (names.len().to_string(), names.join(", "));
+        let count = names.len().to_string();
+        let list = names.join(", ");
         let args = [("count", count.as_str()), ("names", &list)];
         let text = localize_with_args(self.model.locale(), "report-registers-missing", &args);
         (!names.is_empty()).then(|| PageBlock::note(text, Tone::Warning))

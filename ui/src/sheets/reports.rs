@@ -67,7 +67,8 @@ impl ReportsSheet {
     }
 
     fn store_page(&self, page: Page, model: &Model, sales: &StoreSales) -> Page {
-        let (tables, totals) = (ReportTables::new(model), &sales.figures.totals);
+        let tables = ReportTables::new(model);
+        let totals = &sales.figures.totals;
         let blocks = match self.tab {
             ReportTab::Items => vec![PageBlock::Columns(vec![
                 vec![tables.best_sellers(sales)],

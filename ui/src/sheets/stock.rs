@@ -340,7 +340,8 @@ impl StockSheet {
         if lookup.lot.is_some() {
             (found.lot, found.stock_milli) = (lookup.lot, None);
         }
-        let (item, description) = (&found.item, found.item.description.clone());
+        let item = &found.item;
+        let description = found.item.description.clone();
         if item.selling.is_kit() && self.movement == Movement::Count {
             return refuse(&Refusal::KitStock { description }, cx);
         } else if item.selling.fee {
@@ -569,10 +570,8 @@ impl StockSheet {
 
     fn review_table(&self, model: &Model, values: &FieldValues) -> PageTable {
         let rows = self.rows.iter().rev().map(|row| {
-            let (before, entered) = (
-                row.found.stock_milli.unwrap_or(0),
-                row.milli(values).unwrap_or(0),
-            );
+            let before = row.found.stock_milli.unwrap_or(0);
+            let entered = row.milli(values).unwrap_or(0);
             let change = self.movement.change_milli(before, entered);
             let after = before.saturating_add(change);
             let (change, after) = if row.needs_lot() && self.movement == Movement::Count {

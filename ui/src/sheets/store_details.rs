@@ -180,10 +180,8 @@ impl StoreDetailsSheet {
 }
 
 fn removal_confirmation(model: &Model) -> Page {
-    let (title, text) = (
-        model.localize("sample-confirm"),
-        model.localize("sample-confirm-text"),
-    );
+    let title = model.localize("sample-confirm");
+    let text = model.localize("sample-confirm-text");
     Page::new(model.localize("sample-remove"))
         .block(PageBlock::hero(Icon::Trash2, Tone::Warning, title, text))
         .button(SheetButton::new(

@@ -164,7 +164,8 @@ pub fn where_to_get_a_code(model: &Model) -> String {
 
 /// Explains a fault at the field that caused it, or in the banner if no field did.
 pub fn show_fault(cx: &mut SheetContext<'_>, fault: SetupFault) {
-    let (rate, address) = (rate_id(0), address_id(0));
+    let rate = rate_id(0);
+    let address = address_id(0);
     let (field, message) = match fault {
         SetupFault::Country => (Some(COUNTRY), "sheet-choice-required"),
         SetupFault::Currency => (Some(COUNTRY), "setup-fault-currency"),

@@ -73,7 +73,8 @@ impl TilesSheet {
         } else if tiles.len() >= TileCatalog::TILES_MAX {
             (NoticeKind::Refused, "tiles-full")
         } else {
-            let (code, name) = (item.id.0.clone(), item.description.clone());
+            let code = item.id.0.clone();
+            let name = item.description.clone();
             tiles.push(Tile { code, name });
             (NoticeKind::Info, "tiles-added")
         };

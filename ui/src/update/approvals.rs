@@ -86,7 +86,8 @@ pub(super) fn request(model: &mut Model, command: Command, reason: String) {
 
 fn send_request(model: &mut Model) {
     if let Some(mut pending) = model.pending_approval.take() {
-        let (command, reason) = (Box::new(pending.command.clone()), pending.reason.clone());
+        let command = Box::new(pending.command.clone());
+        let reason = pending.reason.clone();
         pending.ticket = Some(send_query(model, Query::AskApproval { command, reason }));
         model.pending_approval = Some(pending);
     }

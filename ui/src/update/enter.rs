@@ -542,7 +542,8 @@ pub(super) fn pick_option(model: &mut Model, place: usize) {
     }
     match model.panels.last_mut() {
         Some(Panel::Menu(menu)) => {
-            let (of, row) = (*menu, menu.entries().nth(place));
+            let of = *menu;
+            let row = menu.entries().nth(place);
             if let Some(row) = row {
                 if of == Menu::Line {
                     close_panels(model);
@@ -636,7 +637,8 @@ pub(super) fn return_items(model: &mut Model) {
     let Some(Panel::Receipt(of)) = model.panels.last() else {
         return lists::refresh_search(model);
     };
-    let (receipt, lines) = (of.found.name.clone(), of.selected_lines());
+    let receipt = of.found.name.clone();
+    let lines = of.selected_lines();
     if lines.is_empty() {
         show_info(model, "notice-select-return-items", &[], "")
     } else {

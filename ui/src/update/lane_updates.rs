@@ -539,7 +539,8 @@ fn prompt_for(
             ..
         } => {
             let names: Vec<&str> = options.values().map(String::as_str).collect();
-            let (left, options) = (*pieces, names.join(", "));
+            let left = *pieces;
+            let options = names.join(", ");
             (MissingInput::KitComponent { left, options }, description)
         }
         Refusal::MeasureNeeded {

@@ -36,7 +36,8 @@ pub(super) struct NotAnAmount;
 
 /// Takes the amount that was typed before a payment key.
 pub(super) fn take_amount(model: &mut Model) -> Result<Option<String>, NotAnAmount> {
-    let (amount, is_for_payment) = (model.typed_amount(), model.is_entering_amount());
+    let amount = model.typed_amount();
+    let is_for_payment = model.is_entering_amount();
     let typed = model.entry.take();
     if !is_for_payment {
         return Ok(None);
@@ -203,7 +204,8 @@ fn has_unfinished_change(model: &Model) -> bool {
 
 fn is_plausible_cash(tendered: Money, due: Money) -> bool {
     let most = due.currency().approx_minor_for_usd(PLAUSIBLE_CHANGE_MAX);
-    let (tendered, due) = (tendered.minor(), magnitude(due).minor());
+    let tendered = tendered.minor();
+    let due = magnitude(due).minor();
     let change = tendered.saturating_sub(due);
     change <= most && (change <= most / 2 || tendered <= due.saturating_mul(PLAUSIBLE_MULTIPLE_MAX))
 }
@@ -454,8 +456,10 @@ pub(super) fn void_last(model: &mut Model) {
         return refuse(model, &Refusal::NoSale);
     };
     let count = |len: usize| u32::try_from(len).unwrap_or(u32::MAX);
-    let (tenders, terms) = (count(cart.tenders.len()), &cart.terms);
-    let (discounts, coupons) = (count(terms.discounts.len()), count(terms.coupons.len()));
+    let tenders = count(cart.tenders.len());
+    let terms = &cart.terms;
+    let discounts = count(terms.discounts.len());
+    let coupons = count(terms.coupons.len());
     let target = match (tenders, discounts, coupons) {
         (1.., ..) => VoidTarget::Tender(tenders),
         (0, 1.., _) => VoidTarget::Discount(discounts),

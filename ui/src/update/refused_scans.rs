@@ -51,7 +51,8 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
     match reply {
         Ok(QueryReply::GiftCard { balance, .. }) => {
             let with = PaymentMethod::GiftCard { number: scan.code };
-            let (ticket, balance) = (None, Some(balance));
+            let ticket = None;
+            let balance = Some(balance);
             payment_panels::show(
                 model,
                 PaymentPanel::Amount {

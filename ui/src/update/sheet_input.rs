@@ -78,7 +78,8 @@ fn activate(model: &mut Model, page: &Page, control: PageControl<'_>) {
     let Some(open) = model.sheet() else {
         return;
     };
-    let (id, is_busy) = (control.id(), open.is_busy());
+    let id = control.id();
+    let is_busy = open.is_busy();
     let value = open.values().raw(id).to_owned();
     let is_confirming = open.state.is_confirming_discard;
     match control {
@@ -197,7 +198,8 @@ pub(super) fn handle_text(model: &mut Model, text: &str) {
 }
 
 fn record_typing(model: &mut Model, target: Option<&SheetField>, text: &str) {
-    let (now_ms, by_touch) = (model.clock_ms, model.by_touch);
+    let now_ms = model.clock_ms;
+    let by_touch = model.by_touch;
     edit_state(model, |state| {
         let is_stale = |run: &mut TypedRun| now_ms.saturating_sub(run.last_at_ms) > SCAN_PAUSE_MS;
         state.typed.take_if(is_stale);

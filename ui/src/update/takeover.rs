@@ -65,7 +65,8 @@ pub(super) fn apply_reply(model: &mut Model, reply: Result<QueryReply, LaneProbl
 
 pub(super) fn accept(model: &mut Model) {
     if let Some(offer) = model.takeover_offer() {
-        let (lane, cart) = (offer.at.lane, Some(offer.at.cart));
+        let lane = offer.at.lane;
+        let cart = Some(offer.at.cart);
         enter::dismiss_receipt(model);
         send(model, Command::Cart(CartCommand::TakeOver { lane, cart }));
     }

@@ -54,10 +54,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, buttons: Rect, tile_height: f32) -> 
     };
     let font = || theme::text(theme::FONT_SIZE_BODY);
     if detail_rows > 0 {
-        let (text, strong) = (
-            &request.summary.details,
-            theme::bold_font(theme::FONT_SIZE_BODY),
-        );
+        let text = &request.summary.details;
+        let strong = theme::bold_font(theme::FONT_SIZE_BODY);
         c.draw_paragraph(
             rows(detail_rows),
             Align2::LEFT_CENTER,
@@ -112,7 +110,8 @@ fn show_status(c: &mut Canvas<'_>, rect: Rect, request: &ApprovalRequest) {
 
 fn show_title(c: &mut Canvas<'_>, mut rect: Rect, request: &ApprovalRequest) {
     if let Some(amount) = request.summary.amount {
-        let (amount, font) = (c.format_total(amount), theme::bold_font(34.0));
+        let amount = c.format_total(amount);
+        let font = theme::bold_font(34.0);
         let drawn = c.draw_text_right(rect, &amount, font, c.palette.text);
         rect = rect.with_max_x(drawn.left() - theme::SPACE_M);
     }

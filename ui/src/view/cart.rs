@@ -77,7 +77,8 @@ fn show_customer(c: &mut Canvas<'_>, rect: Rect) {
         Some((_, tier)) => {
             let name = c.model.customer_name();
             c.fill_rect(rect, theme::CORNER_RADIUS, c.palette.accent_bg);
-            let (ink, soft) = (c.palette.text, c.palette.text_muted);
+            let ink = c.palette.text;
+            let soft = c.palette.text_muted;
             let at = c.draw_text_left(
                 text_rect,
                 &name,
@@ -215,7 +216,9 @@ fn show_lines(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>, sale_wide
     }
     super::scroll::indicator(c, rect, hidden - offset, rect.height() + hidden);
     let builder = UiBuilder::new().id_salt("rows").max_rect(rect);
-    let (model, palette, truncated) = (c.model, c.palette, c.truncated);
+    let model = c.model;
+    let palette = c.palette;
+    let truncated = c.truncated;
     let mut touched = Vec::new();
     c.ui.scope_builder(builder, |ui| {
         ui.set_clip_rect(ui.clip_rect().intersect(rect));
@@ -572,7 +575,8 @@ fn show_total(c: &mut Canvas<'_>, rect: Rect, totals: Option<&Totals>) {
         .iter()
         .map(|line| line.quantity.pieces().unwrap_or(1))
         .sum();
-    let (large, small) = (theme::FONT_SIZE_NAME, theme::FONT_SIZE_SMALL);
+    let large = theme::FONT_SIZE_NAME;
+    let small = theme::FONT_SIZE_SMALL;
     let count = match (due.is_negative(), c.model.has_tenders(), lines.is_empty()) {
         (true, ..) => (
             c.localize("to-give-back").to_owned(),

@@ -85,7 +85,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect) {
         return;
     };
     let cash = cash_due_to_customer(receipt);
-    let (is_refund, has_cash) = (receipt.totals.total.is_negative(), !cash.is_zero());
+    let is_refund = receipt.totals.total.is_negative();
+    let has_cash = !cash.is_zero();
     let colors = colors(c, is_refund, has_cash);
     c.draw_frame(rect, colors.fill, c.palette.divider, c.palette.border_width);
     let (body, keys) = split_bottom(rect.shrink2(vec2(40.0, 28.0)), KEYS_HEIGHT);

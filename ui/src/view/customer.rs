@@ -16,7 +16,8 @@ const LINES_SHOWN: usize = 4;
 
 pub fn view(model: &Model, ui: &mut Ui) {
     let full = ui.max_rect();
-    let (mut out, truncated) = (Vec::new(), RefCell::default());
+    let mut out = Vec::new();
+    let truncated = RefCell::default();
     let mut canvas = Canvas::new(ui, model, &mut out, &truncated);
     let c = &mut canvas;
     c.fill_rect(full, 0.0, c.palette.surface);

@@ -106,7 +106,8 @@ pub fn grid_cells(rect: Rect, columns: usize, rows: usize) -> impl Iterator<Item
     let width = (rect.width() - gap * (columns as f32 - 1.0)) / columns as f32;
     let height = (rect.height() - gap * (rows as f32 - 1.0)) / rows as f32;
     (0..rows * columns).map(move |i| {
-        let (column, row) = ((i % columns) as f32, (i / columns) as f32);
+        let column = (i % columns) as f32;
+        let row = (i / columns) as f32;
         let min = pos2(
             rect.left() + (width + gap) * column,
             rect.top() + (height + gap) * row,

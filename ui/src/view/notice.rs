@@ -34,7 +34,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, notice: &Notice, colors: NoticeColor
         .map(lay)
         .find(|g| g.size().y <= rect.height() - 2.0);
     let galley = fitting.unwrap_or_else(|| lay(stacked));
-    let (mut frame, mut painter) = (rect, c.ui.painter().clone());
+    let mut frame = rect;
+    let mut painter = c.ui.painter().clone();
     if galley.size().y > rect.height() - 2.0 {
         frame.max.y = rect.top() + galley.size().y + 2.0 * SPACE_S;
         painter = painter.with_layer_id(LayerId::new(Order::Foreground, Id::unique("notice")));
@@ -59,10 +60,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, notice: &Notice, colors: NoticeColor
 
 fn layout(c: &Canvas<'_>, notice: &Notice, width: f32, size: f32, separator: &str) -> Arc<Galley> {
     let format = |font| TextFormat::simple(font, Color32::PLACEHOLDER);
-    let (bold, plain) = (
-        theme::bold_font(size * c.text_scale),
-        theme::text(HINT_SIZE * c.text_scale),
-    );
+    let bold = theme::bold_font(size * c.text_scale);
+    let plain = theme::text(HINT_SIZE * c.text_scale);
     let mut job = LayoutJob::default();
     job.wrap.max_width = width;
     job.append(&notice.message, 0.0, format(bold.clone()));

@@ -47,10 +47,8 @@ fn show_calibration(c: &mut Canvas<'_>, rect: Rect, width: u16) {
         c.palette.accent,
         theme::FOCUS_RING_WIDTH,
     );
-    let (text, font) = (
-        c.localize("prompt-calibrate"),
-        theme::text(theme::FONT_SIZE_NAME),
-    );
+    let text = c.localize("prompt-calibrate");
+    let font = theme::text(theme::FONT_SIZE_NAME);
     c.draw_paragraph(
         frame.shrink(theme::SPACE_M),
         Align2::CENTER_CENTER,
@@ -299,10 +297,8 @@ fn form_description(c: &Canvas<'_>, form: &Form) -> Option<String> {
     match &form.kind {
         FormKind::PriceReason { line, typed } => {
             let line = c.model.cart()?.line(*line)?;
-            let (item, old) = (
-                line.description.as_str(),
-                c.model.locale().format_price(line.exact_price()),
-            );
+            let item = line.description.as_str();
+            let old = c.model.locale().format_price(line.exact_price());
             let (id, value) = match typed.strip_suffix('%') {
                 Some(percent) => (
                     "price-change-percent",
@@ -456,7 +452,8 @@ fn show_row_text(c: &mut Canvas<'_>, rect: Rect, row: &ListRow) {
     }
     let above = rect.with_max_y(rect.top() + TITLE_LINE_HEIGHT);
     c.draw_text_left(above, &row.title, font, c.palette.text);
-    let (below, font) = (rect.with_min_y(above.bottom()), theme::text(14.0));
+    let below = rect.with_min_y(above.bottom());
+    let font = theme::text(14.0);
     if rect.height() > ROW_HEIGHT {
         c.draw_paragraph(
             below,
@@ -564,7 +561,8 @@ fn show_receipt_line(c: &mut Canvas<'_>, rect: Rect, selection: &ReturnSelection
             total.map_or_else(String::new, |total| c.format_amount(total.net()))
         }
         (left, selected_milli) => {
-            let (count, left) = (format_quantity(selected_milli), format_quantity(left));
+            let count = format_quantity(selected_milli);
+            let left = format_quantity(left);
             c.localize_with_args("returned-of", &[("count", &count), ("left", &left)])
         }
     };

@@ -111,7 +111,8 @@ fn show_amount(c: &mut Canvas<'_>, rect: Rect, with: &PaymentMethod, balance: Op
             let (label, value) = split_top(place, 22.0);
             let font = theme::text(theme::FONT_SIZE_BODY);
             c.draw_text_left(label, c.localize(id), font, c.palette.text_muted);
-            let (text, font) = (c.format_total(amount), theme::bold_font(34.0));
+            let text = c.format_total(amount);
+            let font = theme::bold_font(34.0);
             c.draw_label(value, Align2::LEFT_TOP, &text, font, c.palette.text);
         }
     }
@@ -123,10 +124,8 @@ fn warning_texts(
     warning: PaymentWarning,
     attempt: &PaymentAttempt,
 ) -> (String, &'static str, &'static str) {
-    let (amount, due) = (
-        c.format_total(attempt.money()),
-        c.format_total(magnitude(attempt.sale.due)),
-    );
+    let amount = c.format_total(attempt.money());
+    let due = c.format_total(magnitude(attempt.sale.due));
     let count = c.model.refused_scans().len().to_string();
     match warning {
         PaymentWarning::TotalChanged => {
@@ -186,7 +185,8 @@ fn show_warning(c: &mut Canvas<'_>, rect: Rect, warning: PaymentWarning, attempt
             Message::Pick(0),
         ),
     ];
-    let (kind, icon) = (BannerKind::Warning, Icon::TriangleAlert);
+    let kind = BannerKind::Warning;
+    let icon = Icon::TriangleAlert;
     let rest = banner::show(
         c,
         rect,
@@ -224,7 +224,8 @@ fn show_standalone(c: &mut Canvas<'_>, rect: Rect, attempt: &PaymentAttempt) {
             Message::Pick(0),
         ),
     ];
-    let (icon, text) = (Icon::CreditCard, c.localize("standalone-hint"));
+    let icon = Icon::CreditCard;
+    let text = c.localize("standalone-hint");
     banner::show(
         c,
         rect,
@@ -327,11 +328,9 @@ fn show_card_in_doubt(
         ButtonKind::Card,
     );
     buttons.push((resolve, Message::Do(Action::AbandonCardPayment)));
-    let (kind, icon, title) = (
-        BannerKind::Warning,
-        Icon::CircleQuestionMark,
-        c.localize(title),
-    );
+    let kind = BannerKind::Warning;
+    let icon = Icon::CircleQuestionMark;
+    let title = c.localize(title);
     banner::show(
         c,
         rect,

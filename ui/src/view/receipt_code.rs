@@ -41,10 +41,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, receipt: &Receipt) {
     c.ui.data_mut(|data| data.insert_temp(id, code.clone()));
     c.fill_rect(rect, theme::CORNER_RADIUS, Color32::WHITE);
     let (area, caption) = split_bottom(rect.shrink(theme::SPACE_XS), CAPTION_HEIGHT);
-    let (words, font) = (
-        c.localize("scan-receipt"),
-        theme::bold_font(theme::FONT_SIZE_NAME),
-    );
+    let words = c.localize("scan-receipt");
+    let font = theme::bold_font(theme::FONT_SIZE_NAME);
     c.draw_label(caption, Align2::CENTER_TOP, words, font, Color32::BLACK);
     // Align the modules to whole pixels so that their edges are sharp.
     let pixels = c.ui.ctx().pixels_per_point();

@@ -89,7 +89,8 @@ fn show_row(c: &mut Canvas<'_>, rect: Rect, scan: &RefusedScan) {
     let inner = rect.shrink2(vec2(theme::SPACE_S, 5.0));
     let (words, side) = split_right(inner, KEY_WIDTH * keys.len() as f32);
     let (above, below) = split_top(words, 22.0);
-    let (ink, font) = (c.palette.on_stop, theme::bold_font(theme::FONT_SIZE_BODY));
+    let ink = c.palette.on_stop;
+    let font = theme::bold_font(theme::FONT_SIZE_BODY);
     if scan.is_unknown {
         c.draw_paragraph(words, Align2::LEFT_CENTER, &title(c, scan), font, ink, 3);
     } else {

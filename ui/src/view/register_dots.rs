@@ -36,7 +36,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -
             RegisterCondition::of(lane),
         );
     }
-    let (at, label) = (center(shown.len()), format!("+{}", rest.len()));
+    let at = center(shown.len());
+    let label = format!("+{}", rest.len());
     match rest.first().map(|lane| RegisterCondition::of(lane)) {
         Some(RegisterCondition::Down) => draw_dot(c, at, &label, RegisterCondition::Down),
         Some(_) => draw_number(c, at, &label, c.palette.text),
@@ -48,7 +49,8 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -
 /// Draws a ringed disc for this register, a disc for a connected one, an outline for one that is switched off,
 /// and a square with a cross for one that is down.
 fn draw_dot(c: &Canvas<'_>, center: Pos2, label: &str, condition: RegisterCondition) {
-    let (painter, p) = (c.ui.painter(), c.palette);
+    let painter = c.ui.painter();
+    let p = c.palette;
     let color = match condition {
         RegisterCondition::This | RegisterCondition::Connected => {
             painter.circle_filled(center, RADIUS, p.confirm);

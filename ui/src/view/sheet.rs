@@ -248,7 +248,8 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         let place = footer.with_max_x(right).with_min_x(right - width * scale);
         if scale < 1.0 {
             // The label needs the room more than the icon and the shortcut do.
-            let (icon, key) = (button.icon.filter(|_| button.is_icon_only), None);
+            let icon = button.icon.filter(|_| button.is_icon_only);
+            let key = None;
             pen.button(
                 place,
                 &crate::sheet::SheetButton {
@@ -270,10 +271,8 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         (place, color) = (place.shrink2(vec2(SPACE_L, 0.0)), pen.c.palette.warn);
     }
     if !summary.is_empty() && place.width() > 150.0 {
-        let (place, font) = (
-            place.shrink(SPACE_XS),
-            theme::bold_font(theme::FONT_SIZE_NAME),
-        );
+        let place = place.shrink(SPACE_XS);
+        let font = theme::bold_font(theme::FONT_SIZE_NAME);
         pen.c
             .draw_paragraph(place, Align2::LEFT_CENTER, summary, font, color, 2);
     }

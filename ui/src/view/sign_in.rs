@@ -118,7 +118,8 @@ fn show_tiles(c: &mut Canvas<'_>, rect: Rect) {
         show_tile(c, *place, person, Some(person.id.0.as_str()) == expected);
     }
     if is_paged {
-        let (page, pages) = ((page + 1).to_string(), pages.to_string());
+        let page = (page + 1).to_string();
+        let pages = pages.to_string();
         let label = c.localize_with_args("staff-more", &[("page", &page), ("pages", &pages)]);
         if c.button(places[per_page], &Button::new(&label)) {
             c.out.push(Message::NextEmployeePage);

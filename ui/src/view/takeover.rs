@@ -27,10 +27,8 @@ pub fn show_card(c: &mut Canvas<'_>, area: Rect, offer: &TakeoverOffer<'_>) {
     let (words, buttons) = split_bottom(card.shrink(theme::SPACE_L), BUTTON_HEIGHT);
     let (down, question) = offer.text(c.model);
     let (title, rest) = split_top(words, 36.0);
-    let (icon, title) = (
-        title.with_max_x(title.left() + 32.0),
-        title.with_min_x(title.left() + 42.0),
-    );
+    let icon = title.with_max_x(title.left() + 32.0);
+    let title = title.with_min_x(title.left() + 42.0);
     c.draw_icon(icon, Icon::MonitorX, 28.0, c.palette.accent_text);
     let font = theme::bold_font(theme::FONT_SIZE_NAME);
     c.draw_decorative_text(
@@ -86,10 +84,8 @@ pub fn show_strip(c: &mut Canvas<'_>, rect: Rect, offer: &TakeoverOffer<'_>) {
     let inner = rect.shrink2(vec2(theme::SPACE_L, 0.0));
     let (words, buttons) = split_right(inner, ACCEPT_WIDTH + DISMISS_WIDTH);
     let (down, question) = offer.text(c.model);
-    let (text, font) = (
-        format!("{down} {question}"),
-        theme::bold_font(theme::FONT_SIZE_NAME),
-    );
+    let text = format!("{down} {question}");
+    let font = theme::bold_font(theme::FONT_SIZE_NAME);
     c.draw_decorative_text(
         words,
         Align2::LEFT_CENTER,

@@ -112,10 +112,8 @@ fn paged_cells(
     page: usize,
     turn: impl Fn(usize) -> TileView,
 ) -> Vec<(usize, Rect)> {
-    let (columns, rows) = (
-        fitting(rect.width(), TILE_WIDTH),
-        fitting(rect.height(), TILE_HEIGHT),
-    );
+    let columns = fitting(rect.width(), TILE_WIDTH);
+    let rows = fitting(rect.height(), TILE_HEIGHT);
     let mut cells = Vec::from_iter(grid_cells(rect, columns.max(2), rows));
     let Some(pager) = (count > cells.len()).then(|| cells.pop()).flatten() else {
         return (0..count).zip(cells).collect();
@@ -123,7 +121,8 @@ fn paged_cells(
     let pages = count.div_ceil(cells.len());
     let page = page.min(pages - 1);
     let (label, buttons) = pager.split_top_bottom_at_y(pager.top() + 28.0);
-    let (number, total) = ((page + 1).to_string(), pages.to_string());
+    let number = (page + 1).to_string();
+    let total = pages.to_string();
     let text = c.localize_with_args("tiles-page", &[("page", &number), ("pages", &total)]);
     let font = theme::bold_font(theme::FONT_SIZE_SMALL);
     c.draw_label(

@@ -529,10 +529,8 @@ impl Entries<'_> {
             return Ok(());
         };
         let store = StoreView::new(state.tables());
-        let (end, mut after) = (
-            store.lane(lane)?.map_or(0, |record| record.head.next_seq),
-            0,
-        );
+        let end = store.lane(lane)?.map_or(0, |record| record.head.next_seq);
+        let mut after = 0;
         while next < end {
             let page = store.entries_after(after, PAGE_ENTRIES)?;
             after = page

@@ -172,7 +172,9 @@ fn users(cx: &Cx) -> PageResult {
 }
 
 fn add_user(cx: &Cx) -> PageResult {
-    let (office, name, region) = (ChainOffice::of(cx), read_name(cx, "._-@"), read_region(cx));
+    let office = ChainOffice::of(cx);
+    let name = read_name(cx, "._-@");
+    let region = read_region(cx);
     let role = cx.read("role", t!(cx, "form-required"), |text| text.parse().ok());
     let password = cx.posted("password").unwrap_or_default().to_owned();
     if !hq::OperatorPassword::has_valid_length(&password) {
@@ -248,7 +250,9 @@ fn tokens(cx: &Cx) -> PageResult {
 }
 
 fn add_token(cx: &Cx) -> PageResult {
-    let (office, name, region) = (ChainOffice::of(cx), read_name(cx, "._-@"), read_region(cx));
+    let office = ChainOffice::of(cx);
+    let name = read_name(cx, "._-@");
+    let region = read_region(cx);
     let scopes = TOKEN_SCOPES
         .iter()
         .map(|it| it.0)
@@ -287,7 +291,8 @@ fn add_token(cx: &Cx) -> PageResult {
 }
 
 fn alerts(cx: &Cx) -> PageResult {
-    let (office, is_webhook) = (ChainOffice::of(cx), cx.param("kind") == "webhook");
+    let office = ChainOffice::of(cx);
+    let is_webhook = cx.param("kind") == "webhook";
     let mut table = table(cx, "destinations", "admin-alerts", "admin-send-to")
         .when_empty(t!(cx, "admin-no-alerts"));
     for one in current_page(
@@ -347,10 +352,8 @@ fn read_channel(cx: &Cx) -> Option<AlertChannel> {
         text.split(',').map(address).collect()
     });
     let from = cx.read("from", t!(cx, "admin-bad-email"), address);
-    let (server, port) = (
-        cx.read_text("server", TEXT_CHARS_MAX),
-        cx.read_integer("port", 1, u16::MAX.into()),
-    );
+    let server = cx.read_text("server", TEXT_CHARS_MAX);
+    let port = cx.read_integer("port", 1, u16::MAX.into());
     let security = match cx.param("security") {
         "tls" => MailSecurity::Tls,
         "none" => MailSecurity::None,
@@ -367,7 +370,8 @@ fn read_channel(cx: &Cx) -> Option<AlertChannel> {
 }
 
 fn add_destination(cx: &Cx) -> PageResult {
-    let (office, region) = (ChainOffice::of(cx), read_region(cx));
+    let office = ChainOffice::of(cx);
+    let region = read_region(cx);
     let (Some(name), Some(channel), false) =
         (read_name(cx, "-"), read_channel(cx), cx.has_errors())
     else {
@@ -405,7 +409,8 @@ fn list_url(cx: &Cx) -> String {
 }
 
 fn confirm_removal(cx: &Cx) -> PageResult {
-    let (office, mut name) = (ChainOffice::of(cx), cx.param("id").to_owned());
+    let office = ChainOffice::of(cx);
+    let mut name = cx.param("id").to_owned();
     if cx.param("kind") == "token" {
         let mut tokens = office
             .wait(office.hq.tokens(String::new(), LISTED_MAX))?
@@ -422,7 +427,9 @@ fn confirm_removal(cx: &Cx) -> PageResult {
 }
 
 fn remove(cx: &Cx) -> PageResult {
-    let (office, actor, id) = (ChainOffice::of(cx), actor(cx), cx.param("id").to_owned());
+    let office = ChainOffice::of(cx);
+    let actor = actor(cx);
+    let id = cx.param("id").to_owned();
     match cx.param("kind") {
         "user" => office.wait(office.hq.remove_operator(&actor, id, now_ms())),
         "token" => office.wait(office.hq.revoke_token(&actor, id, now_ms())),
@@ -466,7 +473,8 @@ fn set_limit(cx: &Cx) -> PageResult {
 }
 
 fn audit_log(cx: &Cx) -> PageResult {
-    let (office, (offset, limit)) = (ChainOffice::of(cx), cx.paging());
+    let office = ChainOffice::of(cx);
+    let (offset, limit) = cx.paging();
     let last = office
         .wait(office.hq.audit_length())?
         .saturating_sub(offset as u64);

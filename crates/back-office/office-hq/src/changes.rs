@@ -241,11 +241,9 @@ pub(crate) fn submit(
     if let Some(earlier) = office.wait(office.hq.draft(id.clone()))? {
         return Ok(saved(cx, &earlier));
     }
-    let (stores, base, mut records) = (
-        office.stores(cx)?,
-        office.current_records(cx)?,
-        change.records,
-    );
+    let stores = office.stores(cx)?;
+    let base = office.current_records(cx)?;
+    let mut records = change.records;
     records.retain(|new| base.get(new).as_ref() != Some(new));
     if records.is_empty() {
         return Ok(SavedChange {
@@ -253,7 +251,8 @@ pub(crate) fn submit(
             status: t!(cx, "publishing-unchanged"),
         });
     }
-    let (mut one_per_currency, mut seen) = (stores.clone(), BTreeSet::from([String::new()]));
+    let mut one_per_currency = stores.clone();
+    let mut seen = BTreeSet::from([String::new()]);
     one_per_currency.retain(|store| seen.insert(store.currency.clone()));
     records
         .iter()
@@ -337,10 +336,8 @@ pub(crate) fn may_withdraw(
 }
 
 pub(crate) fn withdraw(office: &ChainOffice, cx: &Cx, number: &str) -> OfficeResult<SavedChange> {
-    let (hq, number) = (
-        &office.hq,
-        number.parse().map_err(|_| OfficeError::NotFound)?,
-    );
+    let hq = &office.hq;
+    let number = number.parse().map_err(|_| OfficeError::NotFound)?;
     let summary = office.wait(hq.publication(number))?;
     if !may_withdraw(office, cx, &summary.scopes)? {
         return Err(OfficeError::Forbidden);

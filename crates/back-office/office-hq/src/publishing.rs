@@ -90,7 +90,8 @@ impl<'a> Audience<'a> {
             );
         }
         let progress = self.progress(summary);
-        let (done, count) = (progress.iter().filter(|it| it.0).count(), progress.len());
+        let done = progress.iter().filter(|it| it.0).count();
+        let count = progress.len();
         let text = t!(
             cx,
             "publishing-progress",
@@ -181,11 +182,9 @@ pub(crate) fn waiting(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Vec<Public
 fn history(cx: &Cx) -> PageResult {
     let office = ChainOffice::of(cx);
     let stores = office.stores(cx)?;
-    let (audience, drafts, (offset, limit)) = (
-        Audience::load(cx, &stores)?,
-        waiting(cx, &stores)?,
-        cx.paging(),
-    );
+    let audience = Audience::load(cx, &stores)?;
+    let drafts = waiting(cx, &stores)?;
+    let (offset, limit) = cx.paging();
     let mut table = DataTable::new(cx, "publications", t!(cx, "publishing-history"))
         .paged()
         .when_empty(t!(cx, "publishing-none"))
@@ -326,7 +325,8 @@ fn progress_table(cx: &Cx, mut progress: Vec<(bool, &ScopeStore)>) -> Markup {
 }
 
 fn published_changes(cx: &Cx, listed: &ListedPublication) -> OfficeResult<Markup> {
-    let (office, number) = (ChainOffice::of(cx), listed.summary.number);
+    let office = ChainOffice::of(cx);
+    let number = listed.summary.number;
     let mut replaced = Vec::new();
     if let Some(draft) = &listed.draft {
         let parts = draft
@@ -348,15 +348,18 @@ fn published_changes(cx: &Cx, listed: &ListedPublication) -> OfficeResult<Markup
 
 fn view(cx: &Cx) -> PageResult {
     let office = ChainOffice::of(cx);
-    let (stores, number) = (office.stores(cx)?, cx.param("number").parse().unwrap_or(0));
+    let stores = office.stores(cx)?;
+    let number = cx.param("number").parse().unwrap_or(0);
     let audience = Audience::load(cx, &stores)?;
     let listed = audience
         .publications(number, 1)?
         .pop()
         .filter(|it| it.summary.number == number);
     let listed = listed.ok_or(OfficeError::NotFound)?;
-    let (summary, shows_changes) = (&listed.summary, cx.param("tab") == "changes");
-    let ((tint, status, bar), progress) = (audience.status(summary), audience.progress(summary));
+    let summary = &listed.summary;
+    let shows_changes = cx.param("tab") == "changes";
+    let (tint, status, bar) = audience.status(summary);
+    let progress = audience.progress(summary);
     let body = html! {
         .card.pad.stack {
             .row.wrap { (tag(tint, &status)) (audience.scope_names(summary)) " · " (byline(cx, summary.records, &summary.author, summary.published_ms)) }
@@ -420,10 +423,8 @@ fn review(cx: &Cx) -> PageResult {
 
 fn decide(cx: &Cx) -> PageResult {
     let office = ChainOffice::of(cx);
-    let (id, is_approved) = (
-        changes::own_draft(office, cx, cx.param("id"))?.id,
-        cx.param("decision") == "approve",
-    );
+    let id = changes::own_draft(office, cx, cx.param("id"))?.id;
+    let is_approved = cx.param("decision") == "approve";
     let draft = office.wait(office.hq.decide_draft(id, actor(cx), is_approved, now_ms()))?;
     cx.done(
         &cx.url("/publishing", &[]),

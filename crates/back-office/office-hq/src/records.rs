@@ -54,7 +54,8 @@ impl RecordCache {
 
 impl ScopeRecords {
     fn of_store(store: &StoreView<'_>) -> Result<ScopeRecords, TableError> {
-        let (mut all, mut after) = (ScopeRecords::default(), None);
+        let mut all = ScopeRecords::default();
+        let mut after = None;
         all.put(Record::Settings(store.settings().as_ref().clone()));
         all.put(Record::Promotions(
             store.promotions_at(store.version())?.unwrap_or_default(),

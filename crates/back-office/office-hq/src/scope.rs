@@ -132,7 +132,8 @@ pub(crate) fn site(
     viewer: Option<&Viewer>,
     requested: Option<&str>,
 ) -> OfficeResult<Site> {
-    let (mut scope, mut stores) = (PublishScope::Chain, Vec::new());
+    let mut scope = PublishScope::Chain;
+    let mut stores = Vec::new();
     if let Some(viewer) = viewer {
         let requested = requested.map_or(Ok(widest(viewer)), str::parse);
         scope = requested.map_err(|_| OfficeError::NotFound)?;

@@ -74,7 +74,8 @@ fn enter(cx: &Cx, secret: &str, token: &HqToken) -> PageResult {
 
 fn sign_in(cx: &Cx) -> PageResult {
     let office = ChainOffice::of(cx);
-    let (name, code) = (cx.param("name").to_lowercase(), cx.param("code").to_owned());
+    let name = cx.param("name").to_lowercase();
+    let code = cx.param("code").to_owned();
     let password = cx.posted("password").unwrap_or_default().to_owned();
     match office.wait(office.services.sign_in(name, password, code)) {
         Ok(issued) => enter(cx, &issued.secret, &issued.token),

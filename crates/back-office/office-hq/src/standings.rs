@@ -111,7 +111,9 @@ pub(crate) fn missing(
     last: BusinessDay,
 ) -> OfficeResult<Vec<String>> {
     let stores = office.stores(cx)?;
-    let (standings, mut reasons, mut count) = (office.standings(&stores)?, Vec::new(), 0);
+    let standings = office.standings(&stores)?;
+    let mut reasons = Vec::new();
+    let mut count = 0;
     let mut add = |reason: &dyn Fn() -> String| {
         count += 1;
         reasons.extend((count <= NAMED_MAX).then(reason));

@@ -22,7 +22,8 @@ pub(crate) struct StockCache(Mutex<Vec<(ReportScope, Instant, Arc<SiteStock>)>>)
 
 impl ChainOffice {
     fn load_stock(&self, cx: &Cx) -> OfficeResult<SiteStock> {
-        let (scope, mut stock) = (&cx.site.scope, SiteStock::default());
+        let scope = &cx.site.scope;
+        let mut stock = SiteStock::default();
         for sum in self.wait(self.hq.summed_stock(scope.clone(), cx.currency()))? {
             let level = ItemStock {
                 milli: Some(sum.milli),
@@ -42,7 +43,8 @@ impl ChainOffice {
 
 impl StockHost for ChainOffice {
     fn stock(&self, cx: &Cx) -> OfficeResult<Arc<SiteStock>> {
-        let (scope, started) = (&cx.site.scope, Instant::now());
+        let scope = &cx.site.scope;
+        let started = Instant::now();
         if let Some((.., stock)) = lock(&self.stock.0)
             .iter()
             .find(|it| it.0 == *scope && it.1 > started)

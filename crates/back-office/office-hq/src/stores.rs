@@ -229,7 +229,8 @@ fn enrollment_card(cx: &Cx, store: &ScopeStore) -> Markup {
 }
 
 fn view(cx: &Cx) -> PageResult {
-    let (office, store) = (ChainOffice::of(cx), named_store(cx)?);
+    let office = ChainOffice::of(cx);
+    let store = named_store(cx)?;
     let standings = office.wait(standings::check(
         &office.hq,
         std::slice::from_ref(&store),
@@ -244,7 +245,8 @@ fn view(cx: &Cx) -> PageResult {
         )?
         .items;
     let inside = |path| cx.url(path, &[("scope", &format!("store:{}", store.store))]);
-    let ((tint, status), health) = (condition(cx, standing), &standing.health);
+    let (tint, status) = condition(cx, standing);
+    let health = &standing.health;
     let facts = [
         (t!(cx, "stores-region"), store.region.clone()),
         (
@@ -352,7 +354,8 @@ fn renew(cx: &Cx) -> PageResult {
 }
 
 fn show_code(cx: &Cx, offer: EnrollmentOffer) -> PageResult {
-    let (office, secret) = (ChainOffice::of(cx), random_bytes()?);
+    let office = ChainOffice::of(cx);
+    let secret = random_bytes()?;
     let title = t!(cx, "stores-code-title", store = offer.name);
     let expires_ms = office.wait(office.hq.issue_enrollment_code(
         &actor(cx),
@@ -369,11 +372,9 @@ fn set_region(cx: &Cx) -> PageResult {
     if cx.viewer.region.is_some() {
         return Err(OfficeError::Forbidden);
     }
-    let (office, store, region) = (
-        ChainOffice::of(cx),
-        named_store(cx)?,
-        read_region(cx).unwrap_or_default(),
-    );
+    let office = ChainOffice::of(cx);
+    let store = named_store(cx)?;
+    let region = read_region(cx).unwrap_or_default();
     if cx.has_errors() {
         return view(cx);
     }
@@ -411,7 +412,8 @@ fn revoke_form(cx: &Cx) -> PageResult {
 }
 
 fn revoke(cx: &Cx) -> PageResult {
-    let (office, store) = (ChainOffice::of(cx), named_store(cx)?);
+    let office = ChainOffice::of(cx);
+    let store = named_store(cx)?;
     if cx.param("name") != store.name.trim() {
         cx.reject("name", t!(cx, "stores-revoke-mismatch"));
         return revoke_form(cx);

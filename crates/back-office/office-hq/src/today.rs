@@ -31,7 +31,8 @@ pub(crate) fn week_ago(cx: &Cx) -> BusinessDay {
 }
 
 fn headline(cx: &Cx, stores: &[ScopeStore], standings: &Standings) -> String {
-    let (connected, count) = (cx.site.connected, cx.site.expected);
+    let connected = cx.site.connected;
+    let count = cx.site.expected;
     let reporting = if count == 0 {
         t!(cx, "chain-all-closed")
     } else if connected == count {
@@ -61,7 +62,9 @@ fn page(cx: &Cx) -> PageResult {
     if matches!(cx.site.scope, ReportScope::Store(_)) {
         return today::page(cx);
     }
-    let (office, day, title) = (ChainOffice::of(cx), cx.site.today, t!(cx, "nav-today"));
+    let office = ChainOffice::of(cx);
+    let day = cx.site.today;
+    let title = t!(cx, "nav-today");
     let stores = office.stores(cx)?;
     if stores.is_empty() {
         return cx.page(
@@ -106,7 +109,8 @@ fn outage_notice(cx: &Cx, stores: &[ScopeStore]) -> OfficeResult<Markup> {
         .max_by_key(|it| it.receipts)
         .and_then(|outage| {
             let store = stores.iter().find(|it| it.store == outage.store)?;
-            let (from, until) = (cx.when(outage.from_ms), cx.when(outage.until_ms?));
+            let from = cx.when(outage.from_ms);
+            let until = cx.when(outage.until_ms?);
             Some(t!(
                 cx,
                 "chain-outage",
@@ -145,7 +149,8 @@ impl Figures {
         let net = |rows: &[SalesRow]| rows.iter().find(is_wanted).map_or(0, |it| it.net.minor());
         let before = net(&self.week_ago).max(0);
         let change = net(&self.so_far).saturating_sub(before);
-        let (text, is_up) = (cx.percent(change, before), change > 0 && before > 0);
+        let text = cx.percent(change, before);
+        let is_up = change > 0 && before > 0;
         let row = self.today.iter().find(is_wanted);
         let mut cells = vec![
             row.map_or(DataCell::text("–"), |it| DataCell::money(cx, it.net)),

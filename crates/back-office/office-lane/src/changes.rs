@@ -50,7 +50,8 @@ impl LaneOffice {
             lane::validation::valid_from_ms(&local, &settings.time_zone)
         });
         let starts_ms = starts_ms.transpose().map_err(OfficeError::Invalid)?;
-        let (mut records, mut promotions) = (change.records, None);
+        let mut records = change.records;
+        let mut promotions = None;
         if let [new @ catalog::Record::Promotions(_)] = &records[..] {
             let old = promotions.insert(cx.once(|| cx.records())?.promotions.clone());
             // An unchanged file must not replace the edits of a disconnected lane.
@@ -105,7 +106,8 @@ impl LaneOffice {
 fn describe_record(cx: &Cx, records: &SiteRecords, change: &ReplacedRecord) -> String {
     let name = match (&change.before, &change.after) {
         (Some(Record::Item(old)), Record::Item(new)) if old.price != new.price => {
-            let (old, price) = (cx.money(old.price), cx.money(new.price));
+            let old = cx.money(old.price);
+            let price = cx.money(new.price);
             return t!(
                 cx,
                 "changes-price",
@@ -195,7 +197,8 @@ fn scheduled_row(cx: &Cx, records: &SiteRecords, change: &office::UpcomingChange
 }
 
 fn page(cx: &Cx) -> PageResult {
-    let ((offset, limit), records) = (cx.paging(), cx.records()?);
+    let (offset, limit) = cx.paging();
+    let records = cx.records()?;
     let changes: Vec<_> = cx.host_as::<LaneOffice>().read(|store| {
         let shown = store
             .undoable_changes()?

@@ -65,7 +65,8 @@ impl CustomerHost for LaneOffice {
     }
 
     fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
-        let (from, into) = (from.clone(), into.clone());
+        let from = from.clone();
+        let into = into.clone();
         self.call(cx, Customers(CustomerCall::Merge { from, into }))
     }
 

@@ -95,7 +95,8 @@ impl Follower {
         store: &StoreView<'_>,
         lanes: &[LaneRecord],
     ) -> OfficeResult<Option<(LaneId, Seq)>> {
-        let (cursors, mut behind) = (self.cursors()?, Vec::new());
+        let cursors = self.cursors()?;
+        let mut behind = Vec::new();
         for LaneRecord { lane, .. } in lanes {
             let ReportCursor { head, at_ms } = cursors.get(lane).copied().unwrap_or_default();
             if head.next_seq < store.sealed_head(*lane).map_err(internal)?.next_seq {
@@ -227,7 +228,8 @@ impl LaneOffice {
 
     fn apply_uncommitted(&self) -> OfficeResult<Backlog> {
         let heads: BTreeMap<LaneId, Head> = self.link.ask(&Message::Heads).map_err(from_fault)?;
-        let (cursors, mut backlog) = (self.follower.cursors()?, Backlog::Empty);
+        let cursors = self.follower.cursors()?;
+        let mut backlog = Backlog::Empty;
         for (lane, head) in heads {
             let known = cursors.get(&lane).copied().unwrap_or_default().head;
             if head.next_seq <= known.next_seq {

@@ -58,7 +58,8 @@ impl LanesHost for LaneOffice {
 
     fn lanes(&self, cx: &Cx) -> OfficeResult<Vec<LaneOverview>> {
         let vitals: Vec<(u32, LaneVitals)> = self.call(cx, OfficeRequest::Vitals)?;
-        let (mut vitals, view) = (BTreeMap::from_iter(vitals), self.view()?);
+        let mut vitals = BTreeMap::from_iter(vitals);
+        let view = self.view()?;
         let lanes = view.status.lanes.iter().map(|lane| {
             let vitals = vitals.remove(&lane.number).unwrap_or_default();
             LaneOverview {
@@ -84,7 +85,8 @@ impl LaneOffice {
         first: BusinessDay,
         last: BusinessDay,
     ) -> OfficeResult<Vec<String>> {
-        let (view, cursors) = (self.view()?, self.follower.cursors()?);
+        let view = self.view()?;
+        let cursors = self.follower.cursors()?;
         let day = |ms| {
             cx.local(ms)
                 .business_day_starting_at(cx.site.settings.day_starts_at_hour)
@@ -97,7 +99,8 @@ impl LaneOffice {
             if since_ms == 0 || day(since_ms) > last {
                 return None;
             }
-            let (number, since) = (lane.number, cx.when(since_ms));
+            let number = lane.number;
+            let since = cx.when(since_ms);
             if let Some(departure) = &lane.departure {
                 let was_open = !lane.closed && lane.head.next_seq > 1;
                 return (was_open && day(departure.at_ms) >= first)
@@ -157,7 +160,8 @@ fn details(cx: &Cx) -> PageResult {
 
 fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
     let office = cx.host_as::<LaneOffice>();
-    let (view, cursors) = (office.view()?, office.follower.cursors()?);
+    let view = office.view()?;
+    let cursors = office.follower.cursors()?;
     let state = |fault| match (lane.release.is_empty(), lane.faults.contains(&fault)) {
         (true, _) => String::new(),
         (false, true) => t!(cx, "nav-attention"),
@@ -194,7 +198,8 @@ fn changes_table(cx: &Cx, lane: ledger::LaneId) -> OfficeResult<Markup> {
     let sets = cx
         .host_as::<LaneOffice>()
         .read(|store| store.change_sets_of(lane))?;
-    let ((offset, limit), records) = (cx.paging(), cx.records()?);
+    let (offset, limit) = cx.paging();
+    let records = cx.records()?;
     let mut table = DataTable::new(cx, "changes", t!(cx, "lanes-changes"))
         .column(t!(cx, "changes-what"))
         .column(t!(cx, "changes-who"))

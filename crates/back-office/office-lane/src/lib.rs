@@ -204,7 +204,8 @@ impl OfficeHost for LaneOffice {
     }
 
     fn site(&self, _: Option<&Viewer>, _: Option<&str>) -> OfficeResult<Site> {
-        let (view, settings) = (self.view()?, self.read(|store| Ok(store.settings()))?);
+        let view = self.view()?;
+        let settings = self.read(|store| Ok(store.settings()))?;
         let by_clock = view
             .now
             .business_day_starting_at(settings.day_starts_at_hour);

@@ -126,7 +126,8 @@ pub async fn serve_link(lane: Lane, listener: tokio::net::TcpListener, key: Offi
                 return Ok(());
             }
             stream.write_all(&key.lane_secret).await?;
-            let (stream, runtime) = (stream.into_std()?, Handle::current());
+            let stream = stream.into_std()?;
+            let runtime = Handle::current();
             stream.set_nonblocking(false)?;
             stream.set_nodelay(true)?;
             stream.set_write_timeout(Some(SNAPSHOT_TIMEOUT))?;

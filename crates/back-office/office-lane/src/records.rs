@@ -68,9 +68,11 @@ impl RecordCache {
             Some((changed, old)) => update_items(store, Arc::unwrap_or_clone(old), &changed),
             None => load_items(store)?,
         };
-        let (version, scheduled) = (store.version(), store.scheduled_change_sets()?);
-        let (departments, taxes, employees) =
-            (store.departments()?, store.taxes()?, store.employees()?);
+        let version = store.version();
+        let scheduled = store.scheduled_change_sets()?;
+        let departments = store.departments()?;
+        let taxes = store.taxes()?;
+        let employees = store.employees()?;
         records.departments = departments
             .into_iter()
             .map(|it| (it.id.clone(), it))
@@ -125,7 +127,8 @@ fn preview(
 }
 
 fn load_items(store: &StoreView<'_>) -> Result<SiteRecords, TableError> {
-    let (mut records, mut after) = (SiteRecords::default(), None);
+    let mut records = SiteRecords::default();
+    let mut after = None;
     loop {
         let page = store.items_after(after.as_ref(), PAGE_ITEMS)?;
         let Some(last) = page.last() else {

@@ -21,7 +21,8 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 }
 
 fn change_badge(cx: &Cx) -> PageResult {
-    let (office, employee) = (cx.host_as::<LaneOffice>(), staff::requested(cx)?);
+    let office = cx.host_as::<LaneOffice>();
+    let employee = staff::requested(cx)?;
     let next = cx.url("/staff/edit", &[("id", &employee.id.0)]);
     let (action, summary, message) = if cx.has("revoke") {
         (

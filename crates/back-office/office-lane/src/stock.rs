@@ -169,10 +169,8 @@ impl LaneOffice {
                 cursors.get(lane).map_or(1, |it| it.head.next_seq) >= *end
             };
             if cached.heads.iter().all(is_reported) {
-                let (stock, scope) = (
-                    Arc::make_mut(&mut cached.stock),
-                    ReportScope::Store(self.store),
-                );
+                let stock = Arc::make_mut(&mut cached.stock);
+                let scope = ReportScope::Store(self.store);
                 self.follower.file.read(&mut |db| {
                     cached.has_increases =
                         stock.find_increases(db, &scope, now.business_day()).is_ok();

@@ -63,10 +63,8 @@ fn summary(cx: &Cx, bundle: &FlightBundle, number: u32, window: &FlightPeriod) -
         let periods = lane.running(window, &|status| status.mode != ModeKind::Connected);
         let seconds = periods.iter().map(|it| it.end - it.start).sum::<u64>() / 1000;
         let time = format!("{} min {} s", cx.number(seconds / 60), seconds % 60);
-        let (sales, refusals) = (
-            cx.number(lane.sales(window).len()),
-            cx.number(lane.refusals(window)),
-        );
+        let sales = cx.number(lane.sales(window).len());
+        let refusals = cx.number(lane.refusals(window));
         t!(
             cx,
             "timeline-summary",

@@ -31,7 +31,8 @@ pub fn bars(cx: &Cx, description: &str, bars: &[ChartBar], scale: i64) -> Markup
     let slot = 100.0 / bars.len().max(7) as f64;
     let x = |index: usize, offset: f64| format!("{:.2}%", (index as f64 + offset) * slot);
     let rect = |class: &str, index: usize, value: i64, width: f64| {
-        let (end, zero) = (y(value as f64), y(0.0));
+        let end = y(value as f64);
+        let zero = y(0.0);
         html! {
             @if value != 0 {
                 rect class=(class) x=(x(index, 0.5 - width / 2.0)) width=(x(0, width))

@@ -99,7 +99,8 @@ impl Cx {
         &self,
         query: impl FnOnce(&dyn ReportDb) -> Result<T, ReportError>,
     ) -> OfficeResult<T> {
-        let (mut query, mut result) = (Some(query), None);
+        let mut query = Some(query);
+        let mut result = None;
         self.host
             .report(&mut |db| result = query.take().map(|query| query(db)))?;
         Ok(result.ok_or_else(|| OfficeError::unavailable("the report was interrupted"))??)

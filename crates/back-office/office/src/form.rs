@@ -302,7 +302,9 @@ impl FormField<'_> {
 
 impl Render for FormField<'_> {
     fn render(&self) -> Markup {
-        let (id, name, value) = (&self.id, &self.name, self.current());
+        let id = &self.id;
+        let name = &self.name;
+        let value = self.current();
         let error = self.cx.error(name);
         let invalid = error.as_ref().map(|_| "true");
         let note = (error.is_some() || !self.hint.is_empty()).then(|| format!("{id}-note"));

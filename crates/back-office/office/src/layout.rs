@@ -219,7 +219,8 @@ fn head(title: &str) -> Markup {
 }
 
 fn site_badge(cx: &Cx) -> Markup {
-    let (connected, count) = (cx.site.connected, cx.site.expected);
+    let connected = cx.site.connected;
+    let count = cx.site.expected;
     let status = if cx.site.is_head_office {
         t!(
             cx,
@@ -325,7 +326,8 @@ fn describe(error: &OfficeError) -> (u16, &'static str, &'static str) {
 /// Explains an error. If the request can be repeated, the page carries the posted form along.
 pub(crate) fn error_page(cx: &Cx, error: &OfficeError) -> PageResult {
     let (status, title, hint) = describe(error);
-    let (title, hint) = (t!(cx, title), t!(cx, hint));
+    let title = t!(cx, title);
+    let hint = t!(cx, hint);
     let reason = match error {
         OfficeError::Invalid(reason) => Some(i18n::without_details(reason)),
         _ => None,

@@ -159,7 +159,8 @@ fn starts_with_track(bytes: &[u8]) -> bool {
 /// Matches a card number at the start of `text`, written with or without group separators.
 fn starts_with_number(text: &str, digits_min: usize) -> bool {
     let mut digits = [0; DIGITS_MAX + EXPIRY_DIGITS];
-    let (mut count, mut group) = (0, 0);
+    let mut count = 0;
+    let mut group = 0;
     for c in text.chars().chain(['?']) {
         if let Some(digit) = c.to_digit(10) {
             if count == digits.len() {

@@ -364,7 +364,8 @@ impl Customer {
     /// Returns whether two customers with the same number can be one person: they share a phone number or an
     /// email address, or one name is part of the other.
     pub fn may_be_same_person(&self, other: &Customer) -> bool {
-        let (own, others) = (name_words(&self.name), name_words(&other.name));
+        let own = name_words(&self.name);
+        let others = name_words(&other.name);
         self.shares_contact_with(other) || own.is_subset(&others) || others.is_subset(&own)
     }
 

@@ -14,7 +14,8 @@ pub(crate) fn is_date(text: &str) -> bool {
 /// Parses a month and day such as `04-27`.
 pub(crate) fn parse_month_and_day(text: &str) -> Option<(u8, u8)> {
     let (month, day) = text.split_once('-')?;
-    let (month, day): (u8, u8) = (month.parse().ok()?, day.parse().ok()?);
+    let month: u8 = month.parse().ok()?;
+    let day: u8 = day.parse().ok()?;
     let date = Date::new(LEAP_YEAR, month.cast_signed(), day.cast_signed());
     date.is_ok().then_some((month, day))
 }

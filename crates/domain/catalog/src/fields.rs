@@ -64,7 +64,8 @@ impl Record {
             (Record::Item(one), Record::Item(other)) => compare_items(one, other),
             (Record::Employee(one), Record::Employee(other)) => compare_employees(one, other),
             (Record::Settings(one), Record::Settings(other)) => {
-                let (one, other) = (json!(one), json!(other));
+                let one = json!(one);
+                let other = json!(other);
                 let objects = [&one, &other].into_iter().filter_map(|all| all.as_object());
                 let names = BTreeSet::from_iter(objects.flat_map(|all| all.keys()));
                 let compare = |name: &String| (name.clone().into(), one[name] != other[name]);

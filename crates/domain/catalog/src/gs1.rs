@@ -509,7 +509,9 @@ pub fn date(value: &str, this_year: i32) -> Result<String, ()> {
     if value.len() != 6 || !value.bytes().all(|b| b.is_ascii_digit()) {
         return Err(());
     }
-    let (short, month, day) = (number(0..2)?, number(2..4)?, number(4..6)?);
+    let short = number(0..2)?;
+    let month = number(2..4)?;
+    let day = number(4..6)?;
     let century = this_year - this_year.rem_euclid(100);
     let year = match short - this_year.rem_euclid(100) {
         51.. => century - 100 + short,

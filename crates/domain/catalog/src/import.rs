@@ -176,7 +176,8 @@ fn both<A, B>(
     match (one, other) {
         (Ok(one), Ok(other)) => Ok((one, other)),
         (Err(one), Err(other)) => {
-            let (mut problems, more) = (one.into(), other.into());
+            let mut problems = one.into();
+            let more = other.into();
             problems.0.extend(more.0);
             Err(problems)
         }

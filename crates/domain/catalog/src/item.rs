@@ -93,7 +93,8 @@ impl TaxPart {
     /// Returns the tax of all `parts` as a rate of the price, rounded down, or `None` if it exceeds 100%.
     pub fn combined_rate(parts: &[TaxPart]) -> Option<Rate> {
         parts.iter().try_fold(Rate::ZERO, |earlier, part| {
-            let (earlier, rate) = (earlier.millionths(), part.rate.millionths());
+            let earlier = earlier.millionths();
+            let rate = part.rate.millionths();
             let on_taxes = i64::from(part.compound) * earlier * rate / Rate::SCALE;
             Rate::from_millionths(earlier + rate + on_taxes)
         })
@@ -272,7 +273,8 @@ impl Item {
 
     /// Returns whether the price is valid. A gift card or a deposit is money, so its price must be whole.
     pub fn has_valid_price(&self) -> bool {
-        let (price, how) = (self.exact_price(), &self.selling);
+        let price = self.exact_price();
+        let how = &self.selling;
         price.is_valid() && !(price.is_fractional() && (how.gift_card || how.is_deposit))
     }
 

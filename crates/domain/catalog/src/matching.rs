@@ -48,7 +48,8 @@ pub fn fold_text(text: &str) -> String {
 pub(crate) fn name_matches(name: &str, typed: &str) -> bool {
     let plain = |text: &str| fold_text(text).replace('\'', "");
     let has_words = |name: &str, typed: &str| {
-        let (name, typed) = (plain(name), plain(typed));
+        let name = plain(name);
+        let typed = plain(typed);
         let words = typed.split([' ', ',', '-']).filter(|word| !word.is_empty());
         let mut words = words.peekable();
         words.peek().is_some() && words.all(|word| name.contains(word))
@@ -71,7 +72,8 @@ pub(crate) fn phone_matches(stored: &str, typed: &str) -> bool {
         text.replace("(0)", "")
             .replace(|c: char| !c.is_ascii_digit(), "")
     };
-    let (stored, typed) = (digits(stored), digits(typed));
+    let stored = digits(stored);
+    let typed = digits(typed);
     let extends = |long: &str, short: &str| {
         let national = short.trim_start_matches('0');
         let prefix = long.strip_suffix(national);

@@ -57,7 +57,8 @@ mod tests {
     #[test]
     fn only_a_small_jpeg_is_valid() {
         let is_valid = |jpeg: &[u8]| {
-            let (item, jpeg) = ("1".into(), jpeg.to_vec());
+            let item = "1".into();
+            let jpeg = jpeg.to_vec();
             ItemPhoto { item, jpeg }.is_valid()
         };
         let file = |width: u16, padding: usize| {

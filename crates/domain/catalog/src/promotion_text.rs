@@ -57,7 +57,9 @@ impl<'a> PromotionText<'a> {
             return None;
         }
         // The comments directly above a table belong to it.
-        let (mut starts, mut at, mut comments) = (vec![(0, "")], 0, 0);
+        let mut starts = vec![(0, "")];
+        let mut at = 0;
+        let mut comments = 0;
         for line in text.split_inclusive('\n') {
             starts.extend(table_name(line).map(|name| (comments, name)));
             at += line.len();
@@ -128,7 +130,8 @@ impl<'a> PromotionText<'a> {
 
     /// Returns the ids of the promotions that differ between two files.
     pub fn changed(&self, other: &PromotionText<'a>) -> BTreeSet<&'a str> {
-        let (ours, theirs) = (self.promotions(), other.promotions());
+        let ours = self.promotions();
+        let theirs = other.promotions();
         let ids = ours.keys().chain(theirs.keys()).copied();
         ids.filter(|id| ours.get(id) != theirs.get(id)).collect()
     }

@@ -473,7 +473,8 @@ impl ForeignRate {
     pub fn amount_covering(&self, due: Money) -> Option<Money> {
         const MINOR_MAX: i64 = 1_000_000_000_000;
         let foreign = |minor| Money::from_minor(minor, self.currency);
-        let (mut low, mut high) = (0, MINOR_MAX);
+        let mut low = 0;
+        let mut high = MINOR_MAX;
         while low < high {
             let middle = low + (high - low) / 2;
             if self.convert(foreign(middle), due.currency())? < due {

@@ -168,7 +168,8 @@ impl Locale {
     /// Like [`Locale::format_money`], but keeps any fraction of a minor unit: `$0.035`.
     pub fn format_price(self, price: UnitPrice) -> String {
         let money = price.ceiling;
-        let (amount, symbol) = (self.format_amount(price), currency_symbol(money.currency()));
+        let amount = self.format_amount(price);
+        let symbol = currency_symbol(money.currency());
         let (sign, digits) = amount.split_at(usize::from(money.is_negative()));
         if self.decimal_separator() == ',' {
             format!("{amount} {symbol}")
@@ -273,7 +274,8 @@ impl Locale {
     /// Parses a typed date and returns it in ISO 8601 format. The fields are in this locale's order, with any
     /// separator or none: `12/26/2005` or `12262005` in the US. ISO 8601 dates work everywhere.
     pub fn parse_date(self, text: &str) -> Option<String> {
-        let (text, (order, _)) = (text.trim(), self.date_format());
+        let text = text.trim();
+        let (order, _) = self.date_format();
         let fields: Vec<&str> = match order {
             _ if text.len() != 8 || !is_digits(text) => {
                 let fields = text.split(['-', '.', ',', '/', ' ']);
@@ -300,7 +302,8 @@ impl Locale {
             .parse()
             .ok()
             .filter(|year| (1000..=9999).contains(year))?;
-        let (month, day): (u8, u8) = (month.parse().ok()?, day.parse().ok()?);
+        let month: u8 = month.parse().ok()?;
+        let day: u8 = day.parse().ok()?;
         let is_valid = (1..=12).contains(&month) && (1..=days_in_month(year, month)).contains(&day);
         is_valid.then(|| format!("{year}-{month:02}-{day:02}"))
     }

@@ -164,7 +164,8 @@ fn every_message_is_used() {
 #[test]
 fn back_office_messages_exist_and_get_their_arguments() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../back-office");
-    let (mut wrong, mut calls) = (Vec::new(), 0);
+    let mut wrong = Vec::new();
+    let mut calls = 0;
     for name in ["office", "office-lane", "office-hq"] {
         let mut known = shapes(&root.join("office"), Language::English);
         known.extend(shapes(&root.join(name), Language::English));
@@ -195,7 +196,9 @@ fn back_office_messages_exist_and_get_their_arguments() {
 
 /// Splits the code after a call's opening parenthesis into the call's arguments.
 fn split_arguments(code: &str) -> Vec<&str> {
-    let (mut arguments, mut start, mut depth) = (Vec::new(), 0, 0);
+    let mut arguments = Vec::new();
+    let mut start = 0;
+    let mut depth = 0;
     for (at, c) in code.char_indices() {
         depth += i32::from("([{".contains(c)) - i32::from(")]}".contains(c));
         if depth < 0 || (depth == 0 && c == ',') {
@@ -318,16 +321,12 @@ fn amounts_dates_and_times_follow_the_locale() {
     ] {
         let locale = locale(tag);
         let amount = Money::parse("1850.88", currency.parse().unwrap()).unwrap();
-        let (money, time) = (
-            locale.format_money(amount),
-            locale.format_date_time("2005-12-26 18:00"),
-        );
+        let money = locale.format_money(amount);
+        let time = locale.format_date_time("2005-12-26 18:00");
         assert_eq!(format!("{money} | {time}"), expected, "{tag}");
         // Whatever is shown can be typed back in.
-        let (typed_amount, typed_date) = (
-            locale.format_amount(amount),
-            locale.format_date("2005-12-26"),
-        );
+        let typed_amount = locale.format_amount(amount);
+        let typed_date = locale.format_date("2005-12-26");
         assert_eq!(
             locale.parse_amount(&typed_amount).as_deref(),
             Some("1850.88"),

@@ -163,7 +163,8 @@ impl Rules<'_, '_> {
         });
         let lane = self.lane_number(entry.lane)?;
         let message = i18n::exception::ClockWrong { lane, machine, now };
-        let (lane, seq) = (Some(entry.lane), Some(entry.seq));
+        let lane = Some(entry.lane);
+        let seq = Some(entry.seq);
         let number = self.raise_exception(ExceptionKind::ClockWrong, lane, seq, message.note())?;
         self.put_row(Table::Meta, &key, &number)
     }

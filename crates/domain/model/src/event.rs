@@ -303,10 +303,8 @@ impl Tender {
         let Tender::Card { amount, card } = self else {
             return None;
         };
-        let (cash, sign) = (
-            card.approval.cash_back?,
-            if amount.is_negative() { -1 } else { 1 },
-        );
+        let cash = card.approval.cash_back?;
+        let sign = if amount.is_negative() { -1 } else { 1 };
         Some(Money::from_minor(
             cash.minor().saturating_mul(sign),
             cash.currency(),

@@ -102,7 +102,8 @@ impl Fund {
     pub fn split_off(&mut self, minor: i64) -> Fund {
         let minor = minor.min(self.minor).max(0);
         let left = self.minor - minor;
-        let (part, rest) = (self.part(self.minor, minor), self.part(left, left));
+        let part = self.part(self.minor, minor);
+        let rest = self.part(left, left);
         (self.origin, self.minor) = (rest.origin, left);
         part
     }
@@ -310,7 +311,8 @@ impl Receipt {
         if self.totals.total.minor() <= 0 {
             return Vec::new();
         }
-        let (mut funds, mut cash) = (Vec::new(), self.change.minor().saturating_neg());
+        let mut funds = Vec::new();
+        let mut cash = self.change.minor().saturating_neg();
         for (number, tender) in (1..).zip(&self.tenders) {
             match self.origin(number, tender) {
                 FundOrigin::Cash => cash = cash.saturating_add(tender.amount().minor()),

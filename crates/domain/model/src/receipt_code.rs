@@ -54,7 +54,8 @@ impl Receipt {
 
     /// Returns `None` if the receipt has no secret, as in training mode.
     fn encode_barcode(&self, kind: char) -> Option<String> {
-        let (mark, secret) = (&self.detail.store, self.detail.secret.as_ref()?);
+        let mark = &self.detail.store;
+        let secret = self.detail.secret.as_ref()?;
         let (lane, number) = self.id.split_once('-')?;
         let number: usize = number.parse().ok()?;
         let places = (0..=number.checked_ilog(32)?).rev();
@@ -127,10 +128,8 @@ impl<'a> ReceiptCode<'a> {
             return None;
         }
         let (lane, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
-        let (lane, kind) = (
-            lane.parse::<u16>().ok()?,
-            rest.chars().next()?.to_ascii_uppercase(),
-        );
+        let lane = lane.parse::<u16>().ok()?;
+        let kind = rest.chars().next()?.to_ascii_uppercase();
         let (number, rest) =
             rest[1..].split_at(rest.len().checked_sub(1 + MARK_CHARS + SECRET_CHARS)?);
         let number = number.bytes().try_fold(0_usize, |sum, letter| {

@@ -138,7 +138,8 @@ impl Tally {
     }
 
     pub fn sales(&self) -> Sales {
-        let (returns, voids) = (&self.returns, &self.voids);
+        let returns = &self.returns;
+        let voids = &self.voids;
         let sum = |amounts: [i64; 3]| amounts.into_iter().fold(0, i64::saturating_add);
         Sales {
             gross: sum([self.gross.amount, returns.gross, voids.gross]),

@@ -257,7 +257,8 @@ impl Demand {
 impl Line {
     /// Returns the serial-numbered items that this line sells or returns. Only a kit can have several.
     pub fn serialized_items(&self) -> Vec<LimitedResource> {
-        let (marks, kit) = (&self.detail.marks, &self.detail.serial_items);
+        let marks = &self.detail.marks;
+        let kit = &self.detail.serial_items;
         let Some(serials) = marks.serial.as_ref().filter(|_| !self.is_non_merchandise()) else {
             return Vec::new();
         };

@@ -45,7 +45,8 @@ impl StockOperation {
         cost: UnitCost,
         milli: i64,
     ) -> UnitCost {
-        let (before, milli) = (i128::from(before_milli), i128::from(milli));
+        let before = i128::from(before_milli);
+        let milli = i128::from(milli);
         let left = before + milli;
         if left <= 0 {
             return average;
@@ -185,7 +186,8 @@ pub struct StockMove<'a> {
 
 /// Formats thousandths of a unit as a plain number, such as `12` or `-0.25`.
 pub fn format_milli(milli: i64) -> String {
-    let (sign, milli) = (if milli < 0 { "-" } else { "" }, milli.unsigned_abs());
+    let sign = if milli < 0 { "-" } else { "" };
+    let milli = milli.unsigned_abs();
     let number = format!("{sign}{}.{:03}", milli / 1000, milli % 1000);
     number
         .trim_end_matches('0')

@@ -63,7 +63,8 @@ impl UnitCost {
         if own_milli <= 0 || milli <= 0 {
             return other;
         }
-        let (own_milli, milli) = (i128::from(own_milli), i128::from(milli));
+        let own_milli = i128::from(own_milli);
+        let milli = i128::from(milli);
         let own = i128::from(self.scaled) * own_milli;
         let sum = own.saturating_add(i128::from(other.scaled) * milli);
         let scaled = divide(sum, own_milli + milli);
@@ -82,7 +83,8 @@ impl UnitCost {
 impl fmt::Display for UnitCost {
     /// Formats the cost as `1.2500`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (whole, decimals) = (self.scaled / SCALE, (self.scaled % SCALE).abs());
+        let whole = self.scaled / SCALE;
+        let decimals = (self.scaled % SCALE).abs();
         write!(f, "{whole}.{decimals:0DECIMALS$}")
     }
 }
@@ -100,7 +102,8 @@ mod tests {
         for invalid in ["", ".", "-1", "1e3", "1,5", "99999999999"] {
             assert_eq!(shown(invalid), None, "{invalid}");
         }
-        let (one, two) = (cost("1").unwrap(), cost("2").unwrap());
+        let one = cost("1").unwrap();
+        let two = cost("2").unwrap();
         let average = one.average(2000, two, 1000);
         assert_eq!(average.to_string(), "1.3333");
         assert_eq!(average.value_minor(3000), 400);

@@ -110,7 +110,8 @@ impl Quantity {
         if unit == self.unit {
             return Some(self);
         }
-        let (own, other) = (self.unit.mass()?, unit.mass()?);
+        let own = self.unit.mass()?;
+        let other = unit.mass()?;
         Quantity::if_in_range((i128::from(self.milli) * own + other / 2) / other, unit)
     }
 

@@ -275,7 +275,8 @@ mod tests {
 
     #[test]
     fn finds_nested_amounts_and_quantities() {
-        let (usd, eur) = (Currency::USD, Currency::EUR);
+        let usd = Currency::USD;
+        let eur = Currency::EUR;
         check(&[(5, usd), (-7, usd)], 1, Ok(13));
         check(&[(i64::MIN, usd), (i64::MIN, usd)], 1, Ok(u64::MAX));
         let mixed = Err("it has amounts in both USD and EUR");

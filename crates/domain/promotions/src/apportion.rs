@@ -60,7 +60,8 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
         }
         let ordered = order(shares, &open, rule, |at| bases[at].1);
         for (place, &at) in ordered.iter().enumerate() {
-            let (share, own) = (&shares[at], bases[at].0 as i64);
+            let share = &shares[at];
+            let own = bases[at].0 as i64;
             let all_to_one = rule != RemainderRule::LargestRemainder && place == 0;
             parts[at] = if all_to_one {
                 give_remainder_to_one(share, own, &mut rest)

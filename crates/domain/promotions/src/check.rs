@@ -247,7 +247,8 @@ fn check_steps(
     currency: Currency,
     found: &mut impl FnMut(FindingKind, String),
 ) {
-    let (least, most) = (prices.iter().min(), prices.iter().max());
+    let least = prices.iter().min();
+    let most = prices.iter().max();
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
     for (_, reward) in steps {
         match reward {

@@ -119,7 +119,8 @@ fn cost(state: &State<'_>, is_selected: &[bool]) -> i64 {
 fn left(lines: &[Line], rate: Rate, tolerance: i128) -> i64 {
     let most = |before: i128| before * i128::from(rate.millionths()) / i128::from(Rate::SCALE);
     let sum = |part: fn(&Line) -> i128| -> i128 { lines.iter().map(part).sum() };
-    let (before, now) = (sum(|line| line.before), sum(Line::now));
+    let before = sum(|line| line.before);
+    let now = sum(Line::now);
     // Round the same way as a percentage discount at this rate.
     let whole = (most(before) + MILLI / 2) / MILLI * MILLI - sum(|line| line.discounted);
     let of_line = |line: &Line| {

@@ -250,7 +250,8 @@ impl Choices {
         let by_price = input.entrants.iter().any(by_price);
         let mut distinct = vec![Choice::default()];
         let mut of_class = vec![0; state.classes.len()];
-        let (mut standalone, mut places) = (Vec::new(), Vec::with_capacity(owners.len()));
+        let mut standalone = Vec::new();
+        let mut places = Vec::with_capacity(owners.len());
         let of_cell = state.cells.iter().enumerate().map(|(number, cell)| {
             if cell.closed || cell.max_discount() == 0 {
                 return 0;
@@ -314,7 +315,8 @@ impl<'a> EntrantFinder<'a> {
         standalone: &mut Vec<usize>,
         places: &mut Vec<Placement>,
     ) {
-        let (entrants, cell) = (self.input.entrants, &state.cells[number]);
+        let entrants = self.input.entrants;
+        let cell = &state.cells[number];
         let class = &state.classes[state.class_of(cell)];
         standalone.clear();
         places.clear();
@@ -362,7 +364,9 @@ fn raise_to<T: PartialOrd>(most: &mut T, own: T) -> bool {
 
 /// Removes promotions that never give more than an earlier one. Promotions that stack are always kept.
 fn remove_dominated(input: &PoolInput<'_>, standalone: &mut Vec<usize>) {
-    let (mut rate, mut amount, mut lowest) = (Rate::ZERO, 0, Reverse(i64::MAX));
+    let mut rate = Rate::ZERO;
+    let mut amount = 0;
+    let mut lowest = Reverse(i64::MAX);
     standalone.retain(|at| {
         let summary = input.entrants[*at].summary;
         if !summary.is_simple || summary.stepped {
@@ -504,10 +508,12 @@ fn best_standalone(
 ) -> StandaloneDiscount {
     let cell = &state.cells[number];
     // Track the best single promotion, preferring the first on a tie. Entrants are sorted by promotion.
-    let (mut single, mut now): ((usize, i64), (usize, i64)) = ((0, 0), (0, 0));
+    let mut single: (usize, i64) = (0, 0);
+    let mut now: (usize, i64) = (0, 0);
     let mut grouped: Vec<(usize, usize)> = Vec::new();
     for &at in giving {
-        let (entrant, reward) = (&input.entrants[at], input.rewards[at]);
+        let entrant = &input.entrants[at];
+        let reward = input.rewards[at];
         if entrant.summary.is_simple && reward == Reward::Nothing {
             continue;
         }
@@ -532,7 +538,8 @@ fn best_standalone(
     };
     grouped.sort_unstable();
     for members in grouped.chunk_by(|one, other| one.0 == other.0) {
-        let (group, members) = (members[0].0, members.iter().map(|(_, at)| *at).collect());
+        let group = members[0].0;
+        let members = members.iter().map(|(_, at)| *at).collect();
         let within = book
             .competing
             .get(group)

@@ -332,7 +332,8 @@ impl<'b> State<'b> {
             return minor;
         }
         let spend = |tax| i128::from(self.total_spend(select, PriceBasis::Running, tax));
-        let (priced, counted) = (spend(TaxBasis::AsPriced), spend(tax).max(1));
+        let priced = spend(TaxBasis::AsPriced);
+        let counted = spend(tax).max(1);
         let priced = (i128::from(minor) * priced + counted / 2) / counted;
         i64::try_from(priced).unwrap_or(i64::MAX)
     }
@@ -365,7 +366,8 @@ impl<'b> State<'b> {
 /// pieces cost one minor unit more and get a separate `Cell`.
 fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
     let count = line.separate_pieces().unwrap_or(1).max(1);
-    let (each, more) = (line.extended.minor() / count, line.extended.minor() % count);
+    let each = line.extended.minor() / count;
+    let more = line.extended.minor() % count;
     let floor = line.floor.map_or(0, |floor| match line.separate_pieces() {
         Some(_) => floor.minor(),
         None => floor.for_quantity(line.quantity, Rounding::Up).minor(),

@@ -82,7 +82,8 @@ impl DailyHours {
     /// Parses a range such as `16:00-18:00` or `16:00:30-16:01:00`. `24:00` means the end of the day.
     pub fn parse(text: &str) -> Option<DailyHours> {
         let (from, until) = text.split_once('-')?;
-        let (from, until) = (seconds(from.trim())?, seconds(until.trim())?);
+        let from = seconds(from.trim())?;
+        let until = seconds(until.trim())?;
         (from < SECONDS_PER_DAY && from != until).then_some(DailyHours { from, until })
     }
 
@@ -110,13 +111,15 @@ enum SpanDay {
 /// Parses `hh:mm` or `hh:mm:ss` into seconds after midnight.
 fn seconds(text: &str) -> Option<i64> {
     let mut parts = text.split(':');
-    let (hours, minutes) = (parts.next()?, parts.next()?);
+    let hours = parts.next()?;
+    let minutes = parts.next()?;
     let seconds = parts.next().unwrap_or("00");
     let lengths = matches!(hours.len(), 1 | 2) && minutes.len() == 2 && seconds.len() == 2;
     if !lengths || parts.next().is_some() {
         return None;
     }
-    let (hours, minutes): (u8, u8) = (hours.parse().ok()?, minutes.parse().ok()?);
+    let hours: u8 = hours.parse().ok()?;
+    let minutes: u8 = minutes.parse().ok()?;
     let seconds: u8 = seconds.parse().ok()?;
     let in_day = hours < 24 && minutes < 60 && seconds < 60;
     let is_valid = in_day || (hours, minutes, seconds) == (24, 0, 0);
@@ -148,7 +151,9 @@ impl fmt::Display for WallTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let date = Day(self.0.div_euclid(SECONDS_PER_DAY)).to_date();
         let second = self.0.rem_euclid(SECONDS_PER_DAY);
-        let (hour, minute, second) = (second / 3600, second / 60 % 60, second % 60);
+        let hour = second / 3600;
+        let minute = second / 60 % 60;
+        let second = second % 60;
         write!(f, "{date} {hour:02}:{minute:02}")?;
         match second {
             0 => Ok(()),
@@ -168,7 +173,8 @@ impl Window {
     /// Parses a window such as `2026-11-27T09:00:00/2026-11-27T09:15:00`.
     pub fn parse(text: &str) -> Option<Window> {
         let (from, until) = text.split_once('/')?;
-        let (from, until) = (WallTime::parse(from)?, WallTime::parse(until)?);
+        let from = WallTime::parse(from)?;
+        let until = WallTime::parse(until)?;
         (from < until).then_some(Window { from, until })
     }
 }
@@ -292,7 +298,8 @@ impl Validity {
             return true;
         }
         let date = day.to_date();
-        let (number, last) = (i64::from(date.day()), i64::from(date.days_in_month()));
+        let number = i64::from(date.day());
+        let last = i64::from(date.days_in_month());
         let named = |list: &[i8], first: i64, back: i64| {
             list.is_empty() || list.iter().any(|n| [first, -back].contains(&i64::from(*n)))
         };

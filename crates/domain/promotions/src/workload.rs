@@ -195,7 +195,8 @@ fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> 
             products[rng.next_below(products.len())]
         }
     };
-    let (item, other) = (pick(rng), pick(rng));
+    let item = pick(rng);
+    let other = pick(rng);
     let category = item.select_category();
     let alike: Vec<String> = (0..3 + rng.next_below(6))
         .map(|_| pick(rng).quoted_id())

@@ -107,7 +107,8 @@ async fn post(url: &str, delivery: &AlertDelivery, now_ms: u64) -> Result<(), St
     let at = jiff::Timestamp::from_millisecond(delivery.notice.at_ms.cast_signed());
     let mut body = json!(delivery.notice.body);
     body["timestamp"] = json!(at.unwrap_or_default().to_string());
-    let (body, timestamp) = (body.to_string(), now_ms / 1000);
+    let body = body.to_string();
+    let timestamp = now_ms / 1000;
     let signature = signature(&delivery.secret, &delivery.id, timestamp, &body)?;
     let request = client
         .post(url)

@@ -75,7 +75,8 @@ impl HqBlobs {
         path: String,
         body: Vec<u8>,
     ) -> Result<Option<Vec<u8>>, BackupError> {
-        let (link, (reply, response)) = (link.clone(), mpsc::channel());
+        let link = link.clone();
+        let (reply, response) = mpsc::channel();
         self.runtime.spawn(async move {
             let sent = tokio::time::timeout(BLOB_TIMEOUT, link.send_raw(method, &path, body)).await;
             drop(reply.send(sent.unwrap_or_else(|_| Err(HqLinkError::timed_out(BLOB_TIMEOUT)))));

@@ -71,7 +71,8 @@ impl OperatorClient {
             ))
         };
         let read = |file| std::fs::read_to_string(dir.join(file)).map_err(|e| unreadable(file, &e));
-        let (address, token) = (read(ADDRESS_FILE)?, read(ADMIN_TOKEN_FILE)?);
+        let address = read(ADDRESS_FILE)?;
+        let token = read(ADMIN_TOKEN_FILE)?;
         let client = address
             .parse()
             .and_then(|address| OperatorClient::new(&address, &token));
@@ -83,7 +84,8 @@ impl OperatorClient {
     pub async fn office_link(&self) -> Result<String, OperatorError> {
         let request = self.request(Method::POST, "/v1/sessions/admin");
         let session: hq::IssuedHqToken = self.json(request).await?;
-        let (url, token) = (self.address.url(), session.secret);
+        let url = self.address.url();
+        let token = session.secret;
         Ok(format!("{url}/sign-in/link?token={token}"))
     }
 

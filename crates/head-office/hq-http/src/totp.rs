@@ -17,7 +17,8 @@ pub fn totp_code(secret: &[u8], now_ms: u64) -> String {
 
 /// Returns the time step that `code` belongs to. The phone's clock may be off by one step.
 pub(crate) fn verify(secret: &[u8], code: &str, now_ms: u64) -> Option<u64> {
-    let (code, step) = (code.replace(' ', ""), now_ms / STEP_MS);
+    let code = code.replace(' ', "");
+    let step = now_ms / STEP_MS;
     (step.saturating_sub(1)..=step + 1).rfind(|step| {
         let expected = totp_code(secret, step * STEP_MS);
         constant_time::verify_slices_are_equal(expected.as_bytes(), code.as_bytes()).is_ok()

@@ -43,7 +43,8 @@ impl PostgresAddress {
             return Err(invalid());
         }
         let (base, query) = url.split_once('?').unwrap_or((url, ""));
-        let (mut options, mut authorities) = (Vec::new(), None);
+        let mut options = Vec::new();
+        let mut authorities = None;
         for option in query.split('&') {
             match option.split_once('=') {
                 Some(("sslrootcert", file)) => authorities = Some(file),

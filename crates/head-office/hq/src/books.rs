@@ -105,7 +105,8 @@ fn books(
     let sql = "SELECT day, books, earlier_stock FROM closed_books
                WHERE store = $1 AND day >= $2 AND day <= $3";
     tx.query(sql, range(), |row| {
-        let (day, Cbor(closed)): (BusinessDay, Cbor<ClosedBooks>) = (row.get(0)?, row.get(1)?);
+        let day: BusinessDay = row.get(0)?;
+        let Cbor(closed): Cbor<ClosedBooks> = row.get(1)?;
         // Stock is reported apart from the journals. Until it is reported again, the close is more recent.
         let reported = stock.entry(day).or_default();
         if *reported == row.get::<Cbor<StockDayTotals>>(2)?.0 {
@@ -132,7 +133,8 @@ fn liabilities(
     store: StoreId,
     to: Option<BusinessDay>,
 ) -> Result<StoreLiabilities, HqError> {
-    let (mut owed, mut from) = (Liabilities::default(), None);
+    let mut owed = Liabilities::default();
+    let mut from = None;
     loop {
         let page = books(tx, store, from, to)?;
         for day in &page.days {

@@ -165,7 +165,9 @@ impl DatabaseCopy<'_> {
     }
 
     fn copy_table(&self, table: &SchemaTable) -> Result<u64, HqError> {
-        let (mut after, mut limit, mut count) = (Vec::new(), 1, 0);
+        let mut after = Vec::new();
+        let mut limit = 1;
+        let mut count = 0;
         loop {
             let rows = read_rows(self.source, table, &after, limit)?;
             self.step(&mut |_| {
@@ -220,8 +222,11 @@ fn read_rows(
     after: &[SqlValue],
     limit: usize,
 ) -> Result<Vec<Vec<SqlValue>>, HqError> {
-    let (columns, key) = (table.columns.join(", "), table.primary_key.join(", "));
-    let (name, filter, last) = (table.name, filter(table, after), after.len() + 1);
+    let columns = table.columns.join(", ");
+    let key = table.primary_key.join(", ");
+    let name = table.name;
+    let filter = filter(table, after);
+    let last = after.len() + 1;
     let select = format!("SELECT {columns} FROM {name} {filter} ORDER BY {key} LIMIT ${last}");
     let rows = connection.query_each(&select, &[[after, &params![limit]].concat()])?;
     Ok(rows.into_iter().map(|SqlRow(values)| values).collect())

@@ -105,7 +105,9 @@ impl<'a> Directory<'a> {
 
     /// Replaces the row `old` with `record`.
     fn save(&mut self, old: Option<&Stored>, record: &CustomerRecord) -> Result<(), HqError> {
-        let (tx, number, id) = (self.tx, self.next_number(), &record.id.0);
+        let tx = self.tx;
+        let number = self.next_number();
+        let id = &record.id.0;
         if let Some(old) = old {
             let sql = "UPDATE customer_version SET record = $2 WHERE version = $1";
             tx.execute(sql, params![old.version, vec![0_u8; old.bytes]])?;
@@ -132,7 +134,8 @@ impl<'a> Directory<'a> {
 
     /// Counts an erasure or a merge. Returns `false` if the store has reached its limit.
     fn count_removal(&self, store: StoreId, now_ms: u64) -> Result<bool, HqError> {
-        let (tx, hour) = (self.tx, now_ms / HOUR_MS);
+        let tx = self.tx;
+        let hour = now_ms / HOUR_MS;
         let sql = "SELECT removed FROM customer_removals WHERE store = $1 AND unix_hour = $2";
         let removed = tx.query_opt(sql, params![store, hour], |row| row.get::<u64>(0))?;
         let removed = removed.unwrap_or(0) + 1;
@@ -206,7 +209,8 @@ impl<'a> Directory<'a> {
                        VALUES ($1, $2, $3, $4, $5) ON CONFLICT (customer, store)
                        DO UPDATE SET applied_index = $3, currency = $4, history = $5
                        WHERE customer_total.applied_index <= $3 AND customer_total.history <> $5";
-            let (index, currency) = (request.applied_index, request.currency.code());
+            let index = request.applied_index;
+            let currency = request.currency.code();
             let params = params![id.0, store, index, currency, Cbor(bounded(history.clone()))];
             if is_wanted && self.tx.execute(sql, params)? > 0 {
                 self.announce(id)?;
@@ -307,7 +311,8 @@ impl HeadOffice {
                 "a request may have at most {CUSTOMERS_PER_MESSAGE_MAX} customers"
             )));
         }
-        let (after, currency) = (request.after, request.currency);
+        let after = request.after;
+        let currency = request.currency;
         let read = move |tx: &Tx<'_>| read_page(tx, store, after, currency.code());
         let read_if_current = move |tx: &Tx<'_>| {
             if is_rolled_back(tx, after, now_ms)? {

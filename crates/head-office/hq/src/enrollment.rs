@@ -68,7 +68,8 @@ impl HeadOffice {
     ) -> Result<u64, HqError> {
         check_text("store's name", &offer.name)?;
         check_optional_text("region", &offer.region)?;
-        let (actor, hash) = (actor.to_owned(), hash_enrollment_secret(secret));
+        let actor = actor.to_owned();
+        let hash = hash_enrollment_secret(secret);
         let expires_ms = now_ms + CODE_LIFETIME_MS;
         self.write(move |tx| {
             let mut detail = offer.name.clone();
@@ -104,7 +105,8 @@ impl HeadOffice {
         request: HqEnrollRequest,
         now_ms: u64,
     ) -> Result<HqEnrolled, HqError> {
-        let (peer, hash) = (peer.to_owned(), hash_enrollment_secret(&request.secret));
+        let peer = peer.to_owned();
+        let hash = hash_enrollment_secret(&request.secret);
         self.write(move |tx| redeem(tx, hash, &peer, &request.profile, now_ms))
             .await
     }
@@ -338,7 +340,9 @@ fn admit(
     check_optional_text("currency", &profile.currency)?;
     check_optional_text("time zone", &profile.time_zone)?;
     check_lanes(&profile.lanes)?;
-    let (store, currency, zone) = (profile.store, &profile.currency, &profile.time_zone);
+    let store = profile.store;
+    let currency = &profile.currency;
+    let zone = &profile.time_zone;
     if offer.store.is_some() {
         tx.lock_store(store)?;
         tx.execute(

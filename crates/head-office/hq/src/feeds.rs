@@ -242,7 +242,8 @@ fn read_page(
     region: Option<&str>,
     limit: usize,
 ) -> Result<FeedPage, HqError> {
-    let (feed, heads) = (cursor.feed, heads(tx, cursor.feed)?);
+    let feed = cursor.feed;
+    let heads = heads(tx, cursor.feed)?;
     if cursor
         .positions
         .iter()

@@ -84,7 +84,8 @@ pub(crate) fn ingest_group(
     let mut sorted = Vec::from_iter(uploads.iter().copied().enumerate());
     sorted.sort_by_key(|(_, upload)| upload.store());
     let mut ingestion = Ingestion::lock(tx, uploads.iter().map(|upload| upload.store()).collect())?;
-    let (mut responses, mut admitted) = (vec![Ok(HqAck::default()); uploads.len()], Vec::new());
+    let mut responses = vec![Ok(HqAck::default()); uploads.len()];
+    let mut admitted = Vec::new();
     for (index, upload) in sorted {
         match ingestion.admit(&upload.batch) {
             Ok(()) => {
@@ -188,8 +189,10 @@ impl<'a> Ingestion<'a> {
              FROM lane WHERE store = $1",
             keys,
             |row| {
-                let (store, lane) = (row.get(0)?, row.get(1)?);
-                let (next_seq, hash) = (row.get(4)?, row.get(5)?);
+                let store = row.get(0)?;
+                let lane = row.get(1)?;
+                let next_seq = row.get(4)?;
+                let hash = row.get(5)?;
                 let forks: Option<Cbor<_>> = row.get(6)?;
                 let journal = Journal {
                     main: Branch::main(store, lane),
@@ -253,7 +256,8 @@ impl<'a> Ingestion<'a> {
             return Err(HqError::BadBatch(reason));
         }
         for lane in roster {
-            let (journal, name) = (self.journal(store, lane.lane), shorten(&lane.name));
+            let journal = self.journal(store, lane.lane);
+            let name = shorten(&lane.name);
             journal.is_changed |= (journal.number, &journal.name) != (lane.number, &name);
             (journal.number, journal.name) = (lane.number, name);
         }
@@ -262,7 +266,8 @@ impl<'a> Ingestion<'a> {
 
     /// Records that a store has uploaded. It names itself only if it was enrolled without a name.
     fn record_contact(&mut self, upload: &Upload) -> Result<(), HqError> {
-        let (store, now_ms) = (upload.store(), upload.now_ms);
+        let store = upload.store();
+        let now_ms = upload.now_ms;
         let locked = self.stores.get_mut(&store);
         let locked = locked.ok_or(HqError::UnknownStore(store))?;
         let previous_ms = std::mem::replace(&mut locked.last_seen_ms, now_ms);
@@ -324,7 +329,8 @@ impl<'a> Ingestion<'a> {
         let tx = self.tx;
         segments::insert(tx, std::mem::take(&mut self.unsaved_segments))?;
         let journal = self.journal(store, run.lane);
-        let (end, held) = (journal.head, journal.held_prefix(tx, &run.heads)?);
+        let end = journal.head;
+        let held = journal.held_prefix(tx, &run.heads)?;
         if let Some(head) = run.heads[..held].last() {
             placed.note_found(run.lane, *head);
         }
@@ -353,7 +359,8 @@ impl<'a> Ingestion<'a> {
 
     /// Does the rest of an upload's work, once its entries have been saved.
     fn complete(&mut self, upload: &Upload, placed: &mut Placed) -> Result<(), HqError> {
-        let (store, batch) = (upload.store(), &upload.batch);
+        let store = upload.store();
+        let batch = &upload.batch;
         self.apply(store, &batch.entries, &placed.new_from, upload.now_ms)?;
         for entry in &batch.rejected {
             // Without a key, the entry may be authentic. The store sends it again after a report of its lane.
@@ -527,7 +534,8 @@ impl<'a> Ingestion<'a> {
     }
 
     fn save_totals(&self) -> Result<(), HqError> {
-        let (mut kept, mut emptied) = (Vec::new(), Vec::new());
+        let mut kept = Vec::new();
+        let mut emptied = Vec::new();
         for key @ (store, day, lane) in &self.changed_totals {
             match &self.totals[key] {
                 Some(total) => kept.push(params![store, day, lane, Cbor(total)]),

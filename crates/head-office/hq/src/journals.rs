@@ -431,10 +431,8 @@ pub(crate) fn totals(
         .zip(listing.cursor::<LaneId>(2)?);
     // Days are compared as text, and every date sorts between these defaults.
     let text = |day: Option<BusinessDay>| day.map(|day| day.to_string());
-    let (from, to) = (
-        text(from).unwrap_or_default(),
-        text(to).unwrap_or("~".to_owned()),
-    );
+    let from = text(from).unwrap_or_default();
+    let to = text(to).unwrap_or("~".to_owned());
     listing.collect(tx, limit, |store, is_at_cursor, limit| {
         let after = cursor.filter(|_| is_at_cursor);
         let after = after.map(|(day, lane)| (day.to_string(), lane.0.to_vec()));

@@ -112,10 +112,13 @@ impl Keyring {
             "DELETE FROM lane_key WHERE store = $1 AND number = $2",
             removed.map(|number| params![store, number]).collect(),
         )?;
-        let (mut rows, mut changes) = (Vec::new(), Vec::new());
+        let mut rows = Vec::new();
+        let mut changes = Vec::new();
         for (number, key) in &self.0 {
             if before.0.get(number) != Some(key) {
-                let (lane, peer, standing) = (key.lane, &key.peer, key.standing);
+                let lane = key.lane;
+                let peer = &key.peer;
+                let standing = key.standing;
                 rows.push(params![
                     store,
                     number,
@@ -153,7 +156,8 @@ impl Keyring {
         let Some((&signer, _)) = self.0.iter().find(|(_, key)| own(key)) else {
             return;
         };
-        let (active, retired) = (self.numbers(&lanes.active), self.numbers(&lanes.retired));
+        let active = self.numbers(&lanes.active);
+        let retired = self.numbers(&lanes.retired);
         // This runs even for lanes that are already retired: the thief may have been the one who retired the
         // stolen lane, in a report that listed the thief's other keys as active.
         self.suspend_descendants(&retired, &active);

@@ -103,7 +103,8 @@ impl OperatorPassword {
     /// Checks a password. Without a hash it fails after the same amount of work, so that the response time
     /// does not reveal which accounts exist.
     pub fn matches(hash: Option<&OperatorPassword>, password: &str) -> bool {
-        let (argon2, password) = (Argon2::default(), password.as_bytes());
+        let argon2 = Argon2::default();
+        let password = password.as_bytes();
         let Some(hash) = hash.and_then(|hash| PasswordHash::new(&hash.0).ok()) else {
             let mut output = [0; 32];
             let _ = argon2.hash_password_into(password, &[0; 16], &mut output);

@@ -327,7 +327,8 @@ fn start_due(lock: &mut PublicationLock<'_>, now_ms: u64) -> Result<(), HqError>
             started_as,
         } = &mut scheduled.purpose
         {
-            let (author, scopes) = (&scheduled.author, &scheduled.scopes);
+            let author = &scheduled.author;
+            let scopes = &scheduled.scopes;
             let purpose = PublicationPurpose::Change;
             let draft = PublicationSummary::draft(purpose, author, scopes, *starts_ms);
             *started_as = Some(lock.append(draft, changes)?);
@@ -430,7 +431,8 @@ impl HeadOffice {
                 format!("a region's name has at most {NAME_CHARS_MAX} printable characters");
             return Err(HqError::Invalid(reason));
         }
-        let (region, actor) = (region.to_owned(), actor.to_owned());
+        let region = region.to_owned();
+        let actor = actor.to_owned();
         self.write(move |tx| {
             let mut lock = PublicationLock::acquire(tx)?;
             let old = TargetStore::load(tx, store)?.region;
@@ -448,7 +450,8 @@ impl HeadOffice {
             if affected.is_empty() {
                 return Ok(None);
             }
-            let (purpose, scopes) = (PublicationPurpose::CatchUp, [PublishScope::Store(store)]);
+            let purpose = PublicationPurpose::CatchUp;
+            let scopes = [PublishScope::Store(store)];
             let draft = PublicationSummary::draft(purpose, &actor, &scopes, now_ms);
             lock.append(draft, affected).map(Some)
         })

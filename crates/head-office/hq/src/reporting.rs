@@ -78,7 +78,9 @@ fn plan(tx: &Tx<'_>, store: StoreId) -> Result<Step, HqError> {
     lanes.retain(|(_, head, cursor)| *head != cursor.head);
     // Costs are cheapest to derive in timestamp order.
     lanes.sort_by_key(|(lane, _, cursor)| (cursor.at_ms, *lane));
-    let (mut entries, mut lag, mut bytes) = (Vec::new(), 0, 0);
+    let mut entries = Vec::new();
+    let mut lag = 0;
+    let mut bytes = 0;
     for (lane, head, cursor) in lanes {
         let from = cursor.head.next_seq;
         if from >= head.next_seq {

@@ -49,7 +49,9 @@ impl Branch {
         limit: usize,
         bytes_max: usize,
     ) -> Result<Vec<Entry>, HqError> {
-        let (mut entries, mut bytes, mut fetched) = (Vec::new(), 0, 1);
+        let mut entries = Vec::new();
+        let mut bytes = 0;
+        let mut fetched = 1;
         loop {
             let segments: Vec<(Seq, Cbor<PackedEntries>)> = tx.query(
                 "SELECT next_seq, packed FROM segment
@@ -219,7 +221,10 @@ fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>, HqError> {
         params![main.store, main.lane, based_on.0, SEGMENT_ENTRIES_MAX],
         |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)),
     )?;
-    let (mut from, mut to, mut bytes, mut count) = (based_on.0, based_on.0, 0, 0);
+    let mut from = based_on.0;
+    let mut to = based_on.0;
+    let mut bytes = 0;
+    let mut count = 0;
     let mut is_full = false;
     for (first_seq, next_seq, plain_bytes) in sizes {
         let entries = next_seq.saturating_sub(from) as usize;

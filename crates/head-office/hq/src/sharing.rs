@@ -58,7 +58,8 @@ fn count_lookup(
         Lookup::Points => ("customers", ROUTINE_LOOKUPS_MAX),
         Lookup::Coupon => ("coupons", ROUTINE_LOOKUPS_MAX),
     };
-    let (hour, hash) = (now_ms / HOUR_MS, blake3::hash(name.as_bytes()));
+    let hour = now_ms / HOUR_MS;
+    let hash = blake3::hash(name.as_bytes());
     let key = params![store, hour, kind, hash.as_bytes()];
     tx.lock_store(store)?;
     let known = "SELECT kind FROM lookup

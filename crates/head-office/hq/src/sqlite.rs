@@ -134,7 +134,8 @@ impl SqlConnection for Sqlite {
         columns: &[&str],
         rows: &[Vec<SqlValue>],
     ) -> Result<(), HqError> {
-        let (names, values) = (columns.join(", "), vec!["?"; columns.len()].join(", "));
+        let names = columns.join(", ");
+        let values = vec!["?"; columns.len()].join(", ");
         let insert = format!("INSERT INTO {table} ({names}) VALUES ({values})");
         self.execute_each(&insert, rows).map(|_| ())
     }

@@ -49,7 +49,8 @@ fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>, HqError>
 }
 
 fn chain_store(row: &SqlRow) -> Result<ChainStore, HqError> {
-    let (store, name) = (row.get(0)?, row.get(1)?);
+    let store = row.get(0)?;
+    let name = row.get(1)?;
     Ok(ChainStore { store, name })
 }
 

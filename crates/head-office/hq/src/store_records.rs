@@ -44,7 +44,8 @@ fn read_store(row: &SqlRow) -> Result<ScopeStore, HqError> {
 
 /// Indexes new entries. Sales cost no statement.
 pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
-    let (mut positions, mut settings) = (Vec::new(), Vec::new());
+    let mut positions = Vec::new();
+    let mut settings = Vec::new();
     for NewEntry { lane, seq, body } in entries {
         let at_ms = body.hlc.wall_ms;
         let has_promotions = match &body.fact {
@@ -126,7 +127,9 @@ impl HeadOffice {
         let sql = "SELECT lane, seq, at_ms FROM change_entry WHERE store = $1 ORDER BY lane, seq";
         self.read(move |tx| {
             tx.query(sql, params![store], |row| {
-                let (lane, seq, at_ms) = (row.get(0)?, row.get(1)?, row.get(2)?);
+                let lane = row.get(0)?;
+                let seq = row.get(1)?;
+                let at_ms = row.get(2)?;
                 Ok(ChangePosition { lane, seq, at_ms })
             })
         })

@@ -234,7 +234,8 @@ impl Group {
     /// Commits the group and responds to its jobs. If a job fails, each half of the group is committed
     /// separately, until that job is alone.
     fn commit(mut self, connection: &dyn SqlConnection) {
-        let (mut acks, mut has_job_failed) = (Vec::new(), false);
+        let mut acks = Vec::new();
+        let mut has_job_failed = false;
         let outcome = write_alone(connection, &mut |tx| {
             let result = self.run(tx);
             has_job_failed = result.is_err();

@@ -88,7 +88,8 @@ impl TileCatalog {
     /// Returns the tiles of a department that no manager has arranged: its items without a barcode. Items whose
     /// names start with the same word are one kind, and the first of each kind precedes the second of any.
     pub fn default_tiles<'a>(items: impl Iterator<Item = &'a Item>) -> Vec<catalog::ItemId> {
-        let (mut kinds, mut tiles) = (std::collections::BTreeMap::new(), Vec::new());
+        let mut kinds = std::collections::BTreeMap::new();
+        let mut tiles = Vec::new();
         for item in items.filter(|item| !item.archived && !item.has_barcode()) {
             let kind = item.description.split([' ', ',']).next();
             let alike: &mut usize = kinds.entry(kind).or_default();

@@ -578,7 +578,8 @@ pub struct OpenSaleLocation {
 
 impl SuspendedSaleSummary {
     pub fn from_cart(ticket: String, cart: &model::Cart) -> SuspendedSaleSummary {
-        let (document, customer) = (cart.document.as_ref(), cart.customer.as_ref());
+        let document = cart.document.as_ref();
+        let customer = cart.customer.as_ref();
         SuspendedSaleSummary {
             ticket,
             kind: document.map(|document| document.kind),

@@ -70,7 +70,8 @@ impl FlightChart<'_> {
         if !self.bundle.hq_outages(&self.window).is_empty() {
             rows.push(ChartWord::HeadOffice);
         }
-        let (title, bottom) = (word(ChartWord::Title), rows.len() * ROW_HEIGHT + 16);
+        let title = word(ChartWord::Title);
+        let bottom = rows.len() * ROW_HEIGHT + 16;
         let mut html = format!(
             r#"<svg width="100%" height="{}" role="img" aria-label="{title}" fill="currentColor" font-size="13">"#,
             bottom + 8
@@ -129,7 +130,8 @@ impl FlightChart<'_> {
     }
 
     fn periods(&self, row: ChartWord, bar: ChartWord) -> Vec<FlightPeriod> {
-        let (bundle, window) = (self.bundle, &self.window);
+        let bundle = self.bundle;
+        let window = &self.window;
         let ChartWord::Lane(number) = row else {
             return match bar {
                 ChartWord::Mode(ModeKind::Connected) => bundle.anywhere(window, &|it| !it.hq_down),

@@ -63,7 +63,8 @@ impl FlightFiles for MemoryFlightFiles {
 
 fn encode(at_ms: u64, skipped: u32, event: &FlightEvent) -> Vec<u8> {
     let body = cbor4ii::serde::to_vec(Vec::new(), &(at_ms, skipped, event)).unwrap_or_default();
-    let (length, checksum) = (body.len() as u16, crc32fast::hash(&body));
+    let length = body.len() as u16;
+    let checksum = crc32fast::hash(&body);
     [
         &[MARKER][..],
         &length.to_be_bytes(),
@@ -269,7 +270,8 @@ impl FlightLog {
 
     fn append(&mut self, at_ms: u64, event: &FlightEvent) -> bool {
         let bytes = encode(at_ms, self.skipped, event);
-        let (size, used) = (bytes.len() as u64, &mut self.used_bytes[budget_of(event)]);
+        let size = bytes.len() as u64;
+        let used = &mut self.used_bytes[budget_of(event)];
         let released = FILE_BYTES_MAX / 4 * (DAY_MS + at_ms % DAY_MS) / DAY_MS;
         let is_written = *used + size <= released
             && self.file_bytes + size <= FILE_BYTES_MAX

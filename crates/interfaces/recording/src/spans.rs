@@ -75,7 +75,9 @@ impl LaneRecording {
             };
             Some((record.at_ms, state))
         });
-        let (mut states, mut since_ms, mut state) = (Vec::new(), 0, FlightState::Off);
+        let mut states = Vec::new();
+        let mut since_ms = 0;
+        let mut state = FlightState::Off;
         for (at_ms, next) in changes.chain([(self.until_ms, FlightState::Off)]) {
             let period = window.start.max(since_ms)..window.end.min(at_ms);
             if !period.is_empty() {

@@ -38,7 +38,8 @@ fn read(files: &dyn FlightFiles) -> Vec<(u64, u32, FlightEvent)> {
 #[test]
 fn a_month_of_flapping_fits_in_ten_megabytes_and_keeps_every_hour() {
     let files = Arc::new(MemoryFlightFiles::default());
-    let (mut log, end_ms) = (FlightLog::open(files.clone()), START_MS + 35 * DAY_MS);
+    let mut log = FlightLog::open(files.clone());
+    let end_ms = START_MS + 35 * DAY_MS;
     for (step, at_ms) in (START_MS..end_ms).step_by(20_000).enumerate() {
         if step % 3_000 == 0 {
             log = FlightLog::open(files.clone());

@@ -132,7 +132,8 @@ fn write_run(out: &mut Vec<u8>, store: StoreId, run: &[&Entry]) {
     out.extend(prev);
     write_number(out, run[0].seq);
     write_number(out, run.len() as u64);
-    let (mut bodies, mut wall_ms) = (Vec::new(), 0);
+    let mut bodies = Vec::new();
+    let mut wall_ms = 0;
     for entry in run {
         match strip(store, entry).filter(|stripped| stripped.prev == prev) {
             Some(stripped) => {
@@ -166,13 +167,16 @@ fn read_run(
     store: StoreId,
     out: &mut Vec<Entry>,
 ) -> Result<(), WireError> {
-    let (lane, mut prev) = (LaneId(reader.array()?), reader.array::<32>()?);
-    let (from, count) = (reader.number()?, reader.number()?);
+    let lane = LaneId(reader.array()?);
+    let mut prev = reader.array::<32>()?;
+    let from = reader.number()?;
+    let count = reader.number()?;
     if count > (HQ_BATCH_ENTRIES_MAX - out.len()) as u64 {
         let reason = format!("it has more than {HQ_BATCH_ENTRIES_MAX} entries");
         return Err(WireError::Unreadable(reason));
     }
-    let (mut sizes, mut wall_ms) = (Vec::new(), 0_u64);
+    let mut sizes = Vec::new();
+    let mut wall_ms = 0_u64;
     for _ in 0..count {
         let length = reader.number()?;
         let is_stripped = length & 1 == 1;
@@ -181,13 +185,16 @@ fn read_run(
         }
         sizes.push((length >> 1, is_stripped.then_some(wall_ms)));
     }
-    let (check, first) = (reader.array::<CHECK_BYTES>()?, out.len());
+    let check = reader.array::<CHECK_BYTES>()?;
+    let first = out.len();
     for (offset, (length, wall_ms)) in (0..).zip(sizes) {
         let seq = from.wrapping_add(offset);
         let bytes = match wall_ms {
             Some(wall_ms) => {
-                let (before, ids) = (reader.array::<OMITTED_AT>()?, id_fields(store, lane, seq));
-                let (time, after) = (wall_ms.to_be_bytes(), reader.bytes(length)?);
+                let before = reader.array::<OMITTED_AT>()?;
+                let ids = id_fields(store, lane, seq);
+                let time = wall_ms.to_be_bytes();
+                let after = reader.bytes(length)?;
                 [&before[..], &ids, &prev, TIME_KEY, &time, after].concat()
             }
             None => reader.bytes(length)?.to_vec(),

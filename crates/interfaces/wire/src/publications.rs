@@ -99,7 +99,8 @@ impl HqChunk {
         let end = records.len() + HQ_CHUNK_RECORDS_MAX;
         let too_many = || WireError::Unreadable("a chunk has too many records".to_owned());
         for section in decode_compressed::<Vec<ChunkSection>>(&self.0)? {
-            let (start, room) = (records.len(), end - records.len());
+            let start = records.len();
+            let room = end - records.len();
             match section {
                 ChunkSection::Record(_) if room == 0 => return Err(too_many()),
                 ChunkSection::Rows { count, .. } if count > room => return Err(too_many()),

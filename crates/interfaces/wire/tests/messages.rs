@@ -360,7 +360,8 @@ fn returns() -> BTreeMap<ledger::StoreId, model::Portion> {
         amounts: vec![250],
         ..Default::default()
     };
-    let (lines, funds) = (vec![line], vec![(0, 250)]);
+    let lines = vec![line];
+    let funds = vec![(0, 250)];
     [(STORE, model::Portion { lines, funds })].into()
 }
 

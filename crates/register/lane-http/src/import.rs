@@ -224,7 +224,9 @@ async fn import_rows(
         .iter()
         .map(|column| Record::field_of_column(&column.field));
     first.stated = fields.map(str::to_owned).collect();
-    let (mut rows, mut edit, mut scheduled) = (rows.with_taxes(taxes), first.clone(), None);
+    let mut rows = rows.with_taxes(taxes);
+    let mut edit = first.clone();
+    let mut scheduled = None;
     let mut notes = Vec::new();
     loop {
         let before = report.imported;
@@ -272,7 +274,8 @@ async fn import_balances(
     if report.kind == ImportKind::GiftCards.name() {
         report.imported += opened.new;
     }
-    let (new, repeated) = (opened.new, opened.repeated);
+    let new = opened.new;
+    let repeated = opened.repeated;
     for problem in opened.problems {
         report.add_problem(problem);
     }
@@ -289,7 +292,8 @@ async fn read_group(
     edit: &mut Edit,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<(FileRows, ImportReport), ImportError> {
-    let (kind, mut imported) = (rows.kind(), report.imported);
+    let kind = rows.kind();
+    let mut imported = report.imported;
     let (sender, mut batches) = tokio::sync::mpsc::channel(1);
     let reader = lane.clone();
     let reading = tokio::task::spawn_blocking(move || read_batches(&reader, rows, report, &sender));

@@ -386,7 +386,8 @@ fn to_api_error(problem: LaneProblem) -> ApiError {
 async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
     let facts = BroadcastStream::new(local.lane.subscribe_events()).map(|event| match event {
         Ok(recorded) => {
-            let (seq, event) = (recorded.seq, recorded.event.clone().masked());
+            let seq = recorded.seq;
+            let event = recorded.event.clone().masked();
             sse("event", &LaneEvent { seq, event })
         }
         // The subscriber was too slow and must fetch the view again.

@@ -83,7 +83,8 @@ pub(crate) fn record_changes(
     store: &StoreView<'_>,
 ) -> Result<Vec<AuditedChange>, TableError> {
     let mut diff = Diff::default();
-    let (mut new_items, mut new_customers) = (Vec::new(), Vec::new());
+    let mut new_items = Vec::new();
+    let mut new_customers = Vec::new();
     for record in records {
         match record {
             Record::Item(new) => match store.item(&new.id) {
@@ -165,7 +166,8 @@ impl Diff {
     fn compare_item(&mut self, mut old: Item, new: &Item) {
         // A price change is by far the most common change, so detect it without serializing the item.
         if old.exact_price() != new.exact_price() {
-            let (before, after) = (old.exact_price().to_string(), new.exact_price().to_string());
+            let before = old.exact_price().to_string();
+            let after = new.exact_price().to_string();
             self.0.push(audited_change(
                 format!("item {} price", new.id),
                 Some(&before),

@@ -85,7 +85,8 @@ async fn update(core: &Core, change: impl FnOnce(&mut BackupRecords)) -> Result<
     if new == old {
         return Ok(());
     }
-    let (disk, records) = (core.disk.clone(), core.backups.records.clone());
+    let disk = core.disk.clone();
+    let records = core.backups.records.clone();
     on_worker(&core.disk, async move {
         new.save(&disk, &old)?;
         records.send_replace(new);
@@ -98,7 +99,8 @@ async fn update(core: &Core, change: impl FnOnce(&mut BackupRecords)) -> Result<
 fn status(core: &Core) -> Result<BackupStatus, LaneProblem> {
     // Read the progress first, so that a finished backup is never reported without its result.
     let percent_done = core.backups.percent_done();
-    let (records, now_ms) = (core.backups.records(), core.clock.wall_ms());
+    let records = core.backups.records();
+    let now_ms = core.clock.wall_ms();
     let status = core
         .tentative
         .read(|tables| records.status(&StoreView::new(tables), &core.identity, now_ms));
@@ -210,8 +212,8 @@ impl Lane {
             BackupRequest::ShowKey => audit("recovery key", "shown").await?,
             BackupRequest::ReplaceKey => {
                 audit("recovery key", "replaced").await?;
-                let (random, now_ms) =
-                    (self.shared.providers.random.as_ref(), core.clock.wall_ms());
+                let random = self.shared.providers.random.as_ref();
+                let now_ms = core.clock.wall_ms();
                 update(core, |records| records.replace_key(random, now_ms))
                     .await
                     .map_err(failed)?;
@@ -235,7 +237,8 @@ impl Lane {
             .media
             .clone()
             .ok_or_else(|| BackupError::failed("this lane makes no backups"))?;
-        let (destination, hq) = (destination.clone(), core.hq.enrollment());
+        let destination = destination.clone();
+        let hq = core.hq.enrollment();
         on_worker(&core.disk, async move {
             prepare_backup_destination(media.as_ref(), &destination, hq.as_ref())
         })

@@ -41,7 +41,8 @@ impl Lane {
     /// Shuts down cleanly. This takes a fraction of a second if the store and head office are reachable.
     pub fn close(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
-            let (shared, core) = (&self.shared, &self.shared.core);
+            let shared = &self.shared;
+            let core = &self.shared.core;
             shared.closing.send_replace(true);
             if let Some(recorder) = &core.flight {
                 recorder.record(recording::FlightEvent::Closed);
@@ -75,7 +76,8 @@ impl Lane {
     }
 
     async fn give_up_vote(&self) -> Exit {
-        let (shared, core) = (&self.shared, &self.shared.core);
+        let shared = &self.shared;
+        let core = &self.shared.core;
         let mut register = shared.register.state.clone();
         let finished = async { while register.changed().await.is_ok() {} };
         timeout(core.clock.as_ref(), FINISH_TIMEOUT, finished).await;
@@ -122,7 +124,8 @@ async fn wait_for_release(core: &Core) -> Exit {
     let mut worked_at = core.clock.monotonic_time();
     let mut only_voter_since = None;
     loop {
-        let (raft, now) = (core.raft_status(), core.clock.monotonic_time());
+        let raft = core.raft_status();
+        let now = core.clock.monotonic_time();
         let holds_vote = core.can_lead_alone(&raft) && core.custody.promises().deposited.is_none();
         if raft.has_quorum || holds_vote {
             worked_at = now;
@@ -171,7 +174,8 @@ async fn request_release(core: &Core, raft: &RaftStatus) -> VoteRelease {
         Some(leader) => PeerId(leader.peer.clone()),
         None => return VoteRelease::Pending,
     };
-    let (class, request) = (StreamClass::Replication, LaneRequest::ReleaseVote);
+    let class = StreamClass::Replication;
+    let request = LaneRequest::ReleaseVote;
     match core
         .router
         .call(&leader, class, request, QUORUM_TIMEOUT)

@@ -61,9 +61,13 @@ pub struct Participant {
 /// Sets up RPC and starts the Raft node. For a new store, this also writes the first log entries.
 pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, LaneError> {
     let providers = &parts.providers;
-    let (clock, network, disk) = (&providers.clock, &providers.network, &providers.disk);
-    let (mut identity, journal) = (folder.identity, folder.journal);
-    let (db, time) = (folder.state, folder.time);
+    let clock = &providers.clock;
+    let network = &providers.network;
+    let disk = &providers.disk;
+    let mut identity = folder.identity;
+    let journal = folder.journal;
+    let db = folder.state;
+    let time = folder.time;
     let state = db.reader();
     let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
     let incarnation = new_incarnation(providers.random.as_ref());
@@ -163,7 +167,8 @@ async fn finish_setup(
     consensus: &Consensus,
     proposer: &Proposer,
 ) -> Result<(), LaneError> {
-    let (network, disk) = (&parts.providers.network, &parts.providers.disk);
+    let network = &parts.providers.network;
+    let disk = &parts.providers.disk;
     if identity.founding {
         create_store(identity, parts.supports, network, consensus, proposer).await?;
         identity.founding = false;

@@ -73,7 +73,9 @@ impl Directory {
         &self,
         write: impl FnOnce(&CustomerDb) -> Result<(), StorageError> + Send + 'static,
     ) -> Result<(), StorageError> {
-        let ((reply, written), db, disk) = (oneshot::channel(), self.db.clone(), self.disk.clone());
+        let (reply, written) = oneshot::channel();
+        let db = self.db.clone();
+        let disk = self.disk.clone();
         let work = async move {
             let result = write(&db);
             disk.flushed().await;

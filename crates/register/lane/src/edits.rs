@@ -186,11 +186,11 @@ pub(crate) async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
 /// so a change set starts on time even on a lane that is offline.
 pub async fn start_scheduled(register: RegisterHandle) {
     let core = &register.sources.core;
-    let (mut changes, raft) = (
-        core.tentative.watch_changes(),
-        core.consensus.watch_status(),
-    );
-    let (mut next, mut read_at, mut reported) = (None, None, None);
+    let mut changes = core.tentative.watch_changes();
+    let raft = core.consensus.watch_status();
+    let mut next = None;
+    let mut read_at = None;
+    let mut reported = None;
     loop {
         let applied = Some(raft.borrow().applied);
         if applied != read_at || changes.has_changed().unwrap_or(false) {
@@ -221,7 +221,8 @@ async fn report_due(register: &RegisterHandle, due: Fact) -> bool {
         return false;
     }
     let core = &register.sources.core;
-    let ((reply, refreshed), tentative) = (oneshot::channel(), core.tentative.clone());
+    let (reply, refreshed) = oneshot::channel();
+    let tentative = core.tentative.clone();
     let work = async move { drop(reply.send(tentative.refresh_changes())) };
     core.disk.spawn_worker("edit", Box::pin(work));
     matches!(refreshed.await, Ok(Ok(())))

@@ -48,7 +48,8 @@ pub struct FlightRecorder {
 impl FlightRecorder {
     pub fn open(parts: &LaneDeps) -> Option<Arc<FlightRecorder>> {
         let files = parts.recording.clone()?;
-        let ((jobs, queue), dropped) = (mpsc::channel(QUEUE_MAX), Arc::<AtomicU32>::default());
+        let (jobs, queue) = mpsc::channel(QUEUE_MAX);
+        let dropped = Arc::<AtomicU32>::default();
         let worker = Box::pin(work(files, queue, dropped.clone()));
         parts.providers.disk.spawn_worker("recorder", worker);
         Some(Arc::new(FlightRecorder {
@@ -84,8 +85,11 @@ impl FlightRecorder {
     }
 
     async fn watch(self: Arc<Self>, core: Core, mut view: watch::Receiver<Arc<LaneView>>) {
-        let (mut status, mut policy, mut book_version) = (None, None, None);
-        let (mut pulsed_at, mut pulsed_ms) = (self.clock.monotonic_time(), self.clock.wall_ms());
+        let mut status = None;
+        let mut policy = None;
+        let mut book_version = None;
+        let mut pulsed_at = self.clock.monotonic_time();
+        let mut pulsed_ms = self.clock.wall_ms();
         let mut pulse = self.clock.sleep(Duration::ZERO);
         loop {
             let is_due = tokio::select! {

@@ -34,8 +34,10 @@ pub fn start(
 ) -> watch::Receiver<Option<HqSync>> {
     tasks.spawn(backfill::run_copy(core.clone()));
     let (current, receiver) = watch::channel(None::<HqSync>);
-    let (mut applied, clock) = (core.consensus.watch_applied_index(), core.clock.clone());
-    let (core, register) = (core.clone(), register.clone());
+    let mut applied = core.consensus.watch_applied_index();
+    let clock = core.clock.clone();
+    let core = core.clone();
+    let register = register.clone();
     // Do not keep the initial devices open after the manager has replaced them.
     let mut parts = parts.clone();
     (parts.terminal, parts.printer, parts.scale) = (None, None, None);

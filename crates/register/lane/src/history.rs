@@ -49,7 +49,8 @@ impl Core {
         T: Send + 'static,
         F: Future<Output = Result<T, LaneError>> + Send + 'static,
     {
-        let ((reply, result), work) = (oneshot::channel(), work(self.clone()));
+        let (reply, result) = oneshot::channel();
+        let work = work(self.clone());
         self.disk.spawn_worker(
             "history",
             Box::pin(async move { drop(reply.send(work.await)) }),
@@ -136,7 +137,8 @@ async fn follow_lane(
     missing: &watch::Sender<()>,
 ) -> Result<(), LaneError> {
     loop {
-        let (base, head) = (core.journal.base(lane)?, core.journal.head(lane));
+        let base = core.journal.base(lane)?;
+        let head = core.journal.head(lane);
         let Some(next) = core.sealed_from(lane, base.next_seq, 1)?.pop() else {
             return Ok(());
         };

@@ -184,7 +184,8 @@ fn apply_changes(
     if texts.any(|text| catalog::contains_card_data(text)) {
         return Err(Refusal::CardData);
     }
-    let (old, mut records) = (Record::Item(item.clone()), Vec::new());
+    let old = Record::Item(item.clone());
+    let mut records = Vec::new();
     if let Some(name) = &changes.description {
         item.description = single_line(name).ok_or(Refusal::ItemNameNeeded)?;
     }

@@ -307,10 +307,8 @@ impl Lane {
         if !guesses::has_guessable_code(&request.command) {
             return self.execute_in_turn(request).await;
         }
-        let (guesses, now) = (
-            &self.shared.guesses,
-            self.shared.core.clock.monotonic_time(),
-        );
+        let guesses = &self.shared.guesses;
+        let now = self.shared.core.clock.monotonic_time();
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
@@ -327,10 +325,8 @@ impl Lane {
     /// numbers.
     pub async fn gift_card_balance(&self, entered: &str) -> Result<money::Money, LookupError> {
         let number = &model::BearerCode::from(entered);
-        let (guesses, now) = (
-            &self.shared.guesses,
-            self.shared.core.clock.monotonic_time(),
-        );
+        let guesses = &self.shared.guesses;
+        let now = self.shared.core.clock.monotonic_time();
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
@@ -340,10 +336,8 @@ impl Lane {
         };
         let is_empty =
             |balance: Option<money::Money>| balance.is_none_or(|holds| holds.minor() <= 0);
-        let (chain, card) = (
-            &self.shared.register.sources.chain,
-            model::LimitedResource::GiftCard(number.clone()),
-        );
+        let chain = &self.shared.register.sources.chain;
+        let card = model::LimitedResource::GiftCard(number.clone());
         chain.fetch(card.clone(), is_empty(here()?)).await;
         let balance = here()?;
         if balance.is_none() {
@@ -434,7 +428,8 @@ impl Lane {
     pub async fn maintain_search_index(&self) {
         /// The delay before indexing, which lets startup or an import in progress finish first.
         const SETTLE_DELAY: Duration = Duration::from_secs(1);
-        let (state, clock) = (&self.shared.core.tentative, &self.shared.providers.clock);
+        let state = &self.shared.core.tentative;
+        let clock = &self.shared.providers.clock;
         let mut view = self.view();
         loop {
             let version = view.borrow().status.book_version;

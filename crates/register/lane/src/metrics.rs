@@ -75,7 +75,8 @@ fn gauges<const N: usize>(
 }
 
 fn add_status(registry: &mut Registry, view: &LaneView) {
-    let (status, hq) = (&view.status, &view.status.hq);
+    let status = &view.status;
+    let hq = &view.status.hq;
     let modes = [
         ("connected", matches!(status.mode, Mode::Connected)),
         ("partial", matches!(status.mode, Mode::Partial { .. })),

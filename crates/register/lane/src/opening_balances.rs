@@ -34,7 +34,8 @@ fn plan(
     imported: &[ImportedBalance],
     store: &StoreView<'_>,
 ) -> Result<(Vec<OpeningBalance>, OpenedBalances), TableError> {
-    let (mut new, mut outcome) = (Vec::new(), OpenedBalances::default());
+    let mut new = Vec::new();
+    let mut outcome = OpenedBalances::default();
     for one in imported {
         let balance = OpeningBalance::from(one);
         let account = balance.account();
@@ -77,7 +78,8 @@ fn chain_refusal(store: &StoreView<'_>) -> Result<Option<String>, TableError> {
     let (settings, Some(record)) = (store.settings(), store.store()?) else {
         return Ok(None);
     };
-    let (named, id) = (&settings.opening_balances_store, record.store.to_string());
+    let named = &settings.opening_balances_store;
+    let id = record.store.to_string();
     let rule = "Only one store of a chain may import balances, which customers can then spend in every store.";
     Ok(if named.is_empty() {
         Some(format!(

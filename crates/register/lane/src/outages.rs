@@ -131,7 +131,8 @@ impl ConditionReader {
         let mode = mode_kind(&status.mode);
         let mut conditions = Vec::new();
         for peer in status.lanes.iter().filter(|peer| !peer.this_lane) {
-            let (lane, link) = (peer.number, self.link_to(core, peer));
+            let lane = peer.number;
+            let link = self.link_to(core, peer);
             conditions.push(LaneCondition::Peer { lane, link });
         }
         // The list is empty if the store's state cannot be read, which says nothing about its lanes.

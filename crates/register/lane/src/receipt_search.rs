@@ -54,7 +54,8 @@ fn find(
     (receipts, limit): (&[Receipt], usize),
     locale: Locale,
 ) -> Result<(ReceiptList, BTreeSet<CustomerId>), TableError> {
-    let (mut list, mut customers) = (ReceiptList::default(), BTreeSet::new());
+    let mut list = ReceiptList::default();
+    let mut customers = BTreeSet::new();
     let mut examined = 0;
     for receipt in receipts {
         if list.receipts.len() == MATCHES_MAX {

@@ -160,7 +160,8 @@ pub async fn start(
     // Use a dedicated thread, so that a scan is processed, written to disk and answered without a thread
     // switch.
     let disk = task.parts.core.disk.clone();
-    let (sources, flush_signal) = (task.parts.sources.clone(), task.parts.flush_signal.clone());
+    let sources = task.parts.sources.clone();
+    let flush_signal = task.parts.flush_signal.clone();
     disk.spawn_worker("register", Box::pin(task.run(queue, fact_queue, state_out)));
     Ok(StartedRegister {
         handle: RegisterHandle {
@@ -313,7 +314,8 @@ impl RegisterTask {
     /// Returns the fact that locks the register, unless it is already locked, nobody is signed in, or
     /// customers operate it.
     fn lock_for_shutdown(&mut self) -> Option<Fact> {
-        let (core, register) = (&self.parts.core, &self.current.register);
+        let core = &self.parts.core;
+        let register = &self.current.register;
         let settings = core
             .tentative
             .read(|tables| catalog::Reference::settings(&StoreView::new(tables)));
@@ -402,7 +404,8 @@ impl RegisterTask {
     }
 
     async fn change_customers(&mut self, facts: Vec<Fact>) -> Result<Seq, crate::LaneError> {
-        let (core, outbox) = (&self.parts.core, &mut self.outbox);
+        let core = &self.parts.core;
+        let outbox = &mut self.outbox;
         (core.tentative).read(|tables| outbox.save(core, &StoreView::new(tables), facts))??;
         Ok(self.write(Vec::new()).await?)
     }

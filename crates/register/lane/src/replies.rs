@@ -172,7 +172,8 @@ impl Lane {
     }
 
     async fn search_catalog(&self, words: &str) -> Result<QueryReply, LaneProblem> {
-        let (items, state) = (&self.shared.items, &self.shared.core.tentative);
+        let items = &self.shared.items;
+        let state = &self.shared.core.tentative;
         let found = items.find(state, words, true).await;
         found.map(QueryReply::Items).map_err(unavailable)
     }
@@ -232,7 +233,8 @@ impl Lane {
     }
 
     fn summarize_cart(&self, ticket: String, cart: &model::Cart) -> SuspendedSaleSummary {
-        let (customer, tentative) = (cart.customer.as_ref(), &self.shared.core.tentative);
+        let customer = cart.customer.as_ref();
+        let tentative = &self.shared.core.tentative;
         SuspendedSaleSummary {
             customer_name: customer.and_then(|(id, _)| tentative.customer_name(id)),
             ..SuspendedSaleSummary::from_cart(ticket, cart)

@@ -121,7 +121,8 @@ impl Lane {
     }
 
     async fn best_sellers(&self, day: BusinessDay) -> Result<Vec<ItemSales>, LaneError> {
-        let (mut best, mut after) = (Vec::<ItemSales>::new(), None::<String>);
+        let mut best = Vec::<ItemSales>::new();
+        let mut after = None::<String>;
         let mut sealed = self.shared.core.sealed_item_sales(day).await?;
         let mut rank = |more: Vec<ItemSales>| {
             best.extend(more.into_iter().filter(|sales| sales.milli > 0));

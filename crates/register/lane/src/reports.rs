@@ -71,7 +71,8 @@ impl Lane {
         reprint: bool,
         head: JournalMark,
     ) -> Document {
-        let (lane_name, names) = (&self.identity().lane_name, self.report_names(report));
+        let lane_name = &self.identity().lane_name;
+        let names = self.report_names(report);
         let mut document =
             z_report_document(number, report, at, lane_name, settings, reprint, names);
         devices::append_journal_head(&mut document, &head.lines(), settings.locale());

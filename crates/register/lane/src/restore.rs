@@ -197,8 +197,10 @@ impl<'a> Attempt<'a> {
 
     /// Copies the generation to the disk. Returns the number of segments that it lacks.
     async fn load(&mut self) -> Result<u64, RestoreError> {
-        let (vault, manifest) = (&self.deps.vault, self.manifest);
-        let (entries, customers) = (vault.entries(manifest)?, vault.customers(manifest)?);
+        let vault = &self.deps.vault;
+        let manifest = self.manifest;
+        let entries = vault.entries(manifest)?;
+        let customers = vault.customers(manifest)?;
         self.state.writer.transaction(|state| {
             vault.read_rows(manifest, |number, key, value| {
                 let table = Table::ALL
@@ -245,7 +247,8 @@ impl<'a> Attempt<'a> {
                 ids.extend(page.iter().map(SegmentId::from));
             }
         }
-        let (store, mut missing) = (self.manifest.header.store, 0);
+        let store = self.manifest.header.store;
+        let mut missing = 0;
         for (done, id) in ids.iter().enumerate() {
             (self.deps.progress)((10 + 70 * done / ids.len()) as u8);
             let bytes = self
@@ -327,7 +330,8 @@ impl<'a> Attempt<'a> {
 
     /// Downloads the entries that only head office holds, and returns the number of receipts among them.
     async fn download(&mut self, link: &dyn HqLink) -> Result<u64, RestoreError> {
-        let (deps, store) = (self.deps, self.manifest.header.store);
+        let deps = self.deps;
+        let store = self.manifest.header.store;
         let journals = deps
             .ask(link.deliver(HqBatch::empty(store)))
             .await?
@@ -344,7 +348,8 @@ impl<'a> Attempt<'a> {
                 })
                 .sum()
         };
-        let (total, mut receipts) = (lacking(&self.journal), 0);
+        let total = lacking(&self.journal);
+        let mut receipts = 0;
         for (lane, at_hq) in &journals {
             // A page makes no progress if head office holds another branch. The lane's status reports that.
             let mut from = 0;
@@ -365,11 +370,14 @@ impl<'a> Attempt<'a> {
         damaged_backups: u64,
         missing_segments: u64,
     ) -> Result<RestoreSummary, RestoreError> {
-        let (deps, header) = (self.deps, &self.manifest.header);
+        let deps = self.deps;
+        let header = &self.manifest.header;
         let mut last_number = deps.vault.last_claimed_number()?;
         let indexes = generations.iter().map(|it| it.header.applied_index);
         let mut last_index = indexes.max().unwrap_or(0);
-        let (mut hq, mut witness, mut receipts_from_hq) = (header.hq.clone(), None, None);
+        let mut hq = header.hq.clone();
+        let mut witness = None;
+        let mut receipts_from_hq = None;
         if let Some(code) = &deps.hq_code {
             let enrollment = hq.insert(self.enroll(code).await?);
             let link = deps

@@ -149,7 +149,8 @@ impl Lane {
         let core = participant.core.clone();
         let flush_signal = FlushSignal::new(core.clock.clone());
         let mirror = JournalMirror::new(&core, flush_signal.clone());
-        let (closing, fault) = (watch::Sender::new(false), watch::Sender::new(fault));
+        let closing = watch::Sender::new(false);
+        let fault = watch::Sender::new(fault);
         let outages = OutageLog::new(&core);
         let register_parts = RegisterDeps {
             outages: outages.clone(),
@@ -164,7 +165,8 @@ impl Lane {
             sources: sources(&core, &parts),
         };
         let started = register::start(register_parts, &parts.release, parts.supports).await?;
-        let (register, mut tasks) = (started.handle.clone(), Tasks::default());
+        let register = started.handle.clone();
+        let mut tasks = Tasks::default();
         catch_up::report(&core, &register).await;
         let approvals = start_register_tasks(&core, &register, &mut tasks);
         let peripherals = peripherals::start(&core, &parts, &register, &mirror, &mut tasks);
@@ -251,7 +253,8 @@ fn start_cluster(
     if let Some(head) = head {
         return cluster::start(participant, parts, head, deps, tasks);
     }
-    let (parts, mut later) = (parts.clone(), tasks.clone());
+    let parts = parts.clone();
+    let mut later = tasks.clone();
     tasks.spawn(async move {
         let head = started.wait_for(Option::is_some).await.map(|head| *head);
         if let Ok(Some(head)) = head {

@@ -280,7 +280,8 @@ impl ViewBuilder {
         let before = self.applied.as_ref();
         let read = self.parts.tentative.read(|tentative| {
             let tables = tentative.committed();
-            let (store, book) = (StoreView::new(tables), StoreView::new(tentative));
+            let store = StoreView::new(tables);
+            let book = StoreView::new(tentative);
             let book_version = book.version().0;
             // Reuse the cached settings while the price book version is unchanged. Version 0 is the
             // exception, because its settings come from the store's record, which can change.
@@ -402,7 +403,8 @@ impl ViewBuilder {
         applied: &AppliedState,
         waiting_for: &[u32],
     ) -> Vec<PeerStatus> {
-        let (me, leader) = (self.parts.identity.lane, current_leader(raft));
+        let me = self.parts.identity.lane;
+        let leader = current_leader(raft);
         let lanes = applied.lanes.iter();
         lanes
             .filter(|lane| lane.is_member() || lane.lane == me)

@@ -100,11 +100,13 @@ impl Lane {
     /// quickly, its last answer is used.
     pub async fn check_price_in_chain(&self, code: &str) -> Result<PriceCheck, LaneProblem> {
         let mut check = self.check_price(code)?;
-        let (core, lookups) = (&self.shared.core, &self.shared.core.stock_lookups);
+        let core = &self.shared.core;
+        let lookups = &self.shared.core.stock_lookups;
         if let Some(link) = core.hq.link()
             && let Ok(permit) = lookups.in_flight.clone().try_acquire_owned()
         {
-            let (own, item) = (core.clone(), check.item.clone());
+            let own = core.clone();
+            let item = check.item.clone();
             let lookup = providers::spawn(async move {
                 let _permit = permit;
                 let asked = HqStockRequest::LookUp(item.clone());
@@ -120,7 +122,8 @@ impl Lane {
 
     /// Returns the first 500 rows of a list. Transfers have no costs unless the employee may see them.
     pub async fn stock_list(&self, kind: StockListKind) -> Result<StockList, LaneProblem> {
-        let (core, mut list) = (&self.shared.core, StockList::default());
+        let core = &self.shared.core;
+        let mut list = StockList::default();
         match kind {
             StockListKind::Transfers => {
                 if let Some(link) = core.hq.link() {
@@ -167,7 +170,8 @@ impl Lane {
     }
 
     async fn low_stock(&self) -> Result<Vec<ListedStock>, LaneProblem> {
-        let (mut low, mut after) = (Vec::new(), None);
+        let mut low = Vec::new();
+        let mut after = None;
         loop {
             after = self.read_stock(|store| {
                 let page = store.items_after(after.as_ref(), PAGE_ROWS)?;

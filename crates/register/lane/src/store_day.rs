@@ -52,7 +52,8 @@ impl StoreDay {
     ) -> Result<StoreDay, TableError> {
         let mut tallies = BTreeMap::from_iter(store.tallies(&day)?);
         let closed = store.store_day(&day)?;
-        let (mut sum, mut lanes) = (Tally::default(), Vec::new());
+        let mut sum = Tally::default();
+        let mut lanes = Vec::new();
         for record in store.lanes()? {
             let (report, late) = match (&closed, tallies.remove(&record.lane)) {
                 (Some(closed), current) => (
@@ -155,10 +156,8 @@ impl Lane {
     /// Lays out the store's report for printing.
     pub fn store_day_document(&self, report: &StoreDay) -> Document {
         let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
-        let (names, now) = (
-            self.report_names(&report.sum),
-            self.shared.view.borrow().now,
-        );
+        let names = self.report_names(&report.sum);
+        let now = self.shared.view.borrow().now;
         let reprint_log = &self.shared.peripherals.reprint_log;
         report.lay_out(&settings.unwrap_or_default(), &names, now, reprint_log)
     }

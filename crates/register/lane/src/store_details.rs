@@ -86,7 +86,8 @@ impl Lane {
         let name = self.shared.view.borrow().store_name.clone();
         let read = self.read_tentative(|tables| {
             let store = StoreView::new(tables);
-            let (settings, mut taxes) = (store.settings(), store.taxes()?);
+            let settings = store.settings();
+            let mut taxes = store.taxes()?;
             taxes.retain(|tax| tax.id.0 != NO_TAX);
             taxes.sort_by_key(|tax| (tax.id.0 != STANDARD_TAX, std::cmp::Reverse(tax.rate)));
             let taxes = taxes.into_iter().map(|tax| StoreTax {

@@ -162,7 +162,8 @@ impl Shared {
         applied_index: u64,
         applied: &dyn Tables,
     ) -> Result<Arc<Overlay>, TableError> {
-        let (journal, own) = (&self.journal, self.own.lane);
+        let journal = &self.journal;
+        let own = self.own.lane;
         let mut overlay = self.overlay();
         if overlay.is_stale(applied_index) {
             let fresh = Overlay::empty(&self.own, applied_index, applied)?;
@@ -403,7 +404,8 @@ impl LaneTables<'_> {
         let Some(overlay) = self.overlay.get() else {
             return false;
         };
-        let (journal, own) = (&self.reader.journal, self.reader.own.lane);
+        let journal = &self.reader.journal;
+        let own = self.reader.own.lane;
         overlay.is_stale(self.applied_index)
             || pending(journal, &overlay.state, |lane| lane != own) > inline_limit(journal)
     }
@@ -749,7 +751,8 @@ mod tests {
         let mut rename = |lane: LaneId, number: u32, ids: &[&str]| {
             let name = format!("by {number}");
             let department = |id: &&str| {
-                let (id, name) = ((*id).into(), name.clone());
+                let id = (*id).into();
+                let name = name.clone();
                 catalog::Record::Department(catalog::Department { id, name })
             };
             let edit = ledger::Edit::new("101", ids.iter().map(department).collect());
@@ -768,7 +771,8 @@ mod tests {
                 fact: Fact::ChangeSet(Box::new(set)),
             })
         };
-        let (own, remote) = (rename(OWN, 1, &["a", "b"]), rename(PEER, 2, &["b", "c"]));
+        let own = rename(OWN, 1, &["a", "b"]);
+        let remote = rename(PEER, 2, &["b", "c"]);
         let names = |fixture: &Fixture| {
             let all = fixture
                 .reader

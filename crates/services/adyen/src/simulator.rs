@@ -43,7 +43,8 @@ pub fn start_simulated_terminal(
 }
 
 fn generate_tls_config(name: &str) -> Result<(ServerConfig, String), Box<dyn Error + Send + Sync>> {
-    let (root_key, key) = (KeyPair::generate()?, KeyPair::generate()?);
+    let root_key = KeyPair::generate()?;
+    let key = KeyPair::generate()?;
     let mut root = CertificateParams::default();
     root.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     let root = root.self_signed(&root_key)?;
@@ -111,7 +112,8 @@ fn rejection(details: &str) -> String {
 
 /// Reads a POST request to `/nexo` until its JSON body is complete.
 fn read_request(stream: &mut impl Read) -> io::Result<Value> {
-    let (mut bytes, mut chunk) = (Vec::new(), [0; 4096]);
+    let mut bytes = Vec::new();
+    let mut chunk = [0; 4096];
     while let count @ 1.. = stream.read(&mut chunk)? {
         bytes.extend(&chunk[..count]);
         if bytes.len() > MESSAGE_BYTES_MAX {

@@ -41,7 +41,8 @@ fn the_envelope_matches_openssl() {
         passphrase: "correct horse".to_owned(),
         ..start_simulator().1
     };
-    let (key, message) = (envelope::SharedKey::derive(&config), json!({ REQUEST: {} }));
+    let key = envelope::SharedKey::derive(&config);
+    let message = json!({ REQUEST: {} });
     let mut sealed = key.seal(REQUEST, &message, [7; 16]).unwrap();
     assert_eq!(
         sealed[REQUEST]["NexoBlob"],

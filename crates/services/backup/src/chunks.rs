@@ -59,7 +59,8 @@ impl BackupChunker {
     fn cut(&mut self) -> Result<(), BackupError> {
         if !self.open.is_empty() {
             let plain = [&[ARRAY_START], &self.open[..], &[ARRAY_END]].concat();
-            let (hash, compressed) = (blake3::hash(&plain).into(), compress(&plain)?);
+            let hash = blake3::hash(&plain).into();
+            let compressed = compress(&plain)?;
             self.chunks.push(Chunk { hash, compressed });
             self.open.clear();
         }

@@ -20,7 +20,9 @@ fn last_of_periods(
     pattern: &str,
     count: usize,
 ) -> BTreeSet<String> {
-    let (mut periods, mut covered, mut kept) = (BTreeSet::new(), BTreeSet::new(), BTreeSet::new());
+    let mut periods = BTreeSet::new();
+    let mut covered = BTreeSet::new();
+    let mut kept = BTreeSet::new();
     for manifest in newest_first {
         let mut period = manifest.header.created_at.business_day().to_string();
         period.truncate(pattern.len());

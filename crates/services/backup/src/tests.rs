@@ -70,7 +70,8 @@ fn rows_of(day: u64) -> BackupChunker {
 
 /// Backs up one row and one segment that depend on the day, and prunes.
 fn back_up(vault: &Vault, lane: LaneId, day: u64) -> Result<WrittenBackup, BackupError> {
-    let (mut writer, address) = (begin(vault, lane, day, rows_of(day))?, [day as u8; 32]);
+    let mut writer = begin(vault, lane, day, rows_of(day))?;
+    let address = [day as u8; 32];
     if !writer.reuse_segment(&address) {
         writer.write_segment(&address, Some(&address))?;
     }
@@ -168,7 +169,8 @@ fn a_failure_at_any_step_is_reported_and_loses_nothing() {
             };
             let result = back_up(&Vault::new(Arc::new(drive), &key(1)), LANE, 14);
             assert_eq!(result.is_ok(), at_step == STEPS, "{fault:?} at {at_step}");
-            let (oldest, newest) = (u64::from(at_step > 3), 13 + u64::from(at_step > 2));
+            let oldest = u64::from(at_step > 3);
+            let newest = 13 + u64::from(at_step > 2);
             assert_eq!(
                 restorable_days(&vault),
                 Vec::from_iter((oldest..=newest).rev())
@@ -283,7 +285,8 @@ fn inserting_a_row_rewrites_one_chunk() {
 #[test]
 fn two_stores_share_a_drive_and_neither_fills_its_mount_point() {
     let root = tempfile::tempdir().unwrap();
-    let (drive, unplugged) = (root.path().join("usb"), root.path().join("pocket"));
+    let drive = root.path().join("usb");
+    let unplugged = root.path().join("pocket");
     FolderBlobs::prepare(&drive).unwrap();
     let vaults = [1, 2].map(|seed| {
         let vault = Vault::new(

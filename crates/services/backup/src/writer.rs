@@ -39,7 +39,8 @@ impl<'a> BackupWriter<'a> {
         sections: [BackupChunker; 3],
     ) -> Result<BackupWriter<'a>, BackupError> {
         let existing = vault.blobs.list()?;
-        let (lane, mut pending) = (lane_tag(header.lane), Vec::new());
+        let lane = lane_tag(header.lane);
+        let mut pending = Vec::new();
         let [rows, entries, customers] = sections.map(|section| {
             let names = section.finish()?.into_iter().map(|chunk| {
                 let name = format!("c-{lane}-{}", vault.id(&chunk.hash));
@@ -142,10 +143,8 @@ impl<'a> BackupWriter<'a> {
             self.write_chunk()?;
         }
         // Someone may have swapped the drive or deleted files in the meantime.
-        let (needed, present) = (
-            self.vault.blob_names(&self.manifest),
-            self.vault.blobs.list()?,
-        );
+        let needed = self.vault.blob_names(&self.manifest);
+        let present = self.vault.blobs.list()?;
         if let Some(lost) = needed.difference(&present).next() {
             return Err(BackupError::Damaged(lost.clone()));
         }

@@ -61,7 +61,8 @@ fn apply_log<'a>(log: &'a mut [u8], pages: &mut Pages<'a>) -> usize {
     };
     let mut before = wal::is_valid_header(header).then_some(&*header);
     let mut salt = before.map(|header| &header[16..24]);
-    let (mut found, mut committed) = (Vec::new(), 0);
+    let mut found = Vec::new();
+    let mut committed = 0;
     for frame in frames.chunks_exact_mut(FRAME_BYTES) {
         let is_intact = wal::verify_frame(frame) != ByteCheck::Damaged;
         let (header, page) = frame.split_at(FRAME_HEADER_BYTES);

@@ -48,7 +48,8 @@ fn corrects_any_byte_of_a_page_and_detects_two() {
     let mut whole: Vec<u8> = (0..PAGE_BYTES).map(|at| (at * 7) as u8).collect();
     page::write_trailer(&mut whole, 3);
     for at in 0..PAGE_BYTES {
-        let (mut page, bits) = (whole.clone(), (at % 255) as u8 + 1);
+        let mut page = whole.clone();
+        let bits = (at % 255) as u8 + 1;
         page[at] ^= bits;
         assert_eq!(page::verify(&mut page), ByteCheck::Corrected(at));
         assert!(page == whole);

@@ -93,7 +93,8 @@ pub fn has_lost_commits(mut log: Vec<u8>) -> bool {
     };
     let has_header = verify_header(start) != ByteCheck::Damaged;
     let (header, frames) = log.split_at_mut(HEADER_BYTES);
-    let (mut before, mut is_broken) = (&*header, !has_header);
+    let mut before = &*header;
+    let mut is_broken = !has_header;
     for frame in frames.chunks_exact_mut(FRAME_BYTES) {
         let is_damaged = verify_frame(frame) == ByteCheck::Damaged;
         let is_current = !has_header || frame[8..16] == header[16..24];

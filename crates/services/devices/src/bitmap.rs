@@ -152,7 +152,8 @@ impl GrayImage {
         let mut decoder = png::Decoder::new(std::io::Cursor::new(file));
         decoder.set_transformations(png::Transformations::normalize_to_color8());
         let mut reader = decoder.read_info().map_err(to_error)?;
-        let (width, height) = (reader.info().width, reader.info().height);
+        let width = reader.info().width;
+        let height = reader.info().height;
         if width > SIDE_MAX || height > SIDE_MAX {
             return Err(BitmapError::TooLarge);
         }
@@ -185,11 +186,13 @@ impl GrayImage {
         if factor == 1 {
             return self;
         }
-        let (width, height) = (self.width.div_ceil(factor), self.height.div_ceil(factor));
+        let width = self.width.div_ceil(factor);
+        let height = self.height.div_ceil(factor);
         let mut pixels = Vec::with_capacity(width as usize * height as usize);
         for y in 0..height {
             for x in 0..width {
-                let (mut sum, mut count) = (0, 0);
+                let mut sum = 0;
+                let mut count = 0;
                 for from_y in (y * factor..(y + 1) * factor).filter(|y| *y < self.height) {
                     for from_x in (x * factor..(x + 1) * factor).filter(|x| *x < self.width) {
                         sum += u32::from(self.pixel_at(from_x, from_y));
@@ -213,7 +216,8 @@ impl GrayImage {
         let row_len = self.width as usize + 2;
         // The errors diffused to this row and the next, in sixteenths of a gray level. Each row has one
         // element of padding on each side.
-        let (mut errors, mut next_errors) = (vec![0_i32; row_len], vec![0_i32; row_len]);
+        let mut errors = vec![0_i32; row_len];
+        let mut next_errors = vec![0_i32; row_len];
         for y in 0..self.height {
             for x in 0..self.width {
                 let index = x as usize + 1;
@@ -243,7 +247,8 @@ fn luma(r: u8, g: u8, b: u8) -> u8 {
 }
 
 fn over_white(shade: u8, alpha: u8) -> u8 {
-    let (shade, alpha) = (u32::from(shade), u32::from(alpha));
+    let shade = u32::from(shade);
+    let alpha = u32::from(alpha);
     u8::try_from((shade * alpha + 255 * (255 - alpha)) / 255).unwrap_or(u8::MAX)
 }
 

@@ -17,7 +17,8 @@ pub fn delivery_note_document(
     let number = &transfer.number;
     let title = printout::DeliveryNote { number }.localize(locale);
     doc.push_text(Align::Center, Emphasis::Bold, &title);
-    let (from, to) = (&transfer.from.name, &transfer.to.name);
+    let from = &transfer.from.name;
+    let to = &transfer.to.name;
     let route = printout::DeliveryRoute { from, to }.localize(locale);
     doc.push_text(Align::Center, Emphasis::Plain, &route);
     doc.push(Block::Rule);

@@ -168,10 +168,8 @@ fn print_text_row(out: &mut Vec<u8>, row: &TextRow, roll: Roll) {
         Emphasis::Tall => (1, 0x01),
     };
     // ESC E n turns emphasis on or off. GS ! n sets the character size, with the height in the low bits.
-    let (on, off) = (
-        [ESC, b'E', bold, GS, b'!', size],
-        [ESC, b'E', 0, GS, b'!', 0],
-    );
+    let on = [ESC, b'E', bold, GS, b'!', size];
+    let off = [ESC, b'E', 0, GS, b'!', 0];
     if row.emphasis != Emphasis::Plain {
         out.extend(on);
     }

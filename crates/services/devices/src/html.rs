@@ -68,7 +68,8 @@ fn row(out: &mut String, align: Align, emphasis: Emphasis, text: &str) {
 /// Writes a two-column row. Each column is isolated for bidirectional layout, so that a right-to-left name
 /// does not displace the amount.
 fn columns(out: &mut String, emphasis: Emphasis, left: &str, right: &str) {
-    let (left, right) = (escape_html(left), escape_html(right));
+    let left = escape_html(left);
+    let right = escape_html(right);
     let both = format!("<bdi>{left}</bdi><bdi>{right}</bdi>");
     paragraph(out, Some("columns"), emphasis, &both);
 }
@@ -117,7 +118,8 @@ fn qr(out: &mut String, text: &str) {
     };
     let mut path = String::new();
     for (x, y, run) in qr.dark_runs() {
-        let (x, y) = (x + Qr::QUIET_ZONE_MODULES, y + Qr::QUIET_ZONE_MODULES);
+        let x = x + Qr::QUIET_ZONE_MODULES;
+        let y = y + Qr::QUIET_ZONE_MODULES;
         write!(path, "M{x} {y}h{run}v1h-{run}z").expect("writing to a String cannot fail");
     }
     let width = qr.modules_per_side() + 2 * Qr::QUIET_ZONE_MODULES;

@@ -79,7 +79,11 @@ fn count_to_f32(count: u32) -> f32 {
 pub fn render(document: &Document, title: &str) -> Vec<u8> {
     let mut ids = (1..).map(Ref::new);
     let mut next = || ids.next().expect("the range of object ids is unbounded");
-    let (catalog, tree, info, plain, bold) = (next(), next(), next(), next(), next());
+    let catalog = next();
+    let tree = next();
+    let info = next();
+    let plain = next();
+    let bold = next();
     let pages = pages(document.blocks());
     let han = HanVariant::detect(document);
     let refs: Vec<(Ref, Ref)> = pages.iter().map(|_| (next(), next())).collect();
@@ -148,7 +152,8 @@ fn image(pdf: &mut Pdf, id: Ref, bitmap: &Bitmap) -> Ref {
 /// Splits the blocks into pages. There is always at least one page.
 fn pages(blocks: &[Block]) -> Vec<&[Block]> {
     let mut pages = Vec::new();
-    let (mut from, mut total_height) = (0, 0.0);
+    let mut from = 0;
+    let mut total_height = 0.0;
     for (index, block) in blocks.iter().enumerate() {
         if total_height + block_height(block) + 2.0 * MARGIN > PAGE_HEIGHT_MAX {
             pages.push(&blocks[from..index]);
@@ -179,10 +184,8 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
             }
             Block::Qr(text) => qr(&mut content, top, text),
             Block::Image(bitmap) => {
-                let (width, total_height) = (
-                    count_to_f32(bitmap.width()) * DOT,
-                    count_to_f32(bitmap.height()) * DOT,
-                );
+                let width = count_to_f32(bitmap.width()) * DOT;
+                let total_height = count_to_f32(bitmap.height()) * DOT;
                 let left = (PAGE_WIDTH - width) / 2.0;
                 let name = names.next().unwrap_or_default();
                 content
@@ -207,7 +210,8 @@ fn content(blocks: &[Block], total_height: f32, han: HanVariant) -> Vec<u8> {
 fn text_row(content: &mut Content, bottom: f32, row: TextRow, han: HanVariant) {
     // The baseline is slightly above the bottom of the row.
     let base = bottom + font_size() * 0.3;
-    let (emphasis, text) = (row.emphasis, row.to_padded_string(RECEIPT_COLUMNS));
+    let emphasis = row.emphasis;
+    let text = row.to_padded_string(RECEIPT_COLUMNS);
     match render_row(row, RECEIPT_COLUMNS, han) {
         RenderedRow::Text(row) => draw_text(content, base, &row),
         RenderedRow::Outlines(path) => {
@@ -259,7 +263,8 @@ fn draw_outlines(content: &mut Content, base: f32, path: &[PathElement], emphasi
             PathElement::QuadTo { cx0, cy0, x, y } => {
                 // PDF supports only cubic curves, so convert the quadratic curve to a cubic one.
                 let towards = |from: f32, to: f32| from + (to - from) * 2.0 / 3.0;
-                let (x1, y1) = (towards(at.0, cx0), towards(at.1, cy0));
+                let x1 = towards(at.0, cx0);
+                let y1 = towards(at.1, cy0);
                 content.cubic_to(x1, y1, towards(x, cx0), towards(y, cy0), x, y);
                 at = (x, y);
             }

@@ -43,7 +43,8 @@ pub(crate) fn fill_path(
 /// winding rule.
 fn add_coverage(covered: &mut [f32], crossings: &mut [(f32, i32)]) {
     crossings.sort_by(|a, b| a.0.total_cmp(&b.0));
-    let (mut depth, mut from) = (0, 0.0);
+    let mut depth = 0;
+    let mut from = 0.0;
     for (x, direction) in crossings {
         if depth == 0 {
             from = *x;
@@ -52,7 +53,8 @@ fn add_coverage(covered: &mut [f32], crossings: &mut [(f32, i32)]) {
         if depth != 0 {
             continue;
         }
-        let (from, to) = (from.max(0.0), x.min(covered.len() as f32));
+        let from = from.max(0.0);
+        let to = x.min(covered.len() as f32);
         let dots = covered.iter_mut().enumerate();
         for (place, part) in dots.take(to.ceil().max(0.0) as usize).skip(from as usize) {
             let left = place as f32;
@@ -77,7 +79,8 @@ fn add_crossings(crossings: &mut [Vec<(f32, i32)>], from: Point, to: Point) {
 
 /// Flattens a path into line segments and calls `edge` for each.
 fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, Point)) {
-    let (mut begin, mut at) = ((0.0, 0.0), (0.0, 0.0));
+    let mut begin = (0.0, 0.0);
+    let mut at = (0.0, 0.0);
     for element in path {
         match element {
             PathElement::MoveTo { x, y } => {
@@ -89,7 +92,9 @@ fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, 
                 at = (x, y);
             }
             PathElement::QuadTo { cx0, cy0, x, y } => {
-                let (from, by, to) = (at, (cx0, cy0), (x, y));
+                let from = at;
+                let by = (cx0, cy0);
+                let to = (x, y);
                 for part in 1..=CURVE_SEGMENTS {
                     let t = f32::from(part) / f32::from(CURVE_SEGMENTS);
                     let next = lerp(lerp(from, by, t), lerp(by, to, t), t);
@@ -105,7 +110,10 @@ fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, 
                 x,
                 y,
             } => {
-                let (from, by, then, to) = (at, (cx0, cy0), (cx1, cy1), (x, y));
+                let from = at;
+                let by = (cx0, cy0);
+                let then = (cx1, cy1);
+                let to = (x, y);
                 for part in 1..=CURVE_SEGMENTS {
                     let t = f32::from(part) / f32::from(CURVE_SEGMENTS);
                     let middle = lerp(by, then, t);

@@ -120,7 +120,8 @@ impl ReceiptWriter {
     }
 
     fn write_header(&mut self, receipt: &Receipt, style: &ReceiptStyle) {
-        let (doc, localizer) = (&mut self.doc, self.localizer);
+        let doc = &mut self.doc;
+        let localizer = self.localizer;
         write_store_header(doc, receipt, style);
         if receipt.detail.training {
             self.write_training_banner();
@@ -189,10 +190,8 @@ impl ReceiptWriter {
         let extended = format!("{} {letter}", localizer.format_money(total.extended));
         self.doc
             .push_columns(Emphasis::Plain, &line.description, &extended);
-        let (quantity, price) = (
-            localizer.format_quantity(line.quantity),
-            localizer.0.format_amount(line.exact_price()),
-        );
+        let quantity = localizer.format_quantity(line.quantity);
+        let price = localizer.0.format_amount(line.exact_price());
         match line.quantity.unit() {
             Unit::Each if line.quantity.pieces() == Some(1) && line.detail.price_excess == 0 => {}
             Unit::Each => self.write_detail(&format!("{quantity} × {price}")),
@@ -212,7 +211,8 @@ impl ReceiptWriter {
 
     /// Writes the optional details of a line.
     fn write_line_details(&mut self, line: &Line) {
-        let (localizer, detail) = (self.localizer, &line.detail);
+        let localizer = self.localizer;
+        let detail = &line.detail;
         if detail.tare_grams != 0 {
             let grams = detail.tare_grams.to_string();
             self.write_detail(&printout::LessTare { grams }.localize(localizer.0));
@@ -360,7 +360,8 @@ impl ReceiptWriter {
         surcharge: Option<Money>,
         is_refund: bool,
     ) {
-        let (localizer, approval) = (self.localizer, &card.approval);
+        let localizer = self.localizer;
+        let approval = &card.approval;
         if let Some(text) = approval_text(approval, localizer) {
             self.write_detail(&text);
         }
@@ -553,10 +554,8 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
     match tender {
         Tender::Cash { .. } | Tender::Rounding { .. } => None,
         Tender::ForeignCash { given, rate, .. } => {
-            let (foreign_amount, rate) = (
-                localizer.format_money(*given),
-                localizer.format_decimal(rate),
-            );
+            let foreign_amount = localizer.format_money(*given);
+            let rate = localizer.format_decimal(rate);
             let currency = given.currency();
             Some(
                 printout::ForeignRate {
@@ -592,7 +591,8 @@ fn tender_detail(tender: &Tender, localizer: Localizer) -> Option<String> {
         Tender::Points {
             points, balance, ..
         } => {
-            let (given, points) = (*points < 0, points.unsigned_abs());
+            let given = *points < 0;
+            let points = points.unsigned_abs();
             Some(if given {
                 printout::PointsCredited {
                     points,

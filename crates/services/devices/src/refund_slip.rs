@@ -35,7 +35,8 @@ impl RefundSlip<'_> {
             doc.push_columns(Emphasis::Bold, &localizer.tender_type_name(kind), &amount);
         }
         doc.push(Block::Rule);
-        let (cashier, name) = (self.cashier_name, self.approver_name);
+        let cashier = self.cashier_name;
+        let name = self.approver_name;
         for line in [
             printout::Cashier { name: cashier }.localize(locale),
             printout::RefundApprovedBy { name }.localize(locale),

@@ -266,7 +266,8 @@ impl ReportWriter<'_> {
     fn write_drawer_count(&mut self, tender_or_currency: &str, sum: &DrawerCountTotals) {
         let currency = tender_or_currency.parse().unwrap_or(self.currency);
         let name = self.localizer.tender_type_name(tender_or_currency);
-        let (tender, locale) = (name.as_str(), self.localizer.0);
+        let tender = name.as_str();
+        let locale = self.localizer.0;
         let mut rows = vec![
             (printout::Expected { tender }.localize(locale), sum.expected),
             (

@@ -204,10 +204,8 @@ impl Fonts {
     /// Draws a row of the given width. Text that is too wide is compressed horizontally.
     fn draw(&mut self, row: &TextRow, columns: usize, han: HanVariant) -> Vec<PathElement> {
         let columns = f32::from(u16::try_from(columns).expect("a row is short"));
-        let (left, right) = (
-            self.shape_text(&row.left, han),
-            self.shape_text(&row.right, han),
-        );
+        let left = self.shape_text(&row.left, han);
+        let right = self.shape_text(&row.right, han);
         let reserved = if row.right.is_empty() {
             0.0
         } else {
@@ -251,7 +249,8 @@ impl Fonts {
     /// preceding run.
     fn split_runs<'t>(&mut self, text: &'t str, han: HanVariant) -> Vec<TextRun<'t>> {
         let mut pieces: Vec<TextRun<'t>> = Vec::new();
-        let (mut from, mut script) = (0, Script::COMMON);
+        let mut from = 0;
+        let mut script = Script::COMMON;
         for (at, c) in text.char_indices() {
             let own = script_of(c);
             let is_shared = own == Script::COMMON || own == Script::INHERITED;
@@ -388,7 +387,8 @@ pub(crate) fn transform_path(
             PathElement::LineTo { x, y }
         }
         PathElement::QuadTo { cx0, cy0, x, y } => {
-            let ((cx0, cy0), (x, y)) = (to(cx0, cy0), to(x, y));
+            let (cx0, cy0) = to(cx0, cy0);
+            let (x, y) = to(x, y);
             PathElement::QuadTo { cx0, cy0, x, y }
         }
         PathElement::CurveTo {
@@ -399,7 +399,9 @@ pub(crate) fn transform_path(
             x,
             y,
         } => {
-            let ((cx0, cy0), (cx1, cy1), (x, y)) = (to(cx0, cy0), to(cx1, cy1), to(x, y));
+            let (cx0, cy0) = to(cx0, cy0);
+            let (cx1, cy1) = to(cx1, cy1);
+            let (x, y) = to(x, y);
             PathElement::CurveTo {
                 cx0,
                 cy0,

@@ -47,7 +47,8 @@ async fn echo_frames(mut stream: FrameStream) -> Outcome<()> {
 /// Starts two lanes, one of which echoes every frame, and returns a stream between them. The lanes are
 /// returned too, so that the caller can keep them alive.
 async fn mesh_echo(transports: Transports) -> Outcome<(FrameStream, [Arc<Mesh>; 2])> {
-    let (one, two) = (lane(1, transports).await?, lane(2, transports).await?);
+    let one = lane(1, transports).await?;
+    let two = lane(2, transports).await?;
     one.set_members([two.local_peer()].into());
     two.set_members([one.local_peer()].into());
     for address in two.local_addresses() {

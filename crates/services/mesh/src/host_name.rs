@@ -58,7 +58,8 @@ pub async fn answer_host_name(name: String) -> io::Result<()> {
     socket.bind(&SocketAddr::from((Ipv4Addr::UNSPECIFIED, PORT)).into())?;
     let socket = UdpSocket::from_std(socket.into())?;
     let name = encode_name(&name);
-    let (mut known, mut packet) = (Vec::new(), vec![0; PACKET_BYTES_MAX]);
+    let mut known = Vec::new();
+    let mut packet = vec![0; PACKET_BYTES_MAX];
     let mut checks = tokio::time::interval(INTERFACE_CHECK_INTERVAL);
     loop {
         let (length, from) = tokio::select! {
@@ -111,7 +112,8 @@ fn encode_name(name: &str) -> Vec<u8> {
 
 /// Returns the uncompressed name at `at`, and the position after it.
 fn read_name(packet: &[u8], mut at: usize) -> Option<(Vec<u8>, usize)> {
-    let (mut name, mut end) = (Vec::new(), None);
+    let mut name = Vec::new();
+    let mut end = None;
     for _ in 0..NAME_STEPS_MAX {
         let length = usize::from(*packet.get(at)?);
         if length >= 0xc0 {
@@ -137,7 +139,8 @@ struct Question<'a> {
 fn find_question<'a>(packet: &'a [u8], name: &[u8]) -> Option<Question<'a>> {
     let is_query = |header: &&[u8]| header[2] & 0xf8 == 0;
     let header = packet.get(..HEADER_BYTES).filter(is_query)?;
-    let (id, mut at) = (&header[..2], HEADER_BYTES);
+    let id = &header[..2];
+    let mut at = HEADER_BYTES;
     for _ in 0..u16::from_be_bytes([header[4], header[5]]) {
         let (asked, end) = read_name(packet, at)?;
         at = end + 4;

@@ -458,7 +458,8 @@ mod tests {
             };
             assert_eq!(found, Some(expected));
         };
-        let (lan, here) = ("/ip4/10.0.0.7/udp/4001/quic-v1", "/ip4/127.0.0.1/tcp/4001");
+        let lan = "/ip4/10.0.0.7/udp/4001/quic-v1";
+        let here = "/ip4/127.0.0.1/tcp/4001";
         check(&[], false, &[]);
         check(&[lan], false, &[lan]);
         check(&[lan, here], false, &[lan]);

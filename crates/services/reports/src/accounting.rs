@@ -51,7 +51,8 @@ pub fn entries<'a>(
     include_open: bool,
     notes: &mut Vec<String>,
 ) -> Vec<GeneralLedgerEntry<'a>> {
-    let (mut all, mut open) = (Vec::new(), Vec::<&BusinessDay>::new());
+    let mut all = Vec::new();
+    let mut open = Vec::<&BusinessDay>::new();
     let has_money = |changes: &AccountChanges| {
         (changes.iter()).any(|one| one.account.unit() == AccountUnit::Money)
     };
@@ -126,7 +127,9 @@ impl GeneralLedgerEntry<'_> {
     /// Returns the date in the order that the bookkeeper's software expects.
     fn local_date(&self) -> String {
         let iso = self.day.to_string();
-        let (year, month, day) = (&iso[..4], &iso[5..7], &iso[8..]);
+        let year = &iso[..4];
+        let month = &iso[5..7];
+        let day = &iso[8..];
         if self.books.settings.is_day_first {
             format!("{day}/{month}/{year}")
         } else {
@@ -136,7 +139,8 @@ impl GeneralLedgerEntry<'_> {
 
     /// Returns the lines, debits first. Fails if they do not balance.
     pub fn lines(&self) -> io::Result<Vec<GeneralLedgerLine<'_>>> {
-        let (mut lines, mut sum) = (Vec::new(), 0_i128);
+        let mut lines = Vec::new();
+        let mut sum = 0_i128;
         let changes = self.changes.iter();
         for one in changes.filter(|one| one.account.unit() == AccountUnit::Money) {
             let key = one.account.name();
@@ -169,8 +173,10 @@ impl GeneralLedgerEntry<'_> {
         } else {
             (line.amount.to_string(), String::new())
         };
-        let (number, name) = (line.number.to_owned(), line.name.to_owned());
-        let (books, description) = (self.books, line.description.clone());
+        let number = line.number.to_owned();
+        let name = line.name.to_owned();
+        let books = self.books;
+        let description = line.description.clone();
         match format {
             AccountingFormat::Quickbooks => {
                 vec![
@@ -185,10 +191,8 @@ impl GeneralLedgerEntry<'_> {
             }
             AccountingFormat::Xero => {
                 let rate = books.settings.accounting.xero_tax_rate.as_deref();
-                let (rate, amount) = (
-                    rate.unwrap_or("Tax Exempt").to_owned(),
-                    line.amount.to_string(),
-                );
+                let rate = rate.unwrap_or("Tax Exempt").to_owned();
+                let amount = line.amount.to_string();
                 vec![
                     self.memo(),
                     self.local_date(),
@@ -204,7 +208,8 @@ impl GeneralLedgerEntry<'_> {
                     GeneralLedgerKind::Open => "open",
                     GeneralLedgerKind::Supplement => "supplement",
                 };
-                let (store, day) = (books.store.to_string(), self.day.to_string());
+                let store = books.store.to_string();
+                let day = self.day.to_string();
                 let head = [self.id(), day, store, books.name.clone(), status.to_owned()];
                 let tail = [
                     number,

@@ -63,7 +63,8 @@ pub fn balance_movements(
     let mut all = Vec::new();
     for key in accounts.iter().filter_map(|it| key(it, Some(currency))) {
         let mut args = Bindings::default();
-        let (scope, key) = (args.scope(scope), args.bind(key));
+        let scope = args.scope(scope);
+        let key = args.bind(key);
         let sql = format!(
             "SELECT day, at_ms, store, receipt, amount FROM report_balance t WHERE {scope} AND account = {key}"
         );

@@ -54,7 +54,8 @@ pub(crate) struct Derived {
 
 impl JournalState {
     fn advance(&mut self, body: &EntryBody) -> Origin {
-        let (mut day, mut at) = (None, None);
+        let mut day = None;
+        let mut at = None;
         if let Fact::Register { event, .. } = &body.fact {
             // The hour at which days start may be in another journal. Events with amounts name their day.
             day = event.posting_day().or(self.day.advance(event, 0));
@@ -90,7 +91,8 @@ impl JournalState {
 impl Derived {
     /// Adds the next valid entry of a journal. `parts` holds the changes of a change set that has parts.
     pub fn add(&mut self, state: &mut JournalState, body: &EntryBody, parts: &[RecordChange]) {
-        let (origin, moved) = (state.advance(body), self.movements.len());
+        let origin = state.advance(body);
+        let moved = self.movements.len();
         match &body.fact {
             Fact::Register { event, .. } => self.add_event(state, &origin, event),
             Fact::Audit { by, action } => self.add_audit(&origin.by(by), action),

@@ -132,8 +132,9 @@ impl ReportFile {
                 )));
             }
         }
-        let (connection, schema, version) =
-            (self.connect()?, sqlite::translate(SCHEMA), self.version());
+        let connection = self.connect()?;
+        let schema = sqlite::translate(SCHEMA);
+        let version = self.version();
         let create = format!("BEGIN; {schema} {STORE_TABLE}; PRAGMA user_version = {version}");
         self.check(connection.execute_batch(&create))?;
         insert(

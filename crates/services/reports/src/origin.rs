@@ -17,10 +17,8 @@ pub(crate) struct Stamp {
 
 impl ToSqlValue for Stamp {
     fn to_sql_value(&self) -> SqlValue {
-        let (ms, counter) = (
-            self.hlc.wall_ms.to_be_bytes(),
-            self.hlc.counter.to_be_bytes(),
-        );
+        let ms = self.hlc.wall_ms.to_be_bytes();
+        let counter = self.hlc.counter.to_be_bytes();
         SqlValue::Bytes([&ms[..], &counter, &self.lane.0, &self.seq.to_be_bytes()].concat())
     }
 }

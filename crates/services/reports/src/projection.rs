@@ -48,7 +48,8 @@ impl ReportBatch {
                 };
                 Ok((lane, (head, row.take::<Cbor<JournalState>>()?.0)))
             })?);
-        let (mut derived, mut moved) = (Derived::default(), BTreeSet::new());
+        let mut derived = Derived::default();
+        let mut moved = BTreeSet::new();
         for (entry, body) in &self.entries {
             let (head, state) = journals.entry(entry.lane).or_default();
             let is_next = entry.seq == head.next_seq;
@@ -108,7 +109,8 @@ fn lock(db: &dyn ReportDb, store: StoreId) -> Result<()> {
 
 /// Keeps the parts of a change set until its last entry, and then returns its changes if any concern stock.
 fn assemble_parts(db: &dyn ReportDb, body: &EntryBody) -> Result<Vec<RecordChange>> {
-    let (store, lane) = (body.store, body.lane);
+    let store = body.store;
+    let lane = body.lane;
     match &body.fact {
         Fact::ChangePart(bytes) => insert(
             db,

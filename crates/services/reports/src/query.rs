@@ -38,7 +38,9 @@ fn names<'a>(
     ids: impl Iterator<Item = &'a String>,
 ) -> Result<BTreeMap<String, String>> {
     let mut args = Bindings::default();
-    let (scope, kind, id) = (args.scope(scope), kind as u8, args.0.len() + 1);
+    let scope = args.scope(scope);
+    let kind = kind as u8;
+    let id = args.0.len() + 1;
     let sql = format!(
         "SELECT id, name FROM report_name t WHERE {scope} AND kind = {kind} AND id = ${id} ORDER BY store LIMIT 1"
     );

@@ -91,7 +91,9 @@ impl Span {
 }
 
 pub(crate) fn period_start(period: i64) -> Date {
-    let (year, month, day) = (period / 10_000 % 10_000, period / 100 % 100, period % 100);
+    let year = period / 10_000 % 10_000;
+    let month = period / 100 % 100;
+    let day = period % 100;
     Date::new(year as i16, month as i8, day as i8).unwrap_or_default()
 }
 
@@ -112,7 +114,8 @@ pub(crate) fn cover(first: Date, last: Date, longest: Span) -> Vec<(i64, i64)> {
     let whole = || {
         let before = longest.bounds(first.yesterday().ok()?).1;
         let after = longest.bounds(last.tomorrow().ok()?).0;
-        let (from, to) = (before.tomorrow().ok()?, after.yesterday().ok()?);
+        let from = before.tomorrow().ok()?;
+        let to = after.yesterday().ok()?;
         let middle = vec![(longest.period(from), longest.period(to))];
         (from <= to).then(|| {
             [

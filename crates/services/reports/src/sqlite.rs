@@ -20,7 +20,8 @@ pub fn query_each(
     params: &[Vec<SqlValue>],
 ) -> rusqlite::Result<Vec<Vec<SqlValue>>> {
     let mut statement = connection.prepare_cached(&translate(sql))?;
-    let (columns, mut found) = (statement.column_count(), Vec::new());
+    let columns = statement.column_count();
+    let mut found = Vec::new();
     for params in params {
         let mut rows = statement.query(params_from_iter(params))?;
         while let Some(row) = rows.next()? {

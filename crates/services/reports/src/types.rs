@@ -129,7 +129,8 @@ impl SalesRow {
 
     /// Returns the gross profit on the sales whose cost is known, or `None` if there are none.
     pub fn profit(&self) -> Option<Money> {
-        let (net, cost) = (self.costed_net.minor(), self.cost.minor());
+        let net = self.costed_net.minor();
+        let cost = self.cost.minor();
         (net != 0 || cost != 0)
             .then(|| Money::from_minor(net.saturating_sub(cost), self.currency()))
     }

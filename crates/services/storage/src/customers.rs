@@ -416,8 +416,10 @@ impl CustomerDb {
                 self.execute(connection, SET_NOTE, params![SCRUB_NOTE, [0_u8; 0]])?;
             }
         }
-        let (id, bytes) = (record.id.0.as_bytes(), record.to_bytes());
-        let (bucket, digest) = (bucket_of(id), short_digest(&bytes));
+        let id = record.id.0.as_bytes();
+        let bytes = record.to_bytes();
+        let bucket = bucket_of(id);
+        let digest = short_digest(&bytes);
         let (phone, email) = contact_keys(&record);
         let sent = to_sql(record.sent_generation());
         self.execute(
@@ -449,7 +451,8 @@ impl CustomerDb {
     /// Rewrites the database and empties its log. `secure_delete` would not be enough, because SQLite leaves
     /// copies of rows behind when it moves them between pages.
     pub fn scrub(&self) -> Result<(), StorageError> {
-        let (database, writer) = (&self.0.database, lock(&self.0.writer));
+        let database = &self.0.database;
+        let writer = lock(&self.0.writer);
         let rewritten = writer.execute_batch("VACUUM");
         rewritten.map_err(|error| self.write_error(&error))?;
         database.empty_log(&writer)?;

@@ -592,7 +592,8 @@ pub fn request_check(disk: &dyn Disk, file: &str, reason: &str) -> Result<(), St
 /// Makes the next start quarantine a database. Returns the error with which this start should fail.
 pub fn request_quarantine(disk: &dyn Disk, file: &str, reason: &str) -> StorageError {
     let written = Status::Quarantining(reason.to_owned()).write(disk, file);
-    let (file, reason) = (file.to_owned(), reason.to_owned());
+    let file = file.to_owned();
+    let reason = reason.to_owned();
     written
         .err()
         .unwrap_or(StorageError::Damaged { file, reason })
@@ -752,7 +753,8 @@ pub fn transact<T, E: From<StorageError>>(
     connection: &Connection,
     write: impl FnOnce(&Connection) -> Result<T, E>,
 ) -> Result<T, E> {
-    let (mut write, mut outcome) = (Some(write), None);
+    let mut write = Some(write);
+    let mut outcome = None;
     transact_dyn(database, connection, &mut || {
         outcome = write.take().map(|write| write(connection));
         matches!(outcome, Some(Ok(_)))

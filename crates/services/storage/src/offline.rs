@@ -251,7 +251,8 @@ impl ReadOnly {
 }
 
 fn read_error(file: &str, error: &rusqlite::Error) -> StorageError {
-    let (file, reason) = (file.to_owned(), error.to_string());
+    let file = file.to_owned();
+    let reason = error.to_string();
     if is_damage(error) {
         StorageError::Damaged { file, reason }
     } else {

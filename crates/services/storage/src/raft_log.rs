@@ -211,7 +211,8 @@ impl RaftLogDb {
 }
 
 fn checked_entry<'a>(row: &'a Row<'_>) -> rusqlite::Result<(u64, &'a [u8])> {
-    let (index, bytes): (u64, _) = (row.get(0)?, checksums::blob_column(row, 1)?);
+    let index: u64 = row.get(0)?;
+    let bytes = checksums::blob_column(row, 1)?;
     checksums::verify_row(ENTRIES, &index.to_be_bytes(), bytes, row.get_ref(2)?)?;
     Ok((index, bytes))
 }
@@ -223,7 +224,8 @@ fn value(connection: &Connection, name: &str) -> rusqlite::Result<Option<Vec<u8>
     let mut rows = select.query([])?;
     let mut found = None;
     while let Some(row) = rows.next()? {
-        let (key, bytes): (String, _) = (row.get(0)?, checksums::blob_column(row, 1)?);
+        let key: String = row.get(0)?;
+        let bytes = checksums::blob_column(row, 1)?;
         checksums::verify_row(VALUES, key.as_bytes(), bytes, row.get_ref(2)?)?;
         if key == name {
             found = Some(bytes.to_vec());

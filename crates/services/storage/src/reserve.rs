@@ -31,7 +31,8 @@ pub fn fill_reserve(dir: &Path) -> io::Result<()> {
 /// Runs `write`. If it fails, runs it again with more and more of the directory's reserve, and then reserves
 /// the space that is left.
 pub fn borrow_reserve<T, E>(dir: &Path, mut write: impl FnMut() -> Result<T, E>) -> Result<T, E> {
-    let (mut written, mut bytes) = (write(), BLOCK_BYTES as u64);
+    let mut written = write();
+    let mut bytes = BLOCK_BYTES as u64;
     while written.is_err() && bytes <= LOAN_BYTES_MAX {
         written = lend(dir, bytes, &mut write).unwrap_or(written);
         bytes *= 4;

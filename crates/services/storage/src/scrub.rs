@@ -47,13 +47,15 @@ pub struct PageScrub {
 impl PageScrub {
     /// Checks the next pages, and corrects those that can be corrected. Blocks on the disk.
     pub fn step(&mut self, disk: &dyn Disk, file: &str) -> Result<(), StorageError> {
-        let (found, file) = (self.find_damage(disk, file), file.to_owned());
+        let found = self.find_damage(disk, file);
+        let file = file.to_owned();
         let reason = match found {
             Ok(None) => return Ok(()),
             Ok(Some(reason)) => reason,
             Err(error) if is_damage(&error) => error.to_string(),
             Err(error) => {
-                let (action, reason) = ("check", error.to_string());
+                let action = "check";
+                let reason = error.to_string();
                 return Err(StorageError::Io {
                     action,
                     file,

@@ -32,7 +32,8 @@ pub struct SegmentId {
 impl SegmentId {
     /// Returns the name of the segment's file.
     pub fn file(&self) -> String {
-        let (lane, hash) = (self.lane.short(), hex::encode(&self.end.hash.0[..16]));
+        let lane = self.lane.short();
+        let hash = hex::encode(&self.end.hash.0[..16]);
         format!("{lane}-{:010}-{hash}{SEGMENT_SUFFIX}", self.first_seq)
     }
 
@@ -60,7 +61,8 @@ impl From<&ledger::SegmentRef> for SegmentId {
 
 impl fmt::Display for SegmentId {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (first, last) = (self.first_seq, self.end.next_seq.saturating_sub(1));
+        let first = self.first_seq;
+        let last = self.end.next_seq.saturating_sub(1);
         write!(f, "entries {first} to {last} of lane {}", self.lane.short())
     }
 }
@@ -77,7 +79,8 @@ impl Segment {
     /// Compresses consecutive entries of one journal, which must fit in one batch for head office.
     pub fn pack(store: StoreId, mut entries: Vec<Entry>) -> Result<Segment, StorageError> {
         let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
-            let (file, reason) = (SEGMENTS_FOLDER.to_owned(), "it has no entries".to_owned());
+            let file = SEGMENTS_FOLDER.to_owned();
+            let reason = "it has no entries".to_owned();
             return Err(StorageError::BadSegment { file, reason });
         };
         let id = SegmentId {
@@ -169,7 +172,8 @@ impl Segments {
 
     /// Stores a segment durably, and reads it back.
     pub fn put(&self, segment: &Segment) -> Result<(), StorageError> {
-        let (file, _turn) = (segment.id.file(), crate::journal::lock(&self.turn));
+        let file = segment.id.file();
+        let _turn = crate::journal::lock(&self.turn);
         let bytes = to_pages(&[&self.store.0, segment.bytes()].concat());
         self.disk.write(&file, &bytes)?;
         if self.disk.read(&file)? != Some(bytes) {

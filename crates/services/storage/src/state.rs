@@ -305,7 +305,8 @@ impl<'a> View<'a> {
     }
 
     pub fn version(&self) -> Option<Vec<u8>> {
-        let (index, hash) = (self.applied_index().ok()?, ledger::stored_hash(self).ok()?);
+        let index = self.applied_index().ok()?;
+        let hash = ledger::stored_hash(self).ok()?;
         Some([&index.to_be_bytes()[..], &hash.to_bytes()].concat())
     }
 
@@ -348,11 +349,9 @@ impl Tables for View<'_> {
 
 /// Verifies the checksum of a `kv` row and returns its table, key and value.
 fn verify_kv_row<'a>(row: &'a rusqlite::Row<'_>) -> rusqlite::Result<(u8, &'a [u8], &'a [u8])> {
-    let (table, key, value) = (
-        row.get(0)?,
-        checksums::blob_column(row, 1)?,
-        checksums::blob_column(row, 2)?,
-    );
+    let table = row.get(0)?;
+    let key = checksums::blob_column(row, 1)?;
+    let value = checksums::blob_column(row, 2)?;
     checksums::verify_row(table, key, value, row.get_ref(3)?)?;
     Ok((table, key, value))
 }
@@ -437,7 +436,8 @@ fn get_with_gaps(
     if gaps.contains(table, key) {
         return Ok(None);
     }
-    let (mut found, mut next) = (None, None);
+    let mut found = None;
+    let mut next = None;
     let visit = |in_table: u8, at: &[u8], value: &[u8]| {
         if (in_table, at) == (table, key) {
             found = Some(value.to_vec());
@@ -588,7 +588,8 @@ impl StateReader {
         &self,
         read: impl FnOnce(&View<'_>) -> Result<T, StorageError>,
     ) -> Result<T, StorageError> {
-        let (mut read, mut outcome) = (Some(read), None);
+        let mut read = Some(read);
+        let mut outcome = None;
         self.with_view_dyn(&mut |view| outcome = read.take().map(|read| read(view)))?;
         outcome.expect("the closure is called exactly once")
     }

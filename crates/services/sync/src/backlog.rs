@@ -236,7 +236,8 @@ impl Track {
                 is_forked: false,
             });
         }
-        let (mut forked_at, mut fork_end) = (None, None);
+        let mut forked_at = None;
+        let mut fork_end = None;
         for fork in &self.remote.forks {
             if journal.contains(fork.first)? {
                 forked_at = Some(fork.first.next_seq.saturating_sub(1).max(1));
@@ -356,7 +357,8 @@ impl Backlog {
     /// Takes in the changes to the local journals and to [`Backlog::remote`]. Returns whether entries are
     /// left to count, in which case it should be called again soon.
     pub fn refresh(&mut self, source: &dyn UploadSource, now: Duration) -> bool {
-        let (mut heads, none) = (source.heads(), HqJournal::default());
+        let mut heads = source.heads();
+        let none = HqJournal::default();
         heads.entry(self.me).or_default();
         self.tracks.retain(|lane, _| heads.contains_key(lane));
         let mut has_more = false;
@@ -419,7 +421,8 @@ impl Backlog {
         bytes_max: usize,
     ) -> (Vec<Entry>, bool) {
         let mut readers = Vec::from_iter(self.tracks.iter().filter_map(|(&lane, track)| {
-            let (from, head) = (track.usable_position(now)?.send_from?, track.local);
+            let from = track.usable_position(now)?.send_from?;
+            let head = track.local;
             Some(Reader {
                 journal: LocalJournal { source, lane, head },
                 next: from + u64::from(from > 20 && failpoints::is("uploader-skips-an-entry")),
@@ -427,7 +430,8 @@ impl Backlog {
                 page: VecDeque::new(),
             })
         }));
-        let (mut entries, mut bytes) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut bytes = 0;
         loop {
             for reader in &mut readers {
                 if let Err(error) = reader.fill() {

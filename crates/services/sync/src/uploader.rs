@@ -308,7 +308,8 @@ impl Uploader {
             } else {
                 STEP_INTERVAL
             };
-        let (role, peer) = (self.deps.source.role(), self.syncing_peer(now));
+        let role = self.deps.source.role();
+        let peer = self.syncing_peer(now);
         let is_my_turn = self.is_my_turn(role, peer, now);
         let is_overdue = self.backlog.longest_wait(now) >= PEER_PATIENCE;
         let is_stalled = peer.is_some_and(|peer| !peer.is_draining) && is_overdue;
@@ -433,7 +434,8 @@ impl Uploader {
     }
 
     fn send_batch(&mut self, now: Duration) {
-        let (source, is_flushing) = (self.deps.source.clone(), !self.flushes.is_empty());
+        let source = self.deps.source.clone();
+        let is_flushing = !self.flushes.is_empty();
         let bytes_max = self.line.plain_bytes();
         let (wanted, has_more) =
             self.backlog
@@ -508,7 +510,8 @@ impl Uploader {
         } else {
             self.line.timeout(sent.packed_bytes)
         };
-        let (link, clock) = (self.deps.link.clone(), self.deps.clock.clone());
+        let link = self.deps.link.clone();
+        let clock = self.deps.clock.clone();
         self.in_flight.push(Box::pin(async move {
             let response = timeout(clock.as_ref(), limit, link.deliver(batch)).await;
             (sent, response.unwrap_or(Err(HqLinkError::timed_out(limit))))

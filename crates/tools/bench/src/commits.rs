@@ -38,7 +38,8 @@ pub(super) async fn compare_with_etcd(
         wait_until_connected(lanes).await?;
         let lane = (leader(lanes).await? + usize::from(!is_leader)) % lanes.len();
         let transport = Transport::Http(lanes[lane].client.clone());
-        let (mut puts, mut sales) = (Vec::new(), [(1, Vec::new()), (SALE_LINES, Vec::new())]);
+        let mut puts = Vec::new();
+        let mut sales = [(1, Vec::new()), (SALE_LINES, Vec::new())];
         for first in (0..count).step_by(TURN_COMMITS as usize) {
             let turn = first..count.min(first + TURN_COMMITS);
             tokio::time::sleep(TURN_PAUSE).await;
@@ -74,7 +75,9 @@ pub(super) async fn soak(
     wait_until_connected(lanes).await?;
     let before = lanes[0].client.status().await?;
     let transports = Vec::from_iter(lanes.iter().map(|it| Transport::Http(it.client.clone())));
-    let (started, mut times, mut report_at) = (Instant::now(), Vec::new(), PROGRESS_INTERVAL);
+    let started = Instant::now();
+    let mut times = Vec::new();
+    let mut report_at = PROGRESS_INTERVAL;
     for n in 0.. {
         let sales = transports
             .iter()

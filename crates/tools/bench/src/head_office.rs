@@ -188,7 +188,8 @@ impl BenchChain {
             store.link.deliver(HqBatch::empty(store.id)).await?;
             plans.push(store.batches(1)?);
         }
-        let (interval, count) = (Duration::from_secs(1) / args.rate, stores.len());
+        let interval = Duration::from_secs(1) / args.rate;
+        let count = stores.len();
         let started = tokio::time::Instant::now();
         let sell = async |(place, (store, batches)): (usize, (&SendingStore, Vec<HqBatch>))| {
             let mut latencies = Vec::new();
@@ -332,7 +333,8 @@ impl BenchChain {
             |sql: &'static str| self.hq.write(move |tx| tx.connection().execute_script(sql));
         script("CREATE TABLE bench_entry (store BYTEA, seq BIGINT, bytes BYTEA, PRIMARY KEY (store, seq))")
             .await?;
-        let (shared, columns) = (rows.clone(), ["store", "seq", "bytes"]);
+        let shared = rows.clone();
+        let columns = ["store", "seq", "bytes"];
         let started = Instant::now();
         self.hq
             .write(move |tx| {

@@ -62,10 +62,8 @@ impl Samples {
 }
 
 pub async fn run(args: &BenchHistoryArgs) -> anyhow::Result<Report> {
-    let (mut data, temporary) = (
-        crate::promotions::store(args.data.clone())?,
-        tempfile::tempdir()?,
-    );
+    let mut data = crate::promotions::store(args.data.clone())?;
+    let temporary = tempfile::tempdir()?;
     if let Some(items) = args.items {
         data.products.truncate(items as usize);
         let kept = BTreeSet::from_iter(data.products.iter().map(|product| &product.id));
@@ -98,7 +96,8 @@ pub async fn run(args: &BenchHistoryArgs) -> anyhow::Result<Report> {
     }
     let (dir, samples) = stores.last_mut().context("no store")?;
     Box::pin(measure_restore(dir, samples)).await?;
-    let (mut measurements, mut baselines) = (Vec::new(), BTreeMap::new());
+    let mut measurements = Vec::new();
+    let mut baselines = BTreeMap::new();
     for (days, (_, samples)) in args.days.iter().zip(stores) {
         for ((name, unit), values) in samples.0 {
             let label = format!("{days} days: {name}");
@@ -121,7 +120,9 @@ async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> anyhow::R
     let inventory = InMemoryCatalog::new(&data.products, 0);
     let mut file = "item_id,description,department,price,tax,cost,stock\n".to_owned();
     for (id, item) in &inventory.items {
-        let (name, department, price) = (&item.description, &item.department, item.price);
+        let name = &item.description;
+        let department = &item.department;
+        let price = item.price;
         file += &format!("{id},{name},\"{department}\",{price},standard,0.65,100000\n");
     }
     node::create_store(dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
@@ -160,11 +161,13 @@ async fn sell(lane: &LaneProcess) -> anyhow::Result<Vec<Duration>> {
     store::sign_in(&lane.client).await?;
     let mut times = Vec::new();
     for n in 0..SALE_LINES {
-        let (scan, started) = (store::scan_command(&ITEMS, n), Instant::now());
+        let scan = store::scan_command(&ITEMS, n);
+        let started = Instant::now();
         execute(&lane.client, scan).await?;
         times.push(started.elapsed());
     }
-    let (amount, expect) = (None, None);
+    let amount = None;
+    let expect = None;
     execute(
         &lane.client,
         Command::Tender(TenderCommand::TenderCash { amount, expect }),
@@ -184,7 +187,8 @@ async fn measure_lane(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
             samples.time("durable scan", time);
         }
     }
-    let (scratch, started) = (tempfile::tempdir_in(dir.join(".."))?, Instant::now());
+    let scratch = tempfile::tempdir_in(dir.join(".."))?;
+    let started = Instant::now();
     store::add_lane(scratch.path(), &mut lanes).await?;
     sell(&lanes[1]).await?;
     samples.time("new lane → first sale", started.elapsed());
@@ -214,7 +218,8 @@ fn measure_files(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
     snapshots.build(&state.reader)?;
     samples.time("snapshot", started.elapsed());
     let sealed = state.reader.read(|tables| {
-        let (store, mut count) = (StoreView::new(tables), 0);
+        let store = StoreView::new(tables);
+        let mut count = 0;
         for lane in store.lanes()? {
             let segments = store.segments_from(lane.lane, 1, 1_000_000)?;
             let numbers = segments.iter().filter_map(|segment| segment.receipts);
@@ -255,10 +260,8 @@ fn lanemesh(scratch: &Path, command: &str, dir: &Path, options: &str) -> anyhow:
         .args([command, "--json"])
         .arg(std::path::absolute(dir)?);
     let output = program.args(options.split_whitespace()).output()?;
-    let (text, errors) = (
-        String::from_utf8_lossy(&output.stdout),
-        String::from_utf8_lossy(&output.stderr),
-    );
+    let text = String::from_utf8_lossy(&output.stdout);
+    let errors = String::from_utf8_lossy(&output.stderr);
     ensure!(output.status.success(), "{command} failed: {text}{errors}");
     Ok(serde_json::from_str(&text)?)
 }
@@ -266,7 +269,8 @@ fn lanemesh(scratch: &Path, command: &str, dir: &Path, options: &str) -> anyhow:
 async fn measure_restore(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
     print_stage("backup and restore");
     let scratch = tempfile::tempdir_in(dir.join("..").canonicalize()?)?;
-    let (scratch, manager) = (scratch.path(), harness::sample::employees().swap_remove(0));
+    let scratch = scratch.path();
+    let manager = harness::sample::employees().swap_remove(0);
     store::create_dir(&scratch.join("drive"))?;
     std::fs::write(scratch.join("pin"), manager.pin)?;
     let auth = format!("--manager {} --pin-file pin", manager.number);
@@ -285,7 +289,8 @@ async fn measure_restore(dir: &Path, samples: &mut Samples) -> anyhow::Result<()
         scratch.join("key"),
         shown["recovery_key"].as_str().context("no key")?,
     )?;
-    let (restored, started) = (scratch.join("restored"), Instant::now());
+    let restored = scratch.join("restored");
+    let started = Instant::now();
     lanemesh(scratch, "restore", &restored, "--from drive --key-file key")?;
     let lane = store::start_process(&restored, &[]).await?;
     sell(&lane).await?;

@@ -35,10 +35,12 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         .tempdir()?;
     let lanes = start_store(dir.path(), None).await?;
     let (before, _) = sell(&lanes, |scans| scans >= args.scans).await?;
-    let (file, is_done) = (catalog(args.items), Cell::new(false));
+    let file = catalog(args.items);
+    let is_done = Cell::new(false);
     let wanted = lanes[0].client.status().await?.items + args.items;
     let import = async {
-        let (started, mut next) = (Instant::now(), PROGRESS_EVERY);
+        let started = Instant::now();
+        let mut next = PROGRESS_EVERY;
         let mut progress = |done| {
             if done >= next {
                 next += PROGRESS_EVERY;
@@ -79,7 +81,9 @@ async fn sell(
     lanes: &[LaneProcess],
     is_enough: impl Fn(u32) -> bool,
 ) -> anyhow::Result<(Vec<Duration>, u64)> {
-    let (items, mut times, mut memory) = (sample_codes(), Vec::new(), 0);
+    let items = sample_codes();
+    let mut times = Vec::new();
+    let mut memory = 0;
     for n in (0..).take_while(|scans| !is_enough(*scans)) {
         let started = Instant::now();
         execute(&lanes[0].client, scan_command(&items, n)).await?;
@@ -108,7 +112,9 @@ fn catalog(items: u64) -> Vec<u8> {
     let mut file = "item_id,gtin,description,department,price,tax\n".to_owned();
     for n in 0..items {
         let digits = 500_000_000_000 + n / 100 * 7_919 % 1_000_003 * 100 + n % 100;
-        let (check, aisle, price) = (Gtin::check_digit(digits), n % 40, n % 30);
+        let check = Gtin::check_digit(digits);
+        let aisle = n % 40;
+        let price = n % 30;
         file += &format!(
             "B{n:07},{digits}{check},Article {n} of the range,Aisle {aisle},{price}.99,standard\n"
         );

@@ -69,7 +69,8 @@ pub struct BenchOfficeArgs {
 
 pub async fn run(args: &BenchOfficeArgs) -> anyhow::Result<Report> {
     let data = crate::promotions::store(args.data.clone())?;
-    let (history, dir) = (PastSales::new(&data, args)?, tempfile::tempdir()?);
+    let history = PastSales::new(&data, args)?;
+    let dir = tempfile::tempdir()?;
     let mut measurements = Vec::new();
     if args.receipts > 0 {
         measurements
@@ -181,10 +182,8 @@ async fn start_lane(
     store::wait_for_dir(dir).await?;
 
     print_stage(&format!("deriving reports from {receipts} receipts"));
-    let (file, mut journal) = (
-        ReportFile::open(&dir.join("reports.db"), id, "")?,
-        PastJournal::new(id),
-    );
+    let file = ReportFile::open(&dir.join("reports.db"), id, "")?;
+    let mut journal = PastJournal::new(id);
     file.apply(&history.deliveries(&mut journal, YEAR_DAYS))?;
     let started = Instant::now();
     for first in (0..receipts).step_by(BATCH_RECEIPTS as usize) {
@@ -257,11 +256,9 @@ async fn measure_scans(
     scans: u32,
 ) -> anyhow::Result<[Measurement; 2]> {
     store::sign_in(&lane.client).await?;
-    let (items, mut paths, mut times) = (
-        store::sample_codes(),
-        paths.iter().cycle(),
-        [Vec::new(), Vec::new()],
-    );
+    let items = store::sample_codes();
+    let mut paths = paths.iter().cycle();
+    let mut times = [Vec::new(), Vec::new()];
     for cart in 0..2 * scans.div_ceil(CART_LINES) as usize {
         let is_reporting = Cell::new(cart % 2 == 1);
         let report = async {
@@ -306,7 +303,8 @@ async fn add_store(hq: &hq::HeadOffice, history: &PastSales, number: u64) -> any
             retired: Vec::new(),
         },
     };
-    let (name, region) = (format!("Store {number}"), format!("region-{}", number % 12));
+    let name = format!("Store {number}");
+    let region = format!("region-{}", number % 12);
     hq.enroll_directly(&name, &region, profile, history.now_ms)
         .await?;
     let mut entries = history.hourly_sales(&mut PastJournal::new(store));

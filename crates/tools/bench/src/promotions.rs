@@ -151,8 +151,10 @@ fn measure_dense(
 
 /// Prices each basket once to warm up, then times each algorithm on it once.
 fn measure<'b>(label: String, tasks: impl Iterator<Item = (&'b CompiledBook, &'b Basket)>) -> Row {
-    let (mut best, mut greedy) = (Vec::new(), Vec::new());
-    let (mut proven, mut discount_minor) = (0, [0, 0]);
+    let mut best = Vec::new();
+    let mut greedy = Vec::new();
+    let mut proven = 0;
+    let mut discount_minor = [0, 0];
     type Algorithm = fn(&CompiledBook, &Basket, &Shopper, promotions::Instant) -> Pricing;
     for (book, basket) in tasks {
         let time = |algorithm: Algorithm| {
@@ -183,7 +185,9 @@ fn compile(store: &Dataset, count: usize) -> anyhow::Result<Vec<Measurement>> {
     let file = PromotionFile::parse(&text).map_err(|problems| invalid_promotions(&problems))?;
     // Keep every compiled book in memory. The first few books fit into the allocator's free space, so only
     // the later books show the memory growth.
-    let (mut books, mut times, mut resident) = (Vec::new(), Vec::new(), Vec::new());
+    let mut books = Vec::new();
+    let mut times = Vec::new();
+    let mut resident = Vec::new();
     for _ in 0..COMPILES {
         let started = Instant::now();
         let book = CompiledBook::compile(&file, Currency::USD);

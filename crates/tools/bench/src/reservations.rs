@@ -116,7 +116,8 @@ fn full_wallet(spends: u32) -> (Wallet, Reservation) {
 
 /// Measures the in-memory work of spending from a share, excluding the journal write.
 fn measure_local_spends(spends: u32) -> anyhow::Result<Measurement> {
-    let ((mut wallet, reservation), mut times) = (full_wallet(spends), Vec::new());
+    let (mut wallet, reservation) = full_wallet(spends);
+    let mut times = Vec::new();
     for _ in 0..spends {
         let began = Instant::now();
         let (drawn, _) = Reservations::from_shares(&wallet.spendable_shares(0), false)
@@ -141,14 +142,16 @@ fn measure_local_spends(spends: u32) -> anyhow::Result<Measurement> {
 fn measure_limited_scans(spends: u32) -> anyhow::Result<[Measurement; 3]> {
     let shelf = InMemoryCatalog::new(&[], 1);
     let item = shelf.items.keys().next().context("the shelf has an item")?;
-    let (book, scan) = (
-        compile_book(&offer(&item.0, spends))?,
-        scan_command(&[shelf.barcode_for(item)?], 0),
-    );
-    let (start, (mut wallet, _)) = (BenchRegister::open(&shelf, &book)?, full_wallet(spends));
-    let (mut sole, mut shared) = (Vec::new(), Vec::new());
+    let book = compile_book(&offer(&item.0, spends))?;
+    let scan = scan_command(&[shelf.barcode_for(item)?], 0);
+    let start = BenchRegister::open(&shelf, &book)?;
+    let (mut wallet, _) = full_wallet(spends);
+    let mut sole = Vec::new();
+    let mut shared = Vec::new();
     for _ in 0..spends {
-        let (mut one, mut other, began) = (start.clone(), start.clone(), Instant::now());
+        let mut one = start.clone();
+        let mut other = start.clone();
+        let began = Instant::now();
         one.submit_with_reservations(&scan, Reservations::UNCONTENDED)?;
         sole.push(began.elapsed().as_secs_f64() * 1e6);
         let began = Instant::now();
@@ -221,16 +224,16 @@ async fn read_counter(client: &LaneClient, name: &str) -> anyhow::Result<u64> {
 
 /// Alternates between paying one cent in cash and one cent by gift card.
 async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement; 3]> {
-    let (items, cent) = (sample_codes(), || Some("0.01".to_owned()));
-    let (mut cash, mut cards, before) = (
-        Vec::new(),
-        Vec::new(),
-        read_counter(client, "round_trips").await?,
-    );
+    let items = sample_codes();
+    let cent = || Some("0.01".to_owned());
+    let mut cash = Vec::new();
+    let mut cards = Vec::new();
+    let before = read_counter(client, "round_trips").await?;
     let mut waits = Vec::new();
     for n in 0..count {
         let number = format!("BENCH-{n}");
-        let (code, serial) = (GIFT_CARD.to_owned(), Some(number.clone()));
+        let code = GIFT_CARD.to_owned();
+        let serial = Some(number.clone());
         let card = Command::Item(ItemCommand::Sell {
             code,
             serial,
@@ -252,7 +255,8 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
         }
         let seq = client.status().await?.journal_seq;
         client.wait_until_committed(seq).await?;
-        let (with, amount) = (PaymentMethod::GiftCard { number }, cent());
+        let with = PaymentMethod::GiftCard { number };
+        let amount = cent();
         let waited_us = read_counter(client, "waited_us").await?;
         let gift_card = Command::Tender(TenderCommand::Tender {
             with,
@@ -295,14 +299,17 @@ async fn measure_rush(
     lanes: &[LaneProcess],
     args: &BenchReservationsArgs,
 ) -> anyhow::Result<[Measurement; 4]> {
-    let (items, limit) = (sample_codes(), args.sales * args.lanes);
+    let items = sample_codes();
+    let limit = args.sales * args.lanes;
     start_offer(lanes, offer(&items[0], limit)).await?;
-    let (began, items) = (tokio::time::Instant::now(), &items);
+    let began = tokio::time::Instant::now();
+    let items = &items;
     let selling = (0..)
         .zip(lanes)
         .map(|(index, LaneProcess { client, .. })| async move {
-            let (before, mut scans, mut redeemed) =
-                (read_counter(client, "round_trips").await?, Vec::new(), 0);
+            let before = read_counter(client, "round_trips").await?;
+            let mut scans = Vec::new();
+            let mut redeemed = 0;
             for sale in 0..args.sales {
                 tokio::time::sleep_until(
                     began + Duration::from_secs(1) * (sale * args.lanes + index) / args.rate,
@@ -326,10 +333,8 @@ async fn measure_rush(
         });
     let sold = try_join_all(selling).await?;
     let rate = f64::from(limit) / began.elapsed().as_secs_f64();
-    let (trips, redeemed): (u64, u32) = (
-        sold.iter().map(|lane| lane.0).sum(),
-        sold.iter().map(|lane| lane.1).sum(),
-    );
+    let trips: u64 = sold.iter().map(|lane| lane.0).sum();
+    let redeemed: u32 = sold.iter().map(|lane| lane.1).sum();
     ensure!(
         redeemed <= limit,
         "the offer was applied {redeemed} times, but its limit is {limit}"

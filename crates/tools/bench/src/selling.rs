@@ -166,7 +166,8 @@ async fn scan_times(
 ) -> anyhow::Result<(Vec<Duration>, Vec<Duration>)> {
     let path = dir.join("raw");
     let mut file = RawFile(File::create(&path)?);
-    let (mut raw, mut scans) = (Vec::new(), Vec::new());
+    let mut raw = Vec::new();
+    let mut scans = Vec::new();
     for n in 0..count {
         tokio::time::sleep(pace / 2).await;
         raw.push(file.append()?);

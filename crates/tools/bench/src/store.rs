@@ -215,7 +215,8 @@ pub(super) async fn start_store(
 }
 
 pub(super) async fn add_lane(dir: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow::Result<()> {
-    let (number, invitation) = (lanes.len() + 1, lanes[0].client.invite().await?);
+    let number = lanes.len() + 1;
+    let invitation = lanes[0].client.invite().await?;
     let joined = dir.join(format!("lane-{number}"));
     join_store(&JoinArgs {
         dir: joined.clone(),
@@ -554,7 +555,8 @@ pub(super) async fn measure_first_frames(
     lane: &mut LaneProcess,
     starts: usize,
 ) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
-    let (mut times, mut memory) = (Vec::new(), Vec::new());
+    let mut times = Vec::new();
+    let mut memory = Vec::new();
     for _ in 0..starts {
         restart_lane(lane, &["--window", "--json"]).await?;
         wait_for_window(&lane.process, 0).await?;

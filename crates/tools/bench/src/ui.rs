@@ -336,7 +336,8 @@ fn measure_search(items: usize) -> Measurement {
         0,
     );
     for n in 0..items {
-        let (sort, product_name) = (ADJECTIVES[n % 8], PRODUCT_NAMES[n / 8 % 8]);
+        let sort = ADJECTIVES[n % 8];
+        let product_name = PRODUCT_NAMES[n / 8 % 8];
         index.push(&Item {
             id: n.to_string().as_str().into(),
             description: format!("{sort} {product_name}, item {n}"),

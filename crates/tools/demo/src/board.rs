@@ -230,7 +230,9 @@ fn truncate(text: &str, columns: usize) -> String {
 
 /// Formats seconds as `m:ss` or `h:mm:ss`.
 pub fn format_elapsed(seconds: u64) -> String {
-    let (hours, minutes, seconds) = (seconds / 3600, seconds / 60 % 60, seconds % 60);
+    let hours = seconds / 3600;
+    let minutes = seconds / 60 % 60;
+    let seconds = seconds % 60;
     match hours {
         0 => format!("{minutes}:{seconds:02}"),
         _ => format!("{hours}:{minutes:02}:{seconds:02}"),

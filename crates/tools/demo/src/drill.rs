@@ -75,7 +75,8 @@ impl Drill<'_, '_> {
 
     /// Applies the faults that are due, and then watches the lanes for a moment.
     async fn tick(&mut self) -> anyhow::Result<()> {
-        let (now_ms, leader) = (self.now_ms(), self.demo.watch.leader_index());
+        let now_ms = self.now_ms();
+        let leader = self.demo.watch.leader_index();
         let changes =
             self.schedule
                 .advance(now_ms, leader.map(|index| index + 1), self.demo.fleet)?;
@@ -132,7 +133,8 @@ impl Drill<'_, '_> {
         }
         self.record("the robots finish their last sales");
         crew.request_stop();
-        let (limit, since_ms) = (self.plan.expect.settles_within, self.now_ms());
+        let limit = self.plan.expect.settles_within;
+        let since_ms = self.now_ms();
         while !crew.is_idle() {
             ensure!(
                 self.now_ms() - since_ms < limit.0,
@@ -170,7 +172,8 @@ impl Drill<'_, '_> {
             "nothing was sold, so there is nothing to judge"
         );
         self.record("waiting for every lane and head office to have every sale");
-        let (limit, since_ms) = (self.plan.expect.settles_within, self.now_ms());
+        let limit = self.plan.expect.settles_within;
+        let since_ms = self.now_ms();
         loop {
             self.tick().await?;
             self.read_totals().await;
@@ -218,13 +221,15 @@ impl Drill<'_, '_> {
             };
             self.totals.insert(0, ("Robots".to_owned(), Some(sold)));
         }
-        let (mut lines, mut totals) = (Vec::new(), BTreeMap::new());
+        let mut lines = Vec::new();
+        let mut totals = BTreeMap::new();
         for (title, row) in &self.totals {
             let Some(row) = row else {
                 lines.push(format!("{title:<12} does not respond"));
                 continue;
             };
-            let (gross, receipts) = (row.format_gross_grouped(), row.receipts);
+            let gross = row.format_gross_grouped();
+            let receipts = row.receipts;
             lines.push(format!("{title:<12} {gross:>12} in {receipts} receipts"));
             totals.insert(
                 title,

@@ -77,7 +77,8 @@ pub fn stock_file() -> Vec<u8> {
     let mut text = "item_id,cost,stock,min_stock\n".to_owned();
     let mut rng = SplitMix64(crate::SEED);
     for item in sample_items() {
-        let (id, cost) = (&item.id, format_cents(cost_minor(&item)));
+        let id = &item.id;
+        let cost = format_cents(cost_minor(&item));
         if is_staple(&item) {
             let _ = writeln!(text, "{id},,,{STAPLE_MIN_STOCK}");
         } else if item.selling.is_default() {
@@ -218,7 +219,8 @@ impl Shopkeeper {
     fn sign_in(&mut self, lane: usize, role: Role, turn: usize) -> anyhow::Result<()> {
         let mut people = self.staff.iter().filter(|it| it.role == role).cycle();
         let person = people.nth(turn).context("nobody has this role")?;
-        let (employee, pin) = (person.number.as_str().into(), Pin(person.pin.clone()));
+        let employee = person.number.as_str().into();
+        let pin = Pin(person.pin.clone());
         self.store.run(
             lane,
             Command::Session(SessionCommand::SignIn { employee, pin }),
@@ -294,7 +296,8 @@ impl Shopkeeper {
             let mut left = u32::try_from(drawer.context("no drawer")?.cash_minor + difference)?;
             let mut counted = Vec::new();
             for cents in [2000, 500, 100, 25, 1] {
-                let (value, pieces) = (format_cents(cents.into()), left / cents);
+                let value = format_cents(cents.into());
+                let pieces = left / cents;
                 counted.extend((pieces > 0).then_some(CountedCash {
                     value,
                     pieces,
@@ -372,7 +375,8 @@ impl Shopkeeper {
 
     /// Scans a few different staples, and returns the number of lines.
     fn scan_basket(&mut self, lane: usize, budget_minor: u64) -> anyhow::Result<usize> {
-        let (mut taken, mut left_minor) = (Vec::new(), budget_minor);
+        let mut taken = Vec::new();
+        let mut left_minor = budget_minor;
         for _ in 0..6 {
             let among = self.rng.within(4..=self.shelves.len() as u64 * 3 / 2);
             let rank = self.rng.below(among.min(self.shelves.len() as u64)) as usize;
@@ -389,7 +393,8 @@ impl Shopkeeper {
             *stock -= pieces;
             left_minor = left_minor.saturating_sub(price * pieces);
             taken.push(rank);
-            let (code, quantity) = (item.id.to_string(), Some(pieces.to_string()));
+            let code = item.id.to_string();
+            let quantity = Some(pieces.to_string());
             self.store
                 .run(lane, Command::Item(ItemCommand::Scan { code, quantity }))?;
         }
@@ -397,7 +402,8 @@ impl Shopkeeper {
     }
 
     fn pay(&mut self, lane: usize, by_card: bool) -> anyhow::Result<()> {
-        let (amount, expect) = (None, None);
+        let amount = None;
+        let expect = None;
         let tender = if by_card {
             let with = PaymentMethod::Card { tip: None };
             TenderCommand::Tender {

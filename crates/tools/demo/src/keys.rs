@@ -91,7 +91,8 @@ impl DemoKeys {
         } else {
             "partition"
         };
-        let (number, last) = (lane.number, fleet.lanes.len().min(9));
+        let number = lane.number;
+        let last = fleet.lanes.len().min(9);
         format!(
             "[w] {wan} internet  [p] {lan} lane {number}  [k] kill it  [1-{last}] lane  [q] quit"
         )

@@ -159,9 +159,11 @@ impl DemoResult {
     /// Describes each mismatch between the totals. Empty if they match or cannot be compared yet.
     fn mismatches(&self) -> Vec<String> {
         let mut mismatches = Vec::new();
-        let (lanes, hq) = (self.all_lanes.gross_minor, self.hq.gross_minor);
+        let lanes = self.all_lanes.gross_minor;
+        let hq = self.hq.gross_minor;
         if self.settled && lanes != hq {
-            let (lanes, hq) = (self.all_lanes.format_gross(), self.hq.format_gross());
+            let lanes = self.all_lanes.format_gross();
+            let hq = self.hq.format_gross();
             mismatches.push(format!(
                 "The lanes counted {lanes}, but head office counted {hq}."
             ));
@@ -314,10 +316,8 @@ fn counted_json(counted: &DemoTotals) -> Value {
 }
 
 pub fn format_totals_line(title: &str, counted: &DemoTotals) -> String {
-    let (receipts, lines) = (
-        format_thousands(counted.receipts),
-        format_thousands(counted.lines),
-    );
+    let receipts = format_thousands(counted.receipts);
+    let lines = format_thousands(counted.lines);
     format!(
         "{title:<12} {:>16}  {lines} lines in {receipts} receipts",
         counted.format_gross_grouped()

@@ -127,7 +127,8 @@ async fn add_history(
 ) -> anyhow::Result<()> {
     let (founder, others) = fleet.lanes.split_first_mut().context("there is no lane")?;
     let count = others.len().min(history::LANES_MAX);
-    let (first, members) = (client(founder)?, &mut others[..count]);
+    let first = client(founder)?;
+    let members = &mut others[..count];
     wait_until_committed(&first).await?;
     for member in &*members {
         join(member, &first, try_multicast, console).await?;
@@ -307,7 +308,8 @@ async fn wait_until_ready(member: &mut FleetMember) -> anyhow::Result<()> {
     let up = async {
         loop {
             if member.process.poll_exit().is_some() {
-                let (title, last_error) = (&member.process.title, member.process.last_error());
+                let title = &member.process.title;
+                let last_error = member.process.last_error();
                 bail!("{title} did not start: {last_error}");
             }
             if let Ok(client) = client(member)

@@ -234,7 +234,8 @@ fn totals(totals: &Totals) -> Vec<String> {
     );
     for tax in &totals.taxes {
         let exempt = if tax.exempt { " exempt" } else { "" };
-        let (name, rate) = (&tax.name, tax.rate);
+        let name = &tax.name;
+        let rate = tax.rate;
         rows.push(format!(
             "{name} {rate}{exempt} of {}: {}",
             tax.taxable, tax.amount
@@ -291,7 +292,8 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
     let notes = receipt.detail.notes.iter();
     rows.extend(notes.map(|text| format!("note {text}")));
     rows.extend(receipt.detail.voids.iter().map(|of| {
-        let (by, why) = (&of.reason.by, &of.reason.reason);
+        let by = &of.reason.by;
+        let why = &of.reason.reason;
         format!("voids {} by {by}: {why}", of.receipt)
     }));
     let used = receipt.detail.coupons_used.iter();
@@ -308,7 +310,8 @@ fn receipt(receipt: &Receipt) -> Vec<String> {
         _ => None,
     }));
     for line in &receipt.lines {
-        let (number, detail) = (line.number, &line.detail);
+        let number = line.number;
+        let detail = &line.detail;
         rows.push(format!("line {number}: {} {}", line.quantity, line.item));
         if line.unreceipted_return().is_some() {
             rows.push(format!("line {number} unreceipted"));

@@ -510,7 +510,9 @@ fn stock(operation: &str, code: &str, quantity: &str, rest: &[&str]) -> Command 
     };
     let words = rest.join(" ");
     let transfer = |action| {
-        let (code, quantity, lot) = (code.to_owned(), quantity.to_owned(), lot.clone());
+        let code = code.to_owned();
+        let quantity = quantity.to_owned();
+        let lot = lot.clone();
         let lines = Some(vec![model::EnteredStockLine {
             code,
             quantity,
@@ -583,7 +585,8 @@ pub fn format_event(event: &Event) -> String {
         }) => {
             let reference = reference.as_deref().unwrap_or("-");
             let voids = voids.as_ref().map_or(String::new(), |of| {
-                let (by, why) = (&of.reason.by, &of.reason.reason);
+                let by = &of.reason.by;
+                let why = &of.reason.reason;
                 format!(", voids {} by {by}: {why}", of.receipt)
             });
             format!(
@@ -592,7 +595,8 @@ pub fn format_event(event: &Event) -> String {
             )
         }
         Event::Cart(CartEvent::LineAdded { line, .. }) => {
-            let (number, item) = (line.number, &line.item);
+            let number = line.number;
+            let item = &line.item;
             let added = format!(
                 "line {number}: {} {item} at {}",
                 line.quantity,
@@ -627,7 +631,8 @@ pub fn format_event(event: &Event) -> String {
             reason,
             ..
         }) => {
-            let (by, why) = (&reason.by, &reason.reason);
+            let by = &reason.by;
+            let why = &reason.reason;
             format!("line {line} now at {unit_price} by {by}: {why}")
         }
         Event::Cart(CartEvent::LineVoided { line, .. }) => format!("line {line} void"),
@@ -860,7 +865,8 @@ fn format_payment_event(event: &Event) -> String {
         Event::Card(CardEvent::CardCharged {
             payment, response, ..
         }) => {
-            let (source, response) = (&payment.source, format_card_response(response));
+            let source = &payment.source;
+            let response = format_card_response(response);
             format!(
                 "{} tender {} later {response}",
                 source.receipt, source.tender
@@ -918,10 +924,8 @@ fn format_record_event(event: &Event) -> String {
             let lines = transfer.lines().iter();
             let lines =
                 Vec::from_iter(lines.map(|line| format!("{} of {}", line.quantity, line.item)));
-            let (stage, number) = (
-                transfer.stage(),
-                transfer.number.rsplit('-').next().unwrap_or(""),
-            );
+            let stage = transfer.stage();
+            let number = transfer.number.rsplit('-').next().unwrap_or("");
             format!("{stage:?} {number} by {by}: {}", lines.join(", "))
         }
         Event::Customer(CustomerEvent::CustomerSaved {

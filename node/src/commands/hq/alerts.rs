@@ -194,7 +194,9 @@ fn destinations(office: &HqConnection) -> anyhow::Result<Report> {
             AlertChannel::Webhook { url, .. } => url.clone(),
         };
         let region = it.destination.region.as_deref().unwrap_or("all regions");
-        let (name, queued, dropped) = (&it.name, it.queued, it.dropped);
+        let name = &it.name;
+        let queued = it.queued;
+        let dropped = it.dropped;
         lines.push(format!(
             "{name}: {target} ({region}), {queued} queued, {dropped} dropped"
         ));

@@ -126,7 +126,8 @@ pub fn backup(args: &HqBackupArgs) -> anyhow::Result<Report> {
 }
 
 pub fn restore(args: &HqBackupArgs) -> anyhow::Result<Report> {
-    let (source, target) = (snapshot(&args.backup)?, args.office.open(lock)?);
+    let source = snapshot(&args.backup)?;
+    let target = args.office.open(lock)?;
     let now_ms = || u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap_or(0);
     let (rows, canceled) = copy(source, target, false, |copy| copy.finish_restore(now_ms()))?;
     let mut text = format!(

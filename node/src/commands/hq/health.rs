@@ -52,7 +52,8 @@ pub fn status(args: &HqStatusArgs) -> anyhow::Result<Report> {
             let outages: Vec<StoreOutage> = client.list(&format!("/v1/outages/{id}")).await?;
             let mut lines = describe_store(store, true);
             lines.extend(outages.iter().map(|outage| {
-                let (since, until) = (outage.since.to_iso_string(), outage.until.to_iso_string());
+                let since = outage.since.to_iso_string();
+                let until = outage.until.to_iso_string();
                 format!("Offline from {since} to {until}.")
             }));
             let json = json!({ "ok": true, "store": store, "outages": outages });
@@ -124,7 +125,9 @@ pub fn days(args: &HqDaysArgs) -> anyhow::Result<Report> {
         .run(async |client| Ok(client.list(&path).await?))?;
     let mut lines = Vec::new();
     for it in &days {
-        let (day, name, status) = (it.day, &it.name, label(it.status));
+        let day = it.day;
+        let name = &it.name;
+        let status = label(it.status);
         lines.push(format!("{day} {name}: {status}, receipts: {}", it.receipts));
         lines.extend(it.reasons.iter().map(|it| format!("  {}", it.message)));
     }

@@ -127,7 +127,9 @@ pub(super) fn finding_text(PreviewFinding { count, examples }: &PreviewFinding) 
 }
 
 fn preview_text(preview: &PublicationPreview) -> String {
-    let (new, changed, unchanged) = (preview.new, preview.changed, preview.unchanged);
+    let new = preview.new;
+    let changed = preview.changed;
+    let unchanged = preview.unchanged;
     let mut lines = vec![
         format!("Stores: {}.", finding_text(&preview.stores)),
         format!("Records: {new} new, {changed} changed, {unchanged} unchanged."),
@@ -202,7 +204,8 @@ fn report(
 /// Reads the records of each file, in order.
 fn read(args: &PublishArgs) -> anyhow::Result<(Vec<Record>, Vec<ImportReport>)> {
     let mut currency = args.currency.unwrap_or(Settings::default().currency);
-    let (mut records, mut reports) = (Vec::new(), Vec::new());
+    let mut records = Vec::new();
+    let mut reports = Vec::new();
     for file in &args.files {
         let (found, report) = read_file(args, file, currency)
             .with_context(|| format!("nothing was published, because of {}", file.display()))?;

@@ -37,14 +37,16 @@ fn describe(pairs: &[StoreSettlement], name: &dyn Fn(StoreId) -> String) -> Vec<
         Ok(currency) => format!("{} {code}", Money::from_minor(minor, currency)),
         Err(_) => format!("{minor} minor units of {code}"),
     };
-    let (mut lines, mut owed) = (Vec::new(), BTreeMap::new());
+    let mut lines = Vec::new();
+    let mut owed = BTreeMap::new();
     for pair in pairs {
         let amount = |units| match pair.kind {
             SettledBalance::GiftCards => format!("{} in gift cards", money(units, &pair.currency)),
             SettledBalance::Points => format!("{units} points"),
             SettledBalance::PointsOwed => format!("-{units} points"),
         };
-        let (sender, receiver) = (name(pair.sender), name(pair.receiver));
+        let sender = name(pair.sender);
+        let receiver = name(pair.receiver);
         let mut line = format!("{sender} sent {} to {receiver}.", amount(pair.sent));
         for (units, label) in [
             (pair.in_transit, "In transit"),

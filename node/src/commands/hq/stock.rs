@@ -84,7 +84,8 @@ fn describe(transfer: &StockTransfer) -> String {
         StockTransferStage::Received => "received",
         StockTransferStage::Declined => "declined",
     };
-    let (from, to) = (&transfer.from.name, &transfer.to.name);
+    let from = &transfer.from.name;
+    let to = &transfer.to.name;
     let mut lines = vec![format!("{}: {from} to {to}, {stage}", transfer.number)];
     for line in transfer.lines() {
         let lot = line

@@ -65,10 +65,10 @@ impl Browser {
             .arg(format!("--user-data-dir={}", profile.display()))
             .arg(format!("--app={link}"));
         if let Some(bounds) = ui::focused_window_bounds() {
-            let ((x, y), (width, height)) = (
-                (bounds.min.x, bounds.min.y),
-                (bounds.width(), bounds.height()),
-            );
+            let x = bounds.min.x;
+            let y = bounds.min.y;
+            let width = bounds.width();
+            let height = bounds.height();
             command.arg(format!("--window-position={x},{y}"));
             command.arg(format!("--window-size={width},{height}"));
         }

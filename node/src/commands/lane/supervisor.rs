@@ -78,7 +78,8 @@ async fn keep_running(
     let mut stop = stop.subscribe();
     let mut backoff = RestartBackoff::default();
     loop {
-        let (started, mut child) = (Instant::now(), command.spawn()?);
+        let started = Instant::now();
+        let mut child = command.spawn()?;
         let lifeline = child.stdin.take();
         let ended = tokio::select! {
             status = child.wait() => Some(status?),

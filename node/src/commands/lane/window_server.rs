@@ -112,7 +112,8 @@ impl Host {
         loop {
             match reader.receive().await? {
                 WindowRequest::Query(request_id, query) => {
-                    let (host, responses) = (self.clone(), responses.clone());
+                    let host = self.clone();
+                    let responses = responses.clone();
                     tokio::spawn(async move {
                         let reply = host.handle_query(query).await;
                         let reply = reply.map_err(|problem| host.explain(problem));
@@ -147,9 +148,11 @@ impl Host {
             }
         };
         // Dropping `tasks` aborts the task when this connection ends.
-        let (mut tasks, searched) = (JoinSet::new(), lane.clone());
+        let mut tasks = JoinSet::new();
+        let searched = lane.clone();
         tasks.spawn(async move { searched.maintain_search_index().await });
-        let (mut view, mut events) = (lane.view(), lane.subscribe_events());
+        let mut view = lane.view();
+        let mut events = lane.subscribe_events();
         view.mark_changed();
         loop {
             let update = tokio::select! {

@@ -256,7 +256,8 @@ fn parse_remaining(
              doorbuster=2"
             )
         })?;
-        let (id, times) = (PromotionId::from(id.trim()), times.trim());
+        let id = PromotionId::from(id.trim());
+        let times = times.trim();
         let limits = book
             .limits_of(&id)
             .with_context(|| format!("there is no promotion '{id}' in the file: check the id"))?;
@@ -338,7 +339,8 @@ fn priced_text(
         rows.push(format!("{:44} {:>10}", "Points", pricing.total_points()));
     }
     rows.extend(explained.refused_manual_discounts.iter().map(|refused| {
-        let (text, left) = (&basket.manual[refused.discount].reason, refused.left);
+        let text = &basket.manual[refused.discount].reason;
+        let left = refused.left;
         format!("Not applied: {text}. That role may discount at most {left} there.")
     }));
     if !pricing.proven {

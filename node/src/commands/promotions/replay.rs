@@ -131,10 +131,8 @@ impl Replay<'_> {
         for (id, stats) in &self.stats {
             let name = names.get(id).copied().unwrap_or_default();
             let share = format!("{}%", percent(stats.baskets, totals.baskets));
-            let (revenue, cost) = (
-                self.money(stats.revenue_minor),
-                self.money(stats.cost_minor),
-            );
+            let revenue = self.money(stats.revenue_minor);
+            let cost = self.money(stats.cost_minor);
             rows.push(format!(
                 "{name:36} {:>8} {share:>7} {:>8} {:>8} {revenue:>12} {cost:>12} {:>8}",
                 stats.baskets, stats.times, stats.units, stats.points

@@ -47,11 +47,9 @@ impl fmt::Display for DataDirUse {
             let tenths = bytes.div_ceil(100_000);
             format!("{}.{} MB", tenths / 10, tenths % 10)
         };
-        let (total, sealed, held) = (
-            megabytes(self.total_bytes),
-            megabytes(self.segment_bytes),
-            self.segments_held,
-        );
+        let total = megabytes(self.total_bytes);
+        let sealed = megabytes(self.segment_bytes);
+        let held = self.segments_held;
         write!(
             f,
             "storage {total} · sealed history {sealed} in {held} segments"

@@ -30,7 +30,8 @@ fn find_mount<'a>(mountinfo: &'a str, dir: &Path) -> Option<(&'a str, &'a str)> 
     let mounts = mountinfo.lines().filter_map(|line| {
         let (mount, filesystem) = line.split_once(" - ")?;
         let mut fields = mount.split(' ');
-        let (numbers, point) = (fields.nth(2)?, fields.nth(1)?.replace("\\040", " "));
+        let numbers = fields.nth(2)?;
+        let point = fields.nth(1)?.replace("\\040", " ");
         let source = filesystem.split(' ').nth(1)?;
         dir.starts_with(&point)
             .then_some((point.len(), numbers, source))

@@ -74,7 +74,8 @@ impl Clock for PausableClock {
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
-        let (sleep, mut is_paused) = (self.system.sleep(duration), self.is_paused.subscribe());
+        let sleep = self.system.sleep(duration);
+        let mut is_paused = self.is_paused.subscribe();
         Box::pin(async move {
             sleep.await;
             if duration >= Duration::from_secs(1) {
@@ -157,10 +158,8 @@ async fn sell_without_waiting(lane: &RunningLane, clock: &PausableClock) -> Stri
 #[tokio::test(flavor = "multi_thread")]
 async fn sales_continue_while_the_signer_is_down_and_are_signed_later() {
     let folder = tempfile::tempdir().expect("a temporary folder");
-    let (dir, printer_file) = (
-        folder.path().join("lane"),
-        folder.path().join("printouts.txt"),
-    );
+    let dir = folder.path().join("lane");
+    let printer_file = folder.path().join("printouts.txt");
     store::create(&dir, "Shop".to_owned(), "Lane 1".to_owned()).expect("a store");
     let device = Arc::new(Device {
         key: SoftwareSigner::new(&[7; 32]),

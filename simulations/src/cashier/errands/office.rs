@@ -134,10 +134,8 @@ impl SimCashier {
             store,
             name: name.to_owned(),
         };
-        let (from, to) = (
-            party(StoreId([7; 16]), "Depot"),
-            party(self.store.id, "Store"),
-        );
+        let from = party(StoreId([7; 16]), "Depot");
+        let to = party(self.store.id, "Store");
         let number = format!("T-{}-1-000{}", from.store.mark(), self.rng.between(1, 4));
         let mut transfer = StockTransfer::new(number, from, to);
         transfer.shipped = Some(StockTransferStep {
@@ -200,7 +198,8 @@ impl SimCashier {
         let Some(process) = self.slot.process() else {
             return;
         };
-        let (store, lane) = (self.store.id, process.lane.identity().lane);
+        let store = self.store.id;
+        let lane = process.lane.identity().lane;
         let head = process.lane.journal().head(lane);
         let is_signed = self.rng.chance_permille(500);
         let mut entries = vec![Entry::from_body(&EntryBody {

@@ -263,10 +263,8 @@ impl SimCashier {
         self.expect_ok(command("scan", json!({ "code": CONTESTED_ITEM })))
             .await;
         let take_over = self.slot.process().and_then(|process| {
-            let (lane, cart) = (
-                process.lane.identity().number,
-                process.lane.working_register().cart?.id,
-            );
+            let lane = process.lane.identity().number;
+            let cart = process.lane.working_register().cart?.id;
             Some(command("take-over", json!({ "lane": lane, "cart": cart })))
         });
         if let Some(take_over) = take_over {

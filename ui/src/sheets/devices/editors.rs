@@ -97,7 +97,8 @@ impl Editor {
     pub fn change(self, button: &str, cx: &mut SheetContext<'_>) -> Option<DeviceChange> {
         let values = cx.values().clone();
         let text = |id| values.text(id).to_owned();
-        let (address, is_kept) = (text(ADDRESS), button != REMOVE);
+        let address = text(ADDRESS);
+        let is_kept = button != REMOVE;
         Some(match self {
             Editor::Printer => {
                 let narrow_paper = text("paper") == "58";

@@ -90,7 +90,8 @@ impl TransferPicker {
                 .cell(store.name.as_str())
                 .cell("")
         });
-        let (requested, shipped) = (StockTransferStage::Requested, StockTransferStage::Shipped);
+        let requested = StockTransferStage::Requested;
+        let shipped = StockTransferStage::Shipped;
         let mut blocks = match movement {
             Movement::TransferIn => vec![
                 vec![self.scan_prompt(model)],
@@ -133,7 +134,8 @@ impl TransferPicker {
         if count == 0 {
             return PageBlock::note(model.localize("stock-scan-note"), Tone::Muted);
         }
-        let (count, total) = (count.to_string(), total.to_string());
+        let count = count.to_string();
+        let total = total.to_string();
         let arguments = [("count", count.as_str()), ("total", total.as_str())];
         let text = localize_with_args(model.locale(), "stock-scan-next", &arguments);
         PageBlock::note(text, Tone::Warning)
@@ -153,7 +155,8 @@ impl TransferPicker {
         }
         if let Some(number) = id.strip_prefix(TRANSFER_PREFIX) {
             let mut all = list.outgoing.iter().chain(&list.incoming);
-            let (transfer, number) = (all.find(|one| one.number == number)?, number.to_owned());
+            let transfer = all.find(|one| one.number == number)?;
+            let number = number.to_owned();
             let (action, partner) = match movement {
                 Movement::TransferOut => (StockTransferAction::Fulfill { number }, &transfer.to),
                 _ => (StockTransferAction::Receive { number }, &transfer.from),

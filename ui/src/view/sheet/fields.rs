@@ -105,7 +105,8 @@ fn show_choice(
         let info = WidgetInfo::selected(Role::RadioButton, true, is_chosen, &option.label);
         let response = pen.target(place, (&field.id, &option.value), &info);
         if response.clicked() {
-            let (field, value) = (field.id.clone(), option.value.clone());
+            let field = field.id.clone();
+            let value = option.value.clone();
             pen.emit(SheetInput::Choose { field, value });
         }
         let (fill, edge, ink) = match (is_chosen, response.is_pointer_button_down_on()) {
@@ -158,10 +159,8 @@ fn show_box(pen: &mut Pen<'_, '_>, rect: Rect, field: &SheetField) {
         } else {
             &field.placeholder
         };
-        let (place, font) = (
-            inner.shrink2(vec2(SPACE_XS, 0.0)),
-            theme::text(theme::FONT_SIZE_BODY),
-        );
+        let place = inner.shrink2(vec2(SPACE_XS, 0.0));
+        let font = theme::text(theme::FONT_SIZE_BODY);
         pen.c
             .draw_decorative_text(place, align, text, &font, p.text_muted, 1);
     }

@@ -50,7 +50,8 @@ impl<'a, 'c> Pen<'a, 'c> {
     pub fn ring(&mut self, id: &str, rect: Rect) {
         if self.track_focus(id, rect) && !self.c.model.by_touch {
             let stroke = Stroke::new(theme::FOCUS_RING_WIDTH, self.c.palette.accent);
-            let (rect, radius) = (rect.expand(2.0), theme::CORNER_RADIUS + 2.0);
+            let rect = rect.expand(2.0);
+            let radius = theme::CORNER_RADIUS + 2.0;
             self.c
                 .ui
                 .painter()
@@ -209,7 +210,8 @@ pub fn top(area: Rect, height: f32) -> Rect {
 
 /// Places items of the given widths in rows, wrapping as needed. Returns their places and the total height.
 pub fn flow(area: Rect, widths: impl IntoIterator<Item = f32>) -> (Vec<Rect>, f32) {
-    let (mut at, mut places) = (area.min, Vec::new());
+    let mut at = area.min;
+    let mut places = Vec::new();
     for width in widths {
         let width = width.min(area.width());
         if at.x + width > area.right() + 0.5 {

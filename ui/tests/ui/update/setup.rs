@@ -26,10 +26,8 @@ fn assert_shows(checkout: &TestCheckout, texts: &[&str]) {
 }
 
 fn focused(checkout: &TestCheckout) -> String {
-    let (sheet, page) = (
-        checkout.model.sheet().unwrap(),
-        checkout.model.sheet_page().unwrap(),
-    );
+    let sheet = checkout.model.sheet().unwrap();
+    let page = checkout.model.sheet_page().unwrap();
     sheet.focused(&page).unwrap().id().to_owned()
 }
 

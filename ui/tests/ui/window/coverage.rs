@@ -146,11 +146,9 @@ fn touches(
     targets
         .retain(|target| target.touchable && is_distinct(&target.label) && is_new(&target.label));
     let touch = |target: &ScreenElement| {
-        let (pos, button, modifiers) = (
-            pos2(target.x, target.y),
-            PointerButton::Primary,
-            Modifiers::NONE,
-        );
+        let pos = pos2(target.x, target.y);
+        let button = PointerButton::Primary;
+        let modifiers = Modifiers::NONE;
         let press = |pressed| Event::PointerButton {
             pos,
             button,
@@ -271,10 +269,12 @@ fn unreached_actions(inputs: Inputs, unneeded: &[Action]) -> Vec<Action> {
     // The inputs that have been tried and opened no panel. Those that open one are tried in every situation.
     let mut dead_ends = BTreeSet::new();
     for situation in SITUATIONS {
-        let (mut paths, mut places) = (VecDeque::from([(0, Vec::new())]), BTreeSet::new());
+        let mut paths = VecDeque::from([(0, Vec::new())]);
+        let mut places = BTreeSet::new();
         while let Some((steps, path)) = paths.pop_front() {
             let before = replay(&context, situation, &path);
-            let (here, mut names) = (place(&before), Vec::new());
+            let here = place(&before);
+            let mut names = Vec::new();
             let offered = inputs(&context, &before, &mut |name| {
                 let is_new = !dead_ends.contains(&(here.clone(), name.to_owned()));
                 names.extend(is_new.then(|| name.to_owned()));

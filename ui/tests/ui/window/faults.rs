@@ -171,7 +171,8 @@ fn a_promotion_on_many_lines_is_shown_once() {
 /// Uses a 15.6-inch full-HD screen, which is 345 mm wide.
 #[test]
 fn a_calibrated_screen_has_correct_physical_sizes() {
-    let (screen, mm_per_pixel) = (vec2(1920.0, 1080.0), 345.0 / 1920.0);
+    let screen = vec2(1920.0, 1080.0);
+    let mm_per_pixel = 345.0 / 1920.0;
     let mut window = TestWindow::signed_in();
     window.play(&format!(
         "F9, [Display settings], [Calibrate screen], {}Up, Up, Up, Up, Enter, Escape, Escape",

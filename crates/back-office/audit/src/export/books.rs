@@ -97,7 +97,8 @@ fn read_settings(file: &Path) -> anyhow::Result<Settings> {
 
 /// Exports journal entries or liabilities.
 pub fn export_books(args: &ExportArgs) -> anyhow::Result<Value> {
-    let (from, to) = (args.day.or(args.from), args.day.or(args.to));
+    let from = args.day.or(args.from);
+    let to = args.day.or(args.to);
     if let Some((from, to)) = from.zip(to).filter(|(from, to)| from > to) {
         bail!("the date range ends on {to}, before it starts on {from}: swap the dates");
     }
@@ -106,7 +107,8 @@ pub fn export_books(args: &ExportArgs) -> anyhow::Result<Value> {
         "the books cover the whole store: remove --lane"
     );
     let settings = args.settings.as_deref().map(read_settings).transpose()?;
-    let (source, store) = (Source::open(args)?, args.store.as_deref());
+    let source = Source::open(args)?;
+    let store = args.store.as_deref();
     let counts = |entries: usize| ExportCounts {
         entries: entries as u64,
         unreadable: 0,

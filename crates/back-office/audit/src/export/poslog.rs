@@ -221,7 +221,8 @@ impl<W: Write> PosLog<W> {
         let kind = tender_type(of.tender);
         for (denomination, count) in of.pieces {
             let all = denomination.times(i64::from(*count));
-            let (denomination, count) = (denomination.to_string(), count.to_string());
+            let denomination = denomination.to_string();
+            let count = count.to_string();
             let piece = [
                 ("TenderType", kind),
                 ("Denomination", denomination.as_str()),

@@ -107,7 +107,8 @@ fn with_totals(mut event: Event) -> Event {
 /// Adds rarely used line details to a receipt.
 fn add_rare_details(receipt: &mut Receipt) {
     let usd = |minor| Money::from_minor(minor, Currency::USD);
-    let (line, total) = (&mut receipt.lines[0], &mut receipt.totals.lines[0]);
+    let line = &mut receipt.lines[0];
+    let total = &mut receipt.totals.lines[0];
     line.detail.marks.lot = Some("L7".to_owned());
     line.price_override = Some(OverrideReason {
         by: "102".into(),

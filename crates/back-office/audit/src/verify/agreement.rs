@@ -74,7 +74,8 @@ fn report_disagreement(
         let places = group.iter().map(|i| states[*i].0.location.as_str());
         places.collect::<Vec<_>>().join(", ")
     };
-    let ((left, left_tables), (right, right_tables)) = (&states[majority[0]], &states[other[0]]);
+    let (left, left_tables) = &states[majority[0]];
+    let (right, right_tables) = &states[other[0]];
     let Some((index, _, _)) = latest_common_hash(left, right) else {
         audit.findings.add_note(format!(
             "{} and {} are too far apart in the log to be compared.",

@@ -126,7 +126,8 @@ impl StateCheck<'_> {
         lanes: &[LaneRecord],
         sources: &SealedSources<'_>,
     ) -> Result<(), TableError> {
-        let (store, mut absent) = (self.audit.store, Vec::new());
+        let store = self.audit.store;
+        let mut absent = Vec::new();
         for &LaneRecord { lane, head, .. } in lanes {
             let ids = Vec::from_iter(
                 view.segments_from(lane, 1, usize::MAX)?
@@ -155,7 +156,9 @@ impl StateCheck<'_> {
             }
         }
         self.is_partial = !absent.is_empty();
-        let (findings, location, count) = (&mut self.audit.findings, self.location, absent.len());
+        let findings = &mut self.audit.findings;
+        let location = self.location;
+        let count = absent.len();
         if let Some(id) = absent.iter().find(|id| !sources.is_dropped(id)) {
             let message = format!(
                 "{count} sealed segments, such as {id}, are in none of the places that were checked, so \
@@ -354,7 +357,8 @@ impl StateCheck<'_> {
 
     fn check_stock(&mut self, tables: &dyn Tables, view: &StoreView<'_>) -> Result<(), TableError> {
         let mut counted = std::mem::take(&mut self.tally.stock_milli);
-        let (mut items_checked, mut value) = (0, 0_i64);
+        let mut items_checked = 0;
+        let mut value = 0_i64;
         for row in Rows::new(tables, Table::Stock) {
             let (key, _) = row?;
             let item = ItemId(String::from_utf8_lossy(&key).into_owned());
@@ -446,7 +450,8 @@ impl StateCheck<'_> {
         tables: &dyn Tables,
         applied: &StateSummary,
     ) -> Result<(), TableError> {
-        let (stored, computed) = (stored_hash(tables)?, compute_hash(tables)?);
+        let stored = stored_hash(tables)?;
+        let computed = compute_hash(tables)?;
         self.audit
             .findings
             .record_checked(AuditCheck::StateHashes, 1);

@@ -60,7 +60,8 @@ impl Audit {
     pub fn report_progress(&mut self, location: &str, lane: LaneId, seq: Seq, last: Seq) {
         if self.progress_shown_at.elapsed() >= PROGRESS_INTERVAL {
             self.progress_shown_at = Instant::now();
-            let (name, last) = (self.lane_name(lane), last.max(seq));
+            let name = self.lane_name(lane);
+            let last = last.max(seq);
             (self.show_progress)(&format!(
                 "Checking {location}: {name}, entry {seq} of {last}"
             ));

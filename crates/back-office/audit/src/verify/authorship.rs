@@ -93,7 +93,8 @@ impl Audit {
     /// Reports the entries that no signature covers, and lists the holders of each journal.
     pub fn check_authorship(&mut self) {
         for lane in Vec::from_iter(self.seen.lanes()) {
-            let (name, last) = (self.lane_name(lane), self.seen.last_seq(lane));
+            let name = self.lane_name(lane);
+            let last = self.seen.last_seq(lane);
             let known = &self.authorship;
             let confirmed = known.confirmed.get(&lane).copied().unwrap_or(0);
             // A lane's own journal needs no signature, and any entry beyond its end has been reported already.
@@ -118,7 +119,8 @@ impl Audit {
     /// Checks that a head from a Z report is still in its lane's journal.
     pub fn check_printed_head(&mut self, mark: &JournalMark) {
         self.findings.record_checked(AuditCheck::PrintedHeads, 1);
-        let (number, seq) = (mark.lane_number, mark.seq);
+        let number = mark.lane_number;
+        let seq = mark.seq;
         let lanes = self.lanes_numbered(number);
         let hashes = Vec::from_iter(lanes.filter_map(|lane| self.seen.hash(lane, seq)));
         if hashes.iter().any(|hash| mark.matches(*hash)) {

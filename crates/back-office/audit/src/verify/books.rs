@@ -37,7 +37,8 @@ impl BookCheck {
     fn check_receipt(&mut self, receipt: &Receipt) {
         let mut sums = PostingSums::default();
         receipt.postings().iter().for_each(|one| sums.add(one));
-        let (id, unexplained) = (&receipt.id, sums.balance(AccountClass::Checkout));
+        let id = &receipt.id;
+        let unexplained = sums.balance(AccountClass::Checkout);
         if unexplained != 0 {
             self.problems.push(format!(
                 "The tenders of receipt {id} differ from its amounts by {unexplained} minor units."
@@ -107,7 +108,8 @@ pub fn mismatched_balances(
         .filter(|class| class.unit() == AccountUnit::Money && !NOT_ONLY_JOURNALED.contains(class));
     let mismatched = classes.filter_map(|class| {
         let stored = class.balance_of(stored.get(&class).copied().unwrap_or(0));
-        let (name, posted) = (class.name(), posted.balance(class));
+        let name = class.name();
+        let posted = posted.balance(class);
         (stored != posted).then(|| {
             format!("The balance of {name} is {stored}, but the journals add up to {posted}.")
         })

@@ -198,7 +198,8 @@ impl Address {
 
     /// Returns `None` if head office received entries between the requests.
     async fn try_snapshot(&self, store: StoreId) -> Result<Option<HqSnapshot>, OperatorError> {
-        let (client, path) = (&self.client, |list| format!("/v1/{list}?store={store}"));
+        let client = &self.client;
+        let path = |list| format!("/v1/{list}?store={store}");
         let lanes = lanes_of(client.list(&path("stores")).await?, store);
         let totals = by_day(client.list(&path("totals")).await?);
         if lanes != lanes_of(client.list(&path("stores")).await?, store) {

@@ -85,7 +85,8 @@ fn chain(
     let mut chain = Chain::new(audit.store);
     let applied = audit.last_applied_seq(lane);
     let mut signatures = SignatureAudit::default();
-    let (mut read, mut is_whole) = (0, true);
+    let mut read = 0;
+    let mut is_whole = true;
     loop {
         let from = chain.head().next_seq;
         let page = match journal.read(lane, from, PAGE_ENTRIES, PAGE_BYTES) {
@@ -131,7 +132,8 @@ fn chain(
         let name = audit.lane_name(lane);
         audit.findings.add_note(format!("{location} lacks segments of {name}, so any fiscal signatures after them were not checked."));
     } else if lane == own && signatures.pending_count() > 0 {
-        let (name, due) = (audit.lane_name(lane), signatures.pending_count());
+        let name = audit.lane_name(lane);
+        let due = signatures.pending_count();
         let note = format!("{name}: {due} receipts and voided sales are waiting to be signed.");
         audit.findings.add_note(note);
     }

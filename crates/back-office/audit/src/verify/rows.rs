@@ -71,7 +71,8 @@ pub fn differing_tables(
 }
 
 fn count_differing_rows(mut left: Rows<'_>, mut right: Rows<'_>) -> Result<u64, TableError> {
-    let (mut a, mut b) = (left.next().transpose()?, right.next().transpose()?);
+    let mut a = left.next().transpose()?;
+    let mut b = right.next().transpose()?;
     let mut differing = 0;
     loop {
         let order = match (&a, &b) {

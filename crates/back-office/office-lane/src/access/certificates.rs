@@ -58,7 +58,8 @@ impl StoreCertificates {
         first_year: i32,
         retired_lanes: usize,
     ) -> Result<StoreCertificates, rcgen::Error> {
-        let (authority_key, key) = (KeyPair::generate()?, KeyPair::generate()?);
+        let authority_key = KeyPair::generate()?;
+        let key = KeyPair::generate()?;
         let last_year = first_year + YEARS - 1;
         let mut params = valid_during(CertificateParams::default(), first_year, last_year);
         // Firefox refuses a certificate whose issuer and serial number it has seen with another key.

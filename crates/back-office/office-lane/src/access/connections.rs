@@ -87,7 +87,8 @@ pub(super) async fn accept(listener: TcpListener, router: Router, tls: Option<Tl
 impl Server {
     /// Takes a turn, or returns how long the address must wait for one.
     fn take_turn(&self, address: IpAddr) -> Result<(), Duration> {
-        let (mut paced, now) = (lock(&self.paced), Instant::now());
+        let mut paced = lock(&self.paced);
+        let now = Instant::now();
         paced.retain(|_, until| *until > now);
         let until = paced.get(&address).copied().unwrap_or(now);
         if until > now + BURST || paced.len() >= PACED_ADDRESSES_MAX {

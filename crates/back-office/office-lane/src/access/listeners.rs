@@ -55,7 +55,8 @@ async fn listen_on_loopback(dir: &Path) -> io::Result<(TcpListener, String)> {
 
 async fn serve_phones(office: Arc<LaneOffice>, router: Router, local_url: String) {
     let mut network = Network::default();
-    let (mut complete_at, mut has_failed) = (Instant::now(), false);
+    let mut complete_at = Instant::now();
+    let mut has_failed = false;
     loop {
         let call = AccessCall::Listening {
             local_url: local_url.clone(),

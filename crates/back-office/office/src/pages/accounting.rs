@@ -128,7 +128,8 @@ fn status(cx: &Cx, entry: &GeneralLedgerEntry<'_>) -> (Tint, String) {
 }
 
 fn page(cx: &Cx) -> PageResult {
-    let ((first, last), (offset, limit)) = (month(cx)?, cx.paging());
+    let (first, last) = month(cx)?;
+    let (offset, limit) = cx.paging();
     let stores = cx.host.books(cx, first, last, RowRange { offset, limit })?;
     let entries = all_entries(&stores, true);
     let is_store = matches!(cx.site.scope, ReportScope::Store(_));
@@ -216,7 +217,8 @@ fn day_page(cx: &Cx) -> PageResult {
     let (Ok(day), ReportScope::Store(_)) = (cx.param("day").parse(), &cx.site.scope) else {
         return Err(OfficeError::NotFound);
     };
-    let (stores, mut cards) = (cx.host.books(cx, day, day, RowRange::ALL)?, Vec::new());
+    let stores = cx.host.books(cx, day, day, RowRange::ALL)?;
+    let mut cards = Vec::new();
     for entry in all_entries(&stores, true) {
         let mut table = DataTable::new(cx, &entry.id(), entry.id())
             .column(t!(cx, "accounting-account"))
@@ -281,9 +283,11 @@ fn day_page(cx: &Cx) -> PageResult {
 
 fn export(cx: &Cx) -> PageResult {
     let format = FORMATS.into_iter().find(|it| it.1 == cx.param("format"));
-    let ((format, name, _), (first, last)) = (format.ok_or(OfficeError::NotFound)?, month(cx)?);
+    let (format, name, _) = format.ok_or(OfficeError::NotFound)?;
+    let (first, last) = month(cx)?;
     let stores = cx.host.books(cx, first, last, RowRange::ALL)?;
-    let (entries, mut file) = (all_entries(&stores, cx.has("open")), Vec::new());
+    let entries = all_entries(&stores, cx.has("open"));
+    let mut file = Vec::new();
     let is_mixed = entries
         .iter()
         .any(|it| it.books.currency != entries[0].books.currency);

@@ -136,19 +136,18 @@ fn findings(cx: &Cx) -> OfficeResult<Vec<AttentionItem>> {
 }
 
 fn cash_difference(cx: &Cx, row: &CashCountRow) -> Option<AttentionItem> {
-    let (source, minor) = (&row.source, row.over_short.minor());
+    let source = &row.source;
+    let minor = row.over_short.minor();
     if minor.unsigned_abs() < CASH_TOLERANCE_MINOR {
         return None;
     }
     let difference = Money::from_minor(minor.saturating_abs(), row.over_short.currency());
-    let (title, day) = (
-        if minor < 0 {
-            "attention-short"
-        } else {
-            "attention-over"
-        },
-        source.day.to_string(),
-    );
+    let title = if minor < 0 {
+        "attention-short"
+    } else {
+        "attention-over"
+    };
+    let day = source.day.to_string();
     Some(AttentionItem {
         id: format!("cash-{}-{}", source.lane.short(), source.seq),
         icon: Icon::Banknote,
@@ -272,7 +271,8 @@ pub fn today_section(cx: &Cx) -> OfficeResult<Markup> {
 }
 
 fn page(cx: &Cx) -> PageResult {
-    let (items, (offset, limit)) = (all(cx)?, cx.paging());
+    let items = all(cx)?;
+    let (offset, limit) = cx.paging();
     let body = html! {
         (widgets::missing(cx, cx.site.today, cx.site.today)?)
         @if items.is_empty() { .card { (list(cx, &[])) } }

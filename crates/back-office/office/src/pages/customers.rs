@@ -148,7 +148,8 @@ pub(super) fn search(
     if cx.viewer.region.is_some() && (words.chars().count() < 3 || offset > 0) {
         return Ok(Vec::new());
     }
-    let (mut found, mut after) = (Vec::new(), None);
+    let mut found = Vec::new();
+    let mut after = None;
     while found.len() < offset.saturating_add(limit) {
         let records = cx.host.customer_records(after.as_ref(), RECORDS_PER_READ)?;
         let Some(last) = records.last() else { break };
@@ -213,7 +214,8 @@ fn list(cx: &Cx) -> PageResult {
 
 /// Returns the latest receipts under any of the customer's numbers.
 fn purchases(cx: &Cx, file: &CustomerFile, limit: usize) -> OfficeResult<Vec<ReceiptHit>> {
-    let (mut all, filter) = (Vec::new(), ReportFilter::all_time(&cx.site.scope));
+    let mut all = Vec::new();
+    let filter = ReportFilter::all_time(&cx.site.scope);
     for number in &file.numbers {
         let criteria = ReceiptCriteria {
             customer: Some(number.clone()),
@@ -258,7 +260,8 @@ fn details(cx: &Cx, file: &CustomerFile) -> Markup {
 }
 
 fn view(cx: &Cx) -> PageResult {
-    let (file, (offset, limit)) = (requested(cx, "id")?, cx.paging());
+    let file = requested(cx, "id")?;
+    let (offset, limit) = cx.paging();
     let heading = t!(cx, "customers-purchases");
     let mut table = DataTable::new(cx, "purchases", heading.clone())
         .column(t!(cx, "customers-receipt"))

@@ -220,17 +220,17 @@ fn table<'a>(
         .numeric(t!(cx, "promotions-cost"))
         .when_empty(t!(cx, "promotions-none"))
         .paged();
-    let ((offset, limit), zero) = (cx.paging(), Money::zero(cx.currency()));
-    let (from, to) = (period.first.to_string(), period.last.to_string());
+    let (offset, limit) = cx.paging();
+    let zero = Money::zero(cx.currency());
+    let from = period.first.to_string();
+    let to = period.last.to_string();
     for promotion in shown.into_iter().skip(offset).take(limit) {
         let id = &promotion.id.0;
         let (receipts, sales, cost) = used
             .get(id)
             .map_or((0, zero, zero), |it| (it.receipts, it.net, it.discount));
-        let (mut name, mut count) = (
-            DataCell::text(&promotion.name),
-            DataCell::number(cx, receipts),
-        );
+        let mut name = DataCell::text(&promotion.name);
+        let mut count = DataCell::number(cx, receipts);
         if cx.may(Permit::Edit) {
             name = name.link(&cx.url("/promotions/edit", &[("id", id)]));
         }
@@ -253,7 +253,8 @@ fn table<'a>(
 }
 
 fn list(cx: &Cx) -> PageResult {
-    let (offers, words) = (parsed(&*cx.records()?), fold_text(cx.param("q")));
+    let offers = parsed(&*cx.records()?);
+    let words = fold_text(cx.param("q"));
     let in_phase = |phase| {
         offers
             .file
@@ -266,10 +267,8 @@ fn list(cx: &Cx) -> PageResult {
         .find(|it| it.0.key() == cx.param("tab"))
         .map_or(Phase::Running, |it| it.0);
     let shown = in_phase(current).filter(|it| fold_text(&it.name).contains(&words));
-    let (mut period, days) = (
-        last_month(cx),
-        if current == Phase::Ended { 365 } else { 30 },
-    );
+    let mut period = last_month(cx);
+    let days = if current == Phase::Ended { 365 } else { 30 };
     period.first = (1..days).fold(period.last, |day, _| day.previous());
     let actions = html! {
         @if cx.may(Permit::Edit) {

@@ -58,10 +58,8 @@ pub(crate) fn load_receipts(
     last: BusinessDay,
     limit: usize,
 ) -> OfficeResult<(Vec<Receipt>, bool)> {
-    let (filter, range) = (
-        ReportFilter::new(&cx.site.scope, first, last),
-        RowRange::first(limit + 1),
-    );
+    let filter = ReportFilter::new(&cx.site.scope, first, last);
+    let range = RowRange::first(limit + 1);
     let hits =
         cx.report(|db| reports::receipts(db, &filter, &ReceiptCriteria::default(), range))?;
     let mut wanted: BTreeMap<_, BTreeSet<Seq>> = BTreeMap::new();

@@ -96,7 +96,8 @@ fn page_of<'a, T>(cx: &Cx, rows: &'a [T]) -> impl Iterator<Item = &'a T> + use<'
 
 /// Renders a percentage, with a bar whose full length stands for `largest`.
 fn share_cell(cx: &Cx, part: Money, whole: Money, largest: i64) -> DataCell {
-    let (part, whole) = (part.minor(), whole.minor());
+    let part = part.minor();
+    let whole = whole.minor();
     let shown = html! {
         span.share { progress aria-hidden="true" value=(part.max(0)) max=(largest.max(1)) {} (cx.percent(part, whole)) }
     };

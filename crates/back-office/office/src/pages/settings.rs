@@ -237,15 +237,18 @@ fn digest(value: &Value) -> String {
 }
 
 fn edit(cx: &Cx) -> PageResult {
-    let (group, records) = (Group::requested(cx)?, cx.records()?);
-    let (stored, defaults) = (json!(*records.settings), defaults(cx.currency()));
+    let group = Group::requested(cx)?;
+    let records = cx.records()?;
+    let stored = json!(*records.settings);
+    let defaults = defaults(cx.currency());
     let effective = effective_settings(&records.settings);
     let has_preview = matches!(group.key, "store" | "receipts") && cx.may(Permit::Customers);
     let fields = html! {
         .stack hx-post=[has_preview.then(|| cx.url("/settings/preview", &[("group", group.key)]))]
             hx-trigger=[has_preview.then_some("input delay:300ms")] hx-target="#preview" hx-params="not logo" {
             @for node in group.nodes(cx) {
-                @let (name, seen) = (&node.name, format!("seen-{}", node.name));
+                @let name = &node.name;
+                @let seen = format!("seen-{}", node.name);
                 (hidden(&seen, cx.posted(&seen).unwrap_or(&digest(&effective[name]))))
                 (node.render(cx, name, &stored[name], &defaults[name]))
             }
@@ -361,12 +364,11 @@ fn problem(settings: &Settings, name: &str) -> Option<&'static str> {
 /// Applies the posted form to the current settings. A setting that the user did not touch keeps its current
 /// value, even if someone else has changed it since the form was shown.
 fn read(cx: &Cx) -> OfficeResult<Settings> {
-    let (mut settings, defaults) = (
-        Settings::clone(&cx.records()?.settings),
-        defaults(cx.currency()),
-    );
+    let mut settings = Settings::clone(&cx.records()?.settings);
+    let defaults = defaults(cx.currency());
     for node in Group::requested(cx)?.nodes(cx) {
-        let (name, mut all) = (&node.name, json!(settings));
+        let name = &node.name;
+        let mut all = json!(settings);
         let Some(seen) = cx.posted(&format!("seen-{name}")) else {
             continue;
         };

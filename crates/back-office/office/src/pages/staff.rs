@@ -95,7 +95,8 @@ fn tabs(cx: &Cx) -> Markup {
 }
 
 fn list(cx: &Cx) -> PageResult {
-    let (records, badges) = (cx.records()?, cx.host.badge_holders()?.unwrap_or_default());
+    let records = cx.records()?;
+    let badges = cx.host.badge_holders()?.unwrap_or_default();
     let wanted = fold_text(cx.param("q"));
     let matches =
         |one: &&Employee| fold_text(&one.name).contains(&wanted) || one.id.0 == cx.param("q");

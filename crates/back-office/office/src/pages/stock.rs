@@ -133,10 +133,8 @@ impl SiteStock {
         today: BusinessDay,
     ) -> Result<(), ReportError> {
         let filter = ReportFilter::new(scope, days_before(today, RECENT_DAYS), today.next());
-        let (cause, range) = (
-            Some(MovementCause::Delivery),
-            RowRange::first(DELIVERIES_MAX),
-        );
+        let cause = Some(MovementCause::Delivery);
+        let range = RowRange::first(DELIVERIES_MAX);
         let deliveries = reports::stock_movements(db, &filter, None, cause, range)?;
         for item in std::mem::take(&mut self.increases).into_keys() {
             self.items.entry(item).or_default().previous_cost = None;

@@ -131,7 +131,8 @@ pub fn sales_card(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
 
 /// Compares the hours that are over with the same hours a week earlier.
 fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) -> Markup {
-    let (cx, day) = (selection.cx, selection.span.first);
+    let cx = selection.cx;
+    let day = selection.span.first;
     let by_clock = cx
         .site
         .now
@@ -167,13 +168,15 @@ fn comparison(selection: &Selection<'_>, hours: &[SalesRow], past: &[SalesRow]) 
 
 /// Renders the items with the highest net sales, and their stock.
 fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
-    let (selection, range) = (select(cx, day), RowRange::first(BEST_SELLERS));
+    let selection = select(cx, day);
+    let range = RowRange::first(BEST_SELLERS);
     let rows =
         cx.report(|db| reports::item_sales(db, &selection.filter(), SalesRanking::Net, range))?;
     if rows.is_empty() {
         return Ok(html! {});
     }
-    let (records, stock) = (cx.records()?, cx.host.stock(cx)?);
+    let records = cx.records()?;
+    let stock = cx.host.stock(cx)?;
     let rows = rows.iter().map(|row| {
         let item = records.items.get(&row.key.as_str().into());
         let left = item.filter(|_| day == cx.site.today).and_then(|item| {
@@ -220,10 +223,8 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         let last = cx
             .report(|db| reports::receipts(db, &selection.filter(), &criteria, RowRange::first(1)))?
             .pop();
-        let (key, state) = (
-            number.to_string(),
-            states.iter().find(|lane| lane.number == number),
-        );
+        let key = number.to_string();
+        let state = states.iter().find(|lane| lane.number == number);
         let count = sold
             .iter()
             .find(|row| row.key == key)

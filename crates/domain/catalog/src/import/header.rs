@@ -188,17 +188,17 @@ impl Header {
             .map(|name| normalize_column_name(name))
             .collect();
         let has = |wanted: &str| plain.iter().any(|name| name == wanted);
-        let (is_square, is_lightspeed_r) = (has("token"), has("system_id"));
-        let (has_default_price, has_category) = (has("default_price"), has("category"));
+        let is_square = has("token");
+        let is_lightspeed_r = has("system_id");
+        let has_default_price = has("default_price");
+        let has_category = has("category");
         let is_foreign = is_lightspeed_r || (!has("item_id") && !has("department"));
-        let (has_name, has_parents) = (
-            ["name", "item_name", "product_name", "title"]
-                .into_iter()
-                .any(has),
-            has("parent"),
-        );
-        let (has_handle, has_description) =
-            (has("handle") || has("url_handle"), has("description"));
+        let has_name = ["name", "item_name", "product_name", "title"]
+            .into_iter()
+            .any(has);
+        let has_parents = has("parent");
+        let has_handle = has("handle") || has("url_handle");
+        let has_description = has("description");
         for ((plain, name), original) in plain.iter_mut().zip(&english).zip(names) {
             match plain.as_str() {
                 _ if map.contains_key(original) => plain.clear(),

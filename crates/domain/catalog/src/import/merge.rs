@@ -414,7 +414,8 @@ impl Merger {
         if let Some(lookalike) =
             lookalike.filter(|lookalike| lookalike.description == patch.get("description"))
         {
-            let (old, new) = (lookalike.id, patch.get("item_id"));
+            let old = lookalike.id;
+            let new = patch.get("item_id");
             self.add_note(
                 patch.row,
                 &format!(
@@ -729,7 +730,8 @@ pub fn merge_settings(
             }
         }
     }
-    let (before, names) = (json!(old), Vec::from_iter(named.keys().cloned()));
+    let before = json!(old);
+    let names = Vec::from_iter(named.keys().cloned());
     let mut merged = before.clone();
     merge(&mut merged, named);
     let settings: Settings = serde_json::from_value(merged)?;

@@ -153,7 +153,8 @@ impl Translator {
         header: &Header,
         row: &Row,
     ) -> Result<Option<RowPatch>, ImportProblem> {
-        let (has, wants) = (row.cells.len(), header.names.len());
+        let has = row.cells.len();
+        let wants = header.names.len();
         let is_short = has < wants && header.kind == ImportKind::Employees;
         if is_short || row.cells.iter().skip(wants).any(|cell| !cell.is_empty()) {
             let hint = format!(

@@ -193,7 +193,8 @@ fn description(cells: &RowPatch) -> Result<String, ImportProblem> {
     }
     let base_name = match cells.text("product_type")? {
         "" => {
-            let (department, id) = (cells.text("department")?, cells.text("item_id")?);
+            let department = cells.text("department")?;
+            let id = cells.text("item_id")?;
             format!("{} {id}", display_name(department))
         }
         product_type => display_name(product_type),

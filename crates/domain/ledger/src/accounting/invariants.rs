@@ -45,7 +45,8 @@ impl StoreView<'_> {
         }
         let itemized = self.sum_balances()?;
         for class in ITEMIZED {
-            let (rows, control) = (*itemized.get(&class).unwrap_or(&0), balance(class));
+            let rows = *itemized.get(&class).unwrap_or(&0);
+            let control = balance(class);
             if rows != control {
                 violations.push(format!(
                     "The {} balances add up to {rows}, but their postings add up to {control}.",

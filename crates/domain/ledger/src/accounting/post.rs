@@ -85,7 +85,8 @@ pub(crate) fn move_balances(
 ) -> Result<(), TableError> {
     for (old, new) in std::iter::zip(customer_accounts(Some(from)), customer_accounts(into)) {
         let balance = StoreView::new(tables).balance(&old)?;
-        let (debit, closed) = (old.class().balance_of(balance), balance_row(&old));
+        let debit = old.class().balance_of(balance);
+        let closed = balance_row(&old);
         if debit != 0 {
             write_postings(tables, &[Posting::new(old, new, debit)])?;
         }
@@ -122,7 +123,8 @@ impl Rules<'_, '_> {
         }
         let mut resolved = Vec::with_capacity(postings.len());
         for Posting { from, to, amount } in postings {
-            let (from, to) = (resolve(self.tables, from)?, resolve(self.tables, to)?);
+            let from = resolve(self.tables, from)?;
+            let to = resolve(self.tables, to)?;
             resolved.push(Posting::new(from, to, *amount));
         }
         write_postings(self.tables, &resolved)
@@ -155,7 +157,8 @@ impl Rules<'_, '_> {
         let Err(reason) = DayTotal::add_to(&mut total, event, dated) else {
             return total.map_or(Ok(()), |total| self.put_row(Table::Total, &key, &total));
         };
-        let (lane, day) = (self.lane_number(entry.lane)?, &dated.day);
+        let lane = self.lane_number(entry.lane)?;
+        let day = &dated.day;
         let message = match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => exception::NotCounted {
                 receipt: &receipt.id,
@@ -224,7 +227,8 @@ impl Rules<'_, '_> {
         resource: LimitedResource,
         units: i64,
     ) -> Result<(), TableError> {
-        let (lane, currency) = (self.lane_number(entry.lane)?, receipt.change.currency());
+        let lane = self.lane_number(entry.lane)?;
+        let currency = receipt.change.currency();
         let store = StoreView::new(self.tables);
         let (kind, message) = if let LimitedResource::Account(customer) = &resource {
             let owed = store.balance(&Account::Receivable(customer.clone()))?;

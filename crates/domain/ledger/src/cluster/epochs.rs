@@ -283,7 +283,8 @@ impl Rules<'_, '_> {
         let exception = if store.missing_lanes()?.contains(&lane) {
             known.and_then(|known| known.exception)
         } else {
-            let (number, name) = (record.number, &record.name);
+            let number = record.number;
+            let name = &record.name;
             let note = if by == model::SYSTEM_EMPLOYEE_ID {
                 exception::RepairUnconfirmed { number, name }.note()
             } else {

@@ -100,7 +100,8 @@ impl Rules<'_, '_> {
                 self.record_departure(record, departure)?;
             }
         }
-        let (day, time) = (copied_at.business_day(), copied_at.format_time());
+        let day = copied_at.business_day();
+        let time = copied_at.format_time();
         let note = exception::Restored {
             day: &day,
             time,

@@ -150,7 +150,8 @@ impl Customers<'_> {
         into: &CustomerId,
         at: Hlc,
     ) -> Result<Conflict, TableError> {
-        let (from, into) = (resolve_merged(self.0, from)?, resolve_merged(self.0, into)?);
+        let from = resolve_merged(self.0, from)?;
+        let into = resolve_merged(self.0, into)?;
         if from == into {
             return Ok(None);
         }

@@ -114,7 +114,8 @@ impl StoreView<'_> {
         &self,
         customer: &CustomerId,
     ) -> Result<Vec<ReceiptPosition>, TableError> {
-        let (prefix, mut positions) = (customer_prefix(customer), Vec::new());
+        let prefix = customer_prefix(customer);
+        let mut positions = Vec::new();
         let mut from = prefix.clone();
         while let Some((key, value)) = self.tables.scan(Table::SealedPurchases, &from, 1)?.pop()
             && key.starts_with(&prefix)

@@ -83,7 +83,8 @@ impl Rules<'_, '_> {
         else {
             return refused("This entry is not a receipt.");
         };
-        let (store, id) = (StoreView::new(self.tables), receipt.id.clone());
+        let store = StoreView::new(self.tables);
+        let id = receipt.id.clone();
         let is_in_segment = store.segment_of_receipt(&id)?.is_some_and(|segment| {
             segment.lane == original.lane
                 && (segment.first_seq..segment.end.next_seq).contains(&original.seq)

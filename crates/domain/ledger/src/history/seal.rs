@@ -94,7 +94,9 @@ impl StoreView<'_> {
         let cutoff_ms = (now_ms / day_ms.max(1)).saturating_sub(days) * day_ms;
         let young_ms = cutoff_ms..now_ms.saturating_add(AHEAD_MS_MAX);
         let mut lanes: BTreeMap<LaneId, Candidate> = BTreeMap::new();
-        let (mut after, mut young, mut due) = (0, 0, 0);
+        let mut after = 0;
+        let mut young = 0;
+        let mut due = 0;
         while young < YOUNG_ENTRIES_MAX && due < DUE_ENTRIES_MAX {
             let page = self.entries_after(after, PAGE_ENTRIES)?;
             let Some((last, _)) = page.last() else { break };
@@ -139,7 +141,8 @@ impl StoreView<'_> {
         end: Head,
         globals: &[u64],
     ) -> Result<Option<Vec<Entry>>, TableError> {
-        let (mut candidate, mut entries) = (self.new_candidate(lane)?, Vec::new());
+        let mut candidate = self.new_candidate(lane)?;
+        let mut entries = Vec::new();
         for (seq, &global) in (self.sealed_head(lane)?.next_seq..).zip(globals) {
             let entry: Option<Entry> = row(self.tables, Table::Entry, &global.to_be_bytes())?;
             match entry.filter(|entry| (entry.lane, entry.seq) == (lane, seq)) {

@@ -132,7 +132,8 @@ impl Rules<'_, '_> {
         prefix: u32,
         receipts: &BTreeMap<u64, Receipt>,
     ) -> Result<(), TableError> {
-        let (lane, seq) = (segment.lane, segment.first_seq);
+        let lane = segment.lane;
+        let seq = segment.first_seq;
         let numbers = Vec::from_iter(receipts.keys().copied());
         for run in numbers.chunk_by(|one, next| one + 1 == *next) {
             let key = number_key(prefix, run[run.len() - 1]);

@@ -32,7 +32,8 @@ pub struct SegmentRef {
 impl SegmentRef {
     /// Returns the global sequence number of each entry, which gives the order in which the store applied them.
     pub fn globals(&self) -> Vec<u64> {
-        let (mut globals, mut next) = (Vec::new(), 0);
+        let mut globals = Vec::new();
+        let mut next = 0;
         for lengths in self.order.chunks_exact(2) {
             let first = next + lengths[0];
             next = first + lengths[1];
@@ -42,7 +43,8 @@ impl SegmentRef {
     }
 
     pub(crate) fn pack_order(globals: &[u64]) -> Vec<u64> {
-        let (mut order, mut next) = (Vec::new(), 0);
+        let mut order = Vec::new();
+        let mut next = 0;
         for run in globals.chunk_by(|one, next| one + 1 == *next) {
             order.extend([run[0] - next, run.len() as u64]);
             next = run[0] + run.len() as u64;

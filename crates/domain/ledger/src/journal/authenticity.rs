@@ -61,7 +61,8 @@ impl Span {
 /// Signs the last entry of `lane`, and as many earlier ones as are needed to cover all of them with short
 /// spans.
 pub fn sign_entries(store: StoreId, lane: LaneId, signer: &dyn LaneSigner, entries: &mut [Entry]) {
-    let (mut covered, mut span) = (None, Span::default());
+    let mut covered = None;
+    let mut span = Span::default();
     for entry in entries.iter_mut().rev().filter(|entry| entry.lane == lane) {
         let hash = entry.hash();
         if covered != Some((entry.seq, hash)) || !span.has_room_for(entry) {
@@ -94,7 +95,9 @@ pub fn thin_signatures(entries: &mut [Entry]) {
 
 /// Removes and returns the entries that follow their lane's last signed entry.
 pub fn take_unsigned_tails(entries: &mut Vec<Entry>) -> Vec<Entry> {
-    let (mut signed_lanes, mut kept, mut tails) = (BTreeSet::new(), Vec::new(), Vec::new());
+    let mut signed_lanes = BTreeSet::new();
+    let mut kept = Vec::new();
+    let mut tails = Vec::new();
     for entry in entries.drain(..).rev() {
         if entry.signature.is_some() {
             signed_lanes.insert(entry.lane);

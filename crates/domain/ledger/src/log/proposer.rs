@@ -143,7 +143,8 @@ impl Rules<'_, '_> {
         signed: &SignedProposal,
         verifier: &dyn LaneVerifier,
     ) -> Result<Option<&'static str>, TableError> {
-        let (proposer, command) = (signed.proposer, &signed.command);
+        let proposer = signed.proposer;
+        let command = &signed.command;
         if command.has_only_entries() {
             return Ok(None);
         }

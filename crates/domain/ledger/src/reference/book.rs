@@ -54,7 +54,8 @@ fn checksum(id: &Revision) -> u64 {
 
 /// Returns the version that results from adding a change set to `version`.
 pub fn with_change_set(version: BookVersion, id: &Revision) -> BookVersion {
-    let (count, sum) = (version.0 / CHECKSUMS, version.0 % CHECKSUMS);
+    let count = version.0 / CHECKSUMS;
+    let sum = version.0 % CHECKSUMS;
     BookVersion((count + 1) * CHECKSUMS + (sum + checksum(id)) % CHECKSUMS)
 }
 
@@ -199,7 +200,8 @@ impl StoreView<'_> {
             let chain = chains.entry((id.lane, id.step > 0)).or_default();
             chain.push((*id, checksum(id)));
         }
-        let (chains, mut steps_left) = (Vec::from_iter(chains.into_values()), SEARCH_STEPS_MAX);
+        let chains = Vec::from_iter(chains.into_values());
+        let mut steps_left = SEARCH_STEPS_MAX;
         Ok(pick_newest(&chains, count, sum, &mut steps_left).unwrap_or(newest))
     }
 }
@@ -336,7 +338,8 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         let Some(from_parts) = self.take_parts(lane, &set.parts)? else {
-            let (lane, reason) = (self.lane_number(lane)?, "a change set is incomplete");
+            let lane = self.lane_number(lane)?;
+            let reason = "a change set is incomplete";
             let unreadable = exception::Unreadable { lane, reason }.note();
             return self.raise_for_entry(ExceptionKind::UnreadableFact, None, unreadable);
         };

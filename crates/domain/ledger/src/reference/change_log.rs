@@ -186,7 +186,8 @@ impl Rules<'_, '_> {
     ) -> Result<Option<AccessState>, TableError> {
         // The inverted time sorts the newest first. A lane must not be able to overwrite an earlier row by
         // reusing its id.
-        let (newest_first, step) = ((!set.id.ms).to_be_bytes(), set.id.step.to_be_bytes());
+        let newest_first = (!set.id.ms).to_be_bytes();
+        let step = set.id.step.to_be_bytes();
         let mut key = [lane.0.as_slice(), &newest_first, &step].concat();
         if self.tables.get(Table::ChangeLog, &key)?.is_some() {
             key.extend(
@@ -239,7 +240,8 @@ impl Rules<'_, '_> {
             changed: vec![changed],
             more: 0,
         };
-        let (newest_first, index) = ((!logged.at_ms).to_be_bytes(), self.index.to_be_bytes());
+        let newest_first = (!logged.at_ms).to_be_bytes();
+        let index = self.index.to_be_bytes();
         let key = [lane.0.as_slice(), &newest_first, b"proposal", &index].concat();
         self.put_row(Table::ChangeLog, &key, &logged)
     }

@@ -57,11 +57,10 @@ impl Conflict {
         let by = &self.by;
         let name = match (&self.versions.theirs, &self.versions.ours) {
             (Record::Item(theirs), Record::Item(ours)) => {
-                let (item, description) = (&theirs.id, &theirs.description);
-                let (theirs, ours) = (
-                    theirs.exact_price().to_string(),
-                    ours.exact_price().to_string(),
-                );
+                let item = &theirs.id;
+                let description = &theirs.description;
+                let theirs = theirs.exact_price().to_string();
+                let ours = ours.exact_price().to_string();
                 return exception::PriceConflict {
                     item,
                     description,
@@ -103,10 +102,13 @@ impl StoreView<'_> {
         change: &RecordChange,
         published_ms: u64,
     ) -> Result<Option<Conflict>, TableError> {
-        let (mut ours, mut theirs) = (new.clone(), new.clone());
-        let (mut found, mut is_held_back) = (None, false);
+        let mut ours = new.clone();
+        let mut theirs = new.clone();
+        let mut found = None;
+        let mut is_held_back = false;
         for (field, differs) in old.compare_fields(&change.record) {
-            let (local, published) = (known.of(&field), change.revisions.of(&field));
+            let local = known.of(&field);
+            let published = change.revisions.of(&field);
             // Replacing an older local value is routine.
             let is_notable = published < local || local.ms > published_ms;
             if differs
@@ -142,7 +144,8 @@ impl StoreView<'_> {
             let Some(now) = self.stored_record(&theirs)? else {
                 continue;
             };
-            let (changed_again, mut accepted) = (ours.compare_fields(&now), now.clone());
+            let changed_again = ours.compare_fields(&now);
+            let mut accepted = now.clone();
             for (field, differs) in ours.compare_fields(&theirs) {
                 if differs && !changed_again.contains(&(field.clone(), true)) {
                     accepted.copy_field(&theirs, &field);

@@ -76,7 +76,8 @@ fn merge_fields(old: &Record, known: &Revisions, change: &RecordChange) -> Recor
     let mut merged = old.clone();
     let fields = old.compare_fields(&change.record).into_iter();
     for (field, _) in fields.filter(|(_, differs)| *differs) {
-        let (written, known) = (change.revisions.of(&field), known.of(&field));
+        let written = change.revisions.of(&field);
+        let known = known.of(&field);
         if written == Revision::default() {
             continue;
         }
@@ -232,7 +233,8 @@ impl Rules<'_, '_> {
         set: &ChangeSet,
         changes: &[&RecordChange],
     ) -> Result<Vec<Conflict>, TableError> {
-        let (mut conflicts, mut new_items) = (Vec::new(), 0);
+        let mut conflicts = Vec::new();
+        let mut new_items = 0;
         let is_merged = |change: &&&RecordChange| !matches!(change.record, Record::Stock { .. });
         for change in changes.iter().filter(is_merged) {
             let store = StoreView::new(self.tables);

@@ -42,7 +42,8 @@ impl StoreView<'_> {
         file_key: &[u8],
         ignored: &BTreeSet<Revision>,
     ) -> Result<Option<String>, TableError> {
-        let (mut edits, mut from) = (Vec::new(), PREFIX.to_vec());
+        let mut edits = Vec::new();
+        let mut from = PREFIX.to_vec();
         loop {
             let mut rows = self
                 .tables
@@ -86,7 +87,8 @@ impl Rules<'_, '_> {
         let Some(file) = ids.first().and_then(|_| PromotionText::split(text)) else {
             return Ok(false);
         };
-        let (promotions, revision) = (file.promotions(), change.revisions.of(Record::WHOLE));
+        let promotions = file.promotions();
+        let revision = change.revisions.of(Record::WHOLE);
         for id in ids {
             let key = [&PREFIX, id.as_bytes()].concat();
             let mut versions: BTreeSet<PromotionVersion> =

@@ -321,15 +321,11 @@ impl Rules<'_, '_> {
         ShareRequest { share, prefetch }: &ShareRequest,
     ) -> Result<Grant, TableError> {
         let store = StoreView::new(self.tables);
-        let (holder, needed) = (
-            Holder::Share(lane, share.id),
-            share.reservation.units.max(0),
-        );
+        let holder = Holder::Share(lane, share.id);
+        let needed = share.reservation.units.max(0);
         let mut record = store.escrow(&share.reservation.resource)?;
-        let (free, before) = (
-            store.available_units(&record)?,
-            record.holdings.get(&holder).copied(),
-        );
+        let free = store.available_units(&record)?;
+        let before = record.holdings.get(&holder).copied();
         let units = match before {
             Some(units) => units,
             // Limit the prefetch by splitting half of the remaining units evenly among the active lanes. The
@@ -364,7 +360,8 @@ impl Rules<'_, '_> {
     pub(crate) fn restore_share(&mut self, lane: LaneId, share: &Share) -> Result<(), TableError> {
         let Reservation { resource, units } = &share.reservation;
         let store = StoreView::new(self.tables);
-        let (mut record, holder) = (store.escrow(resource)?, Holder::Share(lane, share.id));
+        let mut record = store.escrow(resource)?;
+        let holder = Holder::Share(lane, share.id);
         let is_ended = store
             .lane(lane)?
             .is_some_and(|lane| is_orphaned(share.id, &lane));

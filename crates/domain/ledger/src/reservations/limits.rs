@@ -149,7 +149,8 @@ fn released_redemptions<'r>(
 ) -> BTreeMap<&'r str, u64> {
     let mut freed = BTreeMap::new();
     for (promotion, given) in receipt.totals.redemptions() {
-        let (mut sold, mut back) = (0_i128, 0_i128);
+        let mut sold = 0_i128;
+        let mut back = 0_i128;
         // A promotion that awards a gift instead of a discount is treated as applying to all merchandise on
         // the receipt.
         let is_gift = receipt.totals.gifts.contains_key(promotion);

@@ -205,7 +205,8 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let mut units = Vec::from_iter(receipt.lines.iter().flat_map(|line| {
             let original = line.receipted_return().map(|(receipt, ..)| receipt);
-            let (is_sold, units) = (line.detail.returned.is_none(), line.serialized_items());
+            let is_sold = line.detail.returned.is_none();
+            let units = line.serialized_items();
             (units.into_iter()).map(move |unit| (is_sold, unit, original, line.number))
         }));
         units.sort();

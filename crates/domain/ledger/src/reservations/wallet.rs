@@ -187,7 +187,8 @@ impl Wallet {
             uses.retain(|(at_ms, _)| age(at_ms) < OFFER_IDLE_MS);
             !uses.is_empty()
         });
-        let (mut counted, mut running_out) = (BTreeSet::new(), BTreeSet::new());
+        let mut counted = BTreeSet::new();
+        let mut running_out = BTreeSet::new();
         for record in store.escrows()? {
             let own = Vec::from_iter(record.holdings.keys().filter_map(|holder| match holder {
                 Holder::Share(of, id) if *of == lane => Some(*id),

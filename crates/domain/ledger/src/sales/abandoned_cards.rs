@@ -42,7 +42,8 @@ pub(crate) fn transaction_note(tender: &Tender) -> Option<Note> {
 /// Returns the key for the number of the exception about a request in a forked journal. Two clones of one
 /// lane use the same request numbers, so the key includes the terminal.
 fn salvaged_request_key(original: &Entry, terminal: &str, number: u64) -> Vec<u8> {
-    let (prefix, lane) = (b"salvaged-card/".as_slice(), &original.lane.0);
+    let prefix = b"salvaged-card/".as_slice();
+    let lane = &original.lane.0;
     [prefix, lane, &number.to_be_bytes(), terminal.as_bytes()].concat()
 }
 
@@ -148,7 +149,8 @@ impl Rules<'_, '_> {
         }
         let lane = self.lane_number(original.lane)?;
         let message = exception::CardOnCopy { lane }.note().followed_by(details);
-        let (lane, seq) = (Some(entry.lane), Some(entry.seq));
+        let lane = Some(entry.lane);
+        let seq = Some(entry.seq);
         let number = self.raise_exception(ExceptionKind::CardInDoubt, lane, seq, message)?;
         self.put_row(Table::Meta, key, &number)
     }

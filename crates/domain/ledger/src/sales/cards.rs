@@ -111,7 +111,8 @@ impl Rules<'_, '_> {
         }
         match response {
             CardResponse::Approved { approval } => {
-                let (receipt, tender) = (&stored.source.receipt, stored.source.tender);
+                let receipt = &stored.source.receipt;
+                let tender = stored.source.tender;
                 let mut sold = self.receipt_record(receipt)?;
                 sold.charged.insert(tender, approval.transaction.clone());
                 self.put_row(Table::Receipt, receipt.as_bytes(), &sold)?;

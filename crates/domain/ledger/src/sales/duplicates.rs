@@ -61,14 +61,16 @@ impl Rules<'_, '_> {
         mut inherited: Vec<Tender>,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
-        let (mut earlier, first) = (first.tenders.clone(), first.id.clone());
+        let mut earlier = first.tenders.clone();
+        let first = first.id.clone();
         let twice = exception::FinishedTwice {
             first: &first,
             second: &second.id,
             total: second.totals.total,
             lane: self.lane_number(lane)?,
         };
-        let (mut message, mut posted_twice) = (twice.note(), Vec::new());
+        let mut message = twice.note();
+        let mut posted_twice = Vec::new();
         for (number, tender) in (1..).zip(&second.tenders) {
             // Card tenders need not be in `inherited`, because the terminal may have responded after the
             // takeover.

@@ -60,7 +60,8 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         (lane, number): (u32, u64),
     ) -> Result<(), TableError> {
-        let (cart, own) = (receipt.cart, FinishedRecord::Receipt(receipt.id.clone()));
+        let cart = receipt.cart;
+        let own = FinishedRecord::Receipt(receipt.id.clone());
         if row(self.tables, Table::Finished, &key(cart))? != Some(FinishedRow::One(own)) {
             return Ok(());
         }

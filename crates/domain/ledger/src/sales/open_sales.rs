@@ -128,7 +128,8 @@ impl StoreView<'_> {
         let Some(handover) = self.handover(&open.handover)? else {
             return Ok(None);
         };
-        let (mut register, mut last_known) = (Register::default(), 0);
+        let mut register = Register::default();
+        let mut last_known = 0;
         for (step, global) in (1..).zip(&open.entries) {
             if let Some(event) = self.event(*global)? {
                 evolve(&mut register, &event);
@@ -476,7 +477,8 @@ impl Rules<'_, '_> {
             Some(FinishedRecord::Receipt(_)) => {
                 match StoreView::new(self.tables).original_of_duplicate(receipt)? {
                     Some((first, inherited)) => {
-                        let (by, second) = ((entry.lane, entry.seq), Box::new(receipt.clone()));
+                        let by = (entry.lane, entry.seq);
+                        let second = Box::new(receipt.clone());
                         self.review(
                             &first,
                             Review::Duplicate {

@@ -39,7 +39,8 @@ impl Rules<'_, '_> {
         {
             record.entry = Some(global);
         }
-        let (over, by) = (record.over_returned_lines(receipt), (entry.lane, entry.seq));
+        let over = record.over_returned_lines(receipt);
+        let by = (entry.lane, entry.seq);
         self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
         self.add_to_history(receipt)?;
         self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
@@ -70,7 +71,8 @@ impl Rules<'_, '_> {
             self.track_borrowed(of, None)?;
         }
         for payment in receipt.offline_card_payments() {
-            let (lane, key) = (entry.lane, offline_card_key(&payment.source));
+            let lane = entry.lane;
+            let key = offline_card_key(&payment.source);
             self.set_offline_card(&key, Some(&OfflineCardRecord { lane, payment }))?;
         }
         // The receipt may have been voided before it was applied. In that case, its single-use coupons and
@@ -136,7 +138,8 @@ impl Rules<'_, '_> {
         before: &ReceiptRecord,
         after: &ReceiptRecord,
     ) -> Result<(), TableError> {
-        let (before, after) = (&before.returned_milli, &after.returned_milli);
+        let before = &before.returned_milli;
+        let after = &after.returned_milli;
         if before == after {
             return Ok(());
         }
@@ -202,7 +205,8 @@ impl Rules<'_, '_> {
             let redeemed = StoreView::new(self.tables).receipt_in_entry(global)?;
             amount = redeemed.and_then(|redeemed| redeemed.single_use_value(key));
         }
-        let (second, lane) = (&receipt.id, self.lane_number(entry.lane)?);
+        let second = &receipt.id;
+        let lane = self.lane_number(entry.lane)?;
         let (kind, twice) = match parse_voucher_key(key) {
             Some(voucher) => {
                 let twice = exception::VoucherTwice {
@@ -242,7 +246,8 @@ impl Rules<'_, '_> {
         let sum = record.returned_milli.entry(line).or_default();
         *sum = sum.saturating_add(milli);
         self.put_row(Table::Receipt, id.as_bytes(), &record)?;
-        let (by, after) = ((entry.lane, entry.seq), record);
+        let by = (entry.lane, entry.seq);
+        let after = record;
         self.review(
             id,
             Review::Line {
@@ -291,7 +296,8 @@ impl Rules<'_, '_> {
         let before = record.taken.clone();
         record.taken.add(taken);
         self.put_row(Table::Receipt, id.as_bytes(), &record)?;
-        let (by, after) = ((entry.lane, entry.seq), record);
+        let by = (entry.lane, entry.seq);
+        let after = record;
         self.review(id, Review::Funds { by, before, after })
     }
 

@@ -40,7 +40,8 @@ impl StoreView<'_> {
         leases_expired: bool,
     ) -> Result<Vec<(ExceptionKind, Note)>, TableError> {
         let mut found = Vec::new();
-        let (lane, currency) = (record.number, self.settings().currency);
+        let lane = record.number;
+        let currency = self.settings().currency;
         if let Some(open) = self.open_sale_of(record)?
             && (open.card.is_some() || !open.cart.tenders.is_empty())
         {

@@ -137,7 +137,8 @@ impl StoreView<'_> {
         customer: Option<&CustomerId>,
     ) -> Result<PromotionUses, TableError> {
         let in_store = StoreView::redemptions(self, promotion, None)?;
-        let (mut on_day, mut in_all) = (0, 0);
+        let mut on_day = 0;
+        let mut in_all = 0;
         if let Some(customer) = customer {
             on_day = StoreView::redemptions(self, promotion, Some(customer))?.count_on(day);
             let history = self.chain_history(customer)?;

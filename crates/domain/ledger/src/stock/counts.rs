@@ -121,7 +121,8 @@ impl Count {
 
     /// Notes whether a movement is close to this count, and returns whether it precedes the count.
     pub fn observe(&mut self, stamp: Stamp, milli: i64) -> bool {
-        let (is_seen, is_own) = (self.has_seen(stamp), stamp.lane == self.stamp.lane);
+        let is_seen = self.has_seen(stamp);
+        let is_own = stamp.lane == self.stamp.lane;
         if self.is_close_to(stamp) {
             self.has_close_sale |= milli < 0;
             self.has_close_race |= !is_seen && !is_own;
@@ -158,7 +159,8 @@ struct ClockCorrection {
 impl ClockCorrection {
     /// Returns whether entries with the wrong clock's timestamps may be on the wrong side of a count.
     fn affects(&self, count: &Count) -> bool {
-        let (one, other) = (self.machine_ms, self.stamp.ms);
+        let one = self.machine_ms;
+        let other = self.stamp.ms;
         let from_ms = one.min(other).saturating_sub(WRONG_CLOCK_MS_MAX);
         let until_ms = one.max(other).saturating_add(RECOUNT_WINDOW_MS);
         !count.has_seen(self.stamp) && (from_ms..=until_ms).contains(&count.stamp.ms)
@@ -187,7 +189,8 @@ impl Counts {
             } else {
                 Cause::Opening
             };
-            let (stamp, day) = (count.stamp, count.day);
+            let stamp = count.stamp;
+            let day = count.day;
             let previous = std::mem::replace(&mut previous, count.offset);
             (
                 Variance { stamp, day, cause },
@@ -261,7 +264,8 @@ impl StoreView<'_> {
         lot: Option<&str>,
     ) -> Result<Option<StockVariance>, TableError> {
         let place = Place::new(item, lot);
-        let (counts, position) = (self.counts(place)?, self.position(place)?);
+        let counts = self.counts(place)?;
+        let position = self.position(place)?;
         let variance = counts
             .variances(position.and_then(|it| it.stocked_ms))
             .pop();
@@ -409,7 +413,8 @@ impl Rules<'_, '_> {
         rank_ms: u64,
         books: &mut Books,
     ) -> Result<(), TableError> {
-        let (store, place) = (StoreView::new(self.tables), Place::new(item, None));
+        let store = StoreView::new(self.tables);
+        let place = Place::new(item, None);
         let mut counts = store.counts(place)?;
         if counts.cost_rank_ms >= Some(rank_ms) {
             return Ok(());
@@ -464,7 +469,8 @@ impl Rules<'_, '_> {
         stocked_ms: Option<u64>,
         at: LocalTime,
     ) -> Result<(), TableError> {
-        let (store, key) = (StoreView::new(self.tables), place.key());
+        let store = StoreView::new(self.tables);
+        let key = place.key();
         let is_needed = counts.kept.last().is_some_and(|count| !count.is_imported)
             && counts.needs_recount(stocked_ms, &store.clock_corrections()?);
         if is_needed == self.tables.get(Table::Recount, &key)?.is_some() {

@@ -91,7 +91,8 @@ impl StoreView<'_> {
     /// zero stock are omitted.
     pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>, TableError> {
         let prefix = Place::new(item, Some("")).key();
-        let (mut lots, mut from) = (BTreeMap::new(), prefix.clone());
+        let mut lots = BTreeMap::new();
+        let mut from = prefix.clone();
         loop {
             let rows = self.tables.scan(Table::Lot, &from, LOT_PAGE_ROWS)?;
             for (key, value) in &rows {
@@ -117,7 +118,8 @@ impl StoreView<'_> {
     /// Describes the stock in an edit that a lane writes at `now_ms`. Published stock counts from
     /// the time of its publication, whenever it reaches the store.
     pub(crate) fn stock_import(&self, edit: &Edit, now_ms: u64) -> Result<StockImport, TableError> {
-        let (mut unix_ms, mut lanes) = (edit.starts_ms.unwrap_or(now_ms), self.lanes()?);
+        let mut unix_ms = edit.starts_ms.unwrap_or(now_ms);
+        let mut lanes = self.lanes()?;
         if let ChangeSource::Publication { at_ms, .. } = edit.source {
             unix_ms = edit.starts_ms.unwrap_or(now_ms.min(at_ms));
             lanes.clear();

@@ -349,7 +349,8 @@ impl Rules<'_, '_> {
         let mut position = StoreView::new(self.tables)
             .position(place)?
             .unwrap_or_default();
-        let (before, stocked_before_ms) = (position.milli(), position.stocked_ms);
+        let before = position.milli();
+        let stocked_before_ms = position.stocked_ms;
         if place.lot.is_none() {
             books.record(movement, before, &mut position.cost);
         }

@@ -217,7 +217,8 @@ impl Rules<'_, '_> {
             StockTransferStage::Shipped => (Cause::TransferOut, -sign),
             StockTransferStage::Received => (Cause::TransferIn, sign),
         };
-        let (day, is_derived) = (books.day, sign < 0);
+        let day = books.day;
+        let is_derived = sign < 0;
         let shipped = transfer.shipped_lines();
         let currency = self.in_own_currency(shipped.iter().find_map(|line| line.cost));
         let currency = currency.map(|cost| cost.currency);

@@ -155,7 +155,8 @@ pub struct StockTaskLine {
 
 impl StoreView<'_> {
     fn worksheet_rows<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>, TableError> {
-        let (mut found, mut from) = (Vec::new(), prefix.as_bytes().to_vec());
+        let mut found = Vec::new();
+        let mut from = prefix.as_bytes().to_vec();
         loop {
             let mut rows = self.tables.scan(Table::Worksheet, &from, PAGE_ROWS)?;
             rows.retain(|(key, _)| key.starts_with(prefix.as_bytes()));

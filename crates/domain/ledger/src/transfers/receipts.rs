@@ -112,7 +112,8 @@ impl Rules<'_, '_> {
         record.taken.add(&more);
         add_returned(&mut record.returned_milli, &more);
         self.put_row(Table::Receipt, receipt.as_bytes(), &record)?;
-        let (minor, after) = (more.value_minor(), record);
+        let minor = more.value_minor();
+        let after = record;
         self.review(
             receipt,
             Review::Elsewhere {

@@ -44,7 +44,8 @@ fn owed(store: &TestStore, customer: &str) -> Option<i64> {
 #[test]
 fn account_balance_is_purchases_minus_payments() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(&mut store, &mut a, account_change('a', "700", 500));
     ingest(&mut store, &mut b, account_change('b', "700", 300));
     ingest(&mut store, &mut b, account_change('b', "701", 100));
@@ -80,7 +81,8 @@ fn exceeding_the_account_limit_raises_an_exception() {
         ..catalog::Settings::default()
     };
     store.change_records(vec![catalog::Record::Settings(settings)]);
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(&mut store, &mut a, account_change('a', "700", 500));
     assert_eq!(store.exceptions(), []);
     ingest(&mut store, &mut b, account_change('b', "700", 100));
@@ -92,7 +94,8 @@ fn exceeding_the_account_limit_raises_an_exception() {
 
 #[test]
 fn charging_an_erased_customer_raises_an_exception() {
-    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("a");
+    let mut a = Journal::for_lane('a');
     let event = Event::Customer(CustomerEvent::CustomerErased {
         customer: "700".into(),
         reason: "asked for it".to_owned(),

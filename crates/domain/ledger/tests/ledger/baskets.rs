@@ -424,7 +424,9 @@ fn returning_a_week_of_baskets_refunds_exactly_what_was_paid() {
     let mut store = Store::for_baskets(&baskets, seed);
     let mut seller = Lane::open(&mut store, 1, 'a');
     let mut returns_lane = Lane::open(&mut store, 2, 'b');
-    let (mut paid, mut off, mut returns) = (0, 0, 0);
+    let mut paid = 0;
+    let mut off = 0;
+    let mut returns = 0;
     for basket in &baskets {
         let sold = sell(&mut store, &mut seller, basket, &mut rng);
         paid += sold.totals.total.minor();

@@ -34,7 +34,8 @@ fn unread(store: &TestStore, manager: &str, at: char) -> Vec<String> {
 #[test]
 fn a_stolen_lane_cannot_hide_a_new_manager_or_token() {
     let mut store = TestStore::with_lanes("abc");
-    let (mut a, mut thief) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut thief = Journal::for_lane('b');
     store.change_records(vec![manager("103"), manager("104")]);
     assert_eq!(unread(&store, "103", 'a').len(), 2, "lanes b and c joined");
     review(&mut store, &mut a, "103");

@@ -477,7 +477,8 @@ fn a_redacted_fact_contains_no_secrets() {
 
 /// Returns one of a few edits that overlap in every kind of record.
 fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
-    let (id, text) = (["1", "2"][usize::from(n % 2)], n.to_string());
+    let id = ["1", "2"][usize::from(n % 2)];
+    let text = n.to_string();
     let record = match kind {
         0 => priced(id, n.into()),
         1 => Record::Item(Item {

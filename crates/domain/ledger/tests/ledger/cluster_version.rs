@@ -41,11 +41,9 @@ fn a_gate_opens_once_the_last_lane_is_updated() {
 fn cluster_version_is_the_highest_that_all_lanes_support() {
     let mut store = TestStore::with_lanes("abc");
     let now = CLUSTER_VERSION;
-    let (a, b, c) = (
-        &mut Journal::for_lane('a'),
-        &mut Journal::for_lane('b'),
-        &mut Journal::for_lane('c'),
-    );
+    let a = &mut Journal::for_lane('a');
+    let b = &mut Journal::for_lane('b');
+    let c = &mut Journal::for_lane('c');
     // Upgrading the last lane raises the cluster version. Downgrading a lane afterward does not lower it.
     assert_eq!(start(&mut store, a, now + 1), now);
     assert_eq!(start(&mut store, b, now + 2), now);

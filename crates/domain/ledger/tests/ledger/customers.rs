@@ -257,7 +257,8 @@ fn merging_moves_the_purchase_history() {
             "{steps:?}"
         );
     };
-    let (none, once) = ([0; 6], [1, 2000, 2, 2, 2, 5]);
+    let none = [0; 6];
+    let once = [1, 2000, 2, 2, 2, 5];
     let twice = once.map(|count| 2 * count);
     let new = "a 5: new 800 name=G";
     check(&[new, "a 6: sell 800"], none, once);

@@ -66,7 +66,8 @@ pub fn resumed_fact(letter: char) -> Fact {
 #[test]
 fn a_suspended_sale_is_available_until_it_is_resumed() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(&mut store, vec![a.write(suspended_fact('a'))]);
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!(known.open, Some(cart(lane('a'))));
@@ -79,7 +80,8 @@ fn a_suspended_sale_is_available_until_it_is_resumed() {
 #[test]
 fn a_sale_resumed_before_its_suspension_arrives_stays_resumed() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(&mut store, vec![b.write(resumed_fact('a'))]);
     ingest(&mut store, vec![a.write(suspended_fact('a'))]);
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
@@ -89,7 +91,8 @@ fn a_sale_resumed_before_its_suspension_arrives_stays_resumed() {
 #[test]
 fn resuming_a_sale_on_two_lanes_raises_an_exception() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(
         &mut store,
         vec![a.write(suspended_fact('a')), b.write(resumed_fact('a'))],
@@ -102,7 +105,8 @@ fn resuming_a_sale_on_two_lanes_raises_an_exception() {
 #[test]
 fn tracks_days_and_tallies_per_lane() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let day = "2026-11-26".parse::<BusinessDay>().unwrap();
     let by = || "103".into();
     let opened = a.write(fact(Event::Drawer(DrawerEvent::DayOpened {
@@ -174,7 +178,8 @@ pub fn store_closed_fact(by: &str) -> Fact {
 #[test]
 fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let day = DAY.parse::<BusinessDay>().unwrap();
     let known = |store: &TestStore| store.view().store_day(&day).unwrap();
     let receipts = |store: &TestStore| -> Vec<u64> {
@@ -226,7 +231,8 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
 
 #[test]
 fn a_lane_is_open_from_its_first_sale_until_it_closes_the_day() {
-    let (mut store, mut a) = (TestStore::with_lanes("ab"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("ab");
+    let mut a = Journal::for_lane('a');
     let day = DAY.parse::<BusinessDay>().unwrap();
     let statuses = |store: &TestStore| {
         let lanes = store.view().lanes_at_close(&day, |_| true).unwrap();
@@ -250,7 +256,8 @@ fn a_lane_is_open_from_its_first_sale_until_it_closes_the_day() {
 #[test]
 fn sales_are_totaled_by_item_and_by_cashier_for_each_day() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let sold = a.sell(DAY, &[("milk", 1000, 199), ("tea", 2000, 500)]);
     let next_day = a.sell("2026-11-28", &[("milk", 7000, 1393)]);
     ingest(&mut store, vec![sold, next_day]);

@@ -40,7 +40,8 @@ fn any_copy() -> impl Strategy<Value = CustomerRecord> {
     prop::collection::vec((0..9_u8, 0..12_u8), 0..5).prop_map(|steps| {
         let mut record = person(A, "Ada");
         for (kind, n) in steps {
-            let (text, at_ms) = (n.to_string(), u64::from(n / 3) + 9);
+            let text = n.to_string();
+            let at_ms = u64::from(n / 3) + 9;
             match kind {
                 0..3 => _ = record.write(CustomerField::Phone, &text, at_ms),
                 3..5 => _ = record.write(CustomerField::Note, &text, at_ms),
@@ -69,7 +70,8 @@ proptest! {
 
 #[test]
 fn the_last_write_to_each_field_wins_even_with_a_slow_clock() {
-    let (mut one, mut other) = (person(A, "Ada"), person(A, "Ada"));
+    let mut one = person(A, "Ada");
+    let mut other = person(A, "Ada");
     one.write(CustomerField::Phone, "1", 20);
     one.write(CustomerField::Email, "a@example.org", 20);
     other.write(CustomerField::Phone, "2", 30);
@@ -83,7 +85,8 @@ fn the_last_write_to_each_field_wins_even_with_a_slow_clock() {
 
 #[test]
 fn an_erasure_wins_over_later_edits() {
-    let (mut erased, mut edited) = (person(A, "Ada"), person(A, "Ada"));
+    let mut erased = person(A, "Ada");
+    let mut edited = person(A, "Ada");
     erased.erase();
     edited.write(CustomerField::Name, "Ada King", u64::MAX);
     assert_eq!(merged(edited, &erased), erased);

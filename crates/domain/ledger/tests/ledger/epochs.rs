@@ -176,7 +176,8 @@ pub fn store_with_decisions() -> TestStore {
 
 #[test]
 fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
-    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('b'));
+    let mut store = TestStore::with_lanes("ab");
+    let mut journal = Journal::for_lane('b');
     let load = card_sale(&journal, 1000);
     store.ingest_fact(&mut journal, load);
     let mut founder = store.clone();
@@ -210,7 +211,8 @@ fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
 #[test]
 fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
     for is_journaled in [false, true] {
-        let (mut store, mut leader) = (store_with_decisions(), Journal::for_lane('b'));
+        let mut store = store_with_decisions();
+        let mut leader = Journal::for_lane('b');
         if is_journaled {
             store.journal_decisions(&mut leader);
         }
@@ -244,7 +246,8 @@ fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
 
 #[test]
 fn a_settlement_follows_its_exception_to_another_number() {
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let wrong_clock = || Fact::ClockCorrected {
         machine_ms: 0,
         now_ms: fixed_time().unix_ms,
@@ -269,7 +272,8 @@ fn a_settlement_follows_its_exception_to_another_number() {
 #[test]
 fn a_share_stays_reserved_in_the_next_epoch_until_its_lane_reports() {
     for closes_during_replay in [false, true] {
-        let (mut store, mut a) = (TestStore::with_lanes("ab"), Journal::for_lane('a'));
+        let mut store = TestStore::with_lanes("ab");
+        let mut a = Journal::for_lane('a');
         let mut founder = store.clone();
         let load = card_sale(&a, 1000);
         store.ingest_fact(&mut a, load);
@@ -311,7 +315,8 @@ fn an_automatic_repair_is_not_attributed_to_a_manager() {
         (model::SYSTEM_EMPLOYEE_ID, "The registers repaired "),
     ] {
         let mut store = TestStore::with_lanes("ab");
-        let (by, missing) = (by.to_owned(), lanes("b"));
+        let by = by.to_owned();
+        let missing = lanes("b");
         store.begin_epoch(EpochCause::Manager { by, missing });
         store.finish_replay(&[]);
         let message = store.view().exception_list().unwrap()[0]
@@ -376,7 +381,8 @@ fn overspending_is_judged_once_the_missing_lanes_have_returned() {
 
 #[test]
 fn a_lane_that_the_founder_learns_of_during_the_replay_is_missing() {
-    let (mut store, mut journal) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("a");
+    let mut journal = Journal::for_lane('a');
     let mut older_copy = store.clone();
     store.apply(&invite(10, 1_000));
     store.apply(&admit(10, 'b', 0));
@@ -394,7 +400,8 @@ fn a_missing_lane_stays_missing_in_later_epochs() {
     for is_journaled in [false, true] {
         let mut store = TestStore::with_lanes("abc");
         let mut founder = store.clone();
-        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+        let mut a = Journal::for_lane('a');
+        let mut b = Journal::for_lane('b');
         let epoch = store.begin_epoch(without("bc"));
         store.finish_replay(&[]);
         if is_journaled {
@@ -412,7 +419,8 @@ fn a_missing_lane_stays_missing_in_later_epochs() {
 
 #[test]
 fn head_offices_latest_address_survives_a_new_epoch() {
-    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('b'));
+    let mut store = TestStore::with_lanes("ab");
+    let mut journal = Journal::for_lane('b');
     let mut founder = store.clone();
     let enroll = |revision, host| Proposal::Enroll(enrollment(revision, host));
     for command in [enroll(1, "z"), enroll(2, "b"), enroll(2, "b")] {

@@ -103,7 +103,8 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
 
 #[test]
 fn a_lane_that_closes_keeps_no_shares() {
-    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('b'));
+    let mut store = TestStore::with_lanes("ab");
+    let mut journal = Journal::for_lane('b');
     let request = |started, units| Proposal::Claim {
         lane: lane('b'),
         entries: Vec::new(),
@@ -165,7 +166,8 @@ fn a_lease_ends_before_the_fence_despite_late_grants_and_clock_drift() {
 
 #[test]
 fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
-    let (mut store, mut wallet) = (TestStore::with_lanes("ab"), Wallet::new(1));
+    let mut store = TestStore::with_lanes("ab");
+    let mut wallet = Wallet::new(1);
     let one = Reservation {
         resource: offer(),
         units: 1,
@@ -192,7 +194,8 @@ fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
 
 #[test]
 fn held_points_stay_held_after_a_customer_merge() {
-    let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("ab");
+    let mut journal = Journal::for_lane('a');
     let mut apply_step = |store: &mut TestStore, text| {
         let entries = vec![journal.write(parse_fact(text, 'a', 1))];
         store.apply(&Proposal::Ingest { entries });

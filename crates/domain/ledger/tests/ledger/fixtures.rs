@@ -94,7 +94,8 @@ impl TestStore {
 pub fn creation_commands(letters: &str) -> Vec<Proposal> {
     let mut commands = Vec::new();
     for (number, letter) in (1..).zip(letters.chars()) {
-        let (lane, lane_name) = (lane(letter), format!("Lane {number}"));
+        let lane = lane(letter);
+        let lane_name = format!("Lane {number}");
         let peer = format!("peer-{letter}");
         if number == 1 {
             commands.push(Proposal::CreateStore {

@@ -111,7 +111,8 @@ fn a_signature_does_not_cover_a_replaced_earlier_entry() {
     let forged = Journal::for_lane('b').sell(DAY, &[("tv", 1000, 50_000)]);
     let mut store = SignedStore::new();
     store.ingest(vec![forged.clone(), genuine[1].clone()]);
-    let (entries, proof) = (vec![forged], genuine[1..].to_vec());
+    let entries = vec![forged];
+    let proof = genuine[1..].to_vec();
     store.propose('c', &Proposal::Replay { entries, proof });
     assert_eq!(store.applied('b'), 0);
 }
@@ -267,7 +268,8 @@ fn a_damaged_signature_that_a_later_one_covers_is_dropped() {
     let mut entries = signed('b', &long_journal(3));
     entries[0].signature = Some(LaneSignature([7; 64]));
     // Another lane's key must not accept a signature just because it has seen a valid one for the same entry.
-    let (verifier, author) = (key('a'), key('b'));
+    let verifier = key('a');
+    let author = key('b');
     let is_valid = |entry: &Entry| entry.is_signed_by(STORE, author.peer(), &verifier);
     let mut authentic = authenticate_entries(entries, is_valid).authentic;
     assert_eq!((authentic.len(), signed_seqs(&authentic)), (3, vec![3]));

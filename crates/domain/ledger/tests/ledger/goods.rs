@@ -59,7 +59,8 @@ fn ingest(store: &mut TestStore, entries: Vec<Entry>) {
 #[test]
 fn counts_returns_without_a_receipt_by_person_and_day() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let entries = [
         a.write(completed_fact(unreceipted_return(
             1,
@@ -115,7 +116,8 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
         ..Settings::default()
     })]);
     // The two lanes are partitioned from each other.
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let entries = [
         a.write(completed_fact(unreceipted_return(
             1,
@@ -189,7 +191,8 @@ fn stock_movements_commute() {
             None
         );
         for event in movements {
-            let (event, request) = (event.clone(), None);
+            let event = event.clone();
+            let request = None;
             let entry = a.write(ledger::Fact::Register { event, request });
             ingest(&mut store, vec![entry]);
         }
@@ -261,7 +264,8 @@ fn training_does_not_change_the_ledger() {
 #[test]
 fn tracks_stock_by_lot_for_lot_tracked_items() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let received = |lot: &str, milli| {
         let mut event = stock_moved(StockOperation::Receive { reference: None }, milli);
         if let Event::Stock(StockEvent::StockMoved { lot: of, .. }) = &mut event {
@@ -303,7 +307,8 @@ fn tracks_stock_by_lot_for_lot_tracked_items() {
 
 #[test]
 fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
-    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("a");
+    let mut a = Journal::for_lane('a');
     let mut back = unreceipted_return(1, DAY, document(), 100);
     back.lines[0].detail.marks.serial = Some("u1".to_owned());
     let piece = model::LimitedResource::Serial {

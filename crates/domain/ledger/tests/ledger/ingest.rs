@@ -148,7 +148,8 @@ fn refuses_entries_before_the_store_exists() {
 #[test]
 fn totals_and_stock_match_the_receipts() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let entries = vec![
         a.write(Fact::LaneClosed),
         a.sell(DAY, &[("milk", 2000, 198), ("ham", 455, 250)]),
@@ -243,7 +244,8 @@ fn an_uncountable_receipt_does_not_block_others() {
     };
     // The store has no items, so its currency is not fixed yet.
     let in_euros = |receipt: &mut model::Receipt| {
-        let (totals, eur) = (&mut receipt.totals, Money::zero(Currency::EUR));
+        let totals = &mut receipt.totals;
+        let eur = Money::zero(Currency::EUR);
         [totals.gross, totals.discount, totals.deposits] = [eur; 3];
         [totals.tax_added, totals.tax_included, totals.total] = [eur; 3];
         (receipt.lines, receipt.tenders, receipt.change) = (Vec::new(), Vec::new(), eur);

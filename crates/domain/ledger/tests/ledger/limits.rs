@@ -108,10 +108,8 @@ impl Fixture {
     /// * the count for customer 700 on 2026-11-27
     /// * the count in that customer's purchase history
     fn counts(&self) -> [u64; 5] {
-        let (view, day) = (
-            self.store.view(),
-            "2026-11-27".parse::<BusinessDay>().unwrap(),
-        );
+        let view = self.store.view();
+        let day = "2026-11-27".parse::<BusinessDay>().unwrap();
         let customer = "700".into();
         let of_store = view.redemptions("tv", None).unwrap();
         let of_customer = view.redemptions("tv", Some(&customer)).unwrap();

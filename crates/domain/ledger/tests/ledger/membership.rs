@@ -49,7 +49,8 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     assert!(!store.view().has_open_invitation(1_001).unwrap());
 
     let outcome = store.apply(&admit(7, 'b', 1_000));
-    let (node, number) = (store.index, 2);
+    let node = store.index;
+    let number = 2;
     assert_eq!(outcome, Outcome::Admitted { node, number });
     let record = store.view().invitation(7).unwrap().unwrap();
     assert_eq!(record.used_by, Some(lane('b')));
@@ -71,7 +72,8 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     assert_refused(&store.apply(&stranger), "already a member");
 
     let outcome = store.apply(&admit(8, 'c', 0));
-    let (node, number) = (store.index, 3);
+    let node = store.index;
+    let number = 3;
     assert_eq!(outcome, Outcome::Admitted { node, number });
     let lanes = store.view().lanes().unwrap();
     let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
@@ -111,7 +113,8 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     };
     let first = store.apply(&begin('b', 7));
     let second = store.apply(&begin('c', 7));
-    let (node, number) = (store.index, 3);
+    let node = store.index;
+    let number = 3;
     assert_eq!(second, Outcome::Admitted { node, number });
     assert_ne!(first, second, "node ids and lane numbers are never reused");
     assert_eq!(
@@ -120,7 +123,8 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     );
     // The machine starts over again with a different invitation.
     let third = store.apply(&begin('d', 8));
-    let (node, number) = (store.index, 4);
+    let node = store.index;
+    let number = 4;
     assert_eq!(third, Outcome::Admitted { node, number });
     assert_eq!(
         departure_reason(&store, 'c'),

@@ -25,7 +25,8 @@ thread_local! {
 fn replacements(name: &str, value: &Value) -> Vec<Value> {
     let text = |text: &str| Value::Text(text.to_owned());
     let numbers = |numbers: &[i128]| numbers.iter().copied().map(Value::Integer).collect();
-    let (min, max) = (i64::MIN.into(), i64::MAX.into());
+    let min = i64::MIN.into();
+    let max = i64::MAX.into();
     match value {
         // Half of all numbers are amounts. The powers of two are just within the limits for lines and events.
         Value::Integer(_) if name.ends_with("/minor") => numbers(&[min, -1, 1 << 39, 1 << 59]),
@@ -87,7 +88,8 @@ struct Mutation {
 
 /// Lists the mutations of every field. A field that occurs several times is mutated the first time.
 fn all_mutations(facts: &[Fact]) -> Vec<Mutation> {
-    let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
+    let mut found = Vec::new();
+    let mut seen = BTreeSet::new();
     for (sample, fact) in facts.iter().enumerate() {
         let mut root = to_value(fact);
         let mut open = vec![(String::new(), Vec::new(), &mut root)];
@@ -166,7 +168,8 @@ struct Stage {
 
 impl Stage {
     fn new() -> Stage {
-        let (mut store, mut journal) = (TestStore::with_lanes("ab"), Journal::for_lane('a'));
+        let mut store = TestStore::with_lanes("ab");
+        let mut journal = Journal::for_lane('a');
         let mut register = Register::default();
         let first = |name: &str| samples::events().into_iter().find(|it| it.name() == name);
         let mut events =
@@ -198,7 +201,8 @@ impl Stage {
     /// Applies a fact, and then does what other lanes may do with it. Returns whether the fact was valid.
     fn exercise(&self, fact: &[u8]) -> bool {
         let entry = forge(&self.journal, fact);
-        let (mut tables, body) = (self.tables.clone(), entry.body());
+        let mut tables = self.tables.clone();
+        let body = entry.body();
         let entries = vec![entry.clone()];
         apply(&mut tables, 100, &Proposal::Ingest { entries }).unwrap();
         if let Ok(Fact::Register { event, .. }) = body.as_ref().map(|body| &body.fact) {
@@ -274,7 +278,9 @@ fn return_all(sold: &model::Receipt) -> Fact {
 
 /// Runs the mutations. Returns the number that were valid, and a description of each panic.
 fn run<'a>(facts: &[Fact], mutations: impl Iterator<Item = &'a Mutation>) -> (usize, Vec<String>) {
-    let (stage, mut valid, mut failures) = (Stage::new(), 0, Vec::new());
+    let stage = Stage::new();
+    let mut valid = 0;
+    let mut failures = Vec::new();
     let samples = Vec::from_iter(facts.iter().map(to_value));
     for mutation in mutations {
         let sample = &samples[mutation.sample];
@@ -312,7 +318,8 @@ fn no_mutation_of_any_field_causes_a_panic() {
         let running = Vec::from_iter((0..threads).map(spawn));
         running.into_iter().map(|it| it.join().unwrap()).unzip()
     });
-    let (valid, failures) = (valid.iter().sum::<usize>(), failures.concat());
+    let valid = valid.iter().sum::<usize>();
+    let failures = failures.concat();
     let summary = format!("{} mutations, {valid} valid", mutations.len());
     println!("{summary}");
     assert!(failures.is_empty(), "{summary}:\n{}", failures.join("\n"));
@@ -328,8 +335,10 @@ fn deeply_nested_events_do_not_overflow_the_stack() {
     let inner = Event::Session(model::SessionEvent::SignedOut { at: fixed_time() });
     let event = Box::new(inner.clone());
     let wrapped = encode(&Event::Training(TrainingEvent::Training { event }));
-    let (request, event) = (None, inner.clone());
-    let (fact, inner) = (encode(&Fact::Register { event, request }), encode(&inner));
+    let request = None;
+    let event = inner.clone();
+    let fact = encode(&Fact::Register { event, request });
+    let inner = encode(&inner);
     let [outer, wrapper] = [&fact, &wrapped].map(|bytes| bytes.strip_suffix(&inner[..]).unwrap());
     let nested = |depth| stage.exercise(&[outer, &wrapper.repeat(depth), &inner].concat());
     assert!(nested(1));

@@ -74,14 +74,16 @@ fn an_offline_card_is_charged_once_or_raises_an_exception() {
     // Both lanes report each terminal response.
     let check = |responses: &[CardResponse], waits: bool, messages: &[&str]| {
         let mut store = TestStore::with_lanes("ab");
-        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+        let mut a = Journal::for_lane('a');
+        let mut b = Journal::for_lane('b');
         let receipt = offline_receipt();
         let stored = receipt.offline_card_payments().next().unwrap();
         let mut entries = vec![a.write(completed_fact(receipt))];
         for response in responses {
             let event = charged_event(stored.clone(), response.clone());
             for journal in [&mut b, &mut a] {
-                let (event, request) = (event.clone(), None);
+                let event = event.clone();
+                let request = None;
                 entries.push(journal.write(Fact::Register { event, request }));
             }
         }

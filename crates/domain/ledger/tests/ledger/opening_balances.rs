@@ -34,7 +34,8 @@ fn an_account_receives_one_opening_balance_whatever_lanes_journal() {
     ];
     let mut store = TestStore::with_lanes("ab");
     for letter in ['b', 'a'] {
-        let (event, request) = (opened(&balances), None);
+        let event = opened(&balances);
+        let request = None;
         let entries = vec![Journal::for_lane(letter).write(Fact::Register { event, request })];
         store.apply(&Proposal::Ingest { entries });
     }

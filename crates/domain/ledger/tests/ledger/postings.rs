@@ -147,7 +147,8 @@ impl Shop {
 
     /// Returns the daily report and the day total, which is also what head office computes.
     fn today(&self) -> (Tally, DayTotal) {
-        let (view, day) = (self.store.ledger.view(), self.lane.now.business_day());
+        let view = self.store.ledger.view();
+        let day = self.lane.now.business_day();
         let total = view.daily_totals().unwrap().pop().unwrap();
         assert_eq!(total.0, day);
         (view.tallies(&day).unwrap().remove(0).1, total.2)
@@ -211,7 +212,8 @@ fn a_gift_card_is_a_sale_only_when_it_is_spent() {
     assert_eq!(shop.balance(AccountClass::GiftCard), 5000);
     shop.run("scan lamp / with gift-card GC-100200");
     let (report, total) = shop.today();
-    let (sales, figures) = (report.sales(), total.figures());
+    let sales = report.sales();
+    let figures = total.figures();
     assert_eq!((sales.gross, sales.gift_cards.amount), (5000, 5000));
     assert_eq!((figures.gross, figures.gift_cards), (5000, 5000));
     assert_eq!(shop.balance(AccountClass::GiftCard), 0);
@@ -341,7 +343,9 @@ fn trade(
 
 /// Returns the net amount that the terminal approved, and the sum of each day's Z reports.
 fn read_journals(store: &Store) -> (i64, BTreeMap<BusinessDay, Tally>, DayTotals) {
-    let (mut approved, mut reports, mut totals) = (0, BTreeMap::new(), DayTotals::default());
+    let mut approved = 0;
+    let mut reports = BTreeMap::new();
+    let mut totals = DayTotals::default();
     let entries = store.ledger.view().entries_after(0, usize::MAX).unwrap();
     for (_, entry) in entries {
         let Some(event) = entry.event() else { continue };
@@ -366,7 +370,8 @@ fn read_journals(store: &Store) -> (i64, BTreeMap<BusinessDay, Tally>, DayTotals
 }
 
 fn assert_agrees(report: &Tally, total: &DayTotal) {
-    let (figures, sales) = (total.figures(), report.sales());
+    let figures = total.figures();
+    let sales = report.sales();
     let tenders = report.tenders.iter();
     let tenders = BTreeMap::from_iter(tenders.map(|(kind, sum)| (kind.clone(), sum.amount)));
     assert_eq!(tenders, figures.tenders);

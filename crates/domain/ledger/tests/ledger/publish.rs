@@ -258,7 +258,8 @@ fn refuses_to_remove_the_last_manager() {
             ..crate::fixtures::employee(id)
         })
     };
-    let (manager, cashier) = (catalog::Role::Manager, catalog::Role::Cashier);
+    let manager = catalog::Role::Manager;
+    let cashier = catalog::Role::Cashier;
     let managers = |store: &TestStore| {
         let all = store.view().employees().unwrap().into_iter();
         Vec::from_iter(

@@ -103,7 +103,8 @@ fn a_failing_rule_leaves_no_partial_writes() {
     assert_first_quarantined(&undecodable, RULE_FAILED);
     // A disk fails on one lane only, so that lane must not quarantine an entry that its peers apply.
     let disk_failure = run(|| {
-        let (action, reason) = ("read", "the disk failed".to_owned());
+        let action = "read";
+        let reason = "the disk failed".to_owned();
         Err(TableError { action, reason })
     });
     assert!(disk_failure.is_err());
@@ -111,7 +112,8 @@ fn a_failing_rule_leaves_no_partial_writes() {
 
 #[test]
 fn a_sale_with_a_quarantined_receipt_cannot_be_taken_over() {
-    let (mut store, mut journal) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("a");
+    let mut journal = Journal::for_lane('a');
     let mut is_open_after = |fact| {
         let entries = vec![journal.write(fact)];
         store.apply(&Proposal::Ingest { entries });
@@ -151,7 +153,8 @@ fn an_invalid_published_record_is_skipped_and_reported() {
     let mut wordy = item("1", 100, &[]);
     wordy.description = "x".repeat(100_000);
     check(Record::Item(wordy), "too long");
-    let (name, rate) = ("State".to_owned(), Rate::from_percent(4));
+    let name = "State".to_owned();
+    let rate = Rate::from_percent(4);
     let part = TaxPart {
         name: name.clone(),
         rate,

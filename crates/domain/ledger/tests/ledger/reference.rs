@@ -58,8 +58,10 @@ fn the_store_name_defaults_to_the_name_at_creation() {
 #[test]
 fn each_kind_of_record_can_be_read_and_replaced() {
     let mut fixture = fixture();
-    let (grocery, standard) = ("grocery".into(), "standard".into());
-    let (ada, grace) = ("101".into(), CustomerId::from("700"));
+    let grocery = "grocery".into();
+    let standard = "standard".into();
+    let ada = "101".into();
+    let grace = CustomerId::from("700");
     for (name, rate, tier) in [("Old", 5, Tier::Basic), ("New", 8, Tier::Gold)] {
         let department = Department {
             id: "grocery".into(),

@@ -12,8 +12,10 @@ use crate::fixtures::{DAY, Journal, TestStore, creation_commands, invite, item};
 /// Returns a sample log with a variety of commands.
 fn history() -> Vec<Proposal> {
     let mut commands = creation_commands("abc");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
-    let (mut c, mut store) = (Journal::for_lane('c'), TestStore::with_lanes("abc"));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
+    let mut c = Journal::for_lane('c');
+    let mut store = TestStore::with_lanes("abc");
     let mut reference = |records| {
         let entries = vec![c.change_records(&store, records)];
         let command = Proposal::Ingest { entries };
@@ -57,7 +59,8 @@ fn rows(store: &TestStore, excluded: &[Table]) -> Vec<(Table, Vec<Row>)> {
 
 #[test]
 fn two_replicas_have_the_same_hash_at_every_index() {
-    let (mut one, mut two) = (TestStore::default(), TestStore::default());
+    let mut one = TestStore::default();
+    let mut two = TestStore::default();
     let mut outcomes: Vec<Outcome> = Vec::new();
     for command in history() {
         outcomes.push(one.apply(&command));
@@ -134,7 +137,8 @@ proptest! {
     /// The way entries are split into commands affects only the hash history, not the rest of the state.
     #[test]
     fn batching_does_not_matter(cuts in prop::collection::vec(any::<bool>(), 12)) {
-        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+        let mut a = Journal::for_lane('a');
+        let mut b = Journal::for_lane('b');
         let entries: Vec<Entry> = (0..6)
             .flat_map(|n| {
                 [a.sell(DAY, &[("1", 1000, 100 + n)]), b.sell(DAY, &[("2", 250, 30 + n)])]

@@ -57,7 +57,8 @@ fn stock(store: &TestStore) -> i64 {
 #[test]
 fn stock_and_returns_follow_the_receipts() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
     assert_eq!(stock(&store), -2000);
     ingest(
@@ -78,7 +79,8 @@ fn stock_and_returns_follow_the_receipts() {
 #[test]
 fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let part = |item: &str, milli| catalog::KitPart {
         item: item.into(),
         milli,
@@ -108,7 +110,8 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
 #[test]
 fn returning_an_item_on_two_lanes_raises_an_exception() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
     ingest(
         &mut store,
@@ -126,7 +129,8 @@ fn returning_an_item_on_two_lanes_raises_an_exception() {
 fn a_return_may_be_applied_before_its_sale() {
     let check = |milli: i64, expected: usize| {
         let mut store = TestStore::with_lanes("ab");
-        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+        let mut a = Journal::for_lane('a');
+        let mut b = Journal::for_lane('b');
         ingest(
             &mut store,
             vec![b.write(completed_fact(return_receipt("2-000001", milli, true)))],
@@ -402,7 +406,8 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
 #[test]
 fn a_serialized_coupon_can_be_used_only_once() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     let used = |id: &str, serial: Option<&str>| {
         let mut receipt = sold(id);
         receipt.detail.coupons_used = vec![PresentedCoupon {
@@ -428,7 +433,8 @@ fn a_serialized_coupon_can_be_used_only_once() {
 #[test]
 fn a_voucher_can_be_used_only_once() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     ingest(
         &mut store,
         vec![a.write(paid_by_voucher("1-000001", "V-1"))],
@@ -636,7 +642,8 @@ fn m24_a_return_is_deducted_from_the_original_buyer_in_any_order() {
     for bearer in [None, Some("700"), Some("701")] {
         for order in [[0, 1], [1, 0]] {
             let mut store = TestStore::with_lanes("ab");
-            let (mut sale, mut refund) = (sold("1-000001"), return_receipt("2-000001", 2000, true));
+            let mut sale = sold("1-000001");
+            let mut refund = return_receipt("2-000001", 2000, true);
             (sale.customer, refund.customer) = (Some("700".into()), bearer.map(Into::into));
             sale.totals.lines = vec![line_total(1, usd(198))];
             refund.totals.lines = vec![line_total(1, usd(-198))];

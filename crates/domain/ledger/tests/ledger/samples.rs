@@ -114,7 +114,8 @@ fn reservations_held() -> Event {
 /// Returns a fund of every origin.
 fn funds() -> Vec<model::Fund> {
     use model::FundOrigin as Origin;
-    let (store, customer) = (|| "K7QF".to_owned(), || "700".into());
+    let store = || "K7QF".to_owned();
+    let customer = || "700".into();
     let origins = [
         Origin::Cash,
         Origin::Card(Box::new(model::CardCharge {
@@ -361,7 +362,8 @@ pub fn returners() -> [Returner; 3] {
 }
 
 pub fn tenders() -> Vec<Tender> {
-    let (number, amount) = ("V-1", usd(500));
+    let number = "V-1";
+    let amount = usd(500);
     vec![
         Tender::Cash { amount },
         Tender::Rounding { amount: usd(-2) },
@@ -458,7 +460,8 @@ fn card_approval() -> CardApproval {
 }
 
 pub fn card_operations() -> [CardOperation; 3] {
-    let (amount, tip) = (usd(200), Some(usd(30)));
+    let amount = usd(200);
+    let tip = Some(usd(30));
     [
         CardOperation::Pay { amount, tip },
         CardOperation::Refund {
@@ -833,7 +836,8 @@ fn refused_scan() -> model::RefusedScan {
 
 /// Returns the events for sign-ins, approvals and suspended sales.
 fn session_events() -> Vec<Event> {
-    let (name, command) = (|| "Barbara".to_owned(), || "override-price".to_owned());
+    let name = || "Barbara".to_owned();
+    let command = || "override-price".to_owned();
     let reason = || "the shelf label says so".to_owned();
     let selling = full_cart(CartPhase::Selling);
     let paying = full_cart(CartPhase::Paying {
@@ -901,7 +905,8 @@ fn session_events() -> Vec<Event> {
 
 /// Returns the events for business days, drawers and reports.
 fn day_events() -> Vec<Event> {
-    let (by, at) = (by, fixed_time());
+    let by = by;
+    let at = fixed_time();
     let mut report = Tally::default();
     report.add(&completed(full_receipt()));
     let moved = [
@@ -1004,7 +1009,8 @@ fn day_events() -> Vec<Event> {
         Event::Drawer(DrawerEvent::StoreClosed {
             books: Some(Box::new({
                 let mut books = model::ClosedBooks::default();
-                let (sales, cash) = (model::AccountClass::Sales, model::AccountClass::Cash);
+                let sales = model::AccountClass::Sales;
+                let cash = model::AccountClass::Cash;
                 books.changes.add_movement(sales, cash, 250);
                 books
             })),
@@ -1054,7 +1060,8 @@ pub fn signings() -> [SigningEvent; 3] {
 
 /// Returns the events for stock, customers, training and signatures.
 fn other_events() -> Vec<Event> {
-    let (by, at) = (by, fixed_time());
+    let by = by;
+    let at = fixed_time();
     let moved = stock_operations().map(|operation| {
         Event::Stock(StockEvent::StockMoved {
             item: "milk".into(),
@@ -1271,7 +1278,9 @@ pub fn body(seq: u64, fact: Fact) -> EntryBody {
 
 /// Returns the events for locking, manager access, PIN recovery and declined approvals.
 fn access_events() -> Vec<Event> {
-    let (by, name, at) = (|| "201".into(), || "Barbara".to_owned(), fixed_time());
+    let by = || "201".into();
+    let name = || "Barbara".to_owned();
+    let at = fixed_time();
     let events = [
         SessionEvent::Locked {
             reason: model::LockReason::Idle,

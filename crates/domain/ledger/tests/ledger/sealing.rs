@@ -55,7 +55,8 @@ fn returns_of_a_sealed_receipt_have_the_same_effects() {
     let outcome = |seals: bool| {
         let mut store = TestStore::with_lanes("ab");
         store.change_records(records());
-        let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+        let mut a = Journal::for_lane('a');
+        let mut b = Journal::for_lane('b');
         let original = a.write(completed_fact(sale(1, "700")));
         store.ingest_signed(vec![original.clone(), a.write(Fact::LaneClosed)]);
         let mut supplies = Vec::new();
@@ -102,7 +103,8 @@ fn returns_of_a_sealed_receipt_have_the_same_effects() {
 
 #[test]
 fn only_the_indexes_of_segments_grow_with_history() {
-    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("a");
+    let mut a = Journal::for_lane('a');
     store.change_records(records());
     let mut counts = Vec::new();
     for day in 0..60 {
@@ -143,7 +145,8 @@ fn only_the_indexes_of_segments_grow_with_history() {
 #[test]
 fn a_seal_must_continue_its_journal_and_applies_once() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     for _ in 0..2 {
         store.ingest_signed(vec![a.write(Fact::LaneClosed), b.write(Fact::LaneClosed)]);
     }
@@ -176,7 +179,8 @@ fn a_seal_must_continue_its_journal_and_applies_once() {
 #[test]
 fn a_peer_cannot_take_the_number_of_a_sealed_receipt() {
     let mut store = TestStore::with_lanes("ab");
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
     for (journal, ids) in [
         (&mut a, ["1-000001", "1-000003"]),
         (&mut b, ["1-000001", "1-000002"]),
@@ -204,7 +208,8 @@ fn a_peer_cannot_take_the_number_of_a_sealed_receipt() {
 
 #[test]
 fn sealed_purchases_follow_merges_and_erasures() {
-    let (mut store, mut a) = (TestStore::with_lanes("a"), Journal::for_lane('a'));
+    let mut store = TestStore::with_lanes("a");
+    let mut a = Journal::for_lane('a');
     store.change_records(records());
     let sales = [(1, "700"), (2, "701"), (3, "700")];
     store.ingest_signed(

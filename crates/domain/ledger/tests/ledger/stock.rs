@@ -118,7 +118,8 @@ fn delivered(lot: Option<&str>, milli: i64, cost: Option<UnitCost>, at: LocalTim
 }
 
 fn sold(journal: &Journal, lot: Option<&str>, milli: i64, at: LocalTime) -> Fact {
-    let (lane, number) = (journal.lane, journal.head.next_seq);
+    let lane = journal.lane;
+    let number = journal.head.next_seq;
     let mut receipt = receipt(CartId { lane, number }, DAY, &[("milk", milli, 99)]);
     receipt.id = format!("{}-{number:06}", lane.0[0]).into();
     receipt.priced_at = at;
@@ -169,7 +170,8 @@ fn journals(steps: &str) -> [Journal; 2] {
                 fact(event)
             }
             "import" => {
-                let (item, milli) = ("milk".into(), Some(milli));
+                let item = "milk".into();
+                let milli = Some(milli);
                 let edit = Edit::new(
                     "test",
                     vec![Record::Stock {
@@ -190,7 +192,8 @@ fn journals(steps: &str) -> [Journal; 2] {
             },
             other => panic!("unknown action {other}"),
         };
-        let (wall_ms, counter) = (at.unix_ms, 0);
+        let wall_ms = at.unix_ms;
+        let counter = 0;
         journal.write_at(Hlc { wall_ms, counter }, written);
     }
     journals
@@ -207,7 +210,8 @@ fn check(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
         let mut sides = [a.iter(), b.iter()];
         let entries = (0..a.len() + b.len()).map(|at| sides[(order as usize >> at) & 1].next());
         ingest(&mut store, &Vec::from_iter(entries.flatten().cloned()));
-        let (view, milk) = (store.view(), "milk".into());
+        let view = store.view();
+        let milk = "milk".into();
         let count = view.latest_count(&milk, lot).unwrap().unwrap();
         let units = view.stock_milli(&milk).unwrap() / 1000;
         let variance = count.variance_milli.map(|milli| milli / 1000);
@@ -328,7 +332,8 @@ fn a_late_count_finds_later_sales_in_the_history_or_requests_a_recount() {
         ));
         let mut store = TestStore::with_lanes("ab");
         ingest(&mut store, &[b.entries, a.entries].concat());
-        let (view, milk) = (store.view(), "milk".into());
+        let view = store.view();
+        let milk = "milk".into();
         let needs_recount = view
             .latest_count(&milk, None)
             .unwrap()
@@ -342,7 +347,8 @@ fn a_late_count_finds_later_sales_in_the_history_or_requests_a_recount() {
 /// Checks the average cost and the day's totals, and that the totals add up to the value of the stock.
 #[track_caller]
 fn check_value(store: &TestStore, average: Option<&str>, expected: StockDayTotals) {
-    let (view, day) = (store.view(), DAY.parse().unwrap());
+    let view = store.view();
+    let day = DAY.parse().unwrap();
     let level = view.stock_level(&"milk".into()).unwrap().unwrap();
     assert_eq!(
         (level.cost, view.stock_day(&day).unwrap()),
@@ -413,10 +419,8 @@ fn open_exceptions(store: &TestStore) -> Vec<ExceptionKind> {
 
 #[test]
 fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception() {
-    let (mut store, [mut a, mut b]) = (
-        TestStore::with_lanes("ab"),
-        ['a', 'b'].map(Journal::for_lane),
-    );
+    let mut store = TestStore::with_lanes("ab");
+    let [mut a, mut b] = ['a', 'b'].map(Journal::for_lane);
     let shipped = shipment(NORTH, STORE);
     ingest(
         &mut store,
@@ -445,10 +449,8 @@ fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception
 
 #[test]
 fn the_sender_learns_of_a_shortfall_and_accepts_no_shipment_in_its_name() {
-    let (mut store, [mut a, _]) = (
-        TestStore::with_lanes("ab"),
-        journals("a 0 receive 30 $0.50"),
-    );
+    let mut store = TestStore::with_lanes("ab");
+    let [mut a, _] = journals("a 0 receive 30 $0.50");
     a.write(fact(recorded(shipment(STORE, NORTH))));
     a.write(news(StockTransfer {
         shipped: step(8, None),

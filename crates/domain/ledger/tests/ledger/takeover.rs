@@ -127,7 +127,8 @@ impl Sale {
                 at: fixed_time(),
             })
         };
-        let (unknown_reason, reason) = ("no answer".to_owned(), "a queue".to_owned());
+        let unknown_reason = "no answer".to_owned();
+        let reason = "a queue".to_owned();
         let (lane, event) = match action {
             "a gives up" => (
                 0,
@@ -282,7 +283,8 @@ fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
 
 /// Returns the events for a request by lane `a` to charge 5.00, and for the terminal's response.
 fn card_events(response: Option<CardResponse>) -> Vec<Event> {
-    let (amount, tip) = (usd(500), None);
+    let amount = usd(500);
+    let tip = None;
     let request = card_request(CardOperation::Pay { amount, tip }, None);
     let responded = response.map(|response| CardEvent::CardResponded {
         request: request.clone(),
@@ -407,7 +409,8 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
 
 #[test]
 fn a_sale_finished_twice_is_not_reported_as_overspending() {
-    let (amount, number) = (usd(500), model::BearerCode::from("7"));
+    let amount = usd(500);
+    let number = model::BearerCode::from("7");
     let paid = vec![
         Tender::GiftCard {
             number: number.clone(),
@@ -438,15 +441,13 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
     );
     loaded.lines[0].detail.gift_card = Some(number);
     finish(&mut sale, 2, loaded);
-    let (mut open, from) = (
-        cart(1, ""),
-        TakeoverSource {
-            lane: lane('a'),
-            number: 1,
-            steps: 1,
-            has_card: false,
-        },
-    );
+    let mut open = cart(1, "");
+    let from = TakeoverSource {
+        lane: lane('a'),
+        number: 1,
+        steps: 1,
+        has_card: false,
+    };
     open.tenders.clone_from(&paid);
     let ticket = cart(0, "").takeover_id();
     sale.write(

@@ -78,7 +78,8 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             return completed_fact(paid(Tender::StoreCredit { number, amount }));
         }
         9 => {
-            let (number, amount) = ("G-1".into(), usd(100 - 75 * which as i64));
+            let number = "G-1".into();
+            let amount = usd(100 - 75 * which as i64);
             let balance = usd(0);
             let tender = Tender::GiftCard {
                 number,
@@ -279,7 +280,8 @@ proptest! {
         let mut after = before.clone();
         apply(&mut after, &entries);
         let expected = query_results(&after.view());
-        let (applied, taken) = (cuts.0.min(entries.len()), cuts.1.min(entries.len()));
+        let applied = cuts.0.min(entries.len());
+        let taken = cuts.1.min(entries.len());
         let pending = receipts(&entries[applied..]);
         let mut fixture = before.clone();
         apply(&mut fixture, &entries[..applied]);
@@ -325,7 +327,8 @@ fn points_and_receipts_match_after_a_full_return_and_a_merge() {
         a.write(completed_fact(returned)),
         a.write(customers::parse_fact("700 is 701", 'a', 4)),
     ];
-    let (before, held) = (store(), LocalJournals::from_entries(&entries));
+    let before = store();
+    let held = LocalJournals::from_entries(&entries);
     let mut state = TentativeState::new(&before.tables).unwrap();
     state.apply(&before.tables, &held, &entries).unwrap();
     let mut after = before.clone();
@@ -353,7 +356,8 @@ fn a_conflict_raises_an_exception_only_once_committed() {
     let spent = [3, 4].map(|seq| fact('a', seq, 9, 0));
     let mut spent = spent.map(|fact| a.write(fact)).to_vec();
     spent.splice(..0, entries);
-    let (mut fixture, held) = (store(), LocalJournals::from_entries(&spent));
+    let mut fixture = store();
+    let held = LocalJournals::from_entries(&spent);
     let mut state = TentativeState::new(&fixture.tables).unwrap();
     state.apply(&fixture.tables, &held, &spent).unwrap();
     let count = |store: &StoreView<'_>| {

@@ -136,7 +136,8 @@ impl Shop {
     fn with_context<T>(&self, lookups: Option<&Lookups>, f: impl FnOnce(&Context<'_>) -> T) -> T {
         let promotions = PromotionFile::parse(PROMOTIONS).unwrap();
         let book = CompiledBook::compile(&promotions, Currency::USD).unwrap();
-        let (view, shares) = (self.ledger.view(), self.wallet.spendable_shares(0));
+        let view = self.ledger.view();
+        let shares = self.wallet.spendable_shares(0);
         f(&Context {
             reference: &view,
             book: &book,
@@ -237,7 +238,8 @@ impl Chain {
 
     /// Moves a balance to the store `to`. Every transfer is delivered twice.
     fn pull(&mut self, to: usize, balance: &str) {
-        let (sender, receiver) = (self.shops[1 - to].id, self.shops[to].id);
+        let sender = self.shops[1 - to].id;
+        let receiver = self.shops[to].id;
         let request = vec![Transfer::new(balance, receiver, 0)];
         let mut sent = self.shops[1 - to].transfer(Vec::new(), request);
         sent[0].store = sender;
@@ -253,7 +255,8 @@ impl Chain {
         match need {
             Need::Reservation(reservation) => self.shops[at].claim(reservation, lookups),
             Need::Receipt(code) => {
-                let (other, id) = (&self.shops[1 - at], self.shops[1 - at].id);
+                let other = &self.shops[1 - at];
+                let id = self.shops[1 - at].id;
                 let name = ReceiptCode::to_local_id(code, id);
                 let found = other.ledger.view().sold_receipt(&name, None).unwrap();
                 (self.shops[at].remote).extend(found.map(|sold| (code.clone(), sold.receipt)));
@@ -298,7 +301,8 @@ impl Chain {
     }
 
     fn submit(&mut self, at: usize, text: &str) -> Result<(), Refusal> {
-        let (command, mut lookups) = (command(text), Lookups::default());
+        let command = command(text);
+        let mut lookups = Lookups::default();
         let decided = loop {
             let shop = &self.shops[at];
             match shop.with_context(Some(&lookups), |ctx| {
@@ -543,7 +547,8 @@ fn a_forged_report_cannot_make_items_returnable_again() {
     let mut chain = Chain::open();
     let lamp = chain.sell(A, "scan lamp / cash");
     chain.sell(B, &format!("return {lamp} 1 / cash"));
-    let (thief, mut forged) = (chain.shops[B].id, Portion::default());
+    let thief = chain.shops[B].id;
+    let mut forged = Portion::default();
     let sold = chain.shops[B].remote[&lamp].whole_portion();
     forged.subtract(&sold);
     for (total, portion) in [(50, forged), (51, Portion::default())] {

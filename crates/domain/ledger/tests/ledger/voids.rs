@@ -65,11 +65,10 @@ pub fn void_receipt() -> Receipt {
 
 #[test]
 fn a_void_fully_reverses_its_receipt_in_either_order() {
-    let (mut a, mut b) = (Journal::for_lane('a'), Journal::for_lane('b'));
-    let (sold, void) = (
-        a.write(completed_fact(sale_receipt())),
-        b.write(completed_fact(void_receipt())),
-    );
+    let mut a = Journal::for_lane('a');
+    let mut b = Journal::for_lane('b');
+    let sold = a.write(completed_fact(sale_receipt()));
+    let void = b.write(completed_fact(void_receipt()));
     let check = |entries: [&Entry; 2]| {
         let mut store = TestStore::with_lanes("ab");
         for entry in entries {

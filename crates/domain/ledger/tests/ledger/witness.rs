@@ -84,7 +84,8 @@ fn a_vote_is_returned_only_if_nothing_has_happened_since_the_deposit() {
 
 #[test]
 fn a_lane_never_both_claims_and_waives_a_vote() {
-    let (first, second) = (Epoch::FIRST, Epoch::FIRST.next(2));
+    let first = Epoch::FIRST;
+    let second = Epoch::FIRST.next(2);
     let mut promises = Promises::default();
     assert!(promises.waive(5, first) && !promises.claim(5) && promises.waive(5, first));
     assert!(promises.claim(8) && !promises.waive(8, first) && promises.claim(8));
@@ -100,7 +101,8 @@ fn a_lane_never_both_claims_and_waives_a_vote() {
 
 #[test]
 fn a_deposit_from_an_ended_epoch_is_dropped() {
-    let (mut promises, second) = (Promises::default(), Epoch::FIRST.next(2));
+    let mut promises = Promises::default();
+    let second = Epoch::FIRST.next(2);
     for (epoch, expected) in [(Epoch::FIRST, Some(5)), (second, None), (second, None)] {
         promises.deposited = Some(5);
         promises.learn(epoch);

@@ -29,7 +29,8 @@ impl Postings {
         self.0
             .push(Posting::new(holder.clone(), tender.account(), minor));
         let mut add_items = |key: &str, face: &Money| {
-            let (from, to) = (Account::FaceValue, Account::DrawerItems);
+            let from = Account::FaceValue;
+            let to = Account::DrawerItems;
             self.add(from(key.to_owned()), to(key.to_owned()), face.minor());
         };
         match tender {
@@ -78,18 +79,18 @@ impl Postings {
         }
         // The receipt's totals are what the customer paid for. Any part that its lines do not explain is
         // posted without a department.
-        let (mut gross, mut discount) = (totals.gross.minor(), totals.discount.minor());
+        let mut gross = totals.gross.minor();
+        let mut discount = totals.discount.minor();
         for Posting { to, amount, .. } in &self.0 {
             gross = gross.saturating_sub(*amount);
             if let Account::Discounts { .. } = to {
                 discount = discount.saturating_sub(*amount);
             }
         }
-        let (sales, net) = (
-            Account::Sales(String::new()),
-            gross.saturating_sub(discount),
-        );
-        let (promotion, sponsor) = (String::new(), None);
+        let sales = Account::Sales(String::new());
+        let net = gross.saturating_sub(discount);
+        let promotion = String::new();
+        let sponsor = None;
         let discounts = Account::Discounts { promotion, sponsor };
         self.add(sales.clone(), discounts, discount);
         self.add(sales, Account::Checkout, net);
@@ -355,7 +356,8 @@ fn drawer_postings(event: &DrawerEvent) -> Option<(Option<Currency>, Postings)> 
         Some((Some(amount.currency()), Postings(vec![posting])))
     };
     let remove_items = |all: &mut Postings, key: &String, face: Money| {
-        let (from, to) = (Account::DrawerItems, Account::FaceValue);
+        let from = Account::DrawerItems;
+        let to = Account::FaceValue;
         all.add(from(key.clone()), to(key.clone()), face.minor());
     };
     match event {

@@ -43,7 +43,8 @@ pub struct PostingSums(Vec<Row>);
 
 impl PostingSums {
     pub fn add(&mut self, posting: &Posting) {
-        let (from, to) = (posting.from.name(), posting.to.name());
+        let from = posting.from.name();
+        let to = posting.to.name();
         let group = |class, name| AccountGroup { class, name };
         self.add_sum(PostingSum {
             from: group(posting.from.class(), &from),
@@ -64,7 +65,8 @@ impl PostingSums {
         match found {
             Ok(at) => self.0[at].4 = self.0[at].4.saturating_add(amount),
             Err(at) => {
-                let (source, target) = (from.name.to_owned(), to.name.to_owned());
+                let source = from.name.to_owned();
+                let target = to.name.to_owned();
                 self.0
                     .insert(at, Row(from.class, source, to.class, target, amount));
             }

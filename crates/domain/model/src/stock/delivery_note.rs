@@ -45,7 +45,8 @@ impl DeliveryNoteScans {
         let parse = || {
             let (part, rest) = code.strip_prefix(PREFIX)?.split_once('P')?;
             let (parts, rest) = rest.split_once('P')?;
-            let (part, parts): (u32, u32) = (part.parse().ok()?, parts.parse().ok()?);
+            let part: u32 = part.parse().ok()?;
+            let parts: u32 = parts.parse().ok()?;
             let (checksum, data) = rest.split_at_checked(CHECKSUM_CHARS)?;
             let is_valid = (1..=parts).contains(&part) && data.len() <= PART_CHARS;
             is_valid.then(|| (part, (parts, checksum.to_owned()), data.to_owned()))
@@ -100,7 +101,8 @@ impl StockTransfer {
             out.number(line.cost.map_or(0, |cost| cost.scaled.unsigned_abs() + 1));
         }
         let data = to_text(&out.0);
-        let (checksum, parts) = (checksum(&data), data.len().div_ceil(PART_CHARS));
+        let checksum = checksum(&data);
+        let parts = data.len().div_ceil(PART_CHARS);
         let codes = (1..).zip(data.as_bytes().chunks(PART_CHARS));
         let codes = codes.map(|(part, data)| {
             let data = String::from_utf8_lossy(data);
@@ -196,9 +198,11 @@ impl<'a> Reader<'a> {
     fn transfer(&mut self) -> Option<StockTransfer> {
         let mut transfer = StockTransfer::new(self.text()?, self.store()?, self.store()?);
         let currency = self.text()?.parse().ok();
-        let (at_ms, count): (u64, usize) = (self.number()?, self.number()?);
+        let at_ms: u64 = self.number()?;
+        let count: usize = self.number()?;
         let lines = (0..count).map(|_| {
-            let (item, lot) = (ItemId(self.text()?), self.text()?);
+            let item = ItemId(self.text()?);
+            let lot = self.text()?;
             let unit = *UNITS.get(self.number::<usize>()?)?;
             let quantity = Quantity::from_milli(self.number()?, unit);
             let scaled = self.number::<i64>()? - 1;

@@ -549,7 +549,8 @@ fn unlimited(shape: Shape) -> SetOffer {
 }
 
 fn set(parts: Vec<(u32, Reward, CompiledSelector)>, whole: Reward) -> ActionKind {
-    let (mut shapes, mut selects) = (Vec::new(), Vec::new());
+    let mut shapes = Vec::new();
+    let mut selects = Vec::new();
     for (units, reward, select) in parts {
         shapes.push(Part { units, reward });
         selects.push(select);

@@ -83,7 +83,8 @@ fn is_comparable(book: &CompiledBook, promotion: &CompiledPromotion) -> bool {
 
 /// Whether `earlier` always gives at least as large a discount as `later`.
 fn dominates(earlier: &CompiledPromotion, later: &CompiledPromotion) -> bool {
-    let (action, other) = (&earlier.actions[0], &later.actions[0]);
+    let action = &earlier.actions[0];
+    let other = &later.actions[0];
     earlier.layer == later.layer
         && earlier.competing == later.competing
         && earlier.priority == later.priority

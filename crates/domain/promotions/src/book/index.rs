@@ -113,7 +113,8 @@ fn union(one: Vec<u32>, other: &[u32]) -> Vec<u32> {
         return one;
     }
     let mut all = Vec::with_capacity(one.len() + other.len());
-    let (mut a, mut b) = (0, 0);
+    let mut a = 0;
+    let mut b = 0;
     while let (Some(&x), Some(&y)) = (one.get(a), other.get(b)) {
         all.push(x.min(y));
         a += usize::from(x <= y);

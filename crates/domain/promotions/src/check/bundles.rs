@@ -60,7 +60,8 @@ pub(super) fn worst_set<'i>(
         paid: 0,
         cost: 0,
     };
-    let (mut whole, mut floor) = (0, 0);
+    let mut whole = 0;
+    let mut floor = 0;
     for part in parts {
         let known = matching_items(&part.selector, items);
         let known = known.filter_map(|item| Some((item, item.cost?.minor())));
@@ -173,10 +174,8 @@ pub(super) fn max_discount_ratio<'g>(
         })
     });
     shares.max_by(|a, b| {
-        let (one, other) = (
-            i128::from(a.off) * i128::from(b.spend),
-            i128::from(b.off) * i128::from(a.spend),
-        );
+        let one = i128::from(a.off) * i128::from(b.spend);
+        let other = i128::from(b.off) * i128::from(a.spend);
         one.cmp(&other)
     })
 }

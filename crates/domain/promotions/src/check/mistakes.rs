@@ -34,7 +34,8 @@ fn suspicious_number(kind: &BenefitKind, currency: Currency) -> Option<String> {
     match kind {
         BenefitKind::NFor { units, price, .. } => {
             let paid = price.text.parse::<u32>().ok().filter(|paid| paid < units)?;
-            let (price, free) = (Money::parse(&price.text, currency).ok()?, units - paid);
+            let price = Money::parse(&price.text, currency).ok()?;
+            let free = units - paid;
             Some(format!(
                 "{units} for {price}? If so, write price = \"{price}\"; for {units} at the price of {paid}, \
                  write cheapest = {{ of = {units}, units = {free} }}"

@@ -189,7 +189,8 @@ impl<'f> Rivals<'f> {
         // Checks whether the rival's per-unit discount is at least as large as the promotion's average
         // discount per unit. The promotion rewards `units` out of every `of` units.
         let each = |part: usize, own: &RewardSpec, (units, of): (u32, u32)| {
-            let (units, of) = (i64::from(units), i64::from(of));
+            let units = i64::from(units);
+            let of = i64::from(of);
             match (rival.reward, own) {
                 (RewardSpec::Percent(more), RewardSpec::Percent(own)) => {
                     more.millionths() * of >= own.millionths() * units

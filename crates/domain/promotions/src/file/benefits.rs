@@ -146,7 +146,8 @@ impl Reader<'_> {
 
     fn next_coupon(&mut self, keys: &mut Keys<'_>, node: &Node) -> Option<BenefitKind> {
         let selector = self.parse_selector(keys, EmptySelector::SelectsEverything);
-        let (mut per, mut valid_days) = (None, None);
+        let mut per = None;
+        let mut valid_days = None;
         let code = if let Some(mut keys) = Keys::from_node(node) {
             let code = self.required_text(&mut keys, "code", ID_CHARS_MAX);
             per = keys
@@ -235,7 +236,8 @@ impl Reader<'_> {
             self.report_problem(node.at, "the key 'of' is missing", hint);
             return None;
         };
-        let (of, units) = (of?, units.unwrap_or(Some(1))?);
+        let of = of?;
+        let units = units.unwrap_or(Some(1))?;
         if units > of {
             self.report_problem(node.at, "units must not be greater than 'of'", hint);
             return None;

@@ -154,7 +154,8 @@ impl Reader<'_> {
         let spends = stated
             .iter()
             .any(|(measure, _)| measure.starts_with("spend"));
-        let (mut of, mut tax) = (PriceBasis::List, TaxBasis::AsPriced);
+        let mut of = PriceBasis::List;
+        let mut tax = TaxBasis::AsPriced;
         if spends {
             of = self.price_basis(&mut keys).unwrap_or(PriceBasis::List);
             tax = self.tax_basis(&mut keys);

@@ -56,7 +56,8 @@ impl Plan {
         mut members: KindCells,
     ) {
         for set in sets {
-            let (entrant, units) = (owners[set.offer], members.take(set));
+            let entrant = owners[set.offer];
+            let units = members.take(set);
             if matches!(input.entrants[entrant].action.kind, ActionKind::Set { .. }) {
                 self.sets.push(PlannedSet { entrant, units });
             } else {

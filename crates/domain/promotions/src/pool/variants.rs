@@ -108,7 +108,8 @@ impl Entrant<'_> {
         if self.action.matching == Matching::Any {
             return vec![self];
         }
-        let (mut items, mut prices) = (BTreeMap::new(), BTreeMap::new());
+        let mut items = BTreeMap::new();
+        let mut prices = BTreeMap::new();
         for (part, select) in action_selectors(&self.action.kind).enumerate() {
             for cell in state.matching_cells(select) {
                 if self.action.matching == Matching::SameItem {

@@ -103,7 +103,8 @@ impl VolumeDiscount<'_> {
     /// Returns the smallest total discount that units must give up for this volume discount to reach its
     /// minimum quantity. Returns `None` if there are too few candidate units.
     fn min_loss(&self, state: &State<'_>) -> Option<i64> {
-        let (mut missing, mut sum) = (self.needed(), 0);
+        let mut missing = self.needed();
+        let mut sum = 0;
         for (loss, cell) in &self.candidate_cells {
             let taken = missing.min(state.cells[*cell].count);
             (missing, sum) = (missing - taken, sum + loss * taken);
@@ -154,7 +155,8 @@ impl Pool<'_> {
             let own = (volume.entrant, volume.reward());
             let promotion = input.entrants[volume.entrant].promotion;
             for &cell in &volume.cells {
-                let (off, so_far) = (self.discount_for(input, own, cell), standalone[cell].sum());
+                let off = self.discount_for(input, own, cell);
+                let so_far = standalone[cell].sum();
                 match volume.plain && off != so_far {
                     true if off > so_far => {
                         standalone[cell] = StandaloneDiscount::One((promotion, off))
@@ -173,7 +175,8 @@ impl Pool<'_> {
 
     /// Returns the volume discounts that would reach their minimum quantity if every matching unit counted.
     fn find_volumes<'a>(&self, input: &PoolInput<'a>) -> Vec<VolumeDiscount<'a>> {
-        let (mut volumes, mut selects) = (Vec::new(), Vec::new());
+        let mut volumes = Vec::new();
+        let mut selects = Vec::new();
         let mut place_of = vec![None; input.entrants.len()];
         for (at, entrant) in input.entrants.iter().enumerate() {
             if entrant.summary.stepped
@@ -232,7 +235,8 @@ impl Pool<'_> {
         if volume.units(self.state) < missing {
             return false;
         }
-        let (mut sum, mut losses) = (0, Vec::with_capacity(volume.cells.len()));
+        let mut sum = 0;
+        let mut losses = Vec::with_capacity(volume.cells.len());
         for &cell in &volume.cells {
             let gain = self.discount_for(input, (volume.entrant, volume.reward()), cell)
                 - standalone[cell].sum();
@@ -402,14 +406,10 @@ impl Pool<'_> {
         plan: &Plan,
         volume: &VolumeDiscount<'_>,
     ) -> Option<Plan> {
-        let (unassigned, promotion) = (
-            plan.unassigned_counts(self.state),
-            input.entrants[volume.entrant].promotion,
-        );
-        let (mut missing, mut plan) = (
-            self.missing_units(input, (plan, &unassigned), volume),
-            plan.clone(),
-        );
+        let unassigned = plan.unassigned_counts(self.state);
+        let promotion = input.entrants[volume.entrant].promotion;
+        let mut missing = self.missing_units(input, (plan, &unassigned), volume);
+        let mut plan = plan.clone();
         for (_, cell) in self.losses(input, &plan, volume, i64::MAX) {
             let standalone = &plan.standalone[cell];
             if !standalone.includes(promotion)
@@ -517,7 +517,8 @@ impl Pool<'_> {
     ) -> bool {
         let is_modeled = |volume: &VolumeDiscount<'_>| {
             let is_exact = |&at: &usize| {
-                let (cell, reward) = (&self.state.cells[at], volume.reward());
+                let cell = &self.state.cells[at];
+                let reward = volume.reward();
                 let off = self.discount_for(input, (volume.entrant, reward), at);
                 cell.is_piece && off > 0 && off == reward.discount_on(cell.now)
             };
@@ -743,7 +744,8 @@ impl<'v> BranchAndBound<'_, 'v> {
             }
             set_rewards(input, &volumes);
         }
-        let (mut claimed, mut lower) = (volumes.clone(), volumes);
+        let mut claimed = volumes.clone();
+        let mut lower = volumes;
         let volume = &claimed[short];
         let least = volume.min_loss(self.pool.state);
         let can_gain = !volume.can_pick_units()
@@ -768,7 +770,8 @@ impl<'v> BranchAndBound<'_, 'v> {
     }
 
     fn claim(&mut self, input: &PoolInput<'_>, volume: &VolumeDiscount<'_>) -> Claim {
-        let (state, reward) = (self.pool.state, volume.reward());
+        let state = self.pool.state;
+        let reward = volume.reward();
         if volume.needed() == volume.units(state) {
             return Claim::All;
         }

@@ -76,7 +76,9 @@ pub(super) fn solve(
     work: &mut WorkBudget,
     greedy_work: &mut WorkBudget,
 ) -> (Vec<ChosenSet>, bool) {
-    let (kinds, offers, members) = (component.kinds, component.offers, component.members);
+    let kinds = component.kinds;
+    let offers = component.offers;
+    let members = component.members;
     let every: Vec<usize>;
     let among = match members {
         [only] => &component.bounds.eligible[*only],
@@ -236,7 +238,9 @@ fn improve(
     {
         return (None, false);
     }
-    let (mut sets, mut gained, mut is_optimal) = (Vec::new(), 0, true);
+    let mut sets = Vec::new();
+    let mut gained = 0;
+    let mut is_optimal = true;
     let mut bounds: Vec<i128> = instances.iter().map(Instance::total_gain_bound).collect();
     let mut labels = Labels::default();
     for (at, instance) in instances.iter().enumerate() {
@@ -295,7 +299,8 @@ pub(super) fn greedy(
         .map(|&offer| (Reverse(bounds.gain_max[offer]), offer))
         .collect();
     let mut taken: (i64, Vec<ChosenSet>) = (0, Vec::new());
-    let (mut tries, mut labels) = (0, Labels::default());
+    let mut tries = 0;
+    let mut labels = Labels::default();
     while let Some((Reverse(upper_bound), offer)) = upper_bounds.pop_first() {
         if upper_bound <= 0 || tries >= GREEDY_TRIES_MAX || work.remaining() == 0 {
             break;
@@ -331,7 +336,8 @@ fn search_single_offer(
     work: &mut WorkBudget,
     labels: &mut Labels,
 ) -> (i64, Vec<ChosenSet>) {
-    let (kinds, offers) = (component.kinds, component.offers);
+    let kinds = component.kinds;
+    let offers = component.offers;
     let eligible = &component.bounds.eligible[offer];
     let heuristic = distinct_items::greedy_sets(kinds, left, offer, offers, eligible, work);
     if distinct_items::is_optimal_up_to_rounding(
@@ -426,7 +432,8 @@ fn beam_search(
         heads.clear();
         begins.push(history.len());
         for (_, at) in &next.kept {
-            let (label, from) = (&next.generated[*at as usize], *at as usize * size);
+            let label = &next.generated[*at as usize];
+            let from = *at as usize * size;
             states.extend_from_slice(&next.states[from..from + size]);
             heads.push((label.gain, label.digest));
             history.push((label.parent, label.choice));
@@ -674,7 +681,8 @@ mod tests {
 
     #[test]
     fn presolve_preserves_the_optimum() {
-        let (mut places_before, mut places_after) = (0, 0);
+        let mut places_before = 0;
+        let mut places_after = 0;
         for seed in 0..1_000 {
             let mut rng = SplitMix(seed);
             let offers: Vec<SetOffer> = (0..1 + rng.next_below(2))
@@ -682,10 +690,8 @@ mod tests {
                 .collect();
             let mut kinds = kinds(&offers, &mut rng);
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-            let (all, every) = (
-                Vec::from_iter(0..offers.len()),
-                Vec::from_iter(0..kinds.len()),
-            );
+            let all = Vec::from_iter(0..offers.len());
+            let every = Vec::from_iter(0..kinds.len());
             let best = |kinds: &[UnitKind], places: &mut usize| {
                 *places += kinds
                     .iter()
@@ -714,7 +720,8 @@ mod tests {
 
     #[test]
     fn lagrangian_solver_agrees_with_label_setting() {
-        let (mut decided, mut proven) = (0, 0);
+        let mut decided = 0;
+        let mut proven = 0;
         for seed in 0..500 {
             let mut rng = SplitMix(seed);
             let offers: Vec<SetOffer> = (0..2 + rng.next_below(2))
@@ -722,8 +729,8 @@ mod tests {
                 .collect();
             let kinds = kinds(&offers, &mut rng);
             let counts: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
-            let (all, eligible): (Vec<usize>, Vec<usize>) =
-                ((0..offers.len()).collect(), (0..kinds.len()).collect());
+            let all: Vec<usize> = (0..offers.len()).collect();
+            let eligible: Vec<usize> = (0..kinds.len()).collect();
             let instance = Instance::new(&kinds, &counts, &offers, &all, &eligible);
             let mut work = WorkBudget::new(u64::MAX);
             let searched = beam_search(

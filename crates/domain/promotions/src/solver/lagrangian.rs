@@ -76,7 +76,8 @@ pub(super) fn solve(
     };
     let mut prices = vec![0; kinds.len()];
     let mut bound = i64::MAX;
-    let (mut step, mut waited) = (FULL_STEP, 0);
+    let mut step = FULL_STEP;
+    let mut waited = 0;
     for _ in 0..ITERATIONS_MAX {
         let relaxation = offers.relaxation(&prices, work)?;
         if let Some((gain, sets)) = offers.make_feasible(&relaxation, &prices, work)
@@ -161,7 +162,8 @@ impl Offers<'_> {
         order.sort_by_key(|at| (-relaxation.sets[*at].0, *at));
         let mut left = self.counts.to_vec();
         let fits = relaxation.surplus.iter().all(|surplus| *surplus >= 0);
-        let (mut gain, mut chosen) = (0, Vec::new());
+        let mut gain = 0;
+        let mut chosen = Vec::new();
         for at in order {
             let offer = self.component[at];
             let sets = if fits || chosen.is_empty() {

@@ -335,7 +335,8 @@ struct State<'c> {
 
 impl<'c> State<'c> {
     fn empty(component: &'c Component) -> State<'c> {
-        let (kinds, promotions) = (&component.kinds, component.offers.len());
+        let kinds = &component.kinds;
+        let promotions = component.offers.len();
         State {
             component,
             sets: vec![0; promotions],
@@ -490,7 +491,8 @@ impl<'c> Search<'c> {
     /// bound without being recomputed.
     fn branch(&mut self, promotion: usize) {
         let before = self.state.moves.len();
-        let (rest, promotions) = (promotion + 1, self.component.offers.len());
+        let rest = promotion + 1;
+        let promotions = self.component.offers.len();
         let mut rest_adds_max = self.gain_from[rest];
         loop {
             self.update_incumbent();
@@ -539,7 +541,8 @@ impl<'c> Search<'c> {
     fn add_unit(&mut self, promotion: usize) -> bool {
         self.find_augmenting_paths(promotion);
         self.steps += self.reached.len() as u64;
-        let (allowed, free) = (&self.component.allowed, &self.state.free);
+        let allowed = &self.component.allowed;
+        let free = &self.state.free;
         let entries = self.reached.iter();
         let Some((kind, by)) = entries
             .filter_map(|by| Some((allowed[*by].first_common(free)?, *by)))

@@ -423,10 +423,8 @@ fn components(kinds: &[UnitKind], offers: usize) -> Vec<Vec<usize>> {
         };
         for place in kind.placements.iter() {
             touched[place.offer] = true;
-            let (a, b) = (
-                find(&mut parents, first.offer),
-                find(&mut parents, place.offer),
-            );
+            let a = find(&mut parents, first.offer);
+            let b = find(&mut parents, place.offer);
             parents[a.max(b)] = a.min(b);
         }
     }

@@ -30,7 +30,8 @@ struct IncidenceMatrix {
 
 /// Returns the indexes of the set bits, in ascending order.
 fn ones(row: &[u64]) -> impl Iterator<Item = usize> {
-    let (mut words, mut word) = (0, 0_u64);
+    let mut words = 0;
+    let mut word = 0_u64;
     std::iter::from_fn(move || {
         while word == 0 {
             (word, words) = (*row.get(words)?, words + 1);
@@ -114,7 +115,8 @@ impl IncidenceMatrix {
 
     /// Removes the dropped placements from the lists.
     fn write_back<'p>(&self, lists: impl Iterator<Item = &'p mut Placements>) {
-        let (mut left, mut last) = (Vec::new(), Placements::default());
+        let mut left = Vec::new();
+        let mut last = Placements::default();
         for (at, places) in lists.enumerate() {
             left.clear();
             left.extend_from_slice(places);
@@ -310,7 +312,8 @@ impl GainFilter<'_> {
         };
         self.units.clear();
         for (part, row) in parts.iter().zip(rows.chunks_exact(self.width)) {
-            let (from, best) = (self.units.len(), &mut self.table);
+            let from = self.units.len();
+            let best = &mut self.table;
             let needed = part.units as usize;
             best.clear();
             best.resize(needed, INFEASIBLE);
@@ -368,7 +371,8 @@ impl GainFilter<'_> {
             .discount_on(most_expensive)
             .saturating_mul(free as i64)
             .saturating_sub(alone_min.saturating_mul(of as i64));
-        let (states, count) = (of + 1, self.units.len());
+        let states = of + 1;
+        let count = self.units.len();
         if most <= 0 || count * of > TABLE_MAX {
             return Some(most);
         }

@@ -177,7 +177,8 @@ impl PackingSearch<'_> {
     /// whatever the multipliers are (Chvátal 1973).
     fn gomory_cut(&mut self, tableau: &Tableau) -> Option<Constraint> {
         self.steps.spend(tableau.size() / COPIED_PER_STEP);
-        let (mut weights, mut capacity) = (vec![0_i64; self.sets.len()], 0_i64);
+        let mut weights = vec![0_i64; self.sets.len()];
+        let mut capacity = 0_i64;
         for (at, multiplier) in tableau.cut_multipliers()? {
             let constraint = &self.constraints[at];
             capacity = capacity.checked_add(multiplier.checked_mul(constraint.capacity)?)?;
@@ -200,7 +201,8 @@ impl PackingSearch<'_> {
             Vec::from_iter(self.sets.gains.iter().map(|gain| i128::from(gain * SCALE)));
         let mut bound = 0;
         for (at, price) in tableau.prices() {
-            let (constraint, price) = (&self.constraints[at], i128::from(price));
+            let constraint = &self.constraints[at];
+            let price = i128::from(price);
             bound += price * i128::from(constraint.capacity);
             for &(set, weight) in &constraint.terms {
                 excess[set] -= price * i128::from(weight);
@@ -214,7 +216,8 @@ impl PackingSearch<'_> {
     /// Rounds a relaxed solution and fills it up with other sets. Keeps the result if it is the best so far.
     fn round(&mut self, tableau: &Tableau, solution: &[(usize, i64)]) {
         let sets = self.sets;
-        let (mut left, mut chosen) = (sets.counts.clone(), Vec::with_capacity(2 * solution.len()));
+        let mut left = sets.counts.clone();
+        let mut chosen = Vec::with_capacity(2 * solution.len());
         let mut fractions = Vec::with_capacity(solution.len());
         for &(set, value) in solution {
             let copies = std::iter::repeat_n(set, ((value + EPSILON) / ONE) as usize);

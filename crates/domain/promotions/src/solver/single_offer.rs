@@ -80,7 +80,8 @@ pub(super) fn best(
             if visits > VISITS_MAX {
                 return None;
             }
-            let (offer, supply) = ((place, &parts[..], *whole), (supply, &available[..]));
+            let offer = (place, &parts[..], *whole);
+            let supply = (supply, &available[..]);
             let sets_max = sets_max.unwrap_or(usize::MAX);
             // Nearly all sets have one or two parts, which need much smaller tables.
             match parts.len() {
@@ -90,7 +91,8 @@ pub(super) fn best(
             }
         }
         Shape::Cheapest { of, units, reward } => {
-            let (of, units) = (*of as usize, *units as usize);
+            let of = *of as usize;
+            let units = *units as usize;
             // If the number of sets is limited, the state must count all units taken.
             let taken_max = sets_max.map(|max| of * max.min(count / of));
             let visits = count.saturating_mul(taken_max.unwrap_or(of));

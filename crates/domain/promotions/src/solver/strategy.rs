@@ -104,7 +104,8 @@ impl ComponentSearch<'_> {
                 found
             }
             (Strategy::SingleOffer, &[only]) => {
-                let (supply, eligible) = (Supply::new(kinds, counts), &bounds.eligible[only]);
+                let supply = Supply::new(kinds, counts);
+                let eligible = &bounds.eligible[only];
                 (
                     single_offer::best(supply, only, &offers[only], eligible, self.work)?.1,
                     true,

@@ -55,7 +55,8 @@ pub fn assert_case(id: &str, basket: &Basket, pricing: &Pricing) {
 /// Returns the tax on the discounted lines and the total including that tax. The tax is computed the same way
 /// as on the register.
 pub fn tax_and_total(pricing: &Pricing, basket: &Basket) -> (i64, i64) {
-    let (mut tax, mut total) = (0, 0);
+    let mut tax = 0;
+    let mut total = 0;
     for line in &basket.lines {
         let net = line.extended - pricing.line_discount(line.line);
         total += net.minor();

@@ -12,7 +12,8 @@ fn summarize(pricing: &Pricing) -> Vec<String> {
     let one = |applied: &promotions::AppliedPromotion| {
         let lines = applied.per_line.iter();
         let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
-        let (id, amount) = (&applied.promotion, applied.amount.minor());
+        let id = &applied.promotion;
+        let amount = applied.amount.minor();
         format!("{id} {amount}: {}", lines.join(" "))
     };
     pricing.applied.iter().map(one).collect()

@@ -129,7 +129,9 @@ pub fn assert_invariants(pricing: &Pricing, basket: &Basket) {
     for line in &basket.lines {
         let off = by_line.get(&line.line).copied().unwrap_or(0);
         let of_line = pricing.units.iter().filter(|units| units.line == line.line);
-        let (mut list, mut paid, mut count) = (0, 0, 0);
+        let mut list = 0;
+        let mut paid = 0;
+        let mut count = 0;
         for units in of_line {
             list += units.list.minor() * i64::from(units.count);
             paid += units.paid.minor() * i64::from(units.count);

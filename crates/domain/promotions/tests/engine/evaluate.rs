@@ -57,7 +57,8 @@ fn summarize(pricing: &Pricing) -> Vec<String> {
     let one = |applied: &promotions::AppliedPromotion| {
         let lines = applied.per_line.iter();
         let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
-        let (id, amount) = (&applied.promotion, applied.amount.minor());
+        let id = &applied.promotion;
+        let amount = applied.amount.minor();
         format!("{id} {amount}: {}", lines.join(" "))
     };
     pricing.applied.iter().map(one).collect()
@@ -257,7 +258,8 @@ fn a_truncated_search_returns_a_valid_unproven_pricing() {
             let items: Vec<String> = (0..9)
                 .map(|k| format!("\"i{}\"", (i * 3 + k * 7) % 40))
                 .collect();
-            let (units, price) = (2 + i % 4, 110 * (2 + i % 4) + 7 * i);
+            let units = 2 + i % 4;
+            let price = 110 * (2 + i % 4) + 7 * i;
             format!(
                 "p{i:02}: n_for = {{ units = {units}, price = {}.{:02} }}; items = [{}]",
                 price / 100,

@@ -27,7 +27,9 @@ fn drive(name: &str, body: fn(&[u8]), input: fn(&mut SplitMix) -> Vec<u8>) {
         Some(_) => u64::from(std::process::id()),
         None => 1,
     });
-    let (started, mut rng, mut done) = (Instant::now(), SplitMix(seed), 0);
+    let started = Instant::now();
+    let mut rng = SplitMix(seed);
+    let mut done = 0;
     println!("{name}: FUZZ_SEED={seed}");
     while long.map_or(done < SHORT_RUN_INPUTS, |long| started.elapsed() < long) {
         let bytes = input(&mut rng);
@@ -50,7 +52,8 @@ fn bytes(rng: &mut SplitMix) -> Vec<u8> {
 fn mutated_file(rng: &mut SplitMix) -> Vec<u8> {
     let mut lines: Vec<&str> = include_str!("../fuzz/book.toml").lines().collect();
     for _ in 0..rng.next_below(4) {
-        let (from, to) = (rng.next_below(lines.len()), rng.next_below(lines.len()));
+        let from = rng.next_below(lines.len());
+        let to = rng.next_below(lines.len());
         match rng.next_below(3) {
             0 => _ = lines.remove(from),
             1 => lines.insert(to, lines[from]),

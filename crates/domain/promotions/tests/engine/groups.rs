@@ -63,7 +63,8 @@ fn a_first_group_chooses_between_unit_and_total_discounts() {
     let first = r#"within = "first""#;
     let shirts = r#"shirts: percent_off = 20; items = ["shirt"]; priority = 2"#;
     let basket = r#"tenth: total_percent_off = 10; needs = [{ spend = "50.00" }]; priority"#;
-    let (before, after) = (format!("{basket} = 3"), format!("{basket} = 1"));
+    let before = format!("{basket} = 3");
+    let after = format!("{basket} = 1");
     let lines = ["shirt 1 5000", "mug 1 1000"];
     check(first, &[shirts, &before], &lines, "tenth 600");
     check(first, &[shirts, &after], &lines, "shirts 1000");

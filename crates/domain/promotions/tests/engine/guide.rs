@@ -203,7 +203,8 @@ fn check(book: &CompiledBook, text: &str) {
         let each: Vec<i64> = each.split(' ').map(|each| dollars(each).minor()).collect();
         assert_eq!(got, each, "{text}");
     }
-    let (mut points, mut coupons) = (0, Vec::new());
+    let mut points = 0;
+    let mut coupons = Vec::new();
     for given in given {
         match (
             given.strip_suffix(" points"),

@@ -211,7 +211,9 @@ fn an_unproven_result_is_no_worse_than_greedy() {
         };
         let bundle = |number: usize, roll: &mut dyn FnMut(u64) -> u64| {
             let mut item = || format!("\"i{}\"", roll(12));
-            let (a, b, c) = (item(), item(), item());
+            let a = item();
+            let b = item();
+            let c = item();
             let percent = 20 + roll(40);
             match roll(3) {
                 0 => format!(
@@ -289,7 +291,8 @@ fn may_change_between_has_no_false_negatives() {
     let birthday = "b: percent_off = 10; everything = true; who = { birthday_days = 0 }";
     let many: Vec<String> = (10..80)
         .map(|day| {
-            let (month, day) = (1 + day / 10, 10 + day % 10);
+            let month = 1 + day / 10;
+            let day = 10 + day % 10;
             format!(
                 "p{month}{day}: percent_off = 10; items = [\"x\"]; from = 2027-{month:02}-{day}"
             )
@@ -316,7 +319,8 @@ fn may_change_between_has_no_false_negatives() {
         (&many, 1, true, false),
         (&many[..20], 1, false, false),
     ] {
-        let (book, now) = (book(promotions), later(hours));
+        let book = book(promotions);
+        let now = later(hours);
         let actual = (
             book.may_change_between(NOON, now),
             changes_between(&book, (&basket, &nobody), (NOON, now)),

@@ -24,16 +24,17 @@ fn a_cap_with_floors_is_optimal_or_marked_unproven() {
 fn limited_discounts_are_optimal_with_floors() {
     let mut rng = SplitMix(5);
     for _ in 0..300 {
-        let (limit, tenths) = (
-            [1, 2, 3, 1_000][rng.next_below(4)],
-            1 + rng.next_below(4) as i64,
-        );
+        let limit = [1, 2, 3, 1_000][rng.next_below(4)];
+        let tenths = 1 + rng.next_below(4) as i64;
         let limited =
             format!("half: percent_off = 50; everything = true; limit = {{ basket = {limit} }}");
         let plain = format!("plain: percent_off = {tenths}0; items = ['a']");
-        let (mut lines, mut best, mut gains) = (Vec::new(), 0, Vec::new());
+        let mut lines = Vec::new();
+        let mut best = 0;
+        let mut gains = Vec::new();
         for _ in 0..2 + rng.next_below(4) {
-            let (item, pieces) = (["a", "b"][rng.next_below(2)], 1 + rng.next_below(2));
+            let item = ["a", "b"][rng.next_below(2)];
+            let pieces = 1 + rng.next_below(2);
             let price = 100 * (1 + rng.next_below(9) as i64);
             let floor = price * [0, 0, 7, 9, 10][rng.next_below(5)] / 10;
             lines.push(format!("{item} {pieces} {price} floor:{floor}"));

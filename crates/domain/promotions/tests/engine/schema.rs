@@ -103,7 +103,8 @@ fn to_json(value: toml::Value) -> Value {
 
 #[test]
 fn real_files_validate_and_mistakes_do_not() {
-    let (mut compiler, mut schemas) = (Compiler::new(), Schemas::new());
+    let mut compiler = Compiler::new();
+    let mut schemas = Schemas::new();
     compiler
         .add_resource("promotions.json", json_schema())
         .unwrap();

@@ -12,7 +12,8 @@ fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
     let seconds = ["['b', 'c']", "['a', 'b']", "['b']", "['a', 'b', 'c']"];
     for second in seconds.into_iter().cycle().take(200) {
         let mut steps = |items| {
-            let (from, rate) = (2 + rng.next_below(2), 10 + rng.next_below(20));
+            let from = 2 + rng.next_below(2);
+            let rate = 10 + rng.next_below(20);
             format!(
                 "steps = [{{ units = {from}, percent_off = {rate} }}, {{ units = 4, percent_off = 30 }}]\nitems = {items}"
             )

@@ -117,7 +117,8 @@ fn competing(popular: &[&Product], number: usize, rng: &mut SplitMix) -> String 
     };
     let item = pick(rng);
     let category = item.select_category();
-    let (rate, units) = (5 + rng.next_below(35), 2 + rng.next_below(3) as i64);
+    let rate = 5 + rng.next_below(35);
+    let units = 2 + rng.next_below(3) as i64;
     let for_price = price((item.price_minor * units * (70 + rng.next_below(25) as i64) / 100).max(1));
     match number % 12 {
         0 => format!("percent_off = {rate}\n{}", list(rng, 4)),

@@ -173,7 +173,8 @@ impl ProgramBuilder<'_> {
         for at in 0..self.lines.len() {
             let line = &self.lines[at];
             if takes(selector, line) {
-                let (gain, most) = (gain(line.unit_price.minor()), pieces(line).min(most));
+                let gain = gain(line.unit_price.minor());
+                let most = pieces(line).min(most);
                 let column = self.column(gain, most);
                 self.taking[at].push(column);
                 columns.push((at, column));

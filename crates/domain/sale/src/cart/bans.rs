@@ -50,7 +50,8 @@ fn check_not_banned(
 fn is_in_force(ban: &SalesBan, now: LocalTime) -> bool {
     let begins_on = |date: Date| {
         let weekday = date.weekday().to_monday_zero_offset().unsigned_abs();
-        let (weekday, date) = (SalesBan::WEEKDAYS[usize::from(weekday)], date.to_string());
+        let weekday = SalesBan::WEEKDAYS[usize::from(weekday)];
+        let date = date.to_string();
         ban.days.is_empty()
             || ban
                 .days
@@ -58,7 +59,8 @@ fn is_in_force(ban: &SalesBan, now: LocalTime) -> bool {
                 .any(|day| day == weekday || date.ends_with(day))
     };
     // Times in hh:mm format can be compared as strings.
-    let (today, time) = (now.to_civil().date(), &*now.format_time());
+    let today = now.to_civil().date();
+    let time = &*now.format_time();
     let from = ban.from.as_deref().unwrap_or("00:00");
     let until = ban.until.as_deref().unwrap_or("24:00");
     if from < until {

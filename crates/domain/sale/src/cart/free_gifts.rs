@@ -99,7 +99,8 @@ fn earned_gift(
         return None;
     };
     line.detail.free_gift = true;
-    let (number, mut with) = (line.number, register.clone());
+    let number = line.number;
+    let mut with = register.clone();
     evolve(&mut with, &events[0]);
     events
         .pop()

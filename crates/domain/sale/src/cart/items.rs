@@ -92,7 +92,8 @@ fn serial(
     }
     let description = || found.item.description.clone();
     let Some(serial) = serial else {
-        let (scanned, description) = (code.to_owned(), description());
+        let scanned = code.to_owned();
+        let description = description();
         return Err(if is_gift_card {
             Refusal::GiftCardNeeded {
                 scanned,

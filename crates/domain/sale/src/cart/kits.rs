@@ -31,7 +31,8 @@ fn invalid(kit: &Item) -> Refusal {
 
 /// Returns `parts`, followed by the components of those that are kits themselves.
 fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<NestedPart>, Refusal> {
-    let (mut queue, mut found) = (parts.to_vec(), Vec::new());
+    let mut queue = parts.to_vec();
+    let mut found = Vec::new();
     while let Some(part) = queue.get(found.len()).cloned() {
         let item = ctx.reference.item(&part.item);
         if let Some(item) = &item {

@@ -182,7 +182,8 @@ fn merge(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::MergeCustomers, ctx)?;
-    let (from, into) = (find_customer(from, ctx)?, find_customer(into, ctx)?);
+    let from = find_customer(from, ctx)?;
+    let into = find_customer(into, ctx)?;
     if from.id == into.id {
         return Err(Refusal::SameCustomer {
             customer: into.id.to_string(),

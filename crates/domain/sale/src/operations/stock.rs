@@ -164,7 +164,8 @@ pub(crate) fn move_stock(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(operation.permission(), ctx)?;
-    let (code, text) = (args.code.trim(), args.quantity.trim());
+    let code = args.code.trim();
+    let text = args.quantity.trim();
     let mut found = find_stocked(code, ctx)?;
     items::lot(&mut found, code, args.lot)?;
     let currency = ctx.reference.settings().currency;

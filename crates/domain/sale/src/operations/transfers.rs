@@ -37,7 +37,8 @@ pub(super) fn decide_numbered(
         store: ctx.store,
         name: truncate_text(&ctx.reference.settings().store_name),
     };
-    let (mark, lane) = (ctx.store.mark(), ctx.lane_number);
+    let mark = ctx.store.mark();
+    let lane = ctx.lane_number;
     let number = format!("T-{mark}-{lane}-{serial}");
     let (mut transfer, stage) = match action {
         StockTransferAction::Request { from } => (

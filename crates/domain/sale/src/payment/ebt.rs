@@ -100,7 +100,8 @@ pub(crate) fn ebt_tender(
     });
     eligible.sort_by_key(|(line, _)| Reverse(line.tax.rate));
     let zero = Money::zero(max.currency());
-    let (mut amount, mut lines) = (zero, Vec::new());
+    let mut amount = zero;
+    let mut lines = Vec::new();
     for (line, cost) in eligible {
         let open = cost.net() + cost.deposit - cost.tax_detail.ebt_paid.unwrap_or(zero);
         let part = min_amount(open, max - amount);

@@ -70,7 +70,8 @@ pub(crate) fn pay_with(
             spend(&|_, TenderAmounts { amount, .. }| Ok(Tender::StandaloneCard { amount }))
         }
         PaymentMethod::Custom { name } => spend(&|paying, TenderAmounts { amount, .. }| {
-            let (kind, left) = (custom_tender_kind(name), paying.remaining_due());
+            let kind = custom_tender_kind(name);
+            let left = paying.remaining_due();
             let tender = Tender::Custom { kind, amount };
             super::unverified::check_custom_tender(&paying.cart, &tender, left, operator, ctx)?;
             Ok(tender)

@@ -194,7 +194,8 @@ impl<'a> PaymentState<'a> {
     pub fn ebt_tender(&mut self, requested: Option<Money>) -> Result<Tender, Refusal> {
         let settings = self.settings.clone();
         let rule = ebt::restriction(&settings, EBT_TENDER_KIND).ok_or(Refusal::EbtNotAccepted)?;
-        let (totals, payable) = (self.compute_totals(), self.payable_amount(EBT_TENDER_KIND)?);
+        let totals = self.compute_totals();
+        let payable = self.payable_amount(EBT_TENDER_KIND)?;
         let mut max = min_amount(requested.unwrap_or(payable), payable);
         // Removing tax lowers the amount due. EBT never gives change, so the tender may then have to shrink.
         // A smaller tender leaves more of the sale taxed, which raises the amount due again, so the second
@@ -229,7 +230,8 @@ impl<'a> PaymentState<'a> {
             return Err(not_eligible(tender, payable));
         }
         let minor = |minor| Money::from_minor(minor, left.currency());
-        let (tender, counts) = (tender.to_owned(), min_amount(amount, left));
+        let tender = tender.to_owned();
+        let counts = min_amount(amount, left);
         if counts.minor() < rule.min_minor {
             let least = minor(rule.min_minor);
             return Err(Refusal::TenderTooSmall { tender, least });
@@ -323,7 +325,8 @@ impl<'a> PaymentState<'a> {
         let cart = self.cart.as_ref();
         let priced = || price_cart(cart, self.book, self.at, self.settings.currency);
         let totals = self.totals.take().unwrap_or_else(priced);
-        let (id, at) = (receipt_id(register, ctx), cart.promotion_time(self.at));
+        let id = receipt_id(register, ctx);
+        let at = cart.promotion_time(self.at);
         let coupons_printed =
             crate::pricing::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
         let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);

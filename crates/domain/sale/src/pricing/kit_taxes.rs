@@ -19,7 +19,9 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
     if !lines.iter().any(|(line, _)| is_split(line)) {
         return tax::assess_tax(cart, lines, at);
     }
-    let (mut renumbered, mut parts, mut owners) = (cart.clone(), Vec::new(), Vec::new());
+    let mut renumbered = cart.clone();
+    let mut parts = Vec::new();
+    let mut owners = Vec::new();
     renumbered.terms.ebt_by_line.clear();
     for (owner, (line, total)) in lines.iter().enumerate() {
         let mut covered = cart.terms.ebt_by_line.iter();
@@ -43,7 +45,8 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
         let mut taxes = Vec::new();
         add_tax(&mut taxes, part, &taxed);
         total.tax += taxed.tax;
-        let (sum, detail) = (&mut total.tax_detail, taxed.tax_detail);
+        let sum = &mut total.tax_detail;
+        let detail = taxed.tax_detail;
         sum.split.extend(taxes);
         sum.exempt |= detail.exempt;
         sum.deposit_taxed |= detail.deposit_taxed;
@@ -70,7 +73,8 @@ fn split(
     let weights = Vec::from_iter(weights);
     let parts = taxes.iter().enumerate().map(|(at, one)| {
         let share = |amount: Money| apportion(amount, &weights)[at];
-        let (mut part, mut total) = (line.clone(), total.clone());
+        let mut part = line.clone();
+        let mut total = total.clone();
         part.tax = one.tax.clone();
         // Dividing the net price instead of the extended one keeps every part's net price positive.
         (total.extended, total.discount, total.deposit) = (

@@ -186,7 +186,9 @@ fn fit_to_reservations(
     loop {
         basket.reservations = by_id(left).collect();
         let pricing = evaluate(book, &basket, shopper, cart.promotion_time(ctx.now).into());
-        let (mut cover, mut all, mut is_covered) = (Allocation::default(), Vec::new(), true);
+        let mut cover = Allocation::default();
+        let mut all = Vec::new();
+        let mut is_covered = true;
         for (id, limits, per_customer) in &limited {
             for demand in limit_demands(cart, &pricing, id, limits, *per_customer) {
                 if let Err((missing, _)) = cover.meet_demand(&demand, &cart.reservations, ctx) {
@@ -235,7 +237,8 @@ fn limit_demands(
     let times = i64::from(pricing.redemption_counts().get(id).copied().unwrap_or(0));
     let given = pricing.applied.iter().find(|given| given.promotion == *id);
     let worth = given.map_or(0, |given| given.amount.minor());
-    let (day, customer) = (Some(&cart.day), cart.customer.as_ref().map(|(id, ..)| id));
+    let day = Some(&cart.day);
+    let customer = cart.customer.as_ref().map(|(id, ..)| id);
     let scopes = [
         (limits.store, None, None),
         (limits.day, day, None),

@@ -384,7 +384,8 @@ fn add_to_tax(
 ) {
     let found = taxes.binary_search_by(|tax| tax_key(tax).cmp(&key));
     let place = found.unwrap_or_else(|place| {
-        let (zero, (id, rate, included, exempt)) = (Money::zero(amount.currency()), key);
+        let zero = Money::zero(amount.currency());
+        let (id, rate, included, exempt) = key;
         let tax = TaxTotal {
             tax: id.clone(),
             name: name.to_owned(),

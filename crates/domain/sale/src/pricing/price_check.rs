@@ -90,7 +90,8 @@ pub fn savings_for_customer(
             .total,
         )
     };
-    let (before, mut after) = (total(register)?, register.clone());
+    let before = total(register)?;
+    let mut after = register.clone();
     let customer = customer.clone();
     for event in decide(
         register,

@@ -79,7 +79,8 @@ fn promotions_changed(
 ) -> bool {
     let then = cart.promotion_time(now);
     book.may_change_between(then.into(), now.into()) && {
-        let (basket, shopper) = (build_basket(cart, currency), build_shopper(cart));
+        let basket = build_basket(cart, currency);
+        let shopper = build_shopper(cart);
         changes_between(book, (&basket, &shopper), (then.into(), now.into()))
     }
 }
@@ -144,7 +145,8 @@ fn repriced<'a>(
     book: &'a CompiledBook,
     now: LocalTime,
 ) -> Option<RepricedCart<'a>> {
-    let (newest, currency) = (reference.version(), reference.settings().currency);
+    let newest = reference.version();
+    let currency = reference.settings().currency;
     if newest <= cart.book && !promotions_changed(cart, book, now, currency) {
         return None;
     }

@@ -69,7 +69,8 @@ impl<'a> Reservations<'a> {
     /// Draws as much of a reservation as possible from the lane's shares, oldest first. Returns the parts
     /// drawn and the number of units still missing.
     pub fn draw_from_shares(&self, reservation: &Reservation) -> (Vec<Share>, i64) {
-        let (mut drawn, mut missing) = (Vec::new(), reservation.units);
+        let mut drawn = Vec::new();
+        let mut missing = reservation.units;
         for share in self
             .shares
             .unwrap_or_default()
@@ -209,7 +210,8 @@ impl Allocation {
     /// Requests the reservation from the store. If the store cannot be reached, applies the offline rule for
     /// this type of resource.
     fn check_risk(&self, demand: &Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
-        let (reservations, resource) = (&ctx.reservations, &demand.reservation.resource);
+        let reservations = &ctx.reservations;
+        let resource = &demand.reservation.resource;
         let settings = ctx.reference.settings();
         let resource_name = resource.display_name().localize(settings.locale());
         let shortage = (!reservations.is_offline)
@@ -364,7 +366,8 @@ fn reserve_for_suspend(open: &mut Cart, ctx: &Context<'_>) -> Allocation {
     }
     let mut allocation = Allocation::default();
     if is_order(open) {
-        let (wanted, before) = (stock_demands(open, true, ctx), open.reservations.clone());
+        let wanted = stock_demands(open, true, ctx);
+        let before = open.reservations.clone();
         open.reservations
             .retain(|reservation| !reservation.is_stock());
         for mut demand in wanted {
@@ -481,7 +484,9 @@ pub(crate) fn reserve_resources(
         return Ok(events);
     }
 
-    let (mut allocation, mut reservations, mut refused) = (Allocation::default(), Vec::new(), None);
+    let mut allocation = Allocation::default();
+    let mut reservations = Vec::new();
+    let mut refused = None;
     if let Some(demand) = &resumed {
         allocation
             .meet_demand(demand, &[], ctx)

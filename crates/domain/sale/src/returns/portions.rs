@@ -40,7 +40,8 @@ pub(crate) fn take(
     } else {
         partial_refund(&remaining, number, (0, milli), left.milli)
     };
-    let (value, line_value) = (-cost.value_minor(line), remaining.value_minor(line));
+    let value = -cost.value_minor(line);
+    let line_value = remaining.value_minor(line);
     let mut pieces = milli / 1000;
     let units = left.units.iter().map(|count| {
         let taken = pieces.min(*count).max(0);
@@ -118,7 +119,9 @@ fn draw_funds(
     let tied = funding.iter().filter(|(_, fund)| fund.line.is_some());
     let tied = tied.fold(0_i64, |sum, (index, _)| sum.saturating_add(left(*index)));
     let mut tied = proportion(tied, value, line_value);
-    let (mut missing, mut drawn, mut funds) = (value, Vec::new(), Vec::new());
+    let mut missing = value;
+    let mut drawn = Vec::new();
+    let mut funds = Vec::new();
     for (index, fund) in &funding {
         let mut minor = missing.min(left(*index));
         if fund.line.is_some() {

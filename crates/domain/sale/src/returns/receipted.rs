@@ -45,7 +45,9 @@ pub(crate) fn add_returns(
         .first()
         .ok_or(Refusal::NoSuchLine { line: 0 })?
         .receipt;
-    let (mut after, mut events, mut serials) = (register.clone(), Vec::new(), serials.iter());
+    let mut after = register.clone();
+    let mut events = Vec::new();
+    let mut serials = serials.iter();
     for request in requests {
         let added = match add_return(&after, operator, &request, ctx) {
             Err(refusal @ Refusal::SerialNeeded { .. }) => {
@@ -120,7 +122,8 @@ fn return_line(
         });
     }
     items::check_serial_matches(source, args.serial, ctx)?;
-    let (source, gift) = (&source.clone(), ReceiptCode::is_gift(args.receipt));
+    let source = &source.clone();
+    let gift = ReceiptCode::is_gift(args.receipt);
     let in_cart = portions_taken(register.cart.iter().flat_map(Cart::live_lines));
     if let Some(taken) = in_cart.get(&ReceiptId::from(id)) {
         sold.remainder.subtract(taken);
@@ -293,7 +296,8 @@ pub(crate) fn uniform_refund(
 /// each at its own price and with proportional tax.
 fn per_unit_refund(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: i64) -> LineTotal {
     let net = |milli: i64| {
-        let (mut left, mut sum) = (milli / 1000, Money::zero(total.extended.currency()));
+        let mut left = milli / 1000;
+        let mut sum = Money::zero(total.extended.currency());
         for units in &total.units {
             let taken = left.min(i64::from(units.count));
             sum += units.paid.times(taken);

@@ -97,7 +97,8 @@ impl RefundPlan {
 
     /// Returns the most that can currently be refunded with this method.
     fn max_refund(&self, method: RefundMethod) -> i64 {
-        let (mut sum, mut is_waiting) = (0, false);
+        let mut sum = 0;
+        let mut is_waiting = false;
         for fund in &self.funds {
             let is_ordered = fund.origin.is_payment() && !self.allows_any_method;
             if !self.accepts(fund, method) {

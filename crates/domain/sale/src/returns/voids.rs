@@ -380,7 +380,8 @@ pub(crate) fn reversed_tenders(
     cart: &Cart,
     ctx: &Context<'_>,
 ) -> Result<Vec<Tender>, Refusal> {
-    let (mut after, mut cash) = (cart.clone(), receipt.change);
+    let mut after = cart.clone();
+    let mut cash = receipt.change;
     for tender in receipt.tenders.iter().cloned() {
         if let Tender::Cash { amount } = tender {
             cash -= amount;

@@ -279,7 +279,8 @@ impl<'a> DryRun<'a> {
         subject: Subject<'_>,
         ctx: &Context<'_>,
     ) -> (Vec<ApprovalItem>, Option<Money>) {
-        let (before, after) = (self.before.as_ref(), self.after.as_ref());
+        let before = self.before.as_ref();
+        let after = self.after.as_ref();
         let zero = Money::zero(ctx.reference.settings().currency);
         let total = |sale: Option<&PricedCart>| sale.map_or(zero, |sale| sale.totals.total);
         let change = Some(total(after) - total(before));

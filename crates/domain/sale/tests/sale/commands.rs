@@ -148,7 +148,8 @@ fn scans_weighed_items() {
     );
     check(MILK, "scan 4011 x 2", "line 2: 2.000 kg bananas at 1.29");
     let refusal = refuse(MILK, "scan 4011", "bananas is sold by weight");
-    let (scanned, description) = ("4011".to_owned(), "bananas".to_owned());
+    let scanned = "4011".to_owned();
+    let description = "bananas".to_owned();
     assert_eq!(
         refusal,
         Refusal::WeightNeeded {
@@ -212,7 +213,8 @@ fn refuses_invalid_quantities() {
 #[test]
 fn restricted_items_need_an_age_check() {
     let refusal = refuse(MILK, "scan 96385074", "the customer must be 21 or older");
-    let (scanned, description) = ("96385074".to_owned(), "wine".to_owned());
+    let scanned = "96385074".to_owned();
+    let description = "wine".to_owned();
     let years = 21;
     assert_eq!(
         refusal,

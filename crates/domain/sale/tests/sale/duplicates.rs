@@ -41,7 +41,8 @@ fn reverses_shared_tenders_and_credits_the_rest() {
         };
         assert!(!events.iter().any(moves_money), "{paid}");
         lane.append(events);
-        let (register, report) = (&lane.register, &lane.register.period);
+        let register = &lane.register;
+        let report = &lane.register.period;
         assert_eq!(register.drawer, drawer, "{paid}");
         assert_eq!(
             (report.receipts.amount, Some(report.expected_cash_minor())),

@@ -392,10 +392,8 @@ impl FakeStoreState {
             ..
         }) = event
         {
-            let (lot, milli) = (
-                lot.as_deref(),
-                (count.milli - before_milli.unwrap_or(0)).into(),
-            );
+            let lot = lot.as_deref();
+            let milli = (count.milli - before_milli.unwrap_or(0)).into();
             moves.push(model::StockMove { item, lot, milli });
         }
         for moved in moves {
@@ -481,7 +479,8 @@ impl sale::StockQueries for FakeStoreState {
     }
 
     fn chain_stores(&self) -> Vec<model::ChainStore> {
-        let (store, name) = (model::StoreId([0x4e; 16]), "North".to_owned());
+        let store = model::StoreId([0x4e; 16]);
+        let name = "North".to_owned();
         vec![model::ChainStore { store, name }]
     }
 

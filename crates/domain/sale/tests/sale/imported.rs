@@ -19,10 +19,8 @@ fn lane_with(settings: &str, files: &[&str]) -> Lane {
 }
 
 fn import(lane: &mut Lane, file: &str) {
-    let (currency, taxes) = (
-        lane.reference.settings.currency,
-        lane.reference.taxes.clone(),
-    );
+    let currency = lane.reference.settings.currency;
+    let taxes = lane.reference.taxes.clone();
     let mut rows =
         Import::new(file.as_bytes(), None, currency, Box::new(str::to_owned)).with_taxes(taxes);
     let records = Vec::from_iter(std::iter::from_fn(|| {

@@ -19,7 +19,8 @@ fn execute(lane: &mut Lane, command: &Command) -> Result<(), Refusal> {
 }
 
 fn record(lane: &mut Lane, code: &str, is_unknown: bool) {
-    let (code, reason) = (code.to_owned(), "Refused.".to_owned());
+    let code = code.to_owned();
+    let reason = "Refused.".to_owned();
     let scan = RefusedScan {
         code,
         reason,

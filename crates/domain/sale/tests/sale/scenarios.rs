@@ -46,7 +46,9 @@ fn run_on_register(scenario: &SaleScript) -> Vec<String> {
 
 #[test]
 fn all_scenarios_pass() {
-    let (mut failures, mut names, mut end_to_end) = (Vec::new(), Vec::new(), 0);
+    let mut failures = Vec::new();
+    let mut names = Vec::new();
+    let mut end_to_end = 0;
     for (file, scenarios) in load_all() {
         for scenario in &scenarios {
             let wrong = run_on_register(scenario);
@@ -146,7 +148,8 @@ fn manual_shows_the_default_settings() {
     let documented: Settings = toml::from_str(written).unwrap();
     let defaults = Settings::default();
     let limits = |settings: &Settings| {
-        let (of, usd) = (&settings.unreceipted_returns, settings.currency);
+        let of = &settings.unreceipted_returns;
+        let usd = settings.currency;
         (
             of.return_limit_minor(usd),
             of.daily_limit_minor(usd),

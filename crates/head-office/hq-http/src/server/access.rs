@@ -109,7 +109,8 @@ pub(super) async fn create_user(
     account: OperatorAccount,
     password: String,
 ) -> Result<AddedUser, Problem> {
-    let (salt, secret) = (random_bytes()?, random_bytes()?);
+    let salt = random_bytes()?;
+    let secret = random_bytes()?;
     let turn = state.hashing.wait_for_turn().await?;
     let credentials = OperatorCredentials {
         password: hash(turn, move || OperatorPassword::new(&password, salt)).await??,
@@ -131,7 +132,8 @@ async fn users(
     State(state): State<AppState>,
     Query(page): Query<PageQuery>,
 ) -> Result<Json<Paged<OperatorAccount>>, Problem> {
-    let (after, limit) = (page.after.unwrap_or_default(), page_limit(page.limit));
+    let after = page.after.unwrap_or_default();
+    let limit = page_limit(page.limit);
     Ok(Json(state.hq.operators(after, limit).await?))
 }
 
@@ -243,7 +245,8 @@ async fn tokens(
     State(state): State<AppState>,
     Query(page): Query<PageQuery>,
 ) -> Result<Json<Paged<HqToken>>, Problem> {
-    let (after, limit) = (page.after.unwrap_or_default(), page_limit(page.limit));
+    let after = page.after.unwrap_or_default();
+    let limit = page_limit(page.limit);
     Ok(Json(state.hq.tokens(after, limit).await?))
 }
 

@@ -226,7 +226,8 @@ impl Acceptor {
             let Ok(permit) = sockets.clone().acquire_owned().await else {
                 return;
             };
-            let (acceptor, evicted) = (self.clone(), Arc::new(Notify::new()));
+            let acceptor = self.clone();
+            let evicted = Arc::new(Notify::new());
             self.state.metrics.connections.inc();
             let open = OpenConnection(
                 Connection::open(&table, evicted.clone()),

@@ -109,7 +109,8 @@ async fn stores(
     caller: Caller,
     Query(page): Query<PageQuery>,
 ) -> Result<Json<Paged<StoreHealthSummary>>, Problem> {
-    let (hq, after) = (&state.hq, page.after.as_deref());
+    let hq = &state.hq;
+    let after = page.after.as_deref();
     Ok(Json(
         hq.store_health(region(&caller), after, page.limit, now_ms())
             .await?,
@@ -122,7 +123,8 @@ async fn outages(
     Path(store): Path<String>,
     Query(page): Query<PageQuery>,
 ) -> Result<Json<Paged<StoreOutage>>, Problem> {
-    let (store, after) = (parse_id(&store)?, page.after.as_deref());
+    let store = parse_id(&store)?;
+    let after = page.after.as_deref();
     caller.require_store(&state, store).await?;
     Ok(Json(
         state.hq.store_outages(store, after, page.limit).await?,
@@ -158,7 +160,8 @@ async fn alerts(
     caller: Caller,
     Query(query): Query<AlertsQuery>,
 ) -> Result<Json<Paged<ChainAlert>>, Problem> {
-    let (hq, after) = (&state.hq, query.after.as_deref());
+    let hq = &state.hq;
+    let after = query.after.as_deref();
     Ok(Json(
         hq.alerts(region(&caller), query.all, after, query.limit)
             .await?,

@@ -182,7 +182,8 @@ async fn totals(
         limit: query.limit,
     };
     let listing = list.listing(&state, &caller).await?;
-    let (from, to) = (query.day.or(query.from), query.day.or(query.to));
+    let from = query.day.or(query.from);
+    let to = query.day.or(query.to);
     Ok(Json(state.hq.totals_page(listing, from, to).await?))
 }
 
@@ -204,7 +205,8 @@ async fn entries(
     Query(query): Query<EntriesQuery>,
 ) -> Result<Json<EntryPage>, Problem> {
     caller.require_store(&state, query.store).await?;
-    let (fork, from) = (query.fork.unwrap_or(0), query.from.unwrap_or(1));
+    let fork = query.fork.unwrap_or(0);
+    let from = query.from.unwrap_or(1);
     let limit = query.limit.unwrap_or(PAGE_ENTRIES_MAX);
     let page = state.hq.fork_entries(query.store, lane, fork, from, limit);
     Ok(Json(page.await?))

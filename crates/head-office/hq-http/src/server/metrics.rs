@@ -87,7 +87,8 @@ pub(super) async fn observe(
     let route = response.extensions().get::<RoutePattern>();
     let route = ("route", route.map_or("other", |route| route.0).to_owned());
     let status = ("status", response.status().as_str().to_owned());
-    let (metrics, seconds) = (&state.metrics, started.elapsed().as_secs_f64());
+    let metrics = &state.metrics;
+    let seconds = started.elapsed().as_secs_f64();
     metrics
         .requests
         .get_or_create(&[route.clone(), status])

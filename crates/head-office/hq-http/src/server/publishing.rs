@@ -139,7 +139,8 @@ async fn next_publication(
     Query(PositionQuery { after }): Query<PositionQuery>,
     request: SignedRequest,
 ) -> Result<Cbor<Option<HqManifest>>, Problem> {
-    let (store, until) = (request.store, Instant::now() + HQ_LONG_POLL_TIMEOUT);
+    let store = request.store;
+    let until = Instant::now() + HQ_LONG_POLL_TIMEOUT;
     let mut signal = state.signals.subscribe(store);
     loop {
         if let Some(next) = state.hq.next_publication(store, after, now_ms()).await? {
@@ -174,10 +175,8 @@ async fn list(
     let after = query.after.as_deref().map_or(Ok(0), str::parse);
     let after =
         after.map_err(|_| Problem::bad_request("`after` must be a publication's number."))?;
-    let (region, limit) = (
-        caller.region().map(str::to_owned),
-        hq::page_limit(query.limit),
-    );
+    let region = caller.region().map(str::to_owned);
+    let limit = hq::page_limit(query.limit);
     Ok(Json(state.hq.publications(region, after, limit).await?))
 }
 
@@ -187,10 +186,8 @@ async fn progress(
     Query(query): Query<PageQuery>,
 ) -> Result<Json<Paged<PublicationProgress>>, Problem> {
     let after = query.after.as_deref().map(parse_id).transpose()?;
-    let (region, limit) = (
-        caller.region().map(str::to_owned),
-        hq::page_limit(query.limit),
-    );
+    let region = caller.region().map(str::to_owned);
+    let limit = hq::page_limit(query.limit);
     Ok(Json(
         state.hq.publication_progress(region, after, limit).await?,
     ))
@@ -328,7 +325,8 @@ impl FromRequest<AppState> for PutBody {
         let headers = request.headers();
         let header =
             |name: &str| Some(String::from_utf8_lossy(headers.get(name)?.as_bytes()).into_owned());
-        let (key, media_type) = (header(IDEMPOTENCY_KEY), header(CONTENT_TYPE.as_str()));
+        let key = header(IDEMPOTENCY_KEY);
+        let media_type = header(CONTENT_TYPE.as_str());
         let is_json =
             media_type.is_some_and(|it| it.to_lowercase().starts_with("application/json"));
         let mut digest = blake3::Hasher::new();

@@ -54,7 +54,8 @@ async fn reservations(
     State(state): State<AppState>,
     signed: SignedRequest,
 ) -> Result<Cbor<HqReservationResponse>, Problem> {
-    let (hq, store) = (&state.hq, signed.store);
+    let hq = &state.hq;
+    let store = signed.store;
     let request: HqReservationRequest = decode_cbor(&signed.body)?;
     // Free the body, so that a waiting request does not count against the memory for bodies.
     drop(signed);
@@ -69,7 +70,8 @@ async fn reservations(
     while !response.has_transfers()
         && let Ok(Ok(())) = tokio::time::timeout_at(until, signals.changed()).await
     {
-        let (sent, received) = (Vec::new(), Vec::new());
+        let sent = Vec::new();
+        let received = Vec::new();
         let again = HqReservationRequest::Exchange { sent, received };
         response = hq.handle_reservations(store, again, now_ms()).await?;
     }
@@ -90,7 +92,8 @@ async fn repudiate(
     caller: Caller,
     Json(request): Json<Repudiation>,
 ) -> Result<NoContent, Problem> {
-    let (store, lane) = (parse_id(&request.store)?, parse_id(&request.lane)?);
+    let store = parse_id(&request.store)?;
+    let lane = parse_id(&request.lane)?;
     caller.require_store(&state, store).await?;
     (state.hq)
         .repudiate(store, lane, request.from, caller.actor(), now_ms())

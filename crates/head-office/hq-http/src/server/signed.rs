@@ -88,11 +88,13 @@ impl FromRequest<AppState> for SignedRequest {
         let may_repeat = action == "batches";
         let store = parse_id(store)?;
         let signature = verify_headers(&request)?;
-        let (peer, at) = (signature.peer.clone(), Instant::now());
+        let peer = signature.peer.clone();
+        let at = Instant::now();
         let lane = state.hq.authenticate_lane(store, &peer).await?;
         let key = slot.0.get_or_init(|| CheckedKey { store, peer, at });
         if !may_repeat {
-            let (id, expires_ms) = (signature.request_id, signature.expires_ms);
+            let id = signature.request_id;
+            let expires_ms = signature.expires_ms;
             let recorded = state.hq.record_request(store, id, expires_ms, now_ms());
             recorded.await?;
         }

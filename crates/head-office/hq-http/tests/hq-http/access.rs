@@ -228,7 +228,8 @@ async fn a_regional_token_reaches_only_its_own_stores() {
 async fn signing_in_needs_the_password_and_an_unused_code() {
     let office = TestHq::open().await;
     let secret = add_ada(&office, "publisher", Some("north")).await;
-    let (code, old_code) = (totp_code(&secret, now_ms()), totp_code(&secret, 0));
+    let code = totp_code(&secret, now_ms());
+    let old_code = totp_code(&secret, 0);
     let mut messages = BTreeSet::new();
     for (name, password, code) in [
         ("ada", "another password", &code),

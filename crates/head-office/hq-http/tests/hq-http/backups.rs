@@ -23,9 +23,8 @@ fn only_its_store_writes_a_vault_and_only_the_recovery_key_reads_it() {
     for enrolled in [store, neighbor] {
         runtime.block_on(office.link(enrolled));
     }
-    let (address, key) = (office.running.address(), |seed| {
-        RecoveryKey::generate(&Repeat(seed))
-    });
+    let address = office.running.address();
+    let key = |seed| RecoveryKey::generate(&Repeat(seed));
     let writer = |claimed, actual| {
         HqBlobs::for_lane(
             address,

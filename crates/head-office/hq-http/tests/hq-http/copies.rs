@@ -117,7 +117,8 @@ fn a_backup_taken_during_uploads_is_consistent_and_catches_up_after_a_restore() 
     let totals = runtime.block_on(office.totals(""));
 
     // More sales arrive after the journals' heads have been copied, and before their entries and totals.
-    let (backup, restored) = (tempdir().unwrap(), tempdir().unwrap());
+    let backup = tempdir().unwrap();
+    let restored = tempdir().unwrap();
     let target = BeforeSegments(sqlite(backup.path()), || {
         assert_eq!(runtime.block_on(office.deliver(&store.full_batch())), 20);
         Ok(())
@@ -127,7 +128,8 @@ fn a_backup_taken_during_uploads_is_consistent_and_catches_up_after_a_restore() 
     let complete = runtime.block_on(office.totals(""));
     assert_ne!(complete, totals);
 
-    let (source, target) = (snapshot(backup.path()), database(restored.path(), sqlite));
+    let source = snapshot(backup.path());
+    let target = database(restored.path(), sqlite);
     copy(&*source, &*target, false).unwrap();
     assert_eq!(dump(&*source), dump(&*target));
     let error = copy(&*source, &*target, false).unwrap_err();
@@ -148,7 +150,8 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
     let runtime = Runtime::new().unwrap();
     let mut store = TestStore::new(1, 3);
     store.sell_some(30);
-    let (old, new) = (tempdir().unwrap(), tempdir().unwrap());
+    let old = tempdir().unwrap();
+    let new = tempdir().unwrap();
     let on_sqlite = || hq_http::HqConfig {
         database: None,
         ..config(old.path())
@@ -177,7 +180,8 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
     assert!(start_error(&runtime, config(new.path())).contains("unfinished copy"));
     upload(16..=30);
 
-    let (source, target) = (sqlite(old.path()), database(new.path(), sqlite));
+    let source = sqlite(old.path());
+    let target = database(new.path(), sqlite);
     copy(&*source, &*target, true).unwrap();
     assert_eq!(dump(&*source), dump(&*target));
     drop((source, target));
@@ -191,8 +195,10 @@ fn an_interrupted_move_resumes_even_if_the_source_has_changed() {
 
 #[test]
 fn a_later_copy_fences_an_earlier_one() {
-    let (old, new) = (tempdir().unwrap(), tempdir().unwrap());
-    let (source, target) = (sqlite(old.path()), database(new.path(), sqlite));
+    let old = tempdir().unwrap();
+    let new = tempdir().unwrap();
+    let source = sqlite(old.path());
+    let target = database(new.path(), sqlite);
     hq::migrate(&*source).unwrap();
     let [first, second] = [1, 2].map(|attempt| DatabaseCopy {
         source: &*source,

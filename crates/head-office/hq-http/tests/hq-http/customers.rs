@@ -57,10 +57,8 @@ impl Shop {
     }
 
     async fn spent_elsewhere(&self) -> i64 {
-        let (mut tables, bytes) = (
-            MemoryTables::default(),
-            self.first_customer().await.to_bytes(),
-        );
+        let mut tables = MemoryTables::default();
+        let bytes = self.first_customer().await.to_bytes();
         tables.set(Table::Customer, b"1", Some(&bytes)).unwrap();
         let history = StoreView::new(&tables).chain_history(&"1".into());
         history.unwrap().spent_minor
@@ -81,10 +79,8 @@ async fn call(office: &TestHq, method: Method, path: &str, body: &Value) -> Valu
 #[tokio::test]
 async fn a_store_speaks_only_for_its_own_totals() {
     let office = TestHq::open().await;
-    let (a, b) = (
-        Shop::enroll(&office, 1).await,
-        Shop::enroll(&office, 2).await,
-    );
+    let a = Shop::enroll(&office, 1).await;
+    let b = Shop::enroll(&office, 2).await;
     let thief = Shop::enroll(&office, 3).await;
     a.sync(vec![a.person("1", "Ada")], Some((7, 1000))).await;
     b.sync(Vec::new(), Some((7, 200))).await;
@@ -116,10 +112,8 @@ async fn a_store_speaks_only_for_its_own_totals() {
 #[tokio::test]
 async fn a_number_that_another_store_uses_for_someone_else_is_not_merged() {
     let office = TestHq::open().await;
-    let (a, b) = (
-        Shop::enroll(&office, 1).await,
-        Shop::enroll(&office, 2).await,
-    );
+    let a = Shop::enroll(&office, 1).await;
+    let b = Shop::enroll(&office, 2).await;
     a.sync(vec![a.person("1", "Ada King")], None).await;
     b.sync(Vec::new(), Some((1, 500))).await;
     let page = b.sync(vec![b.person("1", "Bo Lind")], None).await;
@@ -136,7 +130,8 @@ async fn a_database_that_is_behind_a_store_starts_one_new_generation() {
     let office = TestHq::open().await;
     let shop = Shop::enroll(&office, 1).await;
     let first = shop.sync(vec![shop.person("1", "Ada")], None).await.cursor;
-    let (hq, later) = (office.running.hq(), now_ms() + 7_200_000);
+    let hq = office.running.hq();
+    let later = now_ms() + 7_200_000;
     let generation_after = async |generation, change| {
         let request = HqCustomerSync {
             after: CustomerCursor { generation, change },

@@ -45,7 +45,8 @@ async fn readers_get_every_receipt_once_while_stores_upload() {
         uploading.set(uploading.get() - 1);
     };
     let follow = async || {
-        let (mut cursor, mut lines) = (None, Vec::new());
+        let mut cursor = None;
+        let mut lines = Vec::new();
         loop {
             let is_last = uploading.get() == 0;
             lines.extend(read(&office, "receipts", &mut cursor).await);
@@ -74,7 +75,8 @@ async fn each_feed_has_its_own_events_without_bearer_codes() {
         unix_ms: 1_795_773_600_000,
         offset_minutes: 0,
     };
-    let (reason, by) = (|| "requested".to_owned(), || "101".into());
+    let reason = || "requested".to_owned();
+    let by = || "101".into();
     let erased = CustomerEvent::CustomerErased {
         customer: "900".into(),
         reason: reason(),
@@ -82,7 +84,8 @@ async fn each_feed_has_its_own_events_without_bearer_codes() {
         at,
     };
     a.commit(&office, Event::Customer(erased)).await;
-    let (reason, by) = (reason(), by());
+    let reason = reason();
+    let by = by();
     a.commit(
         &office,
         Event::Drawer(DrawerEvent::NoSale { reason, by, at }),

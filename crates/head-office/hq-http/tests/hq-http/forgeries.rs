@@ -9,7 +9,8 @@ use crate::test_store::{DAY, TestStore};
 
 /// Returns a batch of the victim's entries that the thief has signed, with the thief's key in the roster.
 fn forge(store: &TestStore, entries: &[Entry]) -> HqBatch {
-    let (mut entries, key) = (entries.to_vec(), store.key(store.lane(0)));
+    let mut entries = entries.to_vec();
+    let key = store.key(store.lane(0));
     sign_entries(store.store, store.lane(1), &key, &mut entries);
     let mut batch = store.raw_batch(&entries);
     batch.roster.as_mut().unwrap().lanes[1].peer = key.peer().to_owned();
@@ -18,7 +19,8 @@ fn forge(store: &TestStore, entries: &[Entry]) -> HqBatch {
 
 #[tokio::test]
 async fn a_receipt_that_its_lane_did_not_sign_is_quarantined_and_not_counted() {
-    let (office, mut store) = (TestHq::open().await, TestStore::new(1, 2));
+    let office = TestHq::open().await;
+    let mut store = TestStore::new(1, 2);
     store.sell(1, DAY, 500);
     assert_eq!(office.deliver(&store.full_batch()).await, 1);
 
@@ -41,7 +43,8 @@ async fn a_receipt_that_its_lane_did_not_sign_is_quarantined_and_not_counted() {
 
 #[tokio::test]
 async fn no_report_hands_a_journal_to_another_key() {
-    let (office, mut store) = (TestHq::open().await, TestStore::new(1, 2));
+    let office = TestHq::open().await;
+    let mut store = TestStore::new(1, 2);
     store.sell(1, DAY, 500);
     // The victim's key is unendorsed, so it does not dispute the thief's claim to its lane.
     assert_eq!(office.deliver(&store.full_batch()).await, 1);
@@ -65,7 +68,8 @@ async fn no_report_hands_a_journal_to_another_key() {
 
 #[tokio::test]
 async fn a_lane_that_is_endorsed_later_is_accepted_at_once_and_can_be_downloaded() {
-    let (office, mut store) = (TestHq::open().await, TestStore::new(1, 2));
+    let office = TestHq::open().await;
+    let mut store = TestStore::new(1, 2);
     (0..3).for_each(|_| store.sell(1, DAY, 500));
     let batch = HqBatch {
         roster: None,
@@ -77,7 +81,8 @@ async fn a_lane_that_is_endorsed_later_is_accepted_at_once_and_can_be_downloaded
     assert_eq!(office.deliver(&batch).await, 3);
 
     let entries = link.fetch_entries(store.store, store.lane(1), 2).await;
-    let (entries, key) = (entries.unwrap(), store.key(store.lane(1)));
+    let entries = entries.unwrap();
+    let key = store.key(store.lane(1));
     assert_eq!(entries, store.committed[1..]);
     assert!(entries[1].is_signed_by(store.store, key.peer(), &key));
 }

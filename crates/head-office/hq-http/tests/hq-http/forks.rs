@@ -83,7 +83,8 @@ impl UploadSource for TestStore {
 /// Flushes `store`'s journals from one of its lanes. Returns the outcome and the lane's status.
 async fn flush(office: &TestHq, store: &TestStore, lane: usize) -> (bool, UploadStatus) {
     let machine = Arc::new(Machine(Instant::now()));
-    let (commits, peers) = (watch::Sender::new(0), watch::Sender::default());
+    let commits = watch::Sender::new(0);
+    let peers = watch::Sender::default();
     let (uploader, handle) = Uploader::new(UploaderDeps {
         store: store.store,
         lane: store.lane(lane),
@@ -226,7 +227,8 @@ async fn a_displaced_branch_returns_only_in_a_later_epoch() {
     clone.sell(0, DAY, 100);
     office.deliver(&real.full_batch()).await;
     let link = office.lane_link(real.store, real.lane(1)).await;
-    let (first, second) = (Epoch::FIRST, Epoch::FIRST.next(2));
+    let first = Epoch::FIRST;
+    let second = Epoch::FIRST.next(2);
     for (side, epoch, total) in [
         (&clone, first, 101),
         (&real, first, 101),

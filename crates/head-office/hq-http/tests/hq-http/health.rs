@@ -83,7 +83,8 @@ impl Chain {
             .await
             .unwrap();
         for lane in 0..usize::from(lanes) {
-            let (name, release) = (String::new(), String::new());
+            let name = String::new();
+            let release = String::new();
             self.write(
                 &mut store,
                 lane,
@@ -158,7 +159,8 @@ impl Chain {
             };
             self.event(store, lane, Event::Drawer(event));
         }
-        let (day, by) = (DAY.parse().unwrap(), "101".into());
+        let day = DAY.parse().unwrap();
+        let by = "101".into();
         let event = DrawerEvent::DayClosed {
             day,
             unreplicated_receipts: 0,
@@ -228,7 +230,8 @@ impl Chain {
 
     /// Drains the outbox with both processes.
     async fn messages(&self) -> Vec<String> {
-        let (mut messages, now_ms) = (Vec::new(), self.now_ms);
+        let mut messages = Vec::new();
+        let now_ms = self.now_ms;
         loop {
             let leases = (
                 self.hq.lease_deliveries(now_ms),
@@ -416,7 +419,9 @@ async fn lists_are_paged_and_limited_to_a_region() {
     for (id, region) in [(1, "North"), (2, "South"), (3, "North")] {
         chain.store(id, 1, region).await;
     }
-    let (north, mut days, mut stores) = (Some("North".to_owned()), Vec::new(), Vec::new());
+    let north = Some("North".to_owned());
+    let mut days = Vec::new();
+    let mut stores = Vec::new();
     let mut query = DaysQuery {
         from: "2026-11-24".parse().ok(),
         limit: Some(2),
@@ -573,11 +578,13 @@ async fn lasting_faults_raise_alerts_and_a_forged_heartbeat_is_bounded() {
 
 #[tokio::test]
 async fn a_message_survives_a_failed_receiver_and_a_lost_process() {
-    let (chain, mut inbox) = (Chain::open().await, receivers::webhooks().await);
+    let chain = Chain::open().await;
+    let mut inbox = receivers::webhooks().await;
     chain
         .add_destination("hook", webhook(inbox.port, "down"), None)
         .await;
-    let (hq, start) = (&chain.hq, chain.now_ms);
+    let hq = &chain.hq;
+    let start = chain.now_ms;
     let lease = async |after_ms| {
         chain
             .other
@@ -614,7 +621,8 @@ async fn a_message_survives_a_failed_receiver_and_a_lost_process() {
 
 #[tokio::test]
 async fn an_alert_is_mailed_but_a_password_is_never_sent_unencrypted() {
-    let (mut chain, mut inbox) = (Chain::open().await, receivers::smtp().await);
+    let mut chain = Chain::open().await;
+    let mut inbox = receivers::smtp().await;
     chain
         .add_destination("mail", email(inbox.port, MailSecurity::None, ""), None)
         .await;
@@ -644,7 +652,8 @@ async fn an_alert_is_mailed_but_a_password_is_never_sent_unencrypted() {
 
 #[tokio::test]
 async fn the_server_announces_a_grown_feed_with_a_signed_webhook() {
-    let (office, mut inbox) = (TestHq::open().await, receivers::webhooks().await);
+    let office = TestHq::open().await;
+    let mut inbox = receivers::webhooks().await;
     let url = format!("http://127.0.0.1:{}/ok", inbox.port);
     let body = json!({ "channel": { "webhook": { "url": url, "feeds": ["receipts"] } } });
     let operator = office.operator();
@@ -656,7 +665,8 @@ async fn the_server_announces_a_grown_feed_with_a_signed_webhook() {
     let mut store = TestStore::new(1, 1);
     store.sell_some(1);
     office.deliver(&store.full_batch()).await;
-    let (test, grown) = (inbox.next().await, inbox.next().await);
+    let test = inbox.next().await;
+    let grown = inbox.next().await;
     assert_eq!(test.verify(secret)["type"], "destination.saved");
     assert_eq!(
         grown.verify(secret)["data"],
@@ -689,7 +699,8 @@ async fn the_server_announces_a_grown_feed_with_a_signed_webhook() {
 #[tokio::test]
 async fn a_destination_that_would_leak_a_secret_is_refused() {
     let office = TestHq::open().await;
-    let (operator, path) = (office.operator(), "/v1/alert-destinations/ops");
+    let operator = office.operator();
+    let path = "/v1/alert-destinations/ops";
     let with_login = email(1, MailSecurity::Tls, "hq");
     let body = json!({ "channel": with_login, "password": "example" });
     operator.put::<Value>(path, &body).await.unwrap();

@@ -98,7 +98,8 @@ async fn a_restart_keeps_the_heads_the_token_and_the_data() {
 #[tokio::test]
 async fn totals_match_the_receipts() {
     let office = TestHq::open().await;
-    let (mut first, mut second) = (TestStore::new(1, 2), TestStore::new(2, 1));
+    let mut first = TestStore::new(1, 2);
+    let mut second = TestStore::new(2, 1);
     first.commit(0, Fact::LaneClosed);
     first.sell(0, DAY, 1000);
     first.sell(0, DAY, 250);
@@ -139,7 +140,8 @@ async fn totals_match_the_receipts() {
 async fn two_stores_never_mix() {
     let office = TestHq::open().await;
     // The two stores even use the same lane ids.
-    let (mut first, mut second) = (TestStore::new(1, 2), TestStore::new(2, 2));
+    let mut first = TestStore::new(1, 2);
+    let mut second = TestStore::new(2, 2);
     first.sell_some(8);
     second.sell_some(5);
     assert_eq!(office.deliver(&first.batch(1, 4)).await, 4);
@@ -202,7 +204,8 @@ async fn a_lane_downloads_a_journal_page_by_page() {
     let office = TestHq::open().await;
     let mut store = TestStore::new(1, 1);
     let link = office.link(store.store).await;
-    let (id, lane) = (store.store, store.lane(0));
+    let id = store.store;
+    let lane = store.lane(0);
     assert_eq!(link.fetch_entries(id, lane, 1).await, Ok(Vec::new()));
     (0..1_100).for_each(|_| store.commit(0, Fact::LaneClosed));
     office.deliver(&store.full_batch()).await;
@@ -258,7 +261,8 @@ async fn concurrent_batches_of_one_store_are_serialized() {
     let store = Arc::new(store);
     let mut uploaders = tokio::task::JoinSet::new();
     for size in [1, 2, 3, 5, 7, 11] {
-        let (office, store) = (office.clone(), store.clone());
+        let office = office.clone();
+        let store = store.clone();
         uploaders.spawn(async move {
             let mut held = 0;
             while held < 60 {

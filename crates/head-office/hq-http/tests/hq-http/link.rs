@@ -61,7 +61,8 @@ async fn delivers_a_batch_and_returns_the_response() {
 #[tokio::test]
 async fn error_responses_become_readable_messages() {
     async fn check(status: u16, body: impl Into<Vec<u8>>, expected: &str) {
-        let (status, body) = (StatusCode::from_u16(status).unwrap(), body.into());
+        let status = StatusCode::from_u16(status).unwrap();
+        let body = body.into();
         let url = serve(Router::new().fallback(move || async move { (status, body) })).await;
         let message = deliver_to(&url).await.unwrap_err().to_string();
         let message = message.replace(&url, "URL");

@@ -102,7 +102,8 @@ fn the_parsed_schema_matches_the_database() {
         let names = write(&connection, |tx| tx.query(sql, params![], |row| row.get(0)));
         BTreeSet::from_iter(names.unwrap())
     };
-    let (mut columns, mut keys) = (BTreeSet::new(), BTreeSet::new());
+    let mut columns = BTreeSet::new();
+    let mut keys = BTreeSet::new();
     for table in schema_tables() {
         columns.extend(
             table
@@ -154,7 +155,8 @@ fn processes_that_start_together_migrate_once() {
     let Some(cluster) = PostgresCluster::shared() else {
         return;
     };
-    let (url, barrier) = (cluster.database("race"), Barrier::new(3));
+    let url = cluster.database("race");
+    let barrier = Barrier::new(3);
     std::thread::scope(|scope| {
         for connection in [connect(&url), connect(&url), connect(&url)] {
             let barrier = &barrier;
@@ -207,7 +209,8 @@ fn a_lost_connection_fails_its_transaction_and_is_replaced_for_the_next() {
     let Some(url) = migrated("lost") else {
         return;
     };
-    let (connection, other) = (connect(&url), connect(&url));
+    let connection = connect(&url);
+    let other = connect(&url);
     let backend =
         |tx: &Tx<'_>| tx.query_one("SELECT pg_backend_pid()", params![], |row| row.get(0));
     let terminate = |pid: i64| {

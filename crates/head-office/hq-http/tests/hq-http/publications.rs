@@ -38,10 +38,8 @@ async fn open() -> TestHq {
 }
 
 async fn set_region(office: &TestHq, store: StoreId, region: &str) {
-    let (path, body) = (
-        format!("/v1/stores/{store}/region"),
-        json!({ "region": region }),
-    );
+    let path = format!("/v1/stores/{store}/region");
+    let body = json!({ "region": region });
     office.operator().put::<Value>(&path, &body).await.unwrap();
 }
 
@@ -234,10 +232,8 @@ async fn a_catalog_is_one_small_publication() {
     for id in 0..ITEMS {
         let random = blake3::hash(&id.to_le_bytes());
         let [a, b, c, d, e, f, ..] = random.as_bytes().map(usize::from);
-        let (name, code) = (
-            [a, b, c].map(|it| WORDS[it % 8]).join(" "),
-            &random.to_hex()[40..50],
-        );
+        let name = [a, b, c].map(|it| WORDS[it % 8]).join(" ");
+        let code = &random.to_hex()[40..50];
         csv += &format!(
             "{id},{name} {d} g,Aisle {},{}.{:02},C{code}\n",
             e % 40,
@@ -602,7 +598,8 @@ async fn a_restore_skips_lost_numbers_and_cancels_schedules_that_are_due() {
         upload.starts_at = Some(format!("{year}-01-01T00:00"));
         send(&office, &upload).await.unwrap();
     }
-    let (backup, dir) = (office.close().await, tempfile::tempdir().unwrap());
+    let backup = office.close().await;
+    let dir = tempfile::tempdir().unwrap();
     {
         let source = crate::copies::snapshot(backup.path());
         let target = crate::copies::sqlite(dir.path());
@@ -641,7 +638,8 @@ async fn a_dated_price_is_announced_and_then_becomes_current() {
     );
     assert!(withdraw(&office, number).await.is_err());
 
-    let (late, later) = (StoreId([4; 16]), StoreId([5; 16]));
+    let late = StoreId([4; 16]);
+    let later = StoreId([5; 16]);
     enroll_late(&office, late, "").await;
     assert_eq!(
         received(&office, late, 0).await,

@@ -28,7 +28,8 @@ fn portion(pieces: i64) -> Portion {
         milli: pieces * 1000,
         ..LinePortion::default()
     };
-    let (lines, funds) = (vec![line], vec![(0, pieces * 100)]);
+    let lines = vec![line];
+    let funds = vec![(0, pieces * 100)];
     Portion { lines, funds }
 }
 

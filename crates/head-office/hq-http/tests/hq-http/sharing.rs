@@ -324,7 +324,9 @@ async fn a_voucher_is_issued_to_one_store_and_a_second_use_is_reported() {
         .await;
     assert_eq!(b.incoming(&office).await, transfer(name, &a, 1));
 
-    let (number, face, amount) = ("V-2200".into(), usd(2_200), usd(2_200));
+    let number = "V-2200".into();
+    let face = usd(2_200);
+    let amount = usd(2_200);
     let voucher = Tender::Voucher {
         number,
         face,
@@ -410,10 +412,8 @@ async fn a_day_that_closes_before_its_stock_is_reported_has_no_supplement() {
     let office = TestHq::open().await;
     let [mut a, ..] = Branch::three(&office).await;
     let mut closed = model::ClosedBooks::default();
-    let (from, to) = (
-        model::AccountClass::Inventory,
-        model::AccountClass::CostOfSales,
-    );
+    let from = model::AccountClass::Inventory;
+    let to = model::AccountClass::CostOfSales;
     closed.changes.add_movement(from, to, 250);
     let close = model::DrawerEvent::StoreClosed {
         day: "2026-11-27".parse().unwrap(),

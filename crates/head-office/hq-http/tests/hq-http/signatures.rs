@@ -43,7 +43,8 @@ async fn a_stolen_key_cannot_speak_for_another_store() {
     victim.sell_some(1);
     office.deliver(&victim.full_batch()).await;
     victim.sell_some(1);
-    let (id, lane) = (victim.store, victim.lane(0));
+    let id = victim.store;
+    let lane = victim.lane(0);
     assert_refused(thief.fetch_entries(id, lane, 1).await, "not enrolled");
     assert_refused(thief.deliver(victim.full_batch()).await, "not enrolled");
     assert_refused(
@@ -96,7 +97,8 @@ async fn a_captured_request_cannot_be_changed_delayed_or_replayed() {
         let request = office.anonymous(Method::POST, &path);
         request.headers(headers).body(body.clone())
     };
-    let (post, now) = (Method::POST, now_ms());
+    let post = Method::POST;
+    let now = now_ms();
     let mut swapped = sign(&post, &path, b"another body", now);
     let genuine = sign(&post, &path, &body, now);
     swapped.insert("content-digest", genuine["content-digest"].clone());
@@ -178,7 +180,8 @@ async fn beyond_loopback_head_office_serves_only_the_certificate_in_its_codes() 
 async fn a_supplied_certificate_is_served_but_not_pinned() {
     let dir = tempfile::tempdir().unwrap();
     let supplied = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    let (certificate, key) = (dir.path().join("cert.pem"), dir.path().join("key.pem"));
+    let certificate = dir.path().join("cert.pem");
+    let key = dir.path().join("key.pem");
     std::fs::write(&certificate, supplied.cert.pem()).unwrap();
     std::fs::write(&key, supplied.key_pair.serialize_pem()).unwrap();
     let tls = TlsMode::Files { certificate, key };

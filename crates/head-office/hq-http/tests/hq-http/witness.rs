@@ -31,7 +31,8 @@ async fn a_deposited_vote_survives_a_restart_and_goes_to_one_lane() {
     link.witness(STORE, deposit()).await.unwrap();
 
     let office = TestHq::open_in(office.close().await).await;
-    let (link, other) = (office.link(STORE).await, office.link(OTHER).await);
+    let link = office.link(STORE).await;
+    let other = office.link(OTHER).await;
     assert_eq!(other.witness(OTHER, read()).await, nothing);
     let record = link.witness(STORE, read()).await.unwrap();
     assert_eq!(record.unclaimed(), Some(&closing));

@@ -148,8 +148,10 @@ impl HeadOffice {
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 let find = |id| resolve(tx, id)?.ok_or_else(|| not_found(id));
-                let (from, into) = (find(&from)?, find(&into)?);
-                let (mut alias, mut kept) = (from.record.clone(), into.record.clone());
+                let from = find(&from)?;
+                let into = find(&into)?;
+                let mut alias = from.record.clone();
+                let mut kept = into.record.clone();
                 if alias.id == kept.id {
                     return Ok(());
                 }

@@ -59,7 +59,8 @@ pub(crate) struct PublishedCustomers(Vec<CustomerRow>);
 impl PublishedCustomers {
     /// Removes the customers from a request.
     pub fn take(request: &mut PublishRequest) -> Result<PublishedCustomers, HqError> {
-        let (mut rows, mut places) = (Vec::new(), 0..);
+        let mut rows = Vec::new();
+        let mut places = 0..;
         request.records.retain(|record| {
             let row = places
                 .next()

@@ -35,7 +35,9 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
             at: receipt.priced_at,
             total: receipt.totals.total,
         };
-        let (at_ms, lane, seq) = (receipt.priced_at.unix_ms, entry.lane, entry.seq);
+        let at_ms = receipt.priced_at.unix_ms;
+        let lane = entry.lane;
+        let seq = entry.seq;
         (customer.len().max(purchase.receipt.len()) <= NUMBER_BYTES_MAX)
             .then(|| params![customer, at_ms, store, lane, seq, Cbor(purchase)])
     });

@@ -98,7 +98,8 @@ struct Check {
 
 impl Check {
     fn problems(&self, tx: &Tx<'_>, store: StoreId) -> Result<Vec<Problem>, HqError> {
-        let (facts, now_ms) = (StoreFacts::read(tx, store, self.now_ms)?, self.now_ms);
+        let facts = StoreFacts::read(tx, store, self.now_ms)?;
+        let now_ms = self.now_ms;
         let silent_since = facts.silent_since(tx, now_ms)?;
         let mut problems = Vec::new();
         let mut add = |cause, since_ms: u64, wait_ms: Option<u64>, detail: String| {
@@ -278,7 +279,8 @@ fn reconcile(
 ) -> Result<(), HqError> {
     let mut unreported = BTreeMap::from_iter(problems.iter().map(|it| ((it.cause, it.store), it)));
     for mut alert in open_alerts(tx)? {
-        let (cause, before) = (alert.cause, alert.remaining.len());
+        let cause = alert.cause;
+        let before = alert.remaining.len();
         let remaining = &mut alert.remaining;
         remaining.retain(|store| unreported.remove(&(cause, *store)).is_some());
         let is_day = matches!(cause, AlertCause::IncompleteDay { .. });
@@ -394,9 +396,11 @@ impl HeadOffice {
         check
             .unapplied
             .extend(self.read(crate::publishing::unapplied).await?);
-        let (check, mut problems) = (std::sync::Arc::new(check), Vec::new());
+        let check = std::sync::Arc::new(check);
+        let mut problems = Vec::new();
         for stores in stores.chunks(STORES_PER_READ) {
-            let (check, stores) = (check.clone(), stores.to_vec());
+            let check = check.clone();
+            let stores = stores.to_vec();
             let read = self.read(move |tx| {
                 let found = stores.iter().map(|store| check.problems(tx, *store));
                 found.collect::<Result<Vec<_>, _>>()

@@ -230,7 +230,8 @@ impl HeadOffice {
         }
         let limit = page_limit(query.limit);
         self.read(move |tx| {
-            let (region, mut rows) = (region.as_deref(), Vec::new());
+            let region = region.as_deref();
+            let mut rows = Vec::new();
             let mut stores = store_ids(tx, region, query.store.or(after_store), usize::MAX)?;
             if let Some(store) = query.store {
                 stores.retain(|id| *id == store);

@@ -137,7 +137,8 @@ fn held_lanes(tx: &Tx<'_>, store: StoreId) -> Result<Vec<HeldLane>, HqError> {
          WHERE l.store = $1 ORDER BY l.number, l.lane",
         params![store],
         |row| {
-            let (lane, mut forks) = (row.get(0)?, Vec::new());
+            let lane = row.get(0)?;
+            let mut forks = Vec::new();
             if row.get::<Option<Vec<u8>>>(7)?.is_some() {
                 forks = tx.query(
                     "SELECT min(first_seq), max(next_seq) FROM segment
@@ -239,7 +240,8 @@ impl StoreFacts {
     /// If a store that was closed should have opened by now, returns when. Head office has no opening hours,
     /// so it uses the time of the first sale a week earlier.
     pub fn overdue_since(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<u64>, HqError> {
-        let (from, to) = (self.last_seen_ms, now_ms);
+        let from = self.last_seen_ms;
+        let to = now_ms;
         let last_week = |ms: u64| self.day_at(ms.saturating_sub(7 * DAY_MS));
         let openings: Vec<u64> = tx.query(
             "SELECT min(first_ms) FROM lane_day

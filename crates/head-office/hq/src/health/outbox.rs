@@ -241,7 +241,8 @@ impl HeadOffice {
                 "a destination's name must have 1 to {NAME_BYTES_MAX} letters, digits or hyphens"
             )));
         }
-        let (actor, name) = (actor.to_owned(), name.to_owned());
+        let actor = actor.to_owned();
+        let name = name.to_owned();
         self.write(move |tx| {
             lock(tx)?;
             let mut all = destinations(tx)?;
@@ -278,7 +279,8 @@ impl HeadOffice {
         name: &str,
         now_ms: u64,
     ) -> Result<(), HqError> {
-        let (actor, name) = (actor.to_owned(), name.to_owned());
+        let actor = actor.to_owned();
+        let name = name.to_owned();
         self.write(move |tx| {
             lock(tx)?;
             if tx.execute(

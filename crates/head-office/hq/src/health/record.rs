@@ -170,7 +170,8 @@ impl Recorder<'_, '_> {
     fn flush(&mut self) -> Result<(), HqError> {
         let pending = std::mem::take(&mut self.pending).into_iter();
         let rows = pending.map(|((day, lane), it)| {
-            let (first, last) = (it.first, it.last);
+            let first = it.first;
+            let last = it.last;
             let mut row = params![self.store, day, lane, first.seq, last.seq];
             row.extend(params![first.at_ms, last.at_ms, it.last_sale_ms]);
             row.extend(params![it.receipts, it.sum, it.is_open, SUM_MODULUS]);
@@ -218,7 +219,8 @@ pub(crate) fn recount(
         };
         from = last.seq + 1;
         let readable = page.iter().filter_map(|entry| {
-            let (seq, body) = (entry.seq, entry.body().ok()?);
+            let seq = entry.seq;
+            let body = entry.body().ok()?;
             Some(NewEntry { lane, seq, body })
         });
         let readable = Vec::from_iter(readable);

@@ -161,7 +161,8 @@ impl HeadOffice {
         limit: Option<usize>,
         now_ms: u64,
     ) -> Result<Paged<StoreHealthSummary>, HqError> {
-        let (after, limit) = (parse_cursor::<StoreId>(after)?, page_limit(limit));
+        let after = parse_cursor::<StoreId>(after)?;
+        let limit = page_limit(limit);
         self.read(move |tx| {
             let stores = store_ids(tx, region.as_deref(), after, limit + 2)?.into_iter();
             let stores = stores.filter(|store| Some(*store) != after).take(limit + 1);

@@ -102,7 +102,9 @@ impl Journal {
             return Ok(index + 1);
         }
         // Test the end first, because a batch that is sent again is usually stored in full.
-        let (mut low, mut high, mut probe) = (0, heads.len(), heads.len());
+        let mut low = 0;
+        let mut high = heads.len();
+        let mut probe = heads.len();
         while low < high {
             if self.holds(tx, heads[probe - 1])? {
                 low = probe;
@@ -122,7 +124,8 @@ impl Journal {
         entries: &[Entry],
         now_ms: u64,
     ) -> Result<bool, HqError> {
-        let (store, first) = (self.main.store, &entries[0]);
+        let store = self.main.store;
+        let first = &entries[0];
         let follows = |head: &Head| first.check_follows(store, head).is_ok();
         if let Some(fork) = self.forks.iter().find(|fork| follows(&fork.position.head)) {
             return self.extend_fork(tx, fork.id, entries).map(|()| true);
@@ -204,7 +207,9 @@ impl Journal {
         epoch: Epoch,
         base: Head,
     ) -> Result<BTreeSet<BusinessDay>, HqError> {
-        let (main, id, mut days) = (self.main, self.unused_fork_id(), BTreeSet::new());
+        let main = self.main;
+        let id = self.unused_fork_id();
+        let mut days = BTreeSet::new();
         main.for_each_page(tx, (base.next_seq, self.head.next_seq), |page| {
             days.extend(page.iter().filter_map(posting_day));
             self.extend_fork(tx, id, &page)
@@ -264,7 +269,8 @@ impl Ingestion<'_> {
         if days.is_empty() {
             return Ok(());
         }
-        let (tx, key) = (self.tx, |day| (main.store, day, main.lane));
+        let tx = self.tx;
+        let key = |day| (main.store, day, main.lane);
         for day in days {
             self.totals.insert(key(*day), None);
             self.changed_totals.insert(key(*day));

@@ -89,7 +89,9 @@ pub(super) struct PreparedEntries {
 impl PreparedEntries {
     pub fn new(store: StoreId, entries: Vec<Entry>) -> Result<PreparedEntries, HqError> {
         let mut prepared = PreparedEntries::default();
-        let (mut run, mut heads, mut bytes) = (Vec::<Entry>::new(), Vec::new(), 0);
+        let mut run = Vec::<Entry>::new();
+        let mut heads = Vec::new();
+        let mut bytes = 0;
         // Use each lane's latest timestamp so far, so that a wrong timestamp cannot reorder a journal.
         let mut latest: BTreeMap<LaneId, Hlc> = BTreeMap::new();
         let mut timed = Vec::with_capacity(entries.len());
@@ -103,7 +105,9 @@ impl PreparedEntries {
                 prepared.push_run(store, std::mem::take(&mut run), std::mem::take(&mut heads))?;
                 bytes = 0;
             }
-            let (place, lane, seq) = ((prepared.runs.len(), run.len()), entry.lane, entry.seq);
+            let place = (prepared.runs.len(), run.len());
+            let lane = entry.lane;
+            let seq = entry.seq;
             match body {
                 Ok(body) => {
                     let time = latest.entry(lane).or_default();

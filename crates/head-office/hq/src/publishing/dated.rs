@@ -122,7 +122,8 @@ pub(super) fn start(
 ) -> Result<(), HqError> {
     let mut changes = Patches::new();
     overlay_undated(&mut changes, retire(lock, announcement)?);
-    let (author, scopes) = (&announcement.author, &announcement.scopes);
+    let author = &announcement.author;
+    let scopes = &announcement.scopes;
     let draft = PublicationSummary::draft(PublicationPurpose::Change, author, scopes, starts_ms);
     lock.append(draft, changes).map(drop)
 }

@@ -39,7 +39,8 @@ impl StorePosition {
     pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<StorePosition, HqError> {
         let sql = "SELECT applied, offered FROM publication_progress WHERE store = $1";
         let found = tx.query_opt(sql, params![store], |row| {
-            let (applied, offered) = (row.get(0)?, row.get(1)?);
+            let applied = row.get(0)?;
+            let offered = row.get(1)?;
             Ok(StorePosition { applied, offered })
         })?;
         Ok(found.unwrap_or_default())
@@ -67,10 +68,8 @@ impl HeadOffice {
         now_ms: u64,
     ) -> Result<Option<HqManifest>, HqError> {
         let is_idle = self.read(move |tx| {
-            let (target, position) = (
-                TargetStore::load(tx, store)?,
-                StorePosition::load(tx, store)?,
-            );
+            let target = TargetStore::load(tx, store)?;
+            let position = StorePosition::load(tx, store)?;
             Ok(position.applied == after && first_after(tx, &target, after)?.is_none())
         });
         if is_idle.await? {
@@ -130,7 +129,8 @@ fn reconcile(
         )));
     }
     lock.reserve(after)?;
-    let (mut missed, mut last) = (Patches::new(), offered);
+    let mut missed = Patches::new();
+    let mut last = offered;
     while let Some((number, _)) = first_after(tx, store, last)?.filter(|next| next.0 <= after) {
         let summary = PublicationSummary::load(tx, number)?;
         overlay_all(&mut missed, &summary.changes(tx)?);
@@ -189,7 +189,8 @@ pub(super) fn changes_for(
     store: &TargetStore,
     summary: &PublicationSummary,
 ) -> Result<Patches, HqError> {
-    let (mut changes, scopes) = (summary.changes(tx)?, store.scopes());
+    let mut changes = summary.changes(tx)?;
+    let scopes = store.scopes();
     let level = scopes.iter().rposition(|it| summary.scopes.contains(it));
     let (inherited, overriding) = scopes.split_at(level.map_or(0, |level| level + 1));
     let buckets = Buckets::of(&changes);
@@ -288,7 +289,9 @@ fn store_chunks(
             (*section == RecordSection::Recalls).then_some(patch.order),
         )
     });
-    let (mut chunks, mut records, mut bytes) = (Vec::new(), Vec::new(), 0);
+    let mut chunks = Vec::new();
+    let mut records = Vec::new();
+    let mut bytes = 0;
     let count = patches.len();
     for ((key, patch), place) in patches.into_iter().zip(1..) {
         bytes += patch.fields.values().map(|it| it.len() + 8).sum::<usize>();

@@ -124,7 +124,8 @@ impl<'a> PublicationLock<'a> {
         mut summary: PublicationSummary,
         mut changes: Patches,
     ) -> Result<u64, HqError> {
-        let (tx, number) = (self.tx, self.issued.max(self.reserved) + 1);
+        let tx = self.tx;
+        let number = self.issued.max(self.reserved) + 1;
         self.issued = number;
         self.reserve(number)?;
         (summary.number, summary.records) = (number, changes.len() as u64);

@@ -91,7 +91,8 @@ pub(super) fn plan(tx: &Tx<'_>, request: &PublishRequest) -> Result<PublishPlan,
             }
         }
     }
-    let (mut changes, mut preview) = (Patches::new(), PublicationPreview::default());
+    let mut changes = Patches::new();
+    let mut preview = PublicationPreview::default();
     let mut outcomes = BTreeMap::new();
     for ((key, patch), difference) in patches.iter().zip(differences) {
         preview.count(key, patch, &difference);
@@ -122,7 +123,9 @@ pub(super) fn plan(tx: &Tx<'_>, request: &PublishRequest) -> Result<PublishPlan,
 
 /// Returns the key of each record, and the patches that the records add up to.
 fn to_patches(tx: &Tx<'_>, request: &PublishRequest) -> Result<(Vec<PatchKey>, Patches), HqError> {
-    let (mut keys, mut patches, mut barcodes) = (Vec::new(), Patches::new(), None);
+    let mut keys = Vec::new();
+    let mut patches = Patches::new();
+    let mut barcodes = None;
     for (record, place) in request.records.iter().zip(0..) {
         let (mut key, mut patch) = FieldPatch::from_record(record)?;
         patch.order = (0, place);
@@ -173,10 +176,8 @@ impl RecordDifference {
 fn large_change(old: &FieldPatch, new: &FieldPatch) -> Option<(UnitPrice, UnitPrice)> {
     let price = |patch: &FieldPatch| UnitPrice::parse(patch.get("price"), patch.currency()?).ok();
     price(old).zip(price(new)).filter(|(old, new)| {
-        let (old, new) = (
-            i128::from(old.ceiling.minor()),
-            i128::from(new.ceiling.minor()),
-        );
+        let old = i128::from(old.ceiling.minor());
+        let new = i128::from(new.ceiling.minor());
         (new - old).abs() * 100 > old * LARGE_CHANGE_PERCENT
     })
 }
@@ -187,10 +188,8 @@ pub(super) fn large_changes(
     replaced: &[Record],
 ) -> Result<PreviewFinding, HqError> {
     let replaced = replaced.iter().map(FieldPatch::from_record);
-    let (replaced, mut found) = (
-        replaced.collect::<Result<Patches, _>>()?,
-        PreviewFinding::default(),
-    );
+    let replaced = replaced.collect::<Result<Patches, _>>()?;
+    let mut found = PreviewFinding::default();
     for record in records {
         let (key, patch) = FieldPatch::from_record(record)?;
         if let Some((old, new)) = replaced.get(&key).and_then(|old| large_change(old, &patch)) {

@@ -72,7 +72,8 @@ impl SubmittedRows {
         currency: Currency,
     ) -> Result<SubmittedRows, HqError> {
         let objects: Vec<Map<String, Value>> = serde_json::from_slice(bytes).map_err(|error| {
-            let (line, column) = (error.line(), error.column());
+            let line = error.line();
+            let column = error.column();
             HqError::BadPublication(format!(
                 "the body is not a JSON array of objects (line {line}, column {column})"
             ))

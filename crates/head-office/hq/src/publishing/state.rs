@@ -100,7 +100,8 @@ impl TargetStore {
 
     /// Returns the stores in any of `scopes`. Fails if a region or a store does not exist.
     pub fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<TargetStore>, HqError> {
-        let (mut stores, wanted) = (TargetStore::all(tx)?, BTreeSet::from_iter(scopes));
+        let mut stores = TargetStore::all(tx)?;
+        let wanted = BTreeSet::from_iter(scopes);
         let known = BTreeSet::from_iter(stores.iter().flat_map(TargetStore::scopes));
         match scopes.iter().find(|scope| !known.contains(scope)) {
             Some(PublishScope::Store(store)) => return Err(HqError::UnknownStore(*store)),

@@ -84,7 +84,9 @@ impl HeadOffice {
             ]);
         }
         self.read(move |tx| {
-            let (store, mut last, mut pending) = (TargetStore::load(tx, store)?, after, Vec::new());
+            let store = TargetStore::load(tx, store)?;
+            let mut last = after;
+            let mut pending = Vec::new();
             while let Some((number, _)) = first_after(tx, &store, last)? {
                 let summary = PublicationSummary::load(tx, number)?;
                 if !summary.is_withdrawn {
@@ -103,7 +105,8 @@ impl HeadOffice {
         scope: PublishScope,
     ) -> Result<Vec<UpcomingPublication>, HqError> {
         self.read(move |tx| {
-            let (scopes, mut upcoming) = (lineage(tx, &scope)?, Vec::new());
+            let scopes = lineage(tx, &scope)?;
+            let mut upcoming = Vec::new();
             let sql =
                 "SELECT number, starts_ms FROM publication_schedule ORDER BY starts_ms, number";
             for (number, starts_ms) in
@@ -137,7 +140,8 @@ impl HeadOffice {
         limit: usize,
     ) -> Result<Vec<ListedPublication>, HqError> {
         self.read(move |tx| {
-            let (mut listed, mut last) = (Vec::new(), last);
+            let mut listed = Vec::new();
+            let mut last = last;
             while listed.len() < limit {
                 let page: Vec<PublicationSummary> = tx.query(
                     "SELECT summary FROM publication WHERE number <= $1 ORDER BY number DESC LIMIT $2",

@@ -76,14 +76,16 @@ pub(super) fn withdraw(
             )));
         }
     }
-    let (withdrawn, mut reverted) = (summary.changes(tx)?, Patches::new());
+    let withdrawn = summary.changes(tx)?;
+    let mut reverted = Patches::new();
     let buckets = Buckets::of(&withdrawn);
     let mut kept = BTreeSet::new();
     for scope in &summary.scopes {
         let mut records = buckets.load(tx, scope)?;
         let mut rebuilt = rebuild(tx, scope, &withdrawn, &records)?;
         for key in withdrawn.keys() {
-            let (before, after) = (records.remove(key), rebuilt.remove(key));
+            let before = records.remove(key);
+            let after = rebuilt.remove(key);
             let differing = before.and_then(|before| {
                 before.select(|field| !before.agrees_with(after.as_ref(), field))
             });
@@ -136,7 +138,8 @@ fn rebuild(
     withdrawn: &Patches,
     current: &Patches,
 ) -> Result<Patches, HqError> {
-    let (mut rebuilt, mut missing) = (Patches::new(), BTreeSet::new());
+    let mut rebuilt = Patches::new();
+    let mut missing = BTreeSet::new();
     let has_settings = withdrawn.keys().any(|key| key.0 == RecordSection::Settings);
     for (key, patch) in withdrawn
         .iter()

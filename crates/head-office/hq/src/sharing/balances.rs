@@ -382,7 +382,8 @@ fn add_returns(
     store: StoreId,
     waiting: Vec<Transfer>,
 ) -> Result<Vec<Transfer>, HqError> {
-    let (mut incoming, mut bytes) = (Vec::new(), 0);
+    let mut incoming = Vec::new();
+    let mut bytes = 0;
     for mut one in waiting {
         if let Some(ChainBalance::Receipt(code)) = ChainBalance::parse(&one.balance) {
             // A store records these returns permanently, so only a store that held the receipt is believed.

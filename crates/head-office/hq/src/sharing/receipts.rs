@@ -63,7 +63,9 @@ pub(super) fn record_returns(
 ) -> Result<Option<String>, HqError> {
     let returns = returns(store, receipt);
     let rows = returns.iter().map(|(code, portion)| {
-        let (lane, seq, prev) = (entry.lane, entry.seq, entry.body.prev);
+        let lane = entry.lane;
+        let seq = entry.seq;
+        let prev = entry.body.prev;
         let cart = [&receipt.cart.lane.0[..], &receipt.cart.number.to_be_bytes()].concat();
         params![code, store, lane, seq, prev, cart, Cbor(portion)]
     });
@@ -187,7 +189,8 @@ impl Sold {
 
 /// Returns the lowest and highest store ids with this mark. See [`StoreId::mark`].
 fn ids_with_mark(mark: &str) -> Option<(StoreId, StoreId)> {
-    let (mut lowest, mut free_bits) = (0_u128, u128::BITS);
+    let mut lowest = 0_u128;
+    let mut free_bits = u128::BITS;
     for letter in mark.bytes() {
         let value = BASE32_ALPHABET.iter().position(|known| *known == letter)?;
         free_bits = free_bits.checked_sub(5)?;

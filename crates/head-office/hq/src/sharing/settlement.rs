@@ -125,8 +125,10 @@ pub(crate) fn transfer_postings(
                FROM transfer_day t WHERE t.store = $1 AND t.day >= $2 AND t.day <= $3";
     let mut days: BTreeMap<BusinessDay, PostingSums> = BTreeMap::new();
     tx.query(sql, params![store, from, to], |row| {
-        let (name, units) = (row.get::<String>(1)?, row.get::<i64>(4)?.max(0));
-        let (other, gained) = (row.get(2)?, if row.get(3)? { -units } else { units });
+        let name = row.get::<String>(1)?;
+        let units = row.get::<i64>(4)?.max(0);
+        let other = row.get(2)?;
+        let gained = if row.get(3)? { -units } else { units };
         if let Some(posting) = ChainBalance::parse(&name).and_then(|b| b.posting(other, gained)) {
             days.entry(row.get(0)?).or_default().add(&posting);
         }
@@ -152,7 +154,9 @@ pub(crate) fn settlements(tx: &Tx<'_>) -> Result<Vec<StoreSettlement>, HqError> 
             Some((currency, "owed")) => (currency, SettledBalance::PointsOwed),
             _ => return Ok(None),
         };
-        let (sent, received, unmatched): (i64, i64, i64) = (row.get(3)?, row.get(4)?, row.get(5)?);
+        let sent: i64 = row.get(3)?;
+        let received: i64 = row.get(4)?;
+        let unmatched: i64 = row.get(5)?;
         Ok(Some(StoreSettlement {
             sender: row.get(0)?,
             receiver: row.get(1)?,

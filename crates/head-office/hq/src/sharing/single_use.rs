@@ -37,7 +37,8 @@ pub(super) fn record(
     entry: &NewEntry,
     receipt: &Receipt,
 ) -> Result<Option<String>, HqError> {
-    let (id, mut twice) = (receipt.id.as_str(), None);
+    let id = receipt.id.as_str();
+    let mut twice = None;
     for code in used(receipt) {
         if let Some((other, first)) = other_use(tx, store, &code)? {
             let name = "SELECT name FROM store WHERE store = $1";

@@ -63,7 +63,8 @@ impl StoreSupply {
 /// Divides up to `available` whole units, and returns each store's units.
 fn divide(available: i64, stores: &[StoreSupply], days: u32) -> Vec<i64> {
     let units = |steps| stores.iter().map(move |store| store.units_for(steps));
-    let (mut fits, mut exceeds) = (0, i64::from(days) * STEPS_PER_DAY);
+    let mut fits = 0;
+    let mut exceeds = i64::from(days) * STEPS_PER_DAY;
     if units(exceeds).sum::<i64>() <= available {
         return units(exceeds).collect();
     }
@@ -136,7 +137,8 @@ fn allocate(
         Ok((ItemId(row.get(0)?), row.get(1)?, row.get(2)?))
     })?;
     stocked.retain(|(item, ..)| request.items.is_empty() || request.items.contains(item));
-    let (mut lines, mut count) = (BTreeMap::<_, Vec<_>>::new(), 0);
+    let mut lines = BTreeMap::<_, Vec<_>>::new();
+    let mut count = 0;
     for (item, Cbor(unit), milli) in stocked {
         let sql = "SELECT store, milli, daily_milli FROM stock_level
                    WHERE item = $1 AND unit = $2 AND daily_milli > 0 ORDER BY store";
@@ -146,7 +148,8 @@ fn allocate(
                 .get::<i64>(1)?
                 .max(0)
                 .saturating_add(pending(store, &item));
-            let (milli, daily_milli) = (milli.max(0), row.get(2)?);
+            let milli = milli.max(0);
+            let daily_milli = row.get(2)?;
             Ok((store, StoreSupply { milli, daily_milli }))
         })?;
         selling.retain(|(store, _)| stores.contains_key(store));
@@ -200,7 +203,8 @@ fn plan(
                 warehouse.store.mark(),
                 known + transfers.len() + 1
             );
-            let (at_ms, lines) = (now_ms, lines.to_vec());
+            let at_ms = now_ms;
+            let lines = lines.to_vec();
             transfers.push(StockTransfer {
                 requested: Some(StockTransferStep { at_ms, lines }),
                 ..StockTransfer::new(number, warehouse.clone(), stores[&store].clone())

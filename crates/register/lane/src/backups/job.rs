@@ -87,7 +87,8 @@ impl CapturedState {
                 "this lane does not have the store's data yet",
             ));
         }
-        let (mut rows, mut all) = (BackupChunker::default(), Table::ALL.to_vec());
+        let mut rows = BackupChunker::default();
+        let mut all = Table::ALL.to_vec();
         all.sort();
         for table in all {
             let mut from = Vec::new();
@@ -206,7 +207,8 @@ impl<S: Source> Job<'_, S> {
         if self.is_thorough {
             writer.check_all_segments();
         }
-        let (total, mut failures) = (state.segments.len() + writer.chunks_left(), 0);
+        let total = state.segments.len() + writer.chunks_left();
+        let mut failures = 0;
         for done in 0..total {
             (self.progress)((done * 100 / total) as u8)?;
             let Some(id) = state.segments.get(done) else {
@@ -261,7 +263,8 @@ impl<S: Source> Job<'_, S> {
 
     /// A customer who changes in the meantime is read twice, which is harmless because records merge.
     fn read_customers(&self) -> Result<BackupChunker, BackupError> {
-        let (mut out, mut position) = (BackupChunker::default(), 0);
+        let mut out = BackupChunker::default();
+        let mut position = 0;
         loop {
             let page = self
                 .customers

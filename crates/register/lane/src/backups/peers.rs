@@ -58,7 +58,8 @@ async fn ask<T: DeserializeOwned>(core: &Core, peer: &PeerId, call: Call) -> Opt
 
 /// Exchanges records with each member once after the lane starts, and once after each change.
 pub(super) async fn exchange(core: Core) {
-    let (mut changes, mut informed) = (core.backups.records.subscribe(), BTreeSet::new());
+    let mut changes = core.backups.records.subscribe();
+    let mut informed = BTreeSet::new();
     loop {
         let peers = &core.network.connected_peers() & &core.address_book.members();
         for peer in &peers - &informed {
@@ -84,7 +85,8 @@ pub(super) async fn exchange(core: Core) {
 
 /// Reads a segment from this lane's destinations.
 async fn read_own(core: &Core, address: [u8; 32]) -> Option<Vec<u8>> {
-    let (records, hq) = (core.backups.records(), core.hq.enrollment());
+    let records = core.backups.records();
+    let hq = core.hq.enrollment();
     let media = core
         .backups
         .media

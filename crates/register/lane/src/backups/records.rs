@@ -325,7 +325,8 @@ impl BackupRecords {
         identity: &Identity,
         now_ms: u64,
     ) -> Result<BackupStatus, TableError> {
-        let (settings, lanes) = (store.settings(), store.lanes()?);
+        let settings = store.settings();
+        let lanes = store.lanes()?;
         let local = |unix_ms| StoreTime::default().local_time(unix_ms, &settings.time_zone);
         let members = lanes.iter().filter(|lane| lane.is_member());
         let peers =

@@ -84,7 +84,8 @@ pub(crate) fn start(
     tasks: &mut Tasks,
 ) {
     if let Some(media) = core.backups.media.clone() {
-        let (core, fault) = (core.clone(), fault.subscribe());
+        let core = core.clone();
+        let fault = fault.subscribe();
         tasks.spawn(peers::exchange(core.clone()));
         tasks.spawn(
             Scheduler {
@@ -123,7 +124,8 @@ struct Scheduler {
 
 impl Scheduler {
     async fn run(mut self) {
-        let (service, clock) = (self.core.backups.clone(), self.core.clock.clone());
+        let service = self.core.backups.clone();
+        let clock = self.core.clock.clone();
         loop {
             let woken = service.wait_for(|it| it.is_requested || it.is_woken);
             timeout(clock.as_ref(), POLL_INTERVAL, woken).await;
@@ -147,8 +149,10 @@ impl Scheduler {
     async fn back_up_due(&mut self, is_requested: bool) -> Result<(), BackupError> {
         let mut saved = Ok(());
         for target in self.core.backups.records().targets() {
-            let (core, destination) = (&self.core, &target.destination);
-            let (records, at_ms) = (core.backups.records(), core.clock.wall_ms());
+            let core = &self.core;
+            let destination = &target.destination;
+            let records = core.backups.records();
+            let at_ms = core.clock.wall_ms();
             let now = core
                 .tentative
                 .read(|tables| records.occasion(&StoreView::new(tables), at_ms));
@@ -204,7 +208,8 @@ impl Scheduler {
             ));
         }
         let key = records.key().ok_or(Trouble::NoKey)?.clone();
-        let (core, media) = (self.core.clone(), self.media.clone());
+        let core = self.core.clone();
+        let media = self.media.clone();
         // The worker stops at its next blob once this task has been aborted.
         let (_running, stopped) = watch::channel(());
         let work = async move {

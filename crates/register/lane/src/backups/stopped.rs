@@ -60,10 +60,8 @@ pub fn back_up_stopped_lane(
         state: OfflineState::open(dir).map_err(BackupError::failed)?,
         journal: OfflineJournal::open(dir).map_err(BackupError::failed)?,
     };
-    let (store, records) = (
-        StoreView::new(files.state.tables()),
-        BackupRecords::load(disk),
-    );
+    let store = StoreView::new(files.state.tables());
+    let records = BackupRecords::load(disk);
     let occasion = records
         .occasion(&store, now_ms)
         .map_err(BackupError::failed)?;

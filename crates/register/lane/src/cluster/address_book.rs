@@ -146,7 +146,8 @@ impl AddressBook {
 
     /// Returns the discovered lanes that claim to be in this store, but are not known or former members.
     pub fn unknown_peers(&self) -> BTreeSet<PeerId> {
-        let (allowed, known) = (self.allowed_peers(), lock(&self.known));
+        let allowed = self.allowed_peers();
+        let known = lock(&self.known);
         let unknown = known.keys().filter(|peer| !allowed.contains(peer));
         unknown.cloned().collect()
     }

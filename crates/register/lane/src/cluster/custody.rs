@@ -153,7 +153,8 @@ impl Custody {
 
     /// Whether a voter has applied less than this lane, and disagrees with it about who votes.
     pub fn has_outdated_voter(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> bool {
-        let (peers, ours) = (lock(&self.peers), voter_numbers(raft, lanes));
+        let peers = lock(&self.peers);
+        let ours = voter_numbers(raft, lanes);
         let voters = lanes.iter().filter(|lane| ours.contains(&lane.number));
         voters
             .filter_map(|lane| peers.get(&PeerId(lane.peer.clone())))
@@ -278,10 +279,12 @@ impl Custodian {
     /// Reports the store's progress to head office, and takes back or claims the vote that is kept there.
     pub async fn consult_witness(self) {
         let core = &self.core;
-        let (mut reported, mut reported_at) = (None, Duration::ZERO);
+        let mut reported = None;
+        let mut reported_at = Duration::ZERO;
         let mut rounds_without_quorum = 0_u32;
         loop {
-            let (raft, now) = (core.raft_status(), core.clock.monotonic_time());
+            let raft = core.raft_status();
+            let now = core.clock.monotonic_time();
             let peers = core.address_book.members();
             let hq = core.hq.enrollment();
             let group = Some((Epoch::of(raft.applied), raft.voters.clone(), hq.clone()));
@@ -328,14 +331,16 @@ impl Custodian {
                 .reclaim_from_witness(index.max(raft.last_log) + 1)
                 .await);
         }
-        let (index, voters) = (raft.applied, voter_numbers(raft, &core.lanes()?));
+        let index = raft.applied;
+        let voters = voter_numbers(raft, &core.lanes()?);
         let Some(record) = core
             .ask_witness(WitnessRequest::Report { index, voters })
             .await
         else {
             return Ok(false);
         };
-        let (latest, me) = (Epoch::of(record.index), core.identity.number);
+        let latest = Epoch::of(record.index);
+        let me = core.identity.number;
         // Give the lane that closed last a moment to take its vote back, which avoids a new epoch. Among the
         // other lanes, the one with the newest state goes first.
         let is_freshest =
@@ -374,7 +379,8 @@ impl Custodian {
 
     /// Downloads the journals that `closing` names, claims its vote and starts `epoch`.
     async fn claim(&self, closing: &ClosingRecord, epoch: Epoch) -> Result<(), LaneError> {
-        let (core, me) = (&self.core, self.core.identity.lane);
+        let core = &self.core;
+        let me = self.core.identity.lane;
         let own_head = closing.heads.get(&me).copied().unwrap_or_default();
         let applied = || *core.consensus.watch_applied_index().borrow();
         let is_eligible = closing.members.contains(&me)
@@ -405,7 +411,8 @@ impl Custodian {
 
     /// Remembers the newest epoch across restarts. A vote from an earlier epoch is worthless.
     fn record_newest_epoch(&self) {
-        let (custody, newest) = (&self.core.custody, self.core.consensus.newest_epoch());
+        let custody = &self.core.custody;
+        let newest = self.core.consensus.newest_epoch();
         let is_new = custody.promise(|promises| {
             let before = promises.clone();
             promises.learn(newest);
@@ -429,8 +436,10 @@ impl Custodian {
             if self.fault.borrow().is_none() {
                 outdated_since = replace_outdated_voter(core, outdated_since).await;
             }
-            let (raft, now) = (core.raft_status(), core.clock.monotonic_time());
-            let (mut is_unconfirmed, mut waiting_for) = (false, Vec::new());
+            let raft = core.raft_status();
+            let now = core.clock.monotonic_time();
+            let mut is_unconfirmed = false;
+            let mut waiting_for = Vec::new();
             if raft.has_quorum || core.custody.transfer.try_read().is_err() {
                 worked_at = now;
             } else if let Ok(lanes) = core.lanes() {
@@ -482,10 +491,8 @@ impl Custodian {
             return;
         }
         let requests = present.iter().map(|lane| async move {
-            let (peer, request) = (
-                PeerId(lane.peer.clone()),
-                LaneRequest::ReclaimVote { index },
-            );
+            let peer = PeerId(lane.peer.clone());
+            let request = LaneRequest::ReclaimVote { index };
             let response = core
                 .rpc
                 .call(&peer, StreamClass::Control, request, PEER_TIMEOUT);
@@ -503,7 +510,8 @@ impl Custodian {
     ///
     /// No manager is needed if every lane is present, because then no journal is missing.
     async fn repeat_interrupted_epoch(&self, raft: &RaftStatus, lanes: &[LaneRecord]) {
-        let (core, newest) = (&self.core, self.core.consensus.newest_epoch());
+        let core = &self.core;
+        let newest = self.core.consensus.newest_epoch();
         // A lane that answers but is not accepted has forked, and only a working store can tell it so.
         let is_present = |lane: &LaneRecord| {
             lane.lane == core.identity.lane

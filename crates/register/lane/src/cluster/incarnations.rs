@@ -282,7 +282,8 @@ impl IncarnationRegistry {
 
     /// Accepts the incarnation that started `epoch`, which this lane has yet to join, in place of its rival.
     pub fn prefer_founder(&self, lane: LaneId, incarnation: Incarnation, epoch: Epoch) {
-        let (now, given) = (self.clock.monotonic_time(), *lock(&self.tickets));
+        let now = self.clock.monotonic_time();
+        let given = *lock(&self.tickets);
         let mut lanes = lock(&self.lanes);
         let known = lanes.entry(lane).or_default();
         known.founder.take_if(|(before, _)| *before < epoch);
@@ -365,7 +366,8 @@ impl IncarnationRegistry {
         incarnation: Incarnation,
         presented: u64,
     ) -> IntroductionResult {
-        let (now, ticket) = (self.clock.monotonic_time(), self.issue_ticket());
+        let now = self.clock.monotonic_time();
+        let ticket = self.issue_ticket();
         // Ignore tickets issued by an earlier process of this lane.
         let is_ours = (self.first_ticket + 1..ticket).contains(&presented);
         let presented = if is_ours { presented } else { 0 };
@@ -424,7 +426,8 @@ impl IncarnationRegistry {
     /// incarnation. `seen` holds the members' responses.
     pub fn complete_fencing_check(&self, fencing_check: FencingCheck, seen: &[SeenIncarnation]) {
         let FencingCheck { lane, incarnation } = fencing_check;
-        let (now, given) = (self.clock.monotonic_time(), *lock(&self.tickets));
+        let now = self.clock.monotonic_time();
+        let given = *lock(&self.tickets);
         {
             let mut lanes = lock(&self.lanes);
             let known = lanes.entry(lane).or_default();

@@ -144,7 +144,8 @@ mod tests {
     #[test]
     fn a_proof_is_for_one_pair_of_peers_and_one_side() {
         let key = InvitationCode([7; CODE_BYTES]).derive_key();
-        let (a, b) = (PeerId("a".to_owned()), PeerId("b".to_owned()));
+        let a = PeerId("a".to_owned());
+        let b = PeerId("b".to_owned());
         let lane = LaneId([1; 16]);
         let good = compute_proof(&key, Side::Joining, &a, &b, lane);
         assert!(proof_matches(

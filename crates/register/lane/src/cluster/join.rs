@@ -101,7 +101,8 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
     for contact in &parts.known_lanes {
         add_candidate(&parts, &mut candidates, contact);
     }
-    let (mut last, mut refusal) = (None, None);
+    let mut last = None;
+    let mut refusal = None;
     loop {
         while let Some(Some(found)) =
             timeout(clock.as_ref(), LISTEN_INTERVAL, parts.discovery.next_lane()).await

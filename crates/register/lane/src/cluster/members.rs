@@ -160,7 +160,8 @@ impl MembershipTracker {
     ) -> Result<Arc<Vec<LaneRecord>>, String> {
         let (now, is_new) = self.read_lanes(listed.take())?;
         let lanes = now.lanes.clone();
-        let (applied, joining) = (now.applied, now.joining);
+        let applied = now.applied;
+        let joining = now.joining;
         *listed = Some(now);
         if is_new {
             self.core
@@ -360,7 +361,8 @@ pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
 
 /// Adds discovered lanes of this store to the address book.
 pub async fn discover_peers(core: Core, discovery: Arc<dyn Discovery>) {
-    let (store, contacts) = (announced_store_id(&core.identity), core.address_book);
+    let store = announced_store_id(&core.identity);
+    let contacts = core.address_book;
     while let Some(found) = discovery.next_lane().await {
         if found.store == store && contacts.add_addresses(&found.peer, &found.addresses) {
             tracing::info!(peer = %found.peer, name = found.lane_name, "discovered a peer");

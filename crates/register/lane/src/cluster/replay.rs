@@ -189,7 +189,8 @@ impl CausalOrder {
         core: &Core,
         ends: &BTreeMap<LaneId, Head>,
     ) -> Result<Proposal, LaneError> {
-        let (mut entries, mut bytes) = (Vec::new(), 0);
+        let mut entries = Vec::new();
+        let mut bytes = 0;
         // The lanes whose last entry in the batch is unsigned, with the size of the proof that each needs.
         let mut unproven: BTreeMap<LaneId, usize> = BTreeMap::new();
         while entries.len() < BATCH_ENTRIES_MAX

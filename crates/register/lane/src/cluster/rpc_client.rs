@@ -248,7 +248,8 @@ impl Link {
         let (ended, mut end) = oneshot::channel();
         providers::spawn(read_responses(source, in_flight.clone(), ended));
         let mut remote = RemoteIdentity::Unchecked;
-        let (mut next, mut held) = (Some(first), VecDeque::new());
+        let mut next = Some(first);
+        let mut held = VecDeque::new();
         if let Some(introduction) = self.introduction.clone() {
             let mut started = introduction.started.clone();
             let Ok(started) = started.wait_for(Option::is_some).await.map(|head| *head) else {

@@ -225,7 +225,8 @@ impl RequestHandler for RpcHandlers {
                 let Some(caller) = caller else {
                     return refused("the caller must identify itself first");
                 };
-                let (registry, lane) = (&self.core.incarnations, caller.lane);
+                let registry = &self.core.incarnations;
+                let lane = caller.lane;
                 let is_gossip = matches!(lane_request, LaneRequest::Contacts { .. });
                 if (is_gossip && registry.is_contender(lane, caller.incarnation))
                     || registry.wait_until_accepted(lane, caller.incarnation).await
@@ -411,7 +412,8 @@ impl RpcHandlers {
         if record.is_none_or(|record| record.fenced.contains(&fence)) {
             return;
         }
-        let (proposer, lane) = (self.core.proposer.clone(), hello.lane);
+        let proposer = self.core.proposer.clone();
+        let lane = hello.lane;
         providers::spawn(async move {
             let command = Proposal::Fence {
                 lane,

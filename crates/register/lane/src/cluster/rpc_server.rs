@@ -111,7 +111,9 @@ async fn read_requests<A: RequestHandler>(
         let Ok(permit) = permits.clone().acquire_owned().await else {
             return;
         };
-        let (handler, peer, responses) = (handler.clone(), peer.clone(), responses.clone());
+        let handler = handler.clone();
+        let peer = peer.clone();
+        let responses = responses.clone();
         let caller = caller.clone();
         providers::spawn(async move {
             let answer = handler.handle_request(peer, caller, class, request).await;

@@ -48,7 +48,8 @@ struct Exchange {
 }
 
 pub async fn run(core: Core, link: Arc<dyn HqLink>, mut is_syncing: watch::Receiver<bool>) {
-    let (clock, mut changes) = (core.clock.clone(), core.customers.db.watch_buckets());
+    let clock = core.clock.clone();
+    let mut changes = core.customers.db.watch_buckets();
     let mut exchange = Exchange {
         position: core.customers.load_position(POSITION_NOTE),
         resume_after: None,
@@ -73,7 +74,8 @@ pub async fn run(core: Core, link: Arc<dyn HqLink>, mut is_syncing: watch::Recei
 
 /// Shortens a list to one page, and returns whether more may follow.
 fn fit_page<T: Serialize>(items: &mut Vec<T>) -> bool {
-    let (found, mut bytes) = (items.len(), 0);
+    let found = items.len();
+    let mut bytes = 0;
     items.retain(|item| {
         let has_room = bytes < CUSTOMER_PAGE_BYTES;
         bytes += wire::encode(item).map_or(0, |encoded| encoded.len());
@@ -112,7 +114,8 @@ impl Exchange {
 
     /// Returns the next request, the position after its totals, and whether more totals may follow.
     fn request(&self) -> Result<(HqCustomerSync, HistoryPosition, bool), LaneError> {
-        let (db, after) = (&self.core.customers.db, self.position.received);
+        let db = &self.core.customers.db;
+        let after = self.position.received;
         let resume = self.resume_after.as_ref();
         let records = db.unsent(after.generation, resume, CUSTOMERS_PER_MESSAGE_MAX)?;
         self.core.state.read_with_index(|applied_index, tables| {
@@ -144,7 +147,8 @@ impl Exchange {
     }
 
     async fn store(&mut self, page: HqCustomerPage, position: Position) -> Result<(), LaneError> {
-        let (directory, now_ms) = (&self.core.customers, self.core.clock.wall_ms());
+        let directory = &self.core.customers;
+        let now_ms = self.core.clock.wall_ms();
         let mut records = Vec::new();
         for id in page.taken {
             records.extend(directory.db.get(&id.0)?.map(|mut own| {
@@ -181,7 +185,8 @@ impl Core {
         let Some(link) = self.hq.link().filter(|_| !is_local) else {
             return Ok(Vec::new());
         };
-        let (mut numbers, mut next) = (vec![id.clone()], 0);
+        let mut numbers = vec![id.clone()];
+        let mut next = 0;
         while next < numbers.len() && numbers.len() < NUMBERS_MAX {
             let aliases = db.aliases_of(&numbers[next].0).unwrap_or_default();
             numbers.extend(aliases.into_iter().map(CustomerId));

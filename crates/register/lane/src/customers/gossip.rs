@@ -33,12 +33,14 @@ pub async fn run(core: Core) {
     // The summary that each peer was last offered, and when.
     let mut offered: BTreeMap<PeerId, (u64, Duration)> = BTreeMap::new();
     // The peers with an offer in flight, or with one that has failed since the last poll.
-    let (mut busy, mut failed) = (BTreeSet::new(), BTreeSet::new());
+    let mut busy = BTreeSet::new();
+    let mut failed = BTreeSet::new();
     let mut offers = FuturesUnordered::new();
     let ask_at = core.clock.monotonic_time() + EMPTY_OFFER_DELAY;
     let mut poll = core.clock.sleep(POLL_INTERVAL);
     loop {
-        let (summary, now) = (directory.db.summary(), core.clock.monotonic_time());
+        let summary = directory.db.summary();
+        let now = core.clock.monotonic_time();
         let peers = &core.network.connected_peers() & &core.address_book.members();
         offered.retain(|peer, (_, at)| peers.contains(peer) && now < *at + REPEAT_INTERVAL);
         for peer in directory.restarted.send_replace(BTreeSet::new()) {
@@ -139,7 +141,8 @@ async fn send_wanted(
         return Ok(());
     };
     wanted.truncate(CUSTOMERS_PER_MESSAGE_MAX);
-    let (mut records, mut bytes) = (Vec::new(), 0);
+    let mut records = Vec::new();
+    let mut bytes = 0;
     while let Some(id) = wanted.pop() {
         if let Some(record) = core
             .customers
@@ -165,7 +168,8 @@ async fn send_wanted(
 
 /// Compares a peer's summary with this lane's. A restart can be too quick for the poll to notice it.
 fn compare(core: &Core, peer: &PeerId, lane: LaneId, summary: u64) -> CustomerOfferReply {
-    let (directory, mut has_restarted) = (&core.customers, false);
+    let directory = &core.customers;
+    let mut has_restarted = false;
     if let Some(live) = core.incarnations.live_incarnation(lane) {
         directory.offerers.send_modify(|all| {
             let before = all.insert(peer.clone(), live.incarnation);

@@ -101,7 +101,8 @@ async fn review_records(
             );
             flags += usize::from(is_duplicate);
             if !is_duplicate || flags <= FLAGS_MAX {
-                let (event, request) = (Event::Customer(event), None);
+                let event = Event::Customer(event);
+                let request = None;
                 facts.push(Fact::Register { event, request });
             }
         }
@@ -126,7 +127,9 @@ fn findings(
     let Some(current) = store.attributed_customer(&record.id)? else {
         return Ok(Vec::new());
     };
-    let (customer, by, reason) = (|| record.id.clone(), || EmployeeId::from(AUTHOR), REASON);
+    let customer = || record.id.clone();
+    let by = || EmployeeId::from(AUTHOR);
+    let reason = REASON;
     if record.is_erased() {
         return Ok(vec![CustomerEvent::CustomerErased {
             customer: customer(),

@@ -218,7 +218,8 @@ impl FlightRecorder {
     }
 
     fn record_request(&self, key: FlightRequestKey, minor: i64, outcome: FlightOutcome) {
-        let (kind, request) = (key.kind, Some(key));
+        let kind = key.kind;
+        let request = Some(key);
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
         let retry = *refused == request;
         *refused = request.filter(|_| outcome.is_refusal());

@@ -127,7 +127,8 @@ pub async fn run_download(core: Core, link: Arc<dyn HqLink>, mut uploader: Uploa
             .read(|tables| StoreView::new(tables).missing_lanes());
         let missing = missing.ok().and_then(Result::ok).unwrap_or_default();
         for record in lane_records(&core) {
-            let (lane, from) = (record.lane, core.journal.head(record.lane).next_seq);
+            let lane = record.lane;
+            let from = core.journal.head(record.lane).next_seq;
             let at_hq = uploader.status.borrow().missing_from.get(&lane).copied();
             let is_absent =
                 (!record.is_member() || missing.contains(&lane)) && lane != core.identity.lane;

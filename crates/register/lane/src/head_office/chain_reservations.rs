@@ -202,7 +202,8 @@ impl ChainReservations {
 
     /// Sends borrowed receipts back to the stores that issued them, while this lane is syncing.
     pub async fn run_send_back(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
-        let (mut applied, clock) = (self.core.consensus.watch_applied_index(), &self.core.clock);
+        let mut applied = self.core.consensus.watch_applied_index();
+        let clock = &self.core.clock;
         // The time of the next attempt, by balance and by whether this store holds it.
         let mut due: BTreeMap<(String, bool), Duration> = BTreeMap::new();
         while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
@@ -258,14 +259,16 @@ impl ChainReservations {
     /// Transfers balances to and from head office while this lane is syncing and has a quorum. If a transfer
     /// fails, head office requests it again.
     pub async fn run_exchange(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
-        let (raft, clock) = (self.core.consensus.watch_status(), &self.core.clock);
+        let raft = self.core.consensus.watch_status();
+        let clock = &self.core.clock;
         let mut done = (Vec::new(), Vec::new());
         while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
             if !raft.borrow().has_quorum {
                 clock.sleep(RETRY_DELAY).await;
                 continue;
             }
-            let (began, (sent, received)) = (clock.monotonic_time(), std::mem::take(&mut done));
+            let began = clock.monotonic_time();
+            let (sent, received) = std::mem::take(&mut done);
             let pause = match self
                 .call(HqReservationRequest::Exchange { sent, received })
                 .await

@@ -149,7 +149,8 @@ fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
         } else {
             &mut keys.retired
         };
-        let (lane, peer) = (record.lane, record.peer);
+        let lane = record.lane;
+        let peer = record.peer;
         list.push(HqLaneKey { lane, peer });
     }
     keys

@@ -91,7 +91,8 @@ pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
         .tentative
         .read(|tables| StoreView::new(tables).settings());
     let settings = settings.ok()?;
-    let (now, peers) = (core.clock.monotonic_time(), core.health.peers());
+    let now = core.clock.monotonic_time();
+    let peers = core.health.peers();
     let lanes = view.status.lanes.iter().map(|lane| {
         let presence = match peers.get(&lane.lane) {
             _ if lane.this_lane => LanePresence::Running(own.clone()),

@@ -121,7 +121,8 @@ impl HqReceiptCache {
 
     /// Sends the requests and caches the responses.
     async fn fetch_all(self: Arc<Self>, link: Arc<dyn HqLink>, codes: Vec<String>) {
-        let (cache, hq) = (&self, &link);
+        let cache = &self;
+        let hq = &link;
         let requests = codes.into_iter().map(|code| async move {
             cache.record_receipt(&code, hq.fetch_receipt(cache.store, &code).await);
         });

@@ -37,7 +37,8 @@ impl PublicationJournal {
         start: String,
         rows: Vec<RowPatch>,
     ) -> Result<(), CommittedStateError> {
-        let ((reply, built), journal) = (oneshot::channel(), PublicationJournal(self.0.clone()));
+        let (reply, built) = oneshot::channel();
+        let journal = PublicationJournal(self.0.clone());
         let work = async move {
             drop(reply.send(journal.read(|store| scheduled_edit(author, &start, rows, store))));
         };
@@ -80,7 +81,8 @@ impl PublicationSink for PublicationJournal {
         publication: HqPublication,
     ) -> Result<(), CommittedStateError> {
         let number = publication.number;
-        let ((reply, built), journal) = (oneshot::channel(), PublicationJournal(self.0.clone()));
+        let (reply, built) = oneshot::channel();
+        let journal = PublicationJournal(self.0.clone());
         // Merging a catalog takes too long to run on the threads that also send heartbeats.
         let work = async move {
             drop(reply.send(journal.read(|store| publication_edit(&publication, after, store))));
@@ -120,7 +122,8 @@ fn scheduled_edit(
         starts_ms: validation::valid_from_ms(start, &staged.settings.time_zone).ok(),
         ..Edit::new(author, Vec::new())
     };
-    let (mut kind, mut merger) = (None, Merger::default());
+    let mut kind = None;
+    let mut merger = Merger::default();
     if edit.starts_ms.is_none() {
         return Ok(edit);
     }
@@ -167,8 +170,10 @@ fn publication_edit(
         },
         ..Edit::new(format!("head office: {}", publication.author), Vec::new())
     };
-    let (mut staged, mut merger) = (StagedRecords::new(store)?, Merger::default());
-    let (mut kind, mut stated) = (None, Arc::new(BTreeSet::new()));
+    let mut staged = StagedRecords::new(store)?;
+    let mut merger = Merger::default();
+    let mut kind = None;
+    let mut stated = Arc::new(BTreeSet::new());
     for (record, place) in publication.records().into_iter().zip(1..) {
         let (merged, named) = match record {
             Ok(Record::Row(row)) if !row.get(RowPatch::VALID_FROM).is_empty() => {

@@ -104,7 +104,8 @@ impl Reporter {
     async fn send(&mut self, mut report: HqStockReport) -> Option<()> {
         let core = &self.register.sources.core;
         let has_rows = report.levels.len() + report.days.len() + report.transfers.len() > 0;
-        let (accepted, is_first) = (self.tokens, self.tokens[0] == 0);
+        let accepted = self.tokens;
+        let is_first = self.tokens[0] == 0;
         if has_rows {
             let [.., a, b] = core.identity.lane.0;
             let fresh = (core.clock.wall_ms() << 16) | u64::from(u16::from_be_bytes([a, b]));
@@ -149,14 +150,16 @@ impl Reporter {
 
     /// Reports the changed levels, and returns the number of full pages that it read.
     async fn report_levels(&mut self, core: &Core) -> Option<u32> {
-        let (mut after, mut pages, mut levels) = (None, 0, Vec::new());
+        let mut after = None;
+        let mut pages = 0;
+        let mut levels = Vec::new();
         let now_ms = core.clock.wall_ms();
         loop {
             after = read(core, |store| {
                 let page = store.stock_after(after.as_ref(), HQ_STOCK_ROWS_MAX / 2)?;
                 for (item, level) in page.iter().filter(|(_, level)| level.is_stocked) {
-                    let (milli, daily_milli) =
-                        (level.milli.unwrap_or(0), level.daily_sales_milli(now_ms));
+                    let milli = level.milli.unwrap_or(0);
+                    let daily_milli = level.daily_sales_milli(now_ms);
                     if self.reported.levels.get(item) != Some(&(milli, daily_milli, level.cost)) {
                         levels.extend(store.item(item).map(|item| HqStockLevel {
                             item: item.id,

@@ -164,14 +164,16 @@ impl UploadSource for LocalJournals {
 pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>) {
     while reports.changed().await.is_ok() {
         let report = Box::new(reports.borrow_and_update().clone());
-        let (connected, members) = (core.network.connected_peers(), core.address_book.members());
+        let connected = core.network.connected_peers();
+        let members = core.address_book.members();
         let requests = connected.intersection(&members).map(|peer| {
             let request = LaneRequest::HqSync(report.clone());
             core.rpc
                 .call(peer, StreamClass::Control, request, REPORT_TIMEOUT)
         });
         let responses = join_all(requests).await;
-        let (lanes, now) = (lane_records(&core), core.clock.monotonic_time());
+        let lanes = lane_records(&core);
+        let now = core.clock.monotonic_time();
         for (peer, response) in connected.intersection(&members).zip(responses) {
             if let Ok(LaneResponse::HqSyncNoted(Some(vitals))) = response
                 && let Some(record) = lanes.iter().find(|record| record.peer == peer.0)

@@ -62,7 +62,8 @@ impl SealedReceiptCache {
         if let Some(cached) = self.get(id) {
             return Some(cached);
         }
-        let (count, mut entries) = (SegmentId::from(segment).entry_count(), Vec::new());
+        let count = SegmentId::from(segment).entry_count();
+        let mut entries = Vec::new();
         while entries.len() < count {
             let from = segment.first_seq + entries.len() as u64;
             let page = journal.read(
@@ -111,7 +112,8 @@ impl Core {
         let Some(segment) = self.read_sealed(|store| store.segment_of_receipt(id))? else {
             return Ok(None);
         };
-        let (segment, id) = (self.obtain_segment((&segment).into()).await?, id.to_owned());
+        let segment = self.obtain_segment((&segment).into()).await?;
+        let id = id.to_owned();
         self.on_history_worker(|_| async move { Ok(find_receipt(segment.entries(), &id)) })
             .await
     }
@@ -155,7 +157,8 @@ impl Core {
         let mut page = self
             .tentative
             .read(|tables| StoreView::new(tables).recent_receipts(day.as_ref(), after, limit))??;
-        let (until, mut previous) = (day.or(after.map(|after| after.day)), None);
+        let until = day.or(after.map(|after| after.day));
+        let mut previous = None;
         while let Some(part) =
             self.read_sealed(|store| store.next_sealed_part(until.as_ref(), previous.as_ref()))?
         {
@@ -185,7 +188,8 @@ impl Core {
         &self,
         day: BusinessDay,
     ) -> Result<BTreeMap<String, ItemSales>, LaneError> {
-        let (mut sums, mut previous) = (BTreeMap::new(), None);
+        let mut sums = BTreeMap::new();
+        let mut previous = None;
         while let Some(part) = self
             .read_sealed(|store| store.next_sealed_part(Some(&day), previous.as_ref()))?
             .filter(|part| part.day == day)

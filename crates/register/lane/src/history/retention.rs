@@ -57,7 +57,8 @@ async fn list(core: &Core, presence: SegmentPresence) -> Result<Vec<SegmentId>, 
 
 /// Fetches the missing segments, newest first, and returns whether this lane now holds all of them.
 async fn fetch_missing(core: &Core) -> Result<bool, LaneError> {
-    let (mut ids, heads) = (list(core, Missing).await?, core.journal.heads());
+    let mut ids = list(core, Missing).await?;
+    let heads = core.journal.heads();
     ids.sort_by_key(|id| {
         heads
             .get(&id.lane)
@@ -83,7 +84,8 @@ async fn fetch_missing(core: &Core) -> Result<bool, LaneError> {
 /// Returns the end of each journal's expired segments.
 fn expired_ends(core: &Core, days: u32) -> Result<BTreeMap<LaneId, Seq>, LaneError> {
     let age_ms = core.timeouts.history_day.as_millis() as u64 * u64::from(days);
-    let (cutoff_ms, mut ends) = (core.clock.wall_ms().saturating_sub(age_ms), BTreeMap::new());
+    let cutoff_ms = core.clock.wall_ms().saturating_sub(age_ms);
+    let mut ends = BTreeMap::new();
     for lane in core.journal.heads().into_keys() {
         let end = ends.entry(lane).or_insert(1);
         loop {

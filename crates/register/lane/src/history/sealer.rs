@@ -39,10 +39,8 @@ async fn seal_next(core: &Core) -> Result<bool, LaneError> {
     if !raft.is_leader || !raft.has_quorum {
         return Ok(false);
     }
-    let (now_ms, day_ms) = (
-        core.clock.wall_ms(),
-        core.timeouts.history_day.as_millis() as u64,
-    );
+    let now_ms = core.clock.wall_ms();
+    let day_ms = core.timeouts.history_day.as_millis() as u64;
     let due = core.on_history_worker(|core| async move {
         Ok(core
             .state

@@ -279,7 +279,8 @@ impl Lane {
             let employee = StoreView::new(tables).employee(id).filter(|one| !one.left);
             Ok(employee.map(|one| (one.name, one.role)))
         });
-        let (found, id) = (found.map_err(unavailable)?, id.clone());
+        let found = found.map_err(unavailable)?;
+        let id = id.clone();
         Ok(found.map(|(name, role)| OfficeUser { id, name, role }))
     }
 
@@ -410,7 +411,8 @@ impl Lane {
 
     /// Lists a user's own sessions, or everyone's for a manager, newest first.
     fn paired_devices(&self, token: &str) -> Result<Vec<PairedDevice>, LaneProblem> {
-        let (user, current) = (self.signed_in_user(token)?, self.session_with(token)?);
+        let user = self.signed_in_user(token)?;
+        let current = self.session_with(token)?;
         let holders = self.credentials()?.into_keys().rev();
         let mut devices = Vec::new();
         for session in holders.filter_map(|holder| self.live_session(holder)) {
@@ -451,7 +453,8 @@ impl Lane {
             BrowserRequest::Change { summary, .. } => summary.clone(),
         };
         let now = self.shared.core.clock.monotonic_time();
-        let (key, random) = (blake3::hash(&key), self.providers().random.next_u64());
+        let key = blake3::hash(&key);
+        let random = self.providers().random.next_u64();
         match self.access_state().codes.poll(key, request, now, random) {
             Progress::Answered(Answer::Confirmed { by, pin }) => Ok((by, pin)),
             Progress::Answered(Answer::Declined) => Err(ApprovalStop::Declined),

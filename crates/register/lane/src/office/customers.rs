@@ -106,7 +106,8 @@ impl Desk<'_> {
 
     /// Returns a customer's number, followed by the numbers that were merged into it.
     fn numbers_of(&self, id: &CustomerId) -> Result<Vec<String>, crate::LaneError> {
-        let (mut numbers, mut done) = (vec![id.0.clone()], 0);
+        let mut numbers = vec![id.0.clone()];
+        let mut done = 0;
         while let Some(number) = numbers.get(done) {
             let mut aliases = self.lane.shared.core.customers.db.aliases_of(number)?;
             aliases.retain(|alias| !numbers.contains(alias));
@@ -175,7 +176,8 @@ impl Desk<'_> {
                 return Err(self.refuse(Refusal::BadCustomer { field, reason }));
             }
         }
-        let (base, by) = (BTreeMap::new(), self.caller.employee.id.clone());
+        let base = BTreeMap::new();
+        let by = self.caller.employee.id.clone();
         self.journal(CustomerEvent::CustomerSaved {
             customer,
             created,
@@ -189,14 +191,13 @@ impl Desk<'_> {
 
     async fn merge(&self, from: &CustomerId, into: &CustomerId) -> Result<(), OfficeFault> {
         let at = self.begin(Permission::MergeCustomers)?;
-        let (from, into) = (
-            self.find(from)?.found.customer,
-            self.find(into)?.found.customer,
-        );
+        let from = self.find(from)?.found.customer;
+        let into = self.find(into)?.found.customer;
         if from == into {
             return Err(self.refuse(Refusal::SameCustomer { customer: into.0 }));
         }
-        let (reason, by) = (REASON.to_owned(), self.caller.employee.id.clone());
+        let reason = REASON.to_owned();
+        let by = self.caller.employee.id.clone();
         self.journal(CustomerEvent::CustomersMerged {
             from,
             into,
@@ -208,7 +209,8 @@ impl Desk<'_> {
     }
 
     async fn erase(&self, number: &CustomerId, summary: &str) -> Result<(), OfficeFault> {
-        let (caller, at) = (self.caller, self.begin(Permission::EraseCustomer)?);
+        let caller = self.caller;
+        let at = self.begin(Permission::EraseCustomer)?;
         let profile = self.find(number)?;
         if profile.owed.minor() > 0 {
             return Err(self.refuse(Refusal::AccountOwed { owed: profile.owed }));
@@ -220,7 +222,8 @@ impl Desk<'_> {
             summary,
             &("erase", &customer),
         )?;
-        let (reason, by) = (REASON.to_owned(), caller.employee.id.clone());
+        let reason = REASON.to_owned();
+        let by = caller.employee.id.clone();
         self.journal(CustomerEvent::CustomerErased {
             customer,
             reason,
@@ -232,7 +235,8 @@ impl Desk<'_> {
 
     /// Writes an event's details to the directory, and the event itself to the journal.
     async fn journal(&self, event: CustomerEvent) -> Result<(), OfficeFault> {
-        let (event, request) = (Event::Customer(event), None);
+        let event = Event::Customer(event);
+        let request = None;
         let facts = vec![Fact::Register { event, request }, self.caller.form_fact()];
         let written = self.lane.shared.register.change_customers(facts).await;
         written.map(drop).map_err(OfficeFault::Failed)

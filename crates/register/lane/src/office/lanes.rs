@@ -30,7 +30,8 @@ pub enum LanesCall {
 
 pub(super) async fn vitals(lane: &Lane, caller: &OfficeCaller) -> OfficeReply {
     caller.require(Role::Cashier)?;
-    let (core, view) = (&lane.shared.core, lane.view().borrow().clone());
+    let core = &lane.shared.core;
+    let view = lane.view().borrow().clone();
     let mut peers = lane.read_committed(|tables| StoreView::new(tables).lanes())?;
     let reachable = || {
         view.status

@@ -32,7 +32,9 @@ pub(super) async fn handle(lane: &Lane, caller: &OfficeCaller, call: StaffCall) 
     if let Some(progress) = lane.change_progress(&caller.form)? {
         return reply(&progress);
     }
-    let (token, form, StaffCall { summary, action }) = (&caller.token, &caller.form, call);
+    let token = &caller.token;
+    let form = &caller.form;
+    let StaffCall { summary, action } = call;
     let pin = if matches!(action, StaffAction::Save { sets_pin: true, .. }) {
         Some(lane.require_office_pin(token, form, &summary, &action)?)
     } else {

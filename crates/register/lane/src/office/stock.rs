@@ -169,7 +169,8 @@ impl StockDesk<'_> {
     async fn write(&self, mut facts: Vec<Fact>) -> Result<StockTask, OfficeFault> {
         let count = facts.len() as Seq;
         facts.insert(0, self.caller.form_fact());
-        let (lane, last) = (self.lane.identity().lane, self.append(facts).await?);
+        let lane = self.lane.identity().lane;
+        let last = self.append(facts).await?;
         Ok(StockTask::Undo {
             lane,
             first: last - count,
@@ -185,7 +186,8 @@ impl StockDesk<'_> {
         first: Seq,
         last: Seq,
     ) -> Result<Vec<(u64, StockEvent)>, OfficeFault> {
-        let (mut events, mut next) = (Vec::<(u64, StockEvent)>::new(), first);
+        let mut events = Vec::<(u64, StockEvent)>::new();
+        let mut next = first;
         while next <= last {
             let page = self
                 .lane
@@ -295,7 +297,8 @@ impl StockDesk<'_> {
     }
 
     async fn undo(&self, lane: LaneId, first: Seq, last: Seq) -> TaskResult {
-        let (events, mut undone) = (self.task_events(lane, first, last)?, Vec::new());
+        let events = self.task_events(lane, first, last)?;
+        let mut undone = Vec::new();
         if events.is_empty() {
             // An error leaves the undo available for when the entries have arrived.
             return Err(OfficeFault::Failed(

@@ -215,7 +215,8 @@ impl CardTerminalActor {
             } else {
                 self.offline_payments.poll_interval()
             };
-            let (polled_at, mut answered) = (self.clock.monotonic_time(), None);
+            let polled_at = self.clock.monotonic_time();
+            let mut answered = None;
             tokio::select! {
                 biased;
                 changed = state.changed() => {
@@ -265,7 +266,8 @@ impl CardTerminalActor {
             let is_new_for_sale =
                 delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
             let cart = register.cart.as_ref().filter(|_| is_new_for_sale);
-            let (terminal, style) = (self.terminal.clone(), self.preferences());
+            let terminal = self.terminal.clone();
+            let style = self.preferences();
             let taken_over_by = self.wait_until_sendable(seq, cart.map(Cart::takeover_id));
             return Some(Box::pin(async move {
                 let answer = match taken_over_by.await {
@@ -304,15 +306,11 @@ impl CardTerminalActor {
         seq: ledger::Seq,
         takeover_id: Option<String>,
     ) -> BoxFuture<'static, Option<u32>> {
-        let (mut replicas, state, clock) = (
-            self.replicas.clone(),
-            self.state.clone(),
-            self.clock.clone(),
-        );
-        let (reservations, began) = (
-            self.register.sources.reservations.clone(),
-            clock.monotonic_time(),
-        );
+        let mut replicas = self.replicas.clone();
+        let state = self.state.clone();
+        let clock = self.clock.clone();
+        let reservations = self.register.sources.reservations.clone();
+        let began = clock.monotonic_time();
         Box::pin(async move {
             // Replicate the request first, because a lane that takes over the sale must know that the card
             // may have been charged.

@@ -84,7 +84,8 @@ impl Lane {
     /// as of that report.
     pub fn find_z_report(&self, number: u64) -> Result<Option<(Event, JournalMark)>, LaneError> {
         let core = &self.shared.core;
-        let (journal, lane) = (&core.journal, core.identity.lane);
+        let journal = &core.journal;
+        let lane = core.identity.lane;
         let mut before = journal.head(lane).next_seq;
         let oldest = before.saturating_sub(ENTRIES_MAX).max(1);
         while before > oldest {

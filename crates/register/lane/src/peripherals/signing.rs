@@ -70,7 +70,8 @@ impl Signatures {
     /// Waits until all current journal entries are signed, signing fails, or `PRINT_WAIT_TIMEOUT` elapses.
     pub async fn wait_until_signed(&self) {
         let end = self.core.journal.head(self.core.identity.lane).next_seq - 1;
-        let (mut register, mut fault) = (self.register.clone(), self.fault.clone());
+        let mut register = self.register.clone();
+        let mut fault = self.fault.clone();
         let signed = register.wait_for(|state| {
             let known = &state.register.signatures;
             known.pending == 0 || known.signed_through >= end
@@ -91,7 +92,8 @@ impl Signatures {
         if self.register.borrow().register.signatures.signed_through < seq {
             return None;
         }
-        let (lane, mut from) = (self.core.identity.lane, seq + 1);
+        let lane = self.core.identity.lane;
+        let mut from = seq + 1;
         loop {
             let page = self
                 .core

@@ -75,7 +75,8 @@ impl RegisterTask {
         request: &RegisterRequest,
     ) -> DecideOutcome {
         if let super::inputs::Input::AttachTerminal(terminal) = &request.input {
-            let (devices, register) = (&self.parts.sources.devices, &self.current.register);
+            let devices = &self.parts.sources.devices;
+            let register = &self.current.register;
             let replaced =
                 devices.replace_terminal(terminal.clone(), register, snapshot.settings.language);
             return DecideOutcome::Made(Vec::new(), replaced.err());
@@ -103,7 +104,8 @@ impl RegisterTask {
         let (Some(recorder), None) = (&self.parts.core.flight, &register.training) else {
             return;
         };
-        let (cart, priced) = (register.cart.as_ref(), self.priced.as_ref());
+        let cart = register.cart.as_ref();
+        let priced = self.priced.as_ref();
         if let super::inputs::Input::Command(api::CommandRequest { command, .. }) = &request.input {
             if let Some(LaneProblem::Refused { refusal, .. }) = problem {
                 let total = priced.map(|priced| priced.totals.total);

@@ -88,7 +88,8 @@ impl ItemIndex {
         // Strip the two-character prefix that identifies the code type.
         let codes =
             Vec::from_iter(item.codes.iter().map(|code| fold_text(&code.key()[2..]))).join(" ");
-        let (name, department) = (fold_text(&item.description), fold_text(&item.department.0));
+        let name = fold_text(&item.description);
+        let department = fold_text(&item.department.0);
         let text = format!("\n{name}\t{department}\t{codes}\t{}", item.id);
         let open = self.pages.pop_if(|page| page.bounds.len() <= PAGE_ROWS);
         let mut page = open.unwrap_or_else(|| Page {
@@ -96,7 +97,8 @@ impl ItemIndex {
             bounds: vec![0],
             slices: vec![[0; _]; SIGNATURE_BITS],
         });
-        let (place, id) = (page.bounds.len() - 1, format!("\t{}\n", item.id));
+        let place = page.bounds.len() - 1;
+        let id = format!("\t{}\n", item.id);
         let lettered = [&codes, &id]
             .into_iter()
             .filter(|code| code.contains(char::is_alphabetic));
@@ -270,7 +272,8 @@ impl ItemIndex {
         let rows = groups.flat_map(|group| 64 * group..64 * (group + 1));
         rows.filter(|row| set[row / 64] & (1 << (row % 64)) != 0)
             .filter_map(|row| {
-                let (page, place) = (&self.pages[row / PAGE_ROWS], row % PAGE_ROWS);
+                let page = &self.pages[row / PAGE_ROWS];
+                let place = row % PAGE_ROWS;
                 Row::read(&page.text[*page.bounds.get(place)? + 1..*page.bounds.get(place + 1)?])
             })
     }
@@ -395,9 +398,12 @@ fn resembles(name: &str, word: &str) -> bool {
     let is_like = |part: &str| {
         let same = word.chars().zip(part.chars()).take_while(|(a, b)| a == b);
         let same: usize = same.map(|(letter, _)| letter.len_utf8()).sum();
-        let (typed, named) = (&word[same..], &part[same..]);
-        let ((a, typed_rest), (b, named_rest)) = (split_first(typed), split_first(named));
-        let ((c, typed_end), (d, named_end)) = (split_first(typed_rest), split_first(named_rest));
+        let typed = &word[same..];
+        let named = &part[same..];
+        let (a, typed_rest) = split_first(typed);
+        let (b, named_rest) = split_first(named);
+        let (c, typed_end) = split_first(typed_rest);
+        let (d, named_end) = split_first(named_rest);
         // The typo can be a substitution, an insertion, a deletion or a transposition.
         named_rest.starts_with(typed_rest)
             || named.starts_with(typed_rest)
@@ -419,7 +425,8 @@ mod tests {
     #[test]
     fn matches_names_ignoring_accents_and_one_typo() {
         let check = |name: &str, word: &str, found: bool, like: bool| {
-            let (name, word) = (fold_text(name), fold_text(word));
+            let name = fold_text(name);
+            let word = fold_text(word);
             assert_eq!(contains(&name, &word), found, "{name} {word}");
             assert_eq!(resembles(&name, &word), like, "{name} ~ {word}");
         };

@@ -44,7 +44,8 @@ impl NeedSources {
     /// Fetches all `needs` concurrently, each with its own timeout.
     pub async fn fetch(&self, needs: Vec<Need>, lookups: &mut Lookups, wait_budget: &mut Duration) {
         let began = self.core.clock.monotonic_time();
-        let (mut reservations, mut chain_fetches) = (Vec::new(), Vec::new());
+        let mut reservations = Vec::new();
+        let mut chain_fetches = Vec::new();
         let mut receipts = Vec::new();
         for need in &needs {
             match need {
@@ -83,7 +84,8 @@ impl NeedSources {
 
     /// Waits briefly for a sealed receipt that is not on this lane. If it is late, the next attempt finds it.
     async fn load_sealed(&self, code: String) {
-        let (core, cache) = (self.core.clone(), self.sealed_receipts.clone());
+        let core = self.core.clone();
+        let cache = self.sealed_receipts.clone();
         let load = providers::spawn(async move { cache.load(&core, &code).await });
         providers::timeout(self.core.clock.as_ref(), EXTERNAL_WAIT_MAX, load).await;
     }

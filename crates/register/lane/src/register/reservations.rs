@@ -168,7 +168,8 @@ impl ReservationClient {
     /// The only voter needs just its own disk to grant a claim. It waits longer for a disk that is slow, but
     /// not for one that rejects writes.
     async fn wait_until_overdue(&self, limit: Duration) {
-        let (clock, consensus) = (self.core.clock.as_ref(), &self.core.consensus);
+        let clock = self.core.clock.as_ref();
+        let consensus = &self.core.consensus;
         clock.sleep(limit).await;
         let mut raft = consensus.watch_status();
         let mut rejected_writes = consensus.watch_rejected_writes();
@@ -284,7 +285,8 @@ impl ReservationClient {
     }
 
     async fn review(&self, register: &RegisterHandle) -> Result<(), LaneError> {
-        let (lane, state) = (self.core.identity.lane, register.state.borrow().clone());
+        let lane = self.core.identity.lane;
+        let state = register.state.borrow().clone();
         if state.stopped.is_some() {
             return Ok(());
         }

@@ -120,7 +120,9 @@ pub async fn run(
     fault: watch::Receiver<Option<MembershipFault>>,
 ) {
     let mut peers: BTreeMap<PeerId, Comparison> = BTreeMap::new();
-    let (mut noticed, mut diverged_epoch, mut backoff) = (None, None, Duration::ZERO);
+    let mut noticed = None;
+    let mut diverged_epoch = None;
+    let mut backoff = Duration::ZERO;
     while digests.changed().await.is_ok() {
         let epoch = core.consensus.newest_epoch();
         let is_current =
@@ -140,7 +142,8 @@ pub async fn run(
                 .filter(|it| it.is_equal == Some(result))
                 .count()
         };
-        let (equal, different) = (count(true), count(false));
+        let equal = count(true);
+        let different = count(false);
         let now = core.clock.monotonic_time();
         if diverged_epoch
             .take_if(|diverged| *diverged < epoch)

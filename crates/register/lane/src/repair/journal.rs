@@ -36,12 +36,14 @@ fn recorded_end(disk: &dyn Disk) -> Result<Option<Seq>, LaneError> {
 
 /// Rebuilds the journal if it was quarantined, or if it has lost its end.
 pub async fn rebuild_if_needed(parts: &LaneDeps, dir: &mut DataDir) -> Result<(), LaneError> {
-    let (disk, me) = (&*parts.providers.disk, dir.identity.lane);
+    let disk = &*parts.providers.disk;
+    let me = dir.identity.lane;
     let applied = dir
         .state
         .reader
         .read(|tables| StoreView::new(tables).lane(me))??;
-    let (recorded, held) = (recorded_end(disk)?, dir.journal.head(me));
+    let recorded = recorded_end(disk)?;
+    let held = dir.journal.head(me);
     if let Some(remains) = JournalRemains::read(disk)? {
         tracing::warn!(
             "rebuilding the journal from {} readable entries",
@@ -83,7 +85,8 @@ async fn rebuild(
     pieces: Pieces,
     end: Option<Seq>,
 ) -> Result<(), LaneError> {
-    let (journal, identity) = (dir.journal.clone(), dir.identity.clone());
+    let journal = dir.journal.clone();
+    let identity = dir.identity.clone();
     let lanes = pieces.entries.keys().chain(pieces.segments.keys());
     for lane in BTreeSet::from_iter(lanes.map(|(lane, _)| *lane)) {
         pieces.extend(&journal, &identity, lane).await?;
@@ -121,13 +124,15 @@ struct Pieces {
 
 impl Pieces {
     fn collect(dir: &DataDir, remains: JournalRemains) -> Result<Pieces, LaneError> {
-        let (mut pieces, mut segments) = (Pieces::default(), Vec::new());
+        let mut pieces = Pieces::default();
+        let mut segments = Vec::new();
         remains
             .entries
             .into_iter()
             .for_each(|entry| pieces.add(entry));
         dir.state.reader.read(|tables| {
-            let (store, mut after) = (StoreView::new(tables), Some(0));
+            let store = StoreView::new(tables);
+            let mut after = Some(0);
             while let Some(global) = after {
                 let page = store.entries_after(global, PAGE_ENTRIES)?;
                 after = page.last().map(|(global, _)| *global);
@@ -174,7 +179,8 @@ impl Pieces {
         };
         while sealed.pop_if(has_rows).is_some() {}
         journal.skip_sealed(journal.head(lane), &sealed).await?;
-        let (mut head, mut entries) = (journal.head(lane), Vec::new());
+        let mut head = journal.head(lane);
+        let mut entries = Vec::new();
         while let Some(candidates) = self.entries.get(&(lane, head.next_seq))
             && let Some((entry, next)) = (candidates.iter())
                 .find_map(|entry| Some((entry, entry.check_follows(identity.store, &head).ok()?)))

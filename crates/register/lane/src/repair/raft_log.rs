@@ -66,10 +66,8 @@ pub async fn recover(core: Core) {
                 break;
             }
         }
-        let (lanes, now) = (
-            core.lanes().unwrap_or_default(),
-            core.clock.monotonic_time(),
-        );
+        let lanes = core.lanes().unwrap_or_default();
+        let now = core.clock.monotonic_time();
         let is_other = |lane: &LaneRecord| lane.is_member() && lane.lane != core.identity.lane;
         let is_alone = peers.is_empty() && !lanes.iter().any(is_other);
         if !are_all_present(&core, &lanes) {

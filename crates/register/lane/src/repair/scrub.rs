@@ -62,7 +62,8 @@ impl Scrubber {
 
     /// Checks every small file, one segment, and the next pages of every database.
     fn step(&mut self, core: &Core) {
-        let (disk, mut results) = (&*core.disk, Vec::new());
+        let disk = &*core.disk;
+        let mut results = Vec::new();
         for file in SMALL_FILES {
             results.push(
                 read_checked(disk, file)
@@ -94,7 +95,8 @@ impl Scrubber {
 /// Returns a random position among the segments. A lane that is switched off every night would otherwise
 /// never get to the last ones.
 fn random_position(core: &Core) -> Option<SegmentId> {
-    let (heads, random) = (core.journal.heads(), core.incarnation.0);
+    let heads = core.journal.heads();
+    let random = core.incarnation.0;
     let (lane, mut end) = heads
         .iter()
         .nth(random as usize % heads.len().max(1))
@@ -114,7 +116,8 @@ pub async fn run(core: Core) {
     };
     loop {
         core.clock.sleep(core.timeouts.scrub_interval).await;
-        let ((reply, done), worker_core) = (oneshot::channel(), core.clone());
+        let (reply, done) = oneshot::channel();
+        let worker_core = core.clone();
         let step = async move {
             scrubber.step(&worker_core);
             drop(reply.send(scrubber));

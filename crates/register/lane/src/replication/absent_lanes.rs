@@ -43,10 +43,8 @@ pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> 
     let Some(lane) = other.map(|record| record.lane) else {
         return Ok(());
     };
-    let (from, peers) = (
-        core.journal.head(lane).next_seq,
-        core.network.connected_peers(),
-    );
+    let from = core.journal.head(lane).next_seq;
+    let peers = core.network.connected_peers();
     let requests = peers.iter().map(|peer| {
         core.rpc.call(
             peer,
@@ -105,14 +103,17 @@ fn due_reports(
     let now = core.clock.monotonic_time();
     let before = std::mem::take(away);
     Ok(core.state.read(|tables| {
-        let (store, mut reports) = (StoreView::new(tables), Vec::new());
+        let store = StoreView::new(tables);
+        let mut reports = Vec::new();
         for record in store.lanes()? {
-            let (lane, next_seq) = (record.lane, record.head.next_seq);
+            let lane = record.lane;
+            let next_seq = record.head.next_seq;
 
             if lane == core.identity.lane || core.can_reach(&record) {
                 continue;
             }
-            let (mut newest, mut fence) = (None, REPORT_DELAY);
+            let mut newest = None;
+            let mut fence = REPORT_DELAY;
             for escrow in store.escrows()? {
                 for holder in escrow.holdings.keys() {
                     if let Holder::Share(of, id) = holder

@@ -152,7 +152,9 @@ pub fn read_applied(
     }
     let first = find_applied(state, lane, &|head| Ok(head.next_seq == from + 1))?;
     let mut after = first.ok_or(BranchError::Unavailable(from))?.0 - 1;
-    let (mut entries, mut bytes, mut signed) = (Vec::new(), 0, 0);
+    let mut entries = Vec::new();
+    let mut bytes = 0;
+    let mut signed = 0;
     'pages: loop {
         let page = state
             .read(|tables| StoreView::new(tables).entries_after(after, PAGE_ENTRIES as usize))??;
@@ -188,7 +190,8 @@ fn find_applied(
     let mut size = PAGE_ENTRIES;
     while until > 0 {
         let start = until.saturating_sub(size);
-        let (mut after, mut heads) = (start, Vec::new());
+        let mut after = start;
+        let mut heads = Vec::new();
         while after < until {
             let page = read(after)??;
             after = page.last().map_or(until, |(global, _)| *global);
@@ -217,7 +220,8 @@ fn head_after(entry: &Entry) -> Head {
 impl ForkRescue {
     /// Periodically checks the replicas of other lanes for forks. Runs until the lane closes.
     pub async fn run(self) {
-        let (mut settled, mut undecided) = (BTreeMap::new(), BTreeMap::new());
+        let mut settled = BTreeMap::new();
+        let mut undecided = BTreeMap::new();
         loop {
             self.core.clock.sleep(POLL_INTERVAL).await;
             let index = *self.core.consensus.watch_applied_index().borrow();
@@ -286,7 +290,8 @@ impl ForkRescue {
     /// Returns whether a replica ends with an invalid signature. This is possible only if it arrived before
     /// its lane's key was known. It is then salvaged like a fork, which keeps it as evidence.
     fn is_forged(&self, lane: LaneId, end: Head, peer: &str) -> Result<bool, BranchError> {
-        let (store, key) = (self.core.identity.store, self.core.key.as_ref());
+        let store = self.core.identity.store;
+        let key = self.core.key.as_ref();
         let last = last_before(&self.core.journal, lane, end)?;
         let signed = last.filter(|entry| entry.signature.is_some());
         Ok(signed.is_some_and(|entry| !entry.is_signed_by(store, peer, key)))

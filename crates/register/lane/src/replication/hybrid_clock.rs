@@ -59,7 +59,8 @@ impl HybridClock {
         // Timestamps increase within a journal, so the acceptable timestamps form a prefix that binary search
         // can find.
         // Sealed entries are days old, and may not be on this lane.
-        let (mut followed, mut ahead) = (journal.base(lane)?.next_seq - 1, end);
+        let mut followed = journal.base(lane)?.next_seq - 1;
+        let mut ahead = end;
         while followed + 1 < ahead {
             // Try the newest entry first, because it is acceptable unless the peer's clock is far off.
             let seq = if ahead == end {

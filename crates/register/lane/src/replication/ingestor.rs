@@ -147,14 +147,16 @@ impl Ingestor {
 
     /// Waits for as long as the entries from `next` on can be deferred, and returns whether it had to wait.
     async fn defer(&self, next: Seq, mut end: Seq, commits: &mut watch::Receiver<u64>) -> bool {
-        let (core, mut due) = (&self.core, self.flush_signal.watch_due());
+        let core = &self.core;
+        let mut due = self.flush_signal.watch_due();
         if *due.borrow() >= next {
             return false;
         }
         let mut edited_at = core.clock.monotonic_time();
         let deadline = edited_at + DEFERRAL_MAX;
         let epoch = core.consensus.newest_epoch();
-        let (mut check, mut expected) = (core.clock.sleep(REPLICA_CHECK_INTERVAL), end);
+        let mut check = core.clock.sleep(REPLICA_CHECK_INTERVAL);
+        let mut expected = end;
         while end - next < DEFERRED_ENTRIES_MAX {
             tokio::select! {
                 biased;
@@ -365,7 +367,8 @@ impl Ingestor {
             Ok(Ok(lanes)) => lanes
                 .into_iter()
                 .map(|record| {
-                    let (head, peer) = (record.head, PeerId(record.peer));
+                    let head = record.head;
+                    let peer = PeerId(record.peer);
                     (record.lane, AppliedLane { head, peer })
                 })
                 .collect(),

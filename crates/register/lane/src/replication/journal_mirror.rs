@@ -121,7 +121,8 @@ impl JournalMirror {
         let members = lanes.iter().filter(|record| record.is_member());
         for record in members.filter(|record| record.lane != self.lane) {
             senders.entry(record.lane).or_insert_with(|| {
-                let (mirror, record) = (self.clone(), record.clone());
+                let mirror = self.clone();
+                let record = record.clone();
                 providers::spawn(mirror.send_to(record)).abort_handle()
             });
         }

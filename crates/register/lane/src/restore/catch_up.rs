@@ -136,7 +136,8 @@ pub async fn open_directory(
 
 /// Appends the entries of this lane that its peers and head office hold. Returns whether all of them answered.
 pub async fn download_own_journal(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
-    let (sources, providers) = (sources(parts, dir)?, &parts.providers);
+    let sources = sources(parts, dir)?;
+    let providers = &parts.providers;
     let check = JournalCheck {
         parts,
         identity: &dir.identity,
@@ -163,7 +164,8 @@ pub fn continue_as_new_lane(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool,
 }
 
 fn sources(parts: &LaneDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
-    let (network, state) = (&parts.providers.network, &dir.state.reader);
+    let network = &parts.providers.network;
+    let state = &dir.state.reader;
     let mut peers = AddressBook::open(parts.providers.disk.clone(), network.clone()).members();
     peers.remove(&network.local_peer());
     network.set_members(peers.clone());
@@ -318,7 +320,8 @@ impl JournalCheck<'_> {
     /// Returns the entries that continue the journal and that this lane signed, or `None` without an answer.
     async fn next_page(&self, source: &Source, tries: usize) -> Option<Vec<Entry>> {
         let Identity { store, lane, .. } = *self.identity;
-        let (head, providers) = (self.journal.head(lane), &self.parts.providers);
+        let head = self.journal.head(lane);
+        let providers = &self.parts.providers;
         let mut page = self.fetch(source, head.next_seq).await;
         for _ in 1..tries {
             if page.is_none() {

@@ -140,7 +140,8 @@ fn search(
     lane: &LaneRecord,
     before: Option<&SearchedRange>,
 ) -> Result<Option<SearchedRange>, StorageError> {
-    let (from, end) = (lane.head.next_seq, journal.head(lane.lane));
+    let from = lane.head.next_seq;
+    let end = journal.head(lane.lane);
     let continues = |head: &Head| {
         if head.next_seq >= end.next_seq {
             return Ok(*head == end);

@@ -48,7 +48,8 @@ impl Terminal {
                 charged_at,
                 ..
             } => {
-                let (total, charged_at) = (with_tip(*amount, *tip), charged_at.as_deref());
+                let total = with_tip(*amount, *tip);
+                let charged_at = charged_at.as_deref();
                 let outcome = self.refund(&number, total, original, charged_at, time);
                 self.to_card_response(outcome, total)
             }

@@ -157,11 +157,13 @@ impl Simulator {
             displayed: Vec::new(),
         }));
         let offline = Arc::new(AtomicBool::new(false));
-        let (shared_state, is_offline) = (state.clone(), offline.clone());
+        let shared_state = state.clone();
+        let is_offline = offline.clone();
         let server = LoopbackServer::start(port, move |stream, _| {
             // An offline terminal accepts the connection but never responds.
             if !is_offline.load(Ordering::SeqCst) {
-                let (state, serve) = (shared_state.clone(), serve.clone());
+                let state = shared_state.clone();
+                let serve = serve.clone();
                 std::thread::spawn(move || serve(stream, &state));
             }
             Ok(())

@@ -51,7 +51,8 @@ impl FromStr for PrinterAddress {
     type Err = PrinterAddressError;
 
     fn from_str(text: &str) -> Result<PrinterAddress, PrinterAddressError> {
-        let (mut address, mut roll) = (text, Roll::WIDTH_80_MM);
+        let mut address = text;
+        let mut roll = Roll::WIDTH_80_MM;
         while let Some((rest, suffix)) = address.rsplit_once(',') {
             match suffix.strip_suffix(COLUMNS).map(str::parse) {
                 Some(Ok(columns)) if ROW_COLUMNS_RANGE.contains(&columns) => roll.columns = columns,

@@ -74,7 +74,8 @@ pub fn set_members(lane: &Mesh, members: &[PeerId]) {
 
 /// Starts two lanes of one store that know each other's addresses.
 pub async fn start_two_lanes(transports: Transports) -> (Arc<Mesh>, Arc<Mesh>) {
-    let (one, two) = (lane(1, transports).await, lane(2, transports).await);
+    let one = lane(1, transports).await;
+    let two = lane(2, transports).await;
     introduce(&one, &two);
     (one, two)
 }

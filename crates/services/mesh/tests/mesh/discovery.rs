@@ -32,7 +32,8 @@ async fn find(discovery: &MdnsDiscovery, peer: &PeerId) -> Option<DiscoveredLane
 
 #[tokio::test]
 async fn two_lanes_of_one_machine_find_each_other() {
-    let (first, second) = (announcement(1), announcement(2));
+    let first = announcement(1);
+    let second = announcement(2);
     let one = MdnsDiscovery::start(first.peer.clone());
     let two = MdnsDiscovery::start(second.peer.clone());
     one.announce(first.clone());

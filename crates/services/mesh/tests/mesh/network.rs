@@ -62,10 +62,8 @@ async fn every_class_carries_frames_both_ways_over_tcp() {
 
 #[tokio::test]
 async fn a_lane_without_quic_and_one_with_both_meet_over_tcp() {
-    let (both, tcp) = (
-        lane(1, Transports::QuicThenTcp).await,
-        lane(2, Transports::TcpOnly).await,
-    );
+    let both = lane(1, Transports::QuicThenTcp).await;
+    let tcp = lane(2, Transports::TcpOnly).await;
     assert_eq!(both.local_addresses().len(), 2);
     assert_eq!(
         tcp.local_addresses(),
@@ -88,10 +86,8 @@ async fn a_lane_without_quic_and_one_with_both_meet_over_tcp() {
 
 #[tokio::test]
 async fn tcp_is_used_where_quic_does_not_answer() {
-    let (one, two) = (
-        lane(1, Transports::QuicThenTcp).await,
-        lane(2, Transports::TcpOnly).await,
-    );
+    let one = lane(1, Transports::QuicThenTcp).await;
+    let two = lane(2, Transports::TcpOnly).await;
     set_members(&one, &[two.local_peer()]);
     set_members(&two, &[one.local_peer()]);
     // A socket that receives packets but never responds.
@@ -113,10 +109,8 @@ async fn tcp_is_used_where_quic_does_not_answer() {
 
 #[tokio::test]
 async fn an_unresponsive_address_does_not_block_later_dials() {
-    let (one, two) = (
-        lane(1, Transports::QuicOnly).await,
-        lane(2, Transports::QuicOnly).await,
-    );
+    let one = lane(1, Transports::QuicOnly).await;
+    let two = lane(2, Transports::QuicOnly).await;
     set_members(&one, &[two.local_peer()]);
     set_members(&two, &[one.local_peer()]);
     let mute = std::net::UdpSocket::bind("127.0.0.1:0").expect("a free port");
@@ -314,10 +308,8 @@ async fn wait_for_silence(silent: &mut watch::Receiver<bool>) {
 
 #[tokio::test]
 async fn a_silent_peer_is_considered_dead() {
-    let (one, two) = (
-        lane(1, Transports::TcpOnly).await,
-        lane(2, Transports::TcpOnly).await,
-    );
+    let one = lane(1, Transports::TcpOnly).await;
+    let two = lane(2, Transports::TcpOnly).await;
     set_members(&one, &[two.local_peer()]);
     set_members(&two, &[one.local_peer()]);
     let (silence, silent) = watch::channel(false);

@@ -105,7 +105,8 @@ async fn a_non_member_cannot_open_any_stream() {
 #[tokio::test]
 async fn a_lane_of_another_store_gets_no_stream() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
-        let (one, two) = (lane(1, transports).await, lane(2, transports).await);
+        let one = lane(1, transports).await;
+        let two = lane(2, transports).await;
         share_addresses(&two, &one);
         set_members(&two, &[one.local_peer()]);
         for class in StreamClass::ALL {
@@ -126,7 +127,8 @@ async fn a_lane_of_another_store_gets_no_stream() {
 #[tokio::test]
 async fn join_streams_are_accepted_only_while_joining_is_open() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
-        let (one, two) = (lane(1, transports).await, lane(2, transports).await);
+        let one = lane(1, transports).await;
+        let two = lane(2, transports).await;
         share_addresses(&two, &one);
         let join = StreamClass::Join;
         let closed = within("a refusal", two.open(&one.local_peer(), join)).await;
@@ -165,10 +167,8 @@ async fn join_streams_are_accepted_only_while_joining_is_open() {
 
 #[tokio::test]
 async fn a_guest_keeps_its_connection_after_becoming_a_member() {
-    let (one, two) = (
-        lane(1, Transports::QuicOnly).await,
-        lane(2, Transports::QuicOnly).await,
-    );
+    let one = lane(1, Transports::QuicOnly).await;
+    let two = lane(2, Transports::QuicOnly).await;
     share_addresses(&two, &one);
     one.set_joining_allowed(true);
     let mut near = open(&two, &one, StreamClass::Join).await;

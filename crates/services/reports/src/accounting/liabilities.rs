@@ -51,7 +51,8 @@ pub fn write_liabilities(
     let mut rows = Vec::new();
     let mut chain: BTreeMap<&str, (Currency, Figures, Figures)> = BTreeMap::new();
     for store in stores {
-        let (owed, currency) = (&store.owed, store.currency);
+        let owed = &store.owed;
+        let currency = store.currency;
         let value = points_value_minor(owed.points, store);
         let figures = [
             owed.gift_cards,

@@ -140,7 +140,8 @@ impl Derived {
     }
 
     fn add_receipt(&mut self, origin: &Origin, receipt: &Receipt, tally: &Tally) {
-        let (lines, sales) = (self.add_lines(origin, receipt), tally.sales());
+        let lines = self.add_lines(origin, receipt);
+        let sales = tally.sales();
         let mut sum = Measures {
             quantity: lines.quantity,
             net: sales.net.saturating_sub(tally.tax_included),
@@ -196,7 +197,8 @@ impl Derived {
     fn add_lines(&mut self, origin: &Origin, receipt: &Receipt) -> Measures {
         let totals =
             BTreeMap::from_iter(receipt.totals.lines.iter().map(|total| (total.line, total)));
-        let (mut sum, mut seen) = (Measures::default(), BTreeSet::new());
+        let mut sum = Measures::default();
+        let mut seen = BTreeSet::new();
         for line in &receipt.lines {
             let Some(total) = totals
                 .get(&line.number)

@@ -19,7 +19,8 @@ impl Derived {
         line: &Line,
         net: Option<i64>,
     ) {
-        let (moves, is_return) = (line.stock_moves(), line.detail.returned.is_some());
+        let moves = line.stock_moves();
+        let is_return = line.detail.returned.is_some();
         let kit = (!line.detail.kit.is_empty()).then_some(&line.item.0);
         let sold = |net| {
             Sold(

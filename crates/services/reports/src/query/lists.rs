@@ -27,11 +27,9 @@ impl Listing {
     /// `select` ends where a condition can follow.
     fn new(select: &str, filter: &ReportFilter) -> Listing {
         let mut args = Bindings::default();
-        let (scope, first, last) = (
-            args.scope(&filter.scope),
-            args.bind(filter.first),
-            args.bind(filter.last),
-        );
+        let scope = args.scope(&filter.scope);
+        let first = args.bind(filter.first);
+        let last = args.bind(filter.last);
         let sql = format!("{select} {scope} AND t.day BETWEEN {first} AND {last}");
         Listing {
             args,
@@ -142,10 +140,14 @@ pub fn receipts(
 
 fn read_receipt(row: &mut Columns) -> Result<ReceiptHit> {
     let source = Origin::read(row)?.to_source();
-    let (number, class, customer): (String, _, Option<String>) =
-        (row.take()?, row.take()?, row.take()?);
-    let (lines, currency, total) = (row.take()?, row.take()?, row.take()?);
-    let (tags, _voids): (String, Option<String>) = (row.take()?, row.take()?);
+    let number: String = row.take()?;
+    let class = row.take()?;
+    let customer: Option<String> = row.take()?;
+    let lines = row.take()?;
+    let currency = row.take()?;
+    let total = row.take()?;
+    let tags: String = row.take()?;
+    let _voids: Option<String> = row.take()?;
     let tenders = tags
         .lines()
         .filter_map(|tag| tag.strip_prefix(char::from(Tag::Tender as u8)));
@@ -167,7 +169,8 @@ pub fn cash_counts(
     range: RowRange,
 ) -> Result<Vec<CashCountRow>> {
     let read = |row: &mut Columns| {
-        let (source, _is_store) = (Origin::read(row)?.to_source(), row.take::<bool>()?);
+        let source = Origin::read(row)?.to_source();
+        let _is_store = row.take::<bool>()?;
         let Cbor::<(Money, Money)>((expected, counted)) = row.take()?;
         let over_short = Money::from_minor(
             counted.minor().saturating_sub(expected.minor()),
@@ -194,7 +197,8 @@ pub fn day_closes(
     range: RowRange,
 ) -> Result<Vec<DayCloseRow>> {
     let read = |row: &mut Columns| {
-        let (source, _is_store) = (Origin::read(row)?.to_source(), row.take::<bool>()?);
+        let source = Origin::read(row)?.to_source();
+        let _is_store = row.take::<bool>()?;
         let Cbor((receipts, total_minor, over_short_minor, unclosed_lanes)) = row.take()?;
         Ok(DayCloseRow {
             source,
@@ -271,7 +275,8 @@ pub fn audit_trail(
         criteria.text.as_ref().map(|text| text.to_ascii_lowercase()),
     );
     let read = |row: &mut Columns| {
-        let (source, _part) = (Origin::read(row)?.to_source(), row.take::<u64>()?);
+        let source = Origin::read(row)?.to_source();
+        let _part = row.take::<u64>()?;
         Ok(TrailRow {
             source,
             what: row.take()?,

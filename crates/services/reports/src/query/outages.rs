@@ -27,11 +27,9 @@ struct Sighting {
 
 fn sightings(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<Sighting>> {
     let mut args = Bindings::default();
-    let (scope, first, last) = (
-        args.scope(&filter.scope),
-        args.bind(filter.first),
-        args.bind(filter.last),
-    );
+    let scope = args.scope(&filter.scope);
+    let first = args.bind(filter.first);
+    let last = args.bind(filter.last);
     // A lane that was cut off lost all of its peers, which says nothing about them. A lane that went silent
     // during an outage never reports its end, so that outage is not listed for later days.
     let silent_ms = crate::rollup::to_date(filter.first)
@@ -123,7 +121,8 @@ fn count_sales(db: &dyn ReportDb, outages: &mut [OutageReportRow]) -> Result<()>
         .business_day()
     };
     let keys = outages.iter().map(|one| {
-        let (from_ms, until_ms) = (one.from_ms, one.until_ms.unwrap_or(u64::MAX));
+        let from_ms = one.from_ms;
+        let until_ms = one.until_ms.unwrap_or(u64::MAX);
         let [first, last] = [
             from_ms.saturating_sub(DAY_MARGIN_MS),
             until_ms.saturating_add(DAY_MARGIN_MS),
@@ -134,7 +133,8 @@ fn count_sales(db: &dyn ReportDb, outages: &mut [OutageReportRow]) -> Result<()>
     let sql = "SELECT count(*), CAST(sum(total) AS BIGINT), CASE WHEN min(currency) = max(currency) THEN min(currency) END
                FROM report_receipt WHERE store = $1 AND day BETWEEN $2 AND $3 AND at_ms BETWEEN $4 AND $5";
     let sums = query_each(db, sql, keys.collect(), |row| {
-        let (receipts, minor): (u64, Option<i64>) = (row.take()?, row.take()?);
+        let receipts: u64 = row.take()?;
+        let minor: Option<i64> = row.take()?;
         Ok((
             receipts,
             minor

@@ -72,7 +72,8 @@ impl Rollups {
         let sums = Measures::NAMES
             .iter()
             .map(|name| format!("CAST(sum({name}) AS BIGINT)"));
-        let (sums, from) = (Vec::from_iter(sums).join(", "), self.from);
+        let sums = Vec::from_iter(sums).join(", ");
+        let from = self.from;
         let sql = format!(
             "SELECT {key}, currency, {sums} FROM {from} GROUP BY {key}, currency ORDER BY {order}"
         );
@@ -283,7 +284,8 @@ pub fn item_sales(
 
 /// Extends a filter to the end of its last year, if that adds no receipts and lets it use the yearly rollup.
 fn to_year_end(db: &dyn ReportDb, filter: &ReportFilter) -> Result<ReportFilter> {
-    let (date, mut wider) = (to_date(filter.last), filter.clone());
+    let date = to_date(filter.last);
+    let mut wider = filter.clone();
     let last = filter
         .last
         .after_days((date.days_in_year() - date.day_of_year()).unsigned_abs());
@@ -302,7 +304,8 @@ pub fn daily_quantities(
     filter: &ReportFilter,
     items: &[ItemId],
 ) -> Result<BTreeMap<ItemId, Vec<i64>>> {
-    let (dates, last) = (to_date(filter.first).series(1.day()), to_date(filter.last));
+    let dates = to_date(filter.first).series(1.day());
+    let last = to_date(filter.last);
     let dates = dates
         .take(DAILY_QUANTITIES_MAX)
         .take_while(|date| *date <= last);
@@ -310,11 +313,9 @@ pub fn daily_quantities(
     let mut args = Bindings::default();
     let list =
         Vec::from_iter(periods.iter().chain(&[0]).map(|period| args.bind(period))).join(", ");
-    let (scope, kind, id) = (
-        args.scope(&filter.scope),
-        Kind::Item as u8,
-        args.0.len() + 1,
-    );
+    let scope = args.scope(&filter.scope);
+    let kind = Kind::Item as u8;
+    let id = args.0.len() + 1;
     let sql = format!(
         "SELECT id, period, CAST(sum(quantity) AS BIGINT) FROM report_total t
          WHERE {scope} AND kind = {kind} AND period IN ({list}) AND id = ${id} GROUP BY period, id"
@@ -427,8 +428,10 @@ pub fn loss_prevention(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<C
     let mut stores: BTreeMap<StoreId, LossCounts> = BTreeMap::new();
     let mut cashiers: BTreeMap<_, (LossCounts, Option<Money>)> = BTreeMap::new();
     args.query(db, &sql, |row| {
-        let (store, id, count, receipts) =
-            (row.take()?, row.take::<String>()?, row.take()?, row.take()?);
+        let store = row.take()?;
+        let id = row.take::<String>()?;
+        let count = row.take()?;
+        let receipts = row.take()?;
         let (action, cashier) = id.split_once(' ').unwrap_or_default();
         stores
             .entry(store)

@@ -62,7 +62,9 @@ fn all_scenarios() -> Shop {
 #[test]
 fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
     let shop = all_scenarios();
-    let (mut z, mut day, mut paid) = (Tally::default(), DayTotal::zero(Currency::USD), 0);
+    let mut z = Tally::default();
+    let mut day = DayTotal::zero(Currency::USD);
+    let mut paid = 0;
     for event in shop.entries.iter().filter_map(ledger::Entry::event) {
         z.add(&event);
         day.add_event(&event).unwrap();
@@ -71,7 +73,8 @@ fn every_scenario_agrees_with_the_z_report_and_the_day_total() {
         }
     }
     assert!(z.receipts.count > 100 && z.voids.count > 0 && z.tax_included > 0 && z.prepaid != 0);
-    let (file, day) = (TempReports::of(&shop.entries), day.figures());
+    let file = TempReports::of(&shop.entries);
+    let day = day.figures();
     let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
     assert_eq!((total.receipts, total.total), (day.receipts, usd(paid)));
     let tax = day.tax_added + day.tax_included;
@@ -154,7 +157,8 @@ fn check_controls(file: &TempReports, z: &Tally) {
 
 #[test]
 fn cost_equals_the_ledgers_and_a_missing_cost_gives_no_margin() {
-    let (shop, mut store) = (Shop::busy(), TestStore::with_lanes("abc"));
+    let shop = Shop::busy();
+    let mut store = TestStore::with_lanes("abc");
     let file = TempReports::of(&shop.entries);
     store.apply(&Proposal::Ingest {
         entries: shop.entries,
@@ -189,7 +193,8 @@ fn cost_equals_the_ledgers_and_a_missing_cost_gives_no_margin() {
 
 #[test]
 fn an_import_in_several_parts_sets_costs() {
-    let (mut shop, store) = (Shop::new(), TestStore::with_lanes("a"));
+    let mut shop = Shop::new();
+    let store = TestStore::with_lanes("a");
     let ids = (0..600)
         .map(|number| format!("item-{number}"))
         .chain(["roll".to_owned()]);
@@ -376,13 +381,11 @@ fn a_page_of_items_is_a_slice_of_the_whole_ranking() {
         let list = |range| {
             file.query(|db, _| reports::item_sales(db, &days, reports::SalesRanking::Net, range))
         };
-        let (all, page) = (
-            list(RowRange::ALL),
-            list(RowRange {
-                offset: 1,
-                limit: 2,
-            }),
-        );
+        let all = list(RowRange::ALL);
+        let page = list(RowRange {
+            offset: 1,
+            limit: 2,
+        });
         assert_eq!(
             (all.len(), &page[..]),
             (items, all.get(1..3).unwrap_or_default())

@@ -67,7 +67,8 @@ async fn upload(hq: &HeadOffice, journal: &Journal) {
 }
 
 fn check(hq: &HeadOffice, rival: &HeadOffice) {
-    let (runtime, mut shop) = (tokio::runtime::Runtime::new().unwrap(), Shop::busy());
+    let runtime = tokio::runtime::Runtime::new().unwrap();
+    let mut shop = Shop::busy();
     let project = || {
         runtime
             .block_on(async { tokio::try_join!(hq.project_reports(), rival.project_reports()) })
@@ -121,7 +122,8 @@ fn check(hq: &HeadOffice, rival: &HeadOffice) {
     other.sell(DAY, &[("roll", 1000, 5000)]);
     runtime.block_on(enroll(hq, other.store, "Other", "north"));
     runtime.block_on(upload(hq, &other));
-    let (expected, region) = (read(SCOPE), ReportScope::Region(String::new()));
+    let expected = read(SCOPE);
+    let region = ReportScope::Region(String::new());
     runtime.block_on(hq.rebuild_reports(SCOPE)).unwrap();
     assert_eq!(lag(region.clone()), shop.entries.len() as u64);
     project();
@@ -143,10 +145,8 @@ fn postgres_equals_the_store_with_two_followers() {
         return;
     };
     let dir = tempfile::tempdir().unwrap();
-    let (url, disk) = (
-        cluster.database(dir.path()),
-        Arc::new(FileDisk::new(dir.path()).unwrap()) as _,
-    );
+    let url = cluster.database(dir.path());
+    let disk = Arc::new(FileDisk::new(dir.path()).unwrap()) as _;
     let [first, second] = [(); 2]
         .map(|()| HeadOffice::open_with(&disk, hq_postgres::connect(&url).unwrap()).unwrap());
     check(&first.hq, &second.hq);

@@ -35,7 +35,8 @@ fn a_damaged_or_outdated_file_is_rebuilt() {
     let shop = Shop::busy();
     let check = |damage: fn(&mut Vec<u8>), journals_kept: usize| {
         let reports = TempReports::of(&shop.entries);
-        let (expected, path) = (reports.everything(), reports.dir.path().join("reports.db"));
+        let expected = reports.everything();
+        let path = reports.dir.path().join("reports.db");
         drop(reports.file);
         let mut bytes = std::fs::read(&path).unwrap();
         damage(&mut bytes);
@@ -63,7 +64,8 @@ fn a_damaged_or_outdated_file_is_rebuilt() {
     // The file's version covers the store's id as well as the schema.
     let TempReports { file, dir } = TempReports::of(&shop.entries);
     drop(file);
-    let (path, other) = (dir.path().join("reports.db"), model::StoreId([77; 16]));
+    let path = dir.path().join("reports.db");
+    let other = model::StoreId([77; 16]);
     drop(ReportFile::open(&path, other, "Shop").unwrap());
     let file = ReportFile::open(&path, STORE, "Shop").unwrap();
     assert!(file.cursors().unwrap().is_empty());
@@ -82,7 +84,8 @@ fn pruning_old_lines_keeps_totals_and_stock() {
     // This delivery is older than the pruned lines.
     reports.file.apply(&shop.journals[1].entries).unwrap();
 
-    let (roll, all) = ("roll".into(), reports::RowRange::ALL);
+    let roll = "roll".into();
+    let all = reports::RowRange::ALL;
     let moved =
         reports.query(|db, days| reports::stock_movements(db, days, Some(&roll), None, all));
     assert_eq!(moved.len(), 2 + 1 + 405);

@@ -127,7 +127,8 @@ impl Shop {
             before: None,
             after: Some("1.10".to_owned()),
         });
-        let (seq, reason) = (shop.journals[0].head.next_seq, String::new());
+        let seq = shop.journals[0].head.next_seq;
+        let reason = String::new();
         for action in [
             AuditAction::Changed(changes.into()),
             AuditAction::Unconfirmed { seq, reason },
@@ -182,7 +183,9 @@ pub fn everything(db: &dyn ReportDb, scope: &ReportScope) -> Result<Vec<String>,
         "2026-10-15".parse().unwrap(),
         "2027-01-20".parse().unwrap(),
     );
-    let (mut lines, all, roll) = (Vec::new(), RowRange::ALL, catalog::ItemId::from("roll"));
+    let mut lines = Vec::new();
+    let all = RowRange::ALL;
+    let roll = catalog::ItemId::from("roll");
     let mut add = |rows: &dyn std::fmt::Debug| lines.push(format!("{rows:?}"));
     for group in [
         Total, Day, Week, Month, Hour, Store, Region, Lane, Cashier, Department, Item,

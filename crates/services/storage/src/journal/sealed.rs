@@ -47,7 +47,8 @@ impl SegmentCache {
         if let Some(cached) = lock(&self.0).iter().find(|cached| cached.id() == *id) {
             return Ok(cached.clone());
         }
-        let (segment, mut cache) = (load()?, lock(&self.0));
+        let segment = load()?;
+        let mut cache = lock(&self.0);
         cache.retain(|cached| cached.id().lane != id.lane);
         cache.truncate(CACHED_SEGMENTS_MAX - 1);
         cache.push_front(segment.clone());
@@ -503,7 +504,8 @@ pub(super) fn bases(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
     let mut last = connection.prepare(
         "SELECT * FROM segment WHERE lane < ?1 ORDER BY lane DESC, next_seq DESC LIMIT 1",
     )?;
-    let (mut bases, mut before) = (BTreeMap::new(), vec![u8::MAX; 17]);
+    let mut bases = BTreeMap::new();
+    let mut before = vec![u8::MAX; 17];
     while let Some(id) = last.query_row([&before], id_from_row).optional()? {
         bases.insert(id.lane, id.end);
         before = id.lane.0.to_vec();

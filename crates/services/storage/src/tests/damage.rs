@@ -396,7 +396,8 @@ fn refuses_to_snapshot_a_corrupted_state() {
 
 /// Scrubs a whole database the way a running lane does.
 fn scrub_all(dir: &TestDir, file: &str) -> Result<(), StorageError> {
-    let (disk, mut scrub) = (dir.disk(), crate::PageScrub::default());
+    let disk = dir.disk();
+    let mut scrub = crate::PageScrub::default();
     (0..3).try_for_each(|_| scrub.step(&*disk, file))
 }
 

@@ -75,7 +75,8 @@ fn append_is_atomic() {
     let journal = open(&dir);
     let mut lane = Writer::new(LANE);
     let mut peer = Writer::new(PEER);
-    let (good, other) = (lane.entries(3), peer.entries(2));
+    let good = lane.entries(3);
+    let other = peer.entries(2);
     block_on(journal.append(good.clone())).unwrap();
     let broken = vec![other[0].clone(), good[0].clone()];
     let refused = block_on(journal.append(broken));
@@ -189,7 +190,8 @@ fn a_forked_branch_can_be_deleted_and_replaced() {
     let dir = TestDir::new();
     let journal = open(&dir);
     let mut peer = Writer::new(PEER);
-    let (start, keep) = (peer.entries(2), peer.head);
+    let start = peer.entries(2);
+    let keep = peer.head;
     let mut copy = Writer {
         lane: PEER,
         head: keep,

@@ -79,7 +79,8 @@ fn writes_complete_in_submission_order() {
     let order = Arc::new(Mutex::new(Vec::new()));
     block_on(async {
         let writes = (0..500).map(|i| {
-            let (order, log) = (order.clone(), &log);
+            let order = order.clone();
+            let log = &log;
             async move {
                 let (done, outcome) = oneshot::channel();
                 log.submit(append(i..i + 1), move |result| {

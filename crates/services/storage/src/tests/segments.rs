@@ -22,7 +22,8 @@ fn pack(entries: &[Entry]) -> Segment {
 
 #[test]
 fn every_page_reads_the_same_after_sealing() {
-    let (dir, entries) = (TestDir::new(), Writer::new(LANE).entries(12));
+    let dir = TestDir::new();
+    let entries = Writer::new(LANE).entries(12);
     let journal = open(&dir);
     block_on(journal.append(entries.clone())).unwrap();
     let pages = |read: &dyn Fn(Seq, usize, usize) -> Result<Vec<Entry>, StorageError>| {
@@ -37,7 +38,8 @@ fn every_page_reads_the_same_after_sealing() {
         block_on(journal.seal(&pack(&entries[range]), keep_from)).unwrap();
     }
     drop(journal);
-    let (journal, offline) = (open(&dir), OfflineJournal::open(&dir.path).unwrap());
+    let journal = open(&dir);
+    let offline = OfflineJournal::open(&dir.path).unwrap();
     assert_eq!(
         pages(&|from, count, bytes| journal.read(LANE, from, count, bytes)),
         before
@@ -52,7 +54,8 @@ fn every_page_reads_the_same_after_sealing() {
 
 #[test]
 fn a_journal_continues_from_a_base_before_it_has_the_segments() {
-    let (dir, entries) = (TestDir::new(), Writer::new(PEER).entries(9));
+    let dir = TestDir::new();
+    let entries = Writer::new(PEER).entries(9);
     let segment = pack(&entries[..6]);
     let id = segment.id();
     assert_eq!(
@@ -77,7 +80,8 @@ fn a_journal_continues_from_a_base_before_it_has_the_segments() {
 fn the_rows_of_another_branch_are_never_pruned() {
     let sealed = pack(&Writer::new(PEER).entries(4));
     for count in [1, 2, 5] {
-        let (dir, mut clone) = (TestDir::new(), Writer::new(PEER));
+        let dir = TestDir::new();
+        let mut clone = Writer::new(PEER);
         let branch = [clone.entries(2), clone.entries(count)].concat();
         let journal = open(&dir);
         block_on(journal.append(branch.clone())).unwrap();
@@ -92,7 +96,8 @@ fn the_rows_of_another_branch_are_never_pruned() {
 
 #[test]
 fn a_sealed_branch_can_be_replaced() {
-    let (dir, entries) = (TestDir::new(), Writer::new(PEER).entries(8));
+    let dir = TestDir::new();
+    let entries = Writer::new(PEER).entries(8);
     let journal = open(&dir);
     for part in entries.chunks(4) {
         block_on(journal.seal(&pack(part), Seq::MAX)).unwrap();
@@ -108,12 +113,12 @@ fn a_sealed_branch_can_be_replaced() {
 
 #[test]
 fn a_damaged_segment_is_corrected_or_quarantined() {
-    let (dir, entries) = (TestDir::new(), Writer::new(PEER).entries(8));
-    let (journal, segment) = (open(&dir), pack(&entries));
-    let (id, file) = (
-        segment.id(),
-        dir.file(SEGMENTS_FOLDER).join(segment.id().file()),
-    );
+    let dir = TestDir::new();
+    let entries = Writer::new(PEER).entries(8);
+    let journal = open(&dir);
+    let segment = pack(&entries);
+    let id = segment.id();
+    let file = dir.file(SEGMENTS_FOLDER).join(segment.id().file());
     Segment::from_bytes(STORE, id, pack(&entries[..7]).bytes().to_vec()).unwrap_err();
     block_on(journal.seal(&segment, Seq::MAX)).unwrap();
     let good = std::fs::read(&file).unwrap();
@@ -130,9 +135,11 @@ fn a_damaged_segment_is_corrected_or_quarantined() {
 
 #[test]
 fn the_space_of_pruned_rows_is_reused() {
-    let (dir, mut writer) = (TestDir::new(), Writer::new(PEER));
+    let dir = TestDir::new();
+    let mut writer = Writer::new(PEER);
     let sizes = [(); 4].map(|()| {
-        let (journal, day) = (open(&dir), writer.entries(500));
+        let journal = open(&dir);
+        let day = writer.entries(500);
         block_on(journal.append(day.clone())).unwrap();
         block_on(journal.seal(&pack(&day), Seq::MAX)).unwrap();
         drop(journal);

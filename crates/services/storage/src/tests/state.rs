@@ -116,7 +116,8 @@ fn readers_see_whole_transactions_while_the_writer_writes() {
     std::thread::scope(|scope| {
         let _stop_in_the_end = StopGuard(&stop);
         for _ in 0..3 {
-            let (reader, stop) = (reader.clone(), &stop);
+            let reader = reader.clone();
+            let stop = &stop;
             scope.spawn(move || {
                 let mut last = 0;
                 while !stop.0.load(Ordering::Relaxed) {
@@ -168,8 +169,10 @@ fn all_hash(reader: &StateReader) -> String {
 /// Long reads occur in practice: verifying a running lane keeps a read transaction open for minutes.
 #[test]
 fn a_long_read_does_not_block_installing_a_snapshot() {
-    let (here, there) = (TestDir::new(), TestDir::new());
-    let (here_disk, there_disk) = (here.disk(), there.disk());
+    let here = TestDir::new();
+    let there = TestDir::new();
+    let here_disk = here.disk();
+    let there_disk = there.disk();
     let (mut from, _) = StateDb::open(here_disk.clone()).unwrap();
     let (mut to, _) = StateDb::open(there_disk.clone()).unwrap();
     apply(&mut from.writer, 40, 30);
@@ -193,8 +196,10 @@ fn a_long_read_does_not_block_installing_a_snapshot() {
 
 #[test]
 fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
-    let (here, there) = (TestDir::new(), TestDir::new());
-    let (here_disk, there_disk) = (here.disk(), there.disk());
+    let here = TestDir::new();
+    let there = TestDir::new();
+    let here_disk = here.disk();
+    let there_disk = there.disk();
     let (mut from, _) = StateDb::open(here_disk.clone()).unwrap();
     let (mut to, _) = StateDb::open(there_disk.clone()).unwrap();
     let snapshots = Snapshots::open(here_disk).unwrap();

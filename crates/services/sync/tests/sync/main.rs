@@ -65,13 +65,11 @@ fn the_syncing_lane_sends_a_heartbeat_twice_a_minute_whether_idle_or_busy() {
 fn an_open_sale_waits_for_its_end_or_for_a_pause() {
     let mut world = synced_store();
     let scan = |world: &mut World| {
-        let (cart, request) = (
-            CartId {
-                lane: lane_id(0),
-                number: 1,
-            },
-            None,
-        );
+        let cart = CartId {
+            lane: lane_id(0),
+            number: 1,
+        };
+        let request = None;
         let event = Event::Cart(CartEvent::LineVoided { cart, line: 1 });
         world.write(0, Fact::Register { event, request }, None);
         world.run_for(3 * SECOND);

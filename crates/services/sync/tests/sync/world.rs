@@ -162,7 +162,8 @@ impl FakeHq {
         }
         let held = self.held.iter().filter(|(_, journal)| !journal.is_empty());
         let journals = HqJournals::from_iter(held.map(|(lane, journal)| {
-            let (head, forks) = (head_of(journal), Vec::new());
+            let head = head_of(journal);
+            let forks = Vec::new();
             let journal = HqJournal {
                 head,
                 forks,
@@ -458,7 +459,8 @@ impl World {
 
     /// Starts a new process for a lane.
     pub fn restart(&mut self, lane: usize) {
-        let (source, clock) = (self.lanes[lane].clone(), self.clock.clone());
+        let source = self.lanes[lane].clone();
+        let clock = self.clock.clone();
         let link = Arc::new(FakeLink {
             hq: self.hq.clone(),
             lane,
@@ -485,7 +487,8 @@ impl World {
             random,
             is_syncing: handle.is_syncing.clone(),
         });
-        let (mut reports, mut peers) = (handle.report.clone(), self.lanes.clone());
+        let mut reports = handle.report.clone();
+        let mut peers = self.lanes.clone();
         peers.remove(lane);
         let send_reports = async move {
             while reports.changed().await.is_ok() {
@@ -569,7 +572,8 @@ impl World {
 
     /// Flushes a lane. Returns the outcome and the number of whole seconds that it took.
     pub fn flush(&mut self, lane: usize) -> (bool, u64) {
-        let (handle, started) = (self.processes[&lane].0.clone(), self.clock.monotonic_time());
+        let handle = self.processes[&lane].0.clone();
+        let started = self.clock.monotonic_time();
         let mut flush = handle.flush();
         loop {
             if let Some(outcome) = (&mut flush).now_or_never() {
@@ -600,7 +604,8 @@ impl World {
 
     /// Returns the number of entries that head office lacks according to `lane`.
     pub fn reported_missing(&self, lane: usize) -> u64 {
-        let (status, heads) = (self.status(lane), self.lanes[lane].heads());
+        let status = self.status(lane);
+        let heads = self.lanes[lane].heads();
         heads
             .iter()
             .map(|(lane, head)| status.missing_entries(*lane, head.next_seq))

@@ -39,7 +39,8 @@ struct PastLane<'a> {
 
 impl PastLane<'_> {
     fn write(&mut self, store: StoreId, facts: impl IntoIterator<Item = Fact>) -> Vec<Entry> {
-        let (lane, mut entries) = (self.register.lane(), Vec::new());
+        let lane = self.register.lane();
+        let mut entries = Vec::new();
         let mut at_ms = self.register.now.unix_ms;
         for mut fact in facts {
             if let Fact::Register { request, .. } = &mut fact {
@@ -53,12 +54,10 @@ impl PastLane<'_> {
             // Even intervals would compress unrealistically well.
             at_ms += 500 + 7 * u64::from(self.head.hash.0[0]);
             self.hlc = self.hlc.tick(at_ms);
-            let (v, seq, prev, hlc) = (
-                CLUSTER_VERSION,
-                self.head.next_seq,
-                self.head.hash,
-                self.hlc,
-            );
+            let v = CLUSTER_VERSION;
+            let seq = self.head.next_seq;
+            let prev = self.head.hash;
+            let hlc = self.hlc;
             let entry = Entry::from_body(&EntryBody {
                 v,
                 store,
@@ -104,18 +103,22 @@ impl<'a> PastStore<'a> {
     }
 
     fn admit(&mut self, register: BenchRegister<'a>) -> anyhow::Result<()> {
-        let (lane, now_ms) = (register.lane(), register.now.unix_ms);
-        let (invitation, name) = (lane.0[0].into(), format!("Lane {}", lane.0[0]));
+        let lane = register.lane();
+        let now_ms = register.now.unix_ms;
+        let invitation = lane.0[0].into();
+        let name = format!("Lane {}", lane.0[0]);
         let key = Ed25519LaneKey::from_secret(&[lane.0[0]; 32]).context("invalid key")?;
         let by = StoreView::new(&self.tables).lanes()?[0].lane;
-        let (code_hash, expires_ms) = ([0; 32], now_ms + 60_000);
+        let code_hash = [0; 32];
+        let expires_ms = now_ms + 60_000;
         self.apply(&Proposal::Invite {
             invitation,
             code_hash,
             expires_ms,
             by,
         })?;
-        let (lane_name, peer) = (name.clone(), key.peer().to_owned());
+        let lane_name = name.clone();
+        let peer = key.peer().to_owned();
         self.apply(&Proposal::Admit {
             invitation,
             lane,
@@ -131,7 +134,8 @@ impl<'a> PastStore<'a> {
             hlc,
             unsealed,
         };
-        let (release, supports) = (env!("CARGO_PKG_VERSION").to_owned(), CLUSTER_VERSION);
+        let release = env!("CARGO_PKG_VERSION").to_owned();
+        let supports = CLUSTER_VERSION;
         self.ingest(lane.write(
             self.id,
             [Fact::LaneStarted {
@@ -145,7 +149,8 @@ impl<'a> PastStore<'a> {
     }
 
     fn trade(&mut self, day_ms: u64, baskets: &[Basket]) -> anyhow::Result<()> {
-        let (mut entries, lanes) = (Vec::new(), self.lanes.len());
+        let mut entries = Vec::new();
+        let lanes = self.lanes.len();
         for (n, basket) in baskets.iter().enumerate() {
             let lane = &mut self.lanes[n % lanes];
             let offset_ms = OPEN_MS * n as u64 / baskets.len() as u64;
@@ -171,7 +176,8 @@ impl<'a> PastStore<'a> {
             self.apply(&seal)?;
         }
         for lane in &mut self.lanes {
-            let (id, store) = (lane.register.lane(), StoreView::new(&self.tables));
+            let id = lane.register.lane();
+            let store = StoreView::new(&self.tables);
             for sealed in store.segments_from(id, self.journal.base(id)?.next_seq, ROWS_MAX)? {
                 let count = (sealed.end.next_seq - sealed.first_seq) as usize;
                 let segment = Segment::pack(self.id, lane.unsealed.drain(..count).collect())?;
@@ -187,11 +193,9 @@ impl<'a> PastStore<'a> {
             for entries in past.unsealed.chunks(500) {
                 self.journal.store_replicas(entries.to_vec()).await?;
             }
-            let (lane, reason, by) = (
-                past.register.lane(),
-                DepartureReason::Retired,
-                "bench".to_owned(),
-            );
+            let lane = past.register.lane();
+            let reason = DepartureReason::Retired;
+            let by = "bench".to_owned();
             self.apply(&Proposal::Retire {
                 lane,
                 reason,

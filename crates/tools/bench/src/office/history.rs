@@ -61,7 +61,8 @@ impl PastJournal {
         (receipt.id, receipt.cart.number) = (receipt_number(number).into(), number + 1);
         (receipt.opened_at, receipt.priced_at, receipt.day) = (at, at, at.business_day());
         receipt.cashier = EmployeeId((101 + number % 8).to_string());
-        let (cart, receipt) = (receipt.cart, Box::new(receipt));
+        let cart = receipt.cart;
+        let receipt = Box::new(receipt);
         self.write(at, Event::Sale(SaleEvent::Completed { cart, receipt }))
     }
 }

@@ -102,7 +102,8 @@ impl<'a> DrillSchedule<'a> {
         leader: Option<usize>,
         fleet: &mut Fleet,
     ) -> anyhow::Result<Vec<String>> {
-        let (mut changes, closing_ms) = (Vec::new(), self.plan.duration.0);
+        let mut changes = Vec::new();
+        let closing_ms = self.plan.duration.0;
         for mut step in std::mem::take(&mut self.steps) {
             let kind = step.fault.kind;
             let in_time = now_ms < step.due_ms + OVERDUE_MS_MAX;
@@ -196,7 +197,8 @@ impl<'a> DrillSchedule<'a> {
     }
 
     fn apply_to_process(&self, member: &mut FleetMember) -> anyhow::Result<()> {
-        let (number, process) = (member.number as usize, &mut member.process);
+        let number = member.number as usize;
+        let process = &mut member.process;
         let is_closed = self.has(&Effect::Closed(number));
         if let Some((_, exit)) = process.poll_exit()
             && !(is_closed && exit == ProcessExit::Closed)

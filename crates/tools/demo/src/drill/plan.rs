@@ -128,7 +128,8 @@ impl DrillPlan {
             return invalid(plan.lanes.span().start, reason);
         }
         for fault in &plan.faults {
-            let (at, fault) = (fault.span().start, fault.get_ref());
+            let at = fault.span().start;
+            let fault = fault.get_ref();
             if let Some(reason) = plan.time_error(fault).or(plan.target_error(fault)) {
                 return invalid(at, reason.to_owned());
             }
@@ -148,7 +149,9 @@ impl DrillPlan {
 
     /// Tells the user what is about to run.
     pub fn introduction(&self) -> String {
-        let (name, lanes, duration) = (&self.name, self.lane_count(), self.duration);
+        let name = &self.name;
+        let lanes = self.lane_count();
+        let duration = self.duration;
         let text = format!("Running the scenario `{name}` on {lanes} real lanes for {duration}.");
         match self.unused_keys.join(", ").as_str() {
             "" => text,
@@ -188,7 +191,9 @@ impl DrillPlan {
 
     fn target_error(&self, fault: &DrillFault) -> Option<&'static str> {
         use DrillFaultKind::{Crash, Freeze, Isolate, IsolateAll, Restart, Split};
-        let (kind, links, grouped) = (fault.kind, fault.named_links(), fault.groups.concat());
+        let kind = fault.kind;
+        let links = fault.named_links();
+        let grouped = fault.groups.concat();
         let mut named = Vec::from_iter(links.iter().flat_map(|link| [link.from, link.to]));
         if let FaultTarget::Lane(number) = fault.lane {
             named.push(number);

@@ -76,7 +76,8 @@ impl fmt::Display for SpanRange {
 /// Parses a time such as `9:47` into minutes since midnight.
 pub fn parse_minute_of_day(text: &str) -> Option<u64> {
     let (hours, minutes) = text.trim().split_once(':')?;
-    let (hours, minutes): (u64, u64) = (hours.parse().ok()?, minutes.parse().ok()?);
+    let hours: u64 = hours.parse().ok()?;
+    let minutes: u64 = minutes.parse().ok()?;
     (hours < 24 && minutes < 60).then_some(hours * 60 + minutes)
 }
 
@@ -117,7 +118,8 @@ impl<'de, T> Visitor<'de> for OneOrTwo<T> {
                 .ok_or_else(|| A::Error::custom("a range must have exactly two elements"))?;
             (self.parse)(&text.0).map_err(A::Error::custom)
         };
-        let (low, high) = (next()?, next()?);
+        let low = next()?;
+        let high = next()?;
         if list.next_element::<Text>()?.is_some() {
             return Err(A::Error::custom("a range must have exactly two elements"));
         }

@@ -23,7 +23,8 @@ sales = { number = "200" }
 "#;
 
 fn changes(postings: &[(Account, Account, i64)]) -> AccountChanges {
-    let (mut sums, mut changes) = (PostingSums::default(), AccountChanges::default());
+    let mut sums = PostingSums::default();
+    let mut changes = AccountChanges::default();
     for (from, to, amount) in postings {
         sums.add(&Posting::new(from.clone(), to.clone(), *amount));
     }
@@ -67,7 +68,8 @@ fn books(settings: &str) -> StoreBooks {
 }
 
 fn export(books: &StoreBooks, format: AccountingFormat, include_open: bool) -> String {
-    let (mut out, mut notes) = (Vec::new(), Vec::new());
+    let mut out = Vec::new();
+    let mut notes = Vec::new();
     write_entries(&mut out, &entries(books, include_open, &mut notes), format).unwrap();
     String::from_utf8(out).unwrap() + &notes.join("\n")
 }
@@ -130,7 +132,8 @@ fn an_entry_that_does_not_balance_is_not_exported() {
     let mut forged = books("");
     let one_sided = r#"[{ "account": "cash", "debit": 1 }]"#;
     forged.days[1].changes = serde_json::from_str(one_sided).unwrap();
-    let (all, mut out) = (entries(&forged, true, &mut Vec::new()), Vec::new());
+    let all = entries(&forged, true, &mut Vec::new());
+    let mut out = Vec::new();
     let error = write_entries(&mut out, &all, AccountingFormat::Journal).unwrap_err();
     assert!(
         error.to_string().contains("does not balance") && out.is_empty(),

@@ -60,7 +60,8 @@ pub(super) fn list(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn edit(cx: &Cx) -> PageResult {
-    let (records, key) = (cx.records()?, cx.param("key"));
+    let records = cx.records()?;
+    let key = cx.param("key");
     let (number, name) = resolve(&records.settings.accounting, key)?;
     let fields = html! {
         p.soft { (t!(cx, "accounting-account-hint", key = key)) }

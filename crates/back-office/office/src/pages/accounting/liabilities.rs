@@ -36,10 +36,12 @@ fn cells(cx: &Cx, store: &StoreLiabilities) -> ([DataCell; 5], DataCell) {
 
 pub(super) fn page(cx: &Cx) -> PageResult {
     let day = cx.has("day").then(|| cx.read_day("day")).flatten();
-    let (shown, (offset, limit)) = (day.unwrap_or(cx.site.today), cx.paging());
+    let shown = day.unwrap_or(cx.site.today);
+    let (offset, limit) = cx.paging();
     let stores = cx.host.liabilities(cx, day, RowRange { offset, limit })?;
     if cx.has("csv") {
-        let (mut file, is_chain) = (Vec::new(), cx.site.scope == ReportScope::Chain);
+        let mut file = Vec::new();
+        let is_chain = cx.site.scope == ReportScope::Chain;
         write_liabilities(&mut file, &stores, is_chain).map_err(OfficeError::unavailable)?;
         return Ok(PageReply::download(
             &format!("liabilities-{shown}.csv"),

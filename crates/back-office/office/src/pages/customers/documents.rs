@@ -21,7 +21,8 @@ fn movements(cx: &Cx, file: &CustomerFile) -> OfficeResult<Vec<BalanceMovement>>
 
 /// Lists a period's charges and payments in full, because it is meant to be printed.
 pub(super) fn statement(cx: &Cx) -> PageResult {
-    let (file, today) = (requested(cx, "id")?, cx.site.today);
+    let file = requested(cx, "id")?;
+    let today = cx.site.today;
     let day = |name: &str, default: BusinessDay| {
         cx.has(name)
             .then(|| cx.read_day(name))
@@ -35,7 +36,8 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
             .unwrap_or(today),
     );
     let last = day("to", today).max(first);
-    let (all, title) = (movements(cx, &file)?, t!(cx, "customers-statement"));
+    let all = movements(cx, &file)?;
+    let title = t!(cx, "customers-statement");
     let money = |minor| Money::from_minor(minor, cx.currency());
     let opening = all
         .iter()

@@ -33,7 +33,8 @@ fn is_flag(field: CustomerField) -> bool {
 }
 
 fn input(cx: &Cx, customer: &Customer, (which, label): (CustomerField, &str)) -> Markup {
-    let (text, seen) = (customer.field_text(which), format!("seen-{}", which.name()));
+    let text = customer.field_text(which);
+    let seen = format!("seen-{}", which.name());
     let input = field(cx, which.name(), t!(cx, label)).value(&text);
     let input = match which {
         _ if is_flag(which) => input.checkbox(text == "yes"),
@@ -90,7 +91,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
 /// Reads the fields that the user changed, so that concurrent changes to the others are kept.
 fn changed_fields(cx: &Cx) -> BTreeMap<CustomerField, String> {
-    let (mut scratch, mut changed) = (Customer::new("".into()), BTreeMap::new());
+    let mut scratch = Customer::new("".into());
+    let mut changed = BTreeMap::new();
     for field in CustomerField::ALL {
         let name = field.name();
         let text = if is_flag(field) && cx.has(name) {
@@ -123,7 +125,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         .then(|| requested(cx, "id"))
         .transpose()?
         .map(|it| it.customer);
-    let (written, form) = (changed_fields(cx), cx.form_id());
+    let written = changed_fields(cx);
+    let form = cx.form_id();
     let id = match (&before, cx.param("number")) {
         (Some(before), _) => before.id.clone(),
         (None, "") => CustomerId(format!("K-{form:.10}").to_uppercase()),
@@ -147,10 +150,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         return page(cx);
     }
     let undo_url = before.map(|before| {
-        let (mut edits, url) = (
-            past_edits(),
-            cx.url("/customers/undo", &[("id", &id.0), ("edit", &form)]),
-        );
+        let mut edits = past_edits();
+        let url = cx.url("/customers/undo", &[("id", &id.0), ("edit", &form)]);
         if edits.len() == UNDO_EDITS_MAX {
             edits.pop_front();
         }
@@ -195,7 +196,8 @@ pub(super) fn confirm(cx: &Cx, title: &str, warning: &str, back: &str) -> PageRe
 }
 
 pub(super) fn merge(cx: &Cx) -> PageResult {
-    let (kept, title) = (requested(cx, "id")?.customer, t!(cx, "customers-merge"));
+    let kept = requested(cx, "id")?.customer;
+    let title = t!(cx, "customers-merge");
     let back = view_url(cx, &kept.id);
     if cx.has("from") {
         let from = requested(cx, "from")?.customer;
@@ -244,7 +246,8 @@ pub(super) fn erase(cx: &Cx) -> PageResult {
         Err(OfficeError::NotFound) if cx.is_post => return done(),
         other => other?,
     };
-    let (id, name) = (&file.customer.id, &file.customer.name);
+    let id = &file.customer.id;
+    let name = &file.customer.name;
     if cx.is_post && file.owed.minor() > 0 {
         cx.reject("", t!(cx, "customers-owes", amount = cx.money(file.owed)));
     } else if cx.is_post

@@ -92,7 +92,8 @@ impl BulkChange {
                 minor,
                 ending,
             } => {
-                let (how, is_fractional) = (&old.selling, old.exact_price().is_fractional());
+                let how = &old.selling;
+                let is_fractional = old.exact_price().is_fractional();
                 let is_special = how.open_price
                     || how.gift_card
                     || how.is_deposit
@@ -142,12 +143,11 @@ impl BulkChange {
 /// Rounds half up to the nearest price with the ending, but never against the direction of the change. Returns
 /// `None` if the price would not be positive.
 fn new_price(old: i64, factor: i64, minor: i64, ending: &str) -> Option<i64> {
-    let (old, scale) = (i128::from(old), i128::from(Rate::SCALE));
+    let old = i128::from(old);
+    let scale = i128::from(Rate::SCALE);
     let exact = old * i128::from(factor) + i128::from(minor) * scale;
-    let (step, last) = (
-        10_i128.pow(ending.len() as u32),
-        ending.parse::<i128>().unwrap_or(0),
-    );
+    let step = 10_i128.pow(ending.len() as u32);
+    let last = ending.parse::<i128>().unwrap_or(0);
     let nearest = (exact - last * scale + step * scale / 2).div_euclid(step * scale) * step + last;
     let direction = (exact - old * scale).signum();
     let new = if (nearest - old) * direction < 0 {
@@ -159,7 +159,8 @@ fn new_price(old: i64, factor: i64, minor: i64, ending: &str) -> Option<i64> {
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, ids) = (cx.records()?, BTreeSet::from_iter(cx.params("id")));
+    let records = cx.records()?;
+    let ids = BTreeSet::from_iter(cx.params("id"));
     let mut items = list::select(cx, &records, usize::MAX)?.items;
     items.retain(|row| ids.is_empty() || ids.contains(&*row.item.id.0));
     let starts = price::read_start(cx);
@@ -177,10 +178,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
             });
         }
         changed.retain(|(row, new)| *row.item != *new);
-        let (count, new) = (
-            changed.len(),
-            changed.iter().map(|(_, new)| Record::Item(new.clone())),
-        );
+        let count = changed.len();
+        let new = changed.iter().map(|(_, new)| Record::Item(new.clone()));
         if cx.is_post
             && !cx.has_errors()
             && let Some(saved) = super::submit(cx, new.collect(), starts)?

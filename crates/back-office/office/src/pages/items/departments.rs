@@ -14,7 +14,8 @@ const PATH: &str = "/items/departments";
 const NAME_CHARS_MAX: usize = 60;
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, title) = (cx.records()?, t!(cx, "items-departments"));
+    let records = cx.records()?;
+    let title = t!(cx, "items-departments");
     let mut counts = BTreeMap::<&str, usize>::new();
     for item in records.items.values().filter(|item| !item.archived) {
         *counts.entry(&item.department.0).or_default() += 1;

@@ -80,7 +80,8 @@ fn initial(cx: &Cx, records: &SiteRecords) -> OfficeResult<Item> {
 
 /// Returns the departments and taxes to choose from, with defaults that are created when they are first used.
 fn choices(cx: &Cx, records: &SiteRecords, item: &Item) -> SiteRecords {
-    let (mut departments, mut taxes) = (records.departments.clone(), records.taxes.clone());
+    let mut departments = records.departments.clone();
+    let mut taxes = records.taxes.clone();
     let language = cx.site.settings.language;
     if records.department(&item.department).is_none() {
         let id = item.department.clone();
@@ -350,10 +351,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         .ok()
         .filter(|_| !is_new(cx))
     {
-        let (fields, current) = (
-            Record::Item(original).compare_fields(&edited),
-            Record::Item(current),
-        );
+        let fields = Record::Item(original).compare_fields(&edited);
+        let current = Record::Item(current);
         for (field, _) in fields.into_iter().filter(|(_, differs)| !differs) {
             edited.copy_field(&current, &field);
         }

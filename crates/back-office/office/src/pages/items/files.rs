@@ -96,7 +96,8 @@ struct ImportPlan {
 
 impl ImportPlan {
     fn read(file: &[u8], map: &ColumnMap, known: &SiteRecords, stock: &SiteStock) -> ImportPlan {
-        let (kind, no_pins) = (Some(ImportKind::Items), Box::new(|_: &str| String::new()));
+        let kind = Some(ImportKind::Items);
+        let no_pins = Box::new(|_: &str| String::new());
         let mut import = Import::with_column_map(file, kind, known.settings.currency, no_pins, map)
             .with_taxes(known.taxes.values().cloned().collect());
         let is_known = |record: &Record| match record {
@@ -111,7 +112,8 @@ impl ImportPlan {
             } => stock.of(item).cost == *cost,
             _ => false,
         };
-        let (mut plan, mut last_bad_row) = (ImportPlan::default(), 0);
+        let mut plan = ImportPlan::default();
+        let mut last_bad_row = 0;
         while !plan.is_too_large()
             && let Some(next) = import.next_merged_record(known)
         {
@@ -163,7 +165,8 @@ impl ImportPlan {
 pub(super) fn import(cx: &Cx) -> PageResult {
     let mut preview = html! {};
     if let Some(file) = cx.file("file") {
-        let (records, stock) = (cx.records()?, cx.host.stock(cx)?);
+        let records = cx.records()?;
+        let stock = cx.host.stock(cx)?;
         let chosen = cx.fields.iter().filter(|(_, field)| !field.is_empty());
         let map = chosen.filter_map(|(name, field)| {
             Some((
@@ -332,7 +335,8 @@ mod tests {
             include_str!("../../../../../tools/harness/sample/items.csv"),
             awkward,
         ];
-        let (mut known, mut stock) = (SiteRecords::default(), SiteStock::default());
+        let mut known = SiteRecords::default();
+        let mut stock = SiteStock::default();
         let currency = known.settings.currency;
         let read = |file: &'static str| {
             Import::new(file.as_bytes(), None, currency, Box::new(str::to_owned))

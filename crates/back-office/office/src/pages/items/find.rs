@@ -161,7 +161,8 @@ pub(super) fn holder<'a>(records: &'a SiteRecords, code: &ItemCode) -> Option<&'
 
 /// Returns the best matches. An archived item is found only by a complete code.
 pub fn search(cx: &Cx, records: &Arc<SiteRecords>, text: &str, limit: usize) -> Vec<Arc<Item>> {
-    let (index, terms) = (index(records), SearchTerms::new(cx, records, text));
+    let index = index(records);
+    let terms = SearchTerms::new(cx, records, text);
     if terms.words.is_empty() {
         return Vec::new();
     }

@@ -82,20 +82,21 @@ pub(super) struct Selection {
 
 /// Returns the first `limit` items: best matches first, then best sellers, with variants kept together.
 pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> OfficeResult<Selection> {
-    let (index, levels) = (index(records), cx.host.stock(cx)?);
-    let (terms, department) = (
-        SearchTerms::new(cx, records, cx.param("q")),
-        cx.param("department"),
-    );
+    let index = index(records);
+    let levels = cx.host.stock(cx)?;
+    let terms = SearchTerms::new(cx, records, cx.param("q"));
+    let department = cx.param("department");
     let tab = TABS
         .iter()
         .find(|tab| tab.0 == cx.param("tab"))
         .unwrap_or(&TABS[0]);
     cx.require(tab.2)?;
-    let (mut found, mut tab_counts) = (Vec::new(), [0; TABS.len()]);
+    let mut found = Vec::new();
+    let mut tab_counts = [0; TABS.len()];
     let mut sales = HashMap::<u64, i64>::new();
     // Both lists are in order of id, and walking them together is much faster than a lookup for each item.
-    let (mut rest, untracked) = (levels.items.iter().peekable(), ItemStock::default());
+    let mut rest = levels.items.iter().peekable();
+    let untracked = ItemStock::default();
     for entry in index.iter() {
         let item = &*entry.item;
         while rest.next_if(|(id, _)| **id < item.id).is_some() {}
@@ -183,7 +184,8 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
     if cx.has("csv") {
         return super::files::export(cx);
     }
-    let (records, (offset, limit)) = (cx.records()?, cx.paging());
+    let records = cx.records()?;
+    let (offset, limit) = cx.paging();
     let selection = select(cx, &records, offset + limit - 1)?;
     let shown = selection.items.get(offset..).unwrap_or_default();
     let ids = Vec::from_iter(shown.iter().map(|row| row.item.id.clone()));
@@ -243,7 +245,8 @@ fn header(cx: &Cx, count: usize) -> Markup {
 }
 
 fn toolbar(cx: &Cx, records: &SiteRecords, selection: &Selection) -> Markup {
-    let (current, hint) = (cx.param("tab"), t!(cx, "items-search"));
+    let current = cx.param("tab");
+    let hint = t!(cx, "items-search");
     html! {
         form.toolbar.item-filters role="search" action="/items" hx-get="/items" hx-target="#results"
             hx-trigger="input delay:120ms, submit" hx-swap="outerHTML" hx-replace-url="true" hx-sync="this:replace" {
@@ -338,7 +341,9 @@ impl ItemRows<'_> {
     }
 
     fn row(&self, row: &ListedItem, offer: Option<String>) -> Markup {
-        let (cx, item, stock) = (self.cx, &*row.item, row.stock);
+        let cx = self.cx;
+        let item = &*row.item;
+        let stock = row.stock;
         let is_editing = item.id.0 == self.editing;
         let days = self
             .sales
@@ -379,7 +384,8 @@ impl ItemRows<'_> {
     }
 
     fn price(&self, item: &Item, offer: Option<String>) -> Markup {
-        let (cx, amount) = (self.cx, self.cx.number(item.exact_price()));
+        let cx = self.cx;
+        let amount = self.cx.number(item.exact_price());
         let url = list_url(cx, &item.id.0);
         html! {
             @if cx.may(Permit::Edit) {
@@ -468,7 +474,8 @@ fn editor(cx: &Cx, row: &ListedItem) -> Markup {
 
 /// Shows what the price that is being typed would earn.
 pub(super) fn typed_price_effect(cx: &Cx) -> PageResult {
-    let (records, old) = (cx.records()?, super::requested(cx, "id")?);
+    let records = cx.records()?;
+    let old = super::requested(cx, "id")?;
     let new = price::read_price(cx, &old).unwrap_or_else(|| Item::clone(&old));
     // A price that is only half typed is not an error yet.
     cx.errors.take();

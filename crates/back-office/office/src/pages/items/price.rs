@@ -210,7 +210,8 @@ pub fn price_form(cx: &Cx, item: &Item, back_url: &str) -> Markup {
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, item) = (cx.records()?, super::requested(cx, "id")?);
+    let records = cx.records()?;
+    let item = super::requested(cx, "id")?;
     let body = html! {
         .card.pad.stack { (super::item_cell(cx, &records, &item)) (price_form(cx, &item, &cx.back("/items"))) }
     };
@@ -254,10 +255,8 @@ pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, Saved
         cx.reject("price", t!(cx, "items-same-price"));
         return Ok(None);
     }
-    let (name, price) = (
-        &item.description,
-        cx.locale.format_price(changed.exact_price()),
-    );
+    let name = &item.description;
+    let price = cx.locale.format_price(changed.exact_price());
     let message = match starts {
         None => t!(cx, "items-price-saved", name = name, price = price),
         Some(day) => t!(

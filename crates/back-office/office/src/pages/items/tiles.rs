@@ -39,7 +39,8 @@ pub(super) fn with_new_item(records: &SiteRecords, item: &Item) -> Option<Record
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, url) = (cx.records()?, cx.here(&[]));
+    let records = cx.records()?;
+    let url = cx.here(&[]);
     let (key, tiles) = current(cx, &records);
     let favorites = (TileCatalog::FAVORITES.to_owned(), t!(cx, "items-favorites"));
     let body = html! {

@@ -16,8 +16,10 @@ use crate::{Cx, Icon, OfficeResult, PageResult, Permit, SiteRecords, form, t};
 const VARIANTS_MAX: usize = 50;
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, item) = (cx.records()?, requested(cx, "id")?);
-    let (id, may_edit) = (("id", &*item.id.0), cx.may(Permit::Edit));
+    let records = cx.records()?;
+    let item = requested(cx, "id")?;
+    let id = ("id", &*item.id.0);
+    let may_edit = cx.may(Permit::Edit);
     let actions = html! {
         @if may_edit {
             @let (restore, label) = if item.archived { ("yes", "items-restore") } else { ("", "items-archive") };
@@ -160,7 +162,8 @@ fn variants(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> Markup {
 }
 
 pub(super) fn archive(cx: &Cx) -> PageResult {
-    let (item, archived) = (requested(cx, "id")?, !cx.has("restore"));
+    let item = requested(cx, "id")?;
+    let archived = !cx.has("restore");
     let changed = Record::Item(Item {
         archived,
         ..Item::clone(&item)

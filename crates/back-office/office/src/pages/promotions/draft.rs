@@ -363,11 +363,9 @@ impl Draft {
     }
 
     pub fn to_toml(&self, id: &str) -> String {
-        let (value, code, of) = (
-            quote(&self.value),
-            quote(&self.code),
-            self.units + self.free,
-        );
+        let value = quote(&self.value);
+        let code = quote(&self.code);
+        let of = self.units + self.free;
         let off = if self.is_percent {
             format!("percent_off = {}", self.value)
         } else {

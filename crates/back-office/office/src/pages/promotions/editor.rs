@@ -83,8 +83,10 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
 }
 
 fn show(cx: &Cx, estimate: Markup) -> PageResult {
-    let (records, id) = (base(cx)?, cx.param("id"));
-    let (offers, text) = (parsed(&records), section(cx, &records, id)?);
+    let records = base(cx)?;
+    let id = cx.param("id");
+    let offers = parsed(&records);
+    let text = section(cx, &records, id)?;
     let known = offers.file.promotions.iter().find(|it| it.id.0 == id);
     if cx.has("id") && known.is_none() && !cx.is_post {
         return Err(OfficeError::NotFound);
@@ -363,7 +365,8 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 /// Ends a promotion at once, by making yesterday its last day.
 pub(super) fn end(cx: &Cx) -> PageResult {
     let _turn = EDITING.lock().unwrap_or_else(PoisonError::into_inner);
-    let (records, id) = (base(cx)?, cx.param("id"));
+    let records = base(cx)?;
+    let id = cx.param("id");
     let text = section(cx, &records, id)?.ok_or(OfficeError::NotFound)?;
     let yesterday = cx.site.now.business_day().previous().to_string();
     let mut lines = Vec::new();

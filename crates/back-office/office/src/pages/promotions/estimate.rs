@@ -23,13 +23,13 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
         CompiledBook::compile(file, cx.currency()).map_err(|it| OfficeError::invalid(&it[0]))
     };
     let books = (compile(&with)?, compile(&without)?);
-    let (mut with, mut without) = (
-        BasketReplay::new(&books.0, &with),
-        BasketReplay::new(&books.1, &without),
-    );
+    let mut with = BasketReplay::new(&books.0, &with);
+    let mut without = BasketReplay::new(&books.1, &without);
     let month = super::last_month(cx);
     let (receipts, has_more) = load_receipts(cx, month.first, month.last, RECEIPTS_MAX)?;
-    let (started, mut seen, mut is_sample) = (Instant::now(), 0_u64, has_more);
+    let started = Instant::now();
+    let mut seen = 0_u64;
+    let mut is_sample = has_more;
     for receipt in receipts
         .iter()
         .rev()
@@ -82,7 +82,8 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
 /// Removes a promotion's dates, and the conditions that past receipts cannot show. Returns whether it had any
 /// such condition.
 fn open_to_the_past(promotion: &mut Promotion) -> bool {
-    let (when, audience) = (&mut promotion.when, &mut promotion.audience);
+    let when = &mut promotion.when;
+    let audience = &mut promotion.audience;
     (when.from, when.until) = (None, None);
     let is_restricted = promotion.coupon.is_some()
         || !(audience.tiers.is_empty() && audience.contracts.is_empty() && when.windows.is_empty())

@@ -109,7 +109,8 @@ fn receipt_number(text: &str) -> Option<String> {
 
 /// Returns the criteria for each meaning of the search text, and whether some had to be left out.
 fn meanings(cx: &Cx, records: &Arc<SiteRecords>) -> OfficeResult<(Vec<ReceiptCriteria>, bool)> {
-    let (text, base) = (cx.param("q"), || filters_in_url(cx));
+    let text = cx.param("q");
+    let base = || filters_in_url(cx);
     let number = receipt_number(text);
     if text.is_empty() {
         return Ok((vec![base()], false));
@@ -136,7 +137,8 @@ fn meanings(cx: &Cx, records: &Arc<SiteRecords>) -> OfficeResult<(Vec<ReceiptCri
     }
     let mut items =
         Vec::from_iter(items::look_up(cx, records, text).map(|found| found.0.id.0.clone()));
-    let (mut cashiers, mut customers) = (vec![text.to_owned()], vec![text.to_owned()]);
+    let mut cashiers = vec![text.to_owned()];
+    let mut customers = vec![text.to_owned()];
     if text.contains(char::is_alphabetic) {
         items.extend(
             items::search(cx, records, text, MEANINGS_MAX + 1)
@@ -193,12 +195,14 @@ fn find(
             ..it.clone()
         })
     });
-    let (all, (offset, limit)) = (Vec::from_iter(all), cx.paging());
+    let all = Vec::from_iter(all);
+    let (offset, limit) = cx.paging();
     cx.report(|db| {
         if let [only] = &all[..] {
             return reports::receipts(db, filter, only, RowRange { offset, limit });
         }
-        let (mut hits, end) = (Vec::new(), MERGED_MAX.min(offset + limit));
+        let mut hits = Vec::new();
+        let end = MERGED_MAX.min(offset + limit);
         let order = |hit: &ReceiptHit| {
             Reverse((
                 hit.source.day,

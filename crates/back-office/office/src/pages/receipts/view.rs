@@ -56,7 +56,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     );
     let title = DocumentTitle::Receipt(&receipt.id).localize(cx.locale);
     if cx.has("pdf") {
-        let (name, format) = (format!("receipt-{}.pdf", code.id), DocumentFormat::Pdf);
+        let name = format!("receipt-{}.pdf", code.id);
+        let format = DocumentFormat::Pdf;
         return Ok(PageReply::download(
             &name,
             format.media_type(),

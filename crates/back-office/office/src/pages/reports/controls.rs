@@ -25,10 +25,8 @@ const LOSS_MEASURES: [LossMeasure; 4] = [
 pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
     let rows = cx.report(|db| reports::tenders(db, &selection.filter()))?;
-    let (title, total) = (
-        t!(cx, "reports-payments"),
-        selection.sum(rows.iter().map(|row| row.amount)),
-    );
+    let title = t!(cx, "reports-payments");
+    let total = selection.sum(rows.iter().map(|row| row.amount));
     let mut table = DataTable::new(cx, &selection.file_name("payments"), title.clone())
         .when_empty(t!(cx, "reports-no-sales"))
         .column(t!(cx, "reports-tender"))
@@ -63,10 +61,8 @@ pub(super) fn tenders(selection: &Selection<'_>) -> OfficeResult<Markup> {
 pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
     let rows = cx.report(|db| reports::promotions(db, &selection.filter()))?;
-    let (title, total) = (
-        t!(cx, "nav-promotions"),
-        selection.sum(rows.iter().map(|row| row.discount)),
-    );
+    let title = t!(cx, "nav-promotions");
+    let total = selection.sum(rows.iter().map(|row| row.discount));
     let largest = rows
         .iter()
         .map(|row| row.discount.minor())
@@ -90,7 +86,8 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
             share_cell(cx, row.discount, total, largest),
         ]);
     }
-    let (label, blank) = (DataCell::text(t!(cx, "reports-total")), DataCell::default);
+    let label = DataCell::text(t!(cx, "reports-total"));
+    let blank = DataCell::default;
     table.total(vec![
         label,
         blank(),
@@ -102,7 +99,8 @@ pub(super) fn promotions(selection: &Selection<'_>) -> OfficeResult<Markup> {
 }
 
 pub(super) fn taxes(selection: &Selection<'_>) -> OfficeResult<Markup> {
-    let (cx, filter) = (selection.cx, selection.filter());
+    let cx = selection.cx;
+    let filter = selection.filter();
     let (rates, authorities) = cx.report(|db| {
         Ok((
             reports::taxes_by_rate(db, &filter)?,
@@ -142,14 +140,16 @@ fn tax_card(selection: &Selection<'_>, file: &str, title: String, rows: &[TaxRep
         ]);
     }
     let total = DataCell::money(cx, selection.sum(rows.iter().map(|row| row.tax)));
-    let (label, blank) = (DataCell::text(t!(cx, "reports-total")), DataCell::default);
+    let label = DataCell::text(t!(cx, "reports-total"));
+    let blank = DataCell::default;
     table.total(vec![label, blank(), blank(), total]);
     card(&title, html! {}, html! { (table) })
 }
 
 pub(super) fn cash(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let (stores, (offset, limit)) = (store_names(cx)?, cx.paging());
+    let stores = store_names(cx)?;
+    let (offset, limit) = cx.paging();
     // A drawer may also hold foreign cash, so every currency is listed.
     let filter = selection.span.filter(cx);
     let rows = cx.report(|db| reports::cash_counts(db, &filter, RowRange { offset, limit }))?;
@@ -210,7 +210,8 @@ fn is_unusual(own: &LossCounts, store: &LossCounts, measure: fn(&LossCounts) -> 
 
 pub(super) fn loss_prevention(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let cx = selection.cx;
-    let (title, stores) = (t!(cx, "reports-loss"), store_names(cx)?);
+    let title = t!(cx, "reports-loss");
+    let stores = store_names(cx)?;
     let mut rows = cx.report(|db| reports::loss_prevention(db, &selection.filter()))?;
     rows.sort_by_cached_key(|row| {
         let is_usual = |it: &&LossMeasure| !is_unusual(&row.counts, &row.store_counts, it.1);
@@ -241,7 +242,8 @@ fn loss_cells(
     row: &CashierLossRow,
     store: Option<&String>,
 ) -> Vec<DataCell> {
-    let (cx, scope) = (selection.cx, format!("store:{}", row.store));
+    let cx = selection.cx;
+    let scope = format!("store:{}", row.store);
     let mut params = vec![("cashier", row.cashier.0.as_str())];
     params.extend(store.map(|_| ("scope", scope.as_str())));
     let name = store.map_or(row.name.clone(), |store| format!("{} · {store}", row.name));

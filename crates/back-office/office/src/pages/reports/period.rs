@@ -122,7 +122,8 @@ impl DaySpan {
 
     /// Replaces the ends with the parameters `from` and `to`, if they are valid.
     pub fn or_entered(self, cx: &Cx) -> DaySpan {
-        let (from, to) = (optional_day(cx, "from"), optional_day(cx, "to"));
+        let from = optional_day(cx, "from");
+        let to = optional_day(cx, "to");
         let first = from.unwrap_or(self.first.min(to.unwrap_or(self.last)));
         let last = to.unwrap_or(self.last.max(first));
         if last < first {
@@ -160,7 +161,8 @@ impl DaySpan {
 
     /// Links to a page for these days.
     pub fn url(self, cx: &Cx, path: &str, params: &[(&str, &str)]) -> String {
-        let (from, to) = (self.first.to_string(), self.last.to_string());
+        let from = self.first.to_string();
+        let to = self.last.to_string();
         cx.url(path, &[params, &[("from", &from), ("to", &to)]].concat())
     }
 

@@ -142,7 +142,9 @@ pub(crate) struct SalesSummary<'a> {
 
 impl SalesSummary<'_> {
     pub fn render(&self, selection: &Selection<'_>) -> Markup {
-        let (cx, total, url) = (selection.cx, self.total, selection.receipts_url(&[]));
+        let cx = selection.cx;
+        let total = self.total;
+        let url = selection.receipts_url(&[]);
         let scale = Money::parse("1", selection.currency).map_or(1, Money::minor);
         let margin = cx.percent(
             total.profit().map_or(0, Money::minor),
@@ -267,7 +269,8 @@ impl<'a> SalesTable<'a> {
     }
 
     fn cells(&self, first: [DataCell; 2], row: &SalesRow) -> Vec<DataCell> {
-        let (cx, mut cells) = (self.cx, Vec::from(first));
+        let cx = self.cx;
+        let mut cells = Vec::from(first);
         let money = |amount| DataCell::money(cx, amount);
         if self.largest.is_none() {
             cells.extend([row.gross, row.discounts, row.returns].map(money));
@@ -348,9 +351,11 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let chosen = offered().find(|it| it.0 == cx.param("step"));
     let step = chosen.or_else(|| offered().find(|it| span.days() <= it.2 * 35));
     let (step, title, _, group, unit) = step.unwrap_or(STEPS[2]);
-    let ((rows, total), past) = (selection.sales(group)?, selection.past_sales(group)?);
+    let (rows, total) = selection.sales(group)?;
+    let past = selection.past_sales(group)?;
     let key = |part: &DaySpan| unit(part.first).first.to_string();
-    let (parts, past_parts) = (span.split(unit), span.comparable().split(unit));
+    let parts = span.split(unit);
+    let past_parts = span.comparable().split(unit);
     let bars = parts.iter().enumerate().map(|(index, part)| {
         // The months of the earlier period do not line up with these.
         let earlier = past_parts.get(index).filter(|_| group != SalesGroup::Month);
@@ -408,7 +413,8 @@ pub(super) fn by_hour(selection: &Selection<'_>) -> OfficeResult<Markup> {
 }
 
 pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
-    let (cx, filter) = (selection.cx, selection.filter());
+    let cx = selection.cx;
+    let filter = selection.filter();
     let mut orders = vec![
         ("net", "reports-net", SalesRanking::Net),
         ("quantity", "reports-quantity", SalesRanking::Quantity),
@@ -422,7 +428,8 @@ pub(super) fn by_item(selection: &Selection<'_>) -> OfficeResult<Markup> {
         .iter()
         .find(|it| it.0 == cx.param("sort"))
         .map_or(SalesRanking::Net, |it| it.2);
-    let (records, (offset, limit)) = (cx.records()?, cx.paging());
+    let records = cx.records()?;
+    let (offset, limit) = cx.paging();
     let (rows, total) = cx.report(|db| {
         let rows = reports::item_sales(db, &filter, order, RowRange { offset, limit })?;
         Ok((rows, reports::sales_total(db, &filter, selection.currency)?))
@@ -469,7 +476,8 @@ fn ranking(
     titles: [&str; 2],
     name: &dyn Fn(&SalesRow) -> DataCell,
 ) -> OfficeResult<Markup> {
-    let (cx, (rows, total)) = (selection.cx, selection.sales(group)?);
+    let cx = selection.cx;
+    let (rows, total) = selection.sales(group)?;
     let file = format!("sales-by-{}", cx.param("by"));
     let mut table = SalesTable::new(
         selection,

@@ -123,10 +123,8 @@ fn known_texts(cx: &Cx, path: &str, current: &str) -> Option<Vec<(String, String
 impl Node {
     fn new(root: &Value, schema: &Value, parent: &str, name: &str) -> Node {
         let schema = resolve(root, schema);
-        let (item, other) = (
-            resolve(root, &schema["items"]),
-            &schema["additionalProperties"],
-        );
+        let item = resolve(root, &schema["items"]);
+        let other = &schema["additionalProperties"];
         let object = if item.is_null() { schema } else { item };
         let keys = choices(resolve(root, &schema["propertyNames"]));
         let listed = object["properties"].as_object().into_iter().flatten();

@@ -76,10 +76,8 @@ fn read(cx: &Cx, old: Option<&TaxCategory>) -> Option<TaxCategory> {
 }
 
 pub(super) fn edit(cx: &Cx) -> PageResult {
-    let (records, back) = (
-        cx.records()?,
-        cx.url("/settings/edit", &[("group", "taxes")]),
-    );
+    let records = cx.records()?;
+    let back = cx.url("/settings/edit", &[("group", "taxes")]);
     let old = records.taxes.get(&cx.param("id").into());
     if cx.has("id") && old.is_none() {
         return Err(OfficeError::NotFound);

@@ -60,7 +60,8 @@ pub(crate) fn field_label(cx: &Cx, name: &str) -> String {
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, span) = (cx.records()?, DaySpan::selected(cx));
+    let records = cx.records()?;
+    let span = DaySpan::selected(cx);
     let given = |name| cx.has(name).then(|| cx.param(name).to_owned());
     let mut criteria = TrailCriteria {
         by: given("by"),
@@ -105,7 +106,8 @@ pub(crate) fn trail_table(
     filter: &ReportFilter,
     criteria: &TrailCriteria,
 ) -> OfficeResult<Markup> {
-    let (records, (offset, limit)) = (cx.records()?, cx.paging());
+    let records = cx.records()?;
+    let (offset, limit) = cx.paging();
     let rows =
         cx.report(|db| reports::audit_trail(db, filter, criteria, RowRange { offset, limit }))?;
     let stores = match &filter.scope {
@@ -121,7 +123,8 @@ pub(crate) fn trail_table(
         .when_empty(t!(cx, "staff-audit-empty"))
         .paged();
     for row in &rows {
-        let (source, at_ms) = (&row.source, row.source.at.unix_ms);
+        let source = &row.source;
+        let at_ms = row.source.at.unix_ms;
         let name = records
             .employees
             .get(&source.by.as_str().into())

@@ -46,13 +46,15 @@ fn period(cx: &Cx) -> (BusinessDay, BusinessDay, Markup) {
 }
 
 pub(super) fn movements(cx: &Cx) -> PageResult {
-    let (records, (first, last, fields)) = (cx.records()?, period(cx));
+    let records = cx.records()?;
+    let (first, last, fields) = period(cx);
     let item = cx.has("item").then(|| ItemId::from(cx.param("item")));
     let cause = CAUSES
         .iter()
         .find(|it| it.1 == cx.param("cause"))
         .map(|it| it.0);
-    let (filter, (offset, limit)) = (ReportFilter::new(&cx.site.scope, first, last), cx.paging());
+    let filter = ReportFilter::new(&cx.site.scope, first, last);
+    let (offset, limit) = cx.paging();
     let (rows, stores) = cx.report(|db| {
         let rows = reports::stock_movements(
             db,
@@ -115,7 +117,8 @@ fn movement_table<'a>(
         table = table.numeric(t!(cx, "stock-value")).optional();
     }
     for row in rows {
-        let (item, at_ms) = (&row.item, row.source.at.unix_ms);
+        let item = &row.item;
+        let at_ms = row.source.at.unix_ms;
         let cause = CAUSES
             .iter()
             .find(|it| it.0 == row.cause)
@@ -167,7 +170,8 @@ pub(super) fn value(cx: &Cx) -> PageResult {
         .numeric(t!(cx, "stock-shrinkage"))
         .numeric(t!(cx, "stock-closing-value"));
     let closing = sum(days.iter().map(|(_, totals)| totals.inventory_change()));
-    let (mut total, (offset, limit)) = (StockDayTotals::default(), cx.paging());
+    let mut total = StockDayTotals::default();
+    let (offset, limit) = cx.paging();
     for (at, (day, totals)) in days
         .iter()
         .rev()

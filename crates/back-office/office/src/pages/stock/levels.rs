@@ -60,7 +60,8 @@ fn levels<'a>(records: &'a SiteRecords, more: &'a [Item], stock: &SiteStock) -> 
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, stock) = (cx.records()?, cx.host.stock(cx)?);
+    let records = cx.records()?;
+    let stock = cx.host.stock(cx)?;
     let mut recounts = BTreeSet::new();
     if !cx.site.is_head_office {
         let listed = read_ledger(cx, |store| store.recounts(RECOUNTS_MAX))?;
@@ -82,7 +83,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         ("negative", "stock-negative"),
         ("recount", "stock-recount"),
     ];
-    let (show, summary) = (cx.param("show"), summary(cx, &rows));
+    let show = cx.param("show");
+    let summary = summary(cx, &rows);
     let tabs = html! {
         @for (key, label) in tabs {
             @let count = rows.iter().filter(|row| is_shown(key, row)).count();

@@ -66,7 +66,8 @@ fn uncounted(
     lines: &[WorksheetLine],
 ) -> OfficeResult<Vec<Variance>> {
     let counted = BTreeSet::from_iter(lines.iter().map(|line| (&line.item, line.lot.as_deref())));
-    let (stock, mut all) = (cx.host.stock(cx)?, Vec::new());
+    let stock = cx.host.stock(cx)?;
+    let mut all = Vec::new();
     for item in records
         .items
         .values()
@@ -92,24 +93,24 @@ fn uncounted(
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, stock) = (cx.records()?, cx.host.stock(cx)?);
+    let records = cx.records()?;
+    let stock = cx.host.stock(cx)?;
     let (sheet, lines) = sheets::load(cx, &records)?;
     let back = sheets::url(cx, &sheet.id);
     if sheet.state != WorksheetState::Open || !sheet.kind.is_count() {
         return cx.redirect(&back);
     }
     let lines = WorksheetLine::totals(lines);
-    let (counted, uncounted) = (
-        compare(cx, &lines)?,
-        uncounted(cx, &records, &sheet, &lines)?,
-    );
+    let counted = compare(cx, &lines)?;
+    let uncounted = uncounted(cx, &records, &sheet, &lines)?;
     let value = |rows: &[Variance]| {
         cx.money(amount(
             cx,
             sum(rows.iter().filter_map(|row| row.value_minor(&stock))),
         ))
     };
-    let (replaced, shows_uncounted) = (lines.len() - counted.len(), cx.has("uncounted"));
+    let replaced = lines.len() - counted.len();
+    let shows_uncounted = cx.has("uncounted");
     let differing = counted.iter().filter(|row| row.milli() != 0).count();
     let fields = html! {
         @if !uncounted.is_empty() {

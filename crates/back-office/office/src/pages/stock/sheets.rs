@@ -178,10 +178,8 @@ fn table<'a>(
     sheet: &Worksheet,
     lines: &[WorksheetLine],
 ) -> DataTable<'a> {
-    let (is_open, is_delivery) = (
-        sheet.state == WorksheetState::Open,
-        sheet.kind == WorksheetKind::Delivery,
-    );
+    let is_open = sheet.state == WorksheetState::Open;
+    let is_delivery = sheet.kind == WorksheetKind::Delivery;
     let mut table = DataTable::new(cx, "lines", title(cx, records, sheet))
         .paged()
         .when_empty(t!(cx, "stock-no-lines"))
@@ -244,13 +242,11 @@ pub(super) fn add(cx: &Cx) -> PageResult {
             .filter(|it| it.item == item.id)
             .find_map(|it| it.cost);
     }
-    let (id, message) = (
-        cx.param("id"),
-        t!(
-            cx,
-            "stock-line-added",
-            line = entry::describe(cx, &item, &line)
-        ),
+    let id = cx.param("id");
+    let message = t!(
+        cx,
+        "stock-line-added",
+        line = entry::describe(cx, &item, &line)
     );
     let task = StockTask::Add {
         sheet: id.to_owned(),
@@ -264,7 +260,8 @@ pub(super) fn add(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn remove(cx: &Cx) -> PageResult {
-    let (id, line) = (cx.param("id"), cx.param("line").to_owned());
+    let id = cx.param("id");
+    let line = cx.param("line").to_owned();
     let done = cx.host.perform(
         cx,
         StockTask::SetRemoved {

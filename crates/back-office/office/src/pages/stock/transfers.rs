@@ -12,7 +12,8 @@ use crate::table::{DataCell, DataTable};
 use crate::{Cx, OfficeError, PageReply, PageResult, SiteRecords, t, widgets};
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let (records, list) = (cx.records()?, cx.host.stock_transfers(cx)?);
+    let records = cx.records()?;
+    let list = cx.host.stock_transfers(cx)?;
     let mut open = Vec::from_iter(list.incoming.iter().chain(&list.outgoing));
     open.sort_by_key(|it| &it.number);
     open.dedup();
@@ -90,7 +91,8 @@ fn cells(cx: &Cx, records: &SiteRecords, transfer: &StockTransfer) -> Vec<DataCe
 }
 
 pub(super) fn start(cx: &Cx) -> PageResult {
-    let (list, number) = (cx.host.stock_transfers(cx)?, cx.param("number").to_owned());
+    let list = cx.host.stock_transfers(cx)?;
+    let number = cx.param("number").to_owned();
     let store = cx.param("store").to_owned();
     let (action, partner) = if let Some(asked) = list.outgoing.iter().find(|it| it.number == number)
     {

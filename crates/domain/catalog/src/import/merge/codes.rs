@@ -29,7 +29,8 @@ impl Merger {
             .ok()
             .filter(|id| id / 1_000_000_000 == 210 && patch.has_field("gtin"));
         let texts = texts.filter(|text| sequence_number.is_none() || *text != system_id);
-        let (mut codes, mut is_weighed) = (Vec::new(), false);
+        let mut codes = Vec::new();
+        let mut is_weighed = false;
         for text in texts {
             let code = self.normalize_barcode(text, patch.row);
             let code = self.prefer_written_codes(text, &code, patch, store);
@@ -72,7 +73,8 @@ impl Merger {
             let code = ItemCode::Gtin(gtin);
             let key = hash(&code.key());
             let is_taken = || {
-                let (id, as_written) = (patch.get("item_id"), ItemCode::Internal(text.to_owned()));
+                let id = patch.get("item_id");
+                let as_written = ItemCode::Internal(text.to_owned());
                 let holder = store.and_then(|store| store.item_by_code(&code));
                 // An item that has the same incomplete barcode loses both forms to this row.
                 let is_other = |item: Item| item.id.0 != id && !item.codes.contains(&as_written);

@@ -123,7 +123,8 @@ impl Merger {
         if text.is_empty() && old.is_none() && self.default_tax.is_some() {
             self.add_note(patch.row, "No tax is given: new items are sold without tax");
         }
-        let (name, listed) = (tax_id_from_row(patch)?, self.listed_taxes(&text));
+        let name = tax_id_from_row(patch)?;
+        let listed = self.listed_taxes(&text);
         let rate = listed.as_deref().and_then(TaxPart::combined_rate);
         let parts = listed
             .filter(|taxes| self.is_by_authority(patch, taxes))

@@ -89,7 +89,8 @@ impl World {
 
     /// Writes an entry, and copies all journals between the lanes that can reach each other.
     fn write(&mut self, at: usize, fact: Fact) {
-        let (wall_ms, lane) = (self.wall_ms(at), &mut self.lanes[at]);
+        let wall_ms = self.wall_ms(at);
+        let lane = &mut self.lanes[at];
         lane.hlc = lane.hlc.tick(wall_ms);
         lane.journal.write_at(lane.hlc, fact);
         lane.held[at] += 1;
@@ -101,7 +102,8 @@ impl World {
             let ShelfLane {
                 side, hlc, held, ..
             } = self.lanes[from];
-            let (wall_ms, lane) = (self.wall_ms(to), &mut self.lanes[to]);
+            let wall_ms = self.wall_ms(to);
+            let lane = &mut self.lanes[to];
             if lane.side == side {
                 lane.hlc = lane.hlc.merge(hlc, wall_ms);
                 lane.held = std::array::from_fn(|at| lane.held[at].max(held[at]));
@@ -147,7 +149,8 @@ impl World {
     /// Corrects a lane's clock if it is hours off, as its peers or a person would.
     fn correct_clock(&mut self, at: usize) {
         if self.lanes[at].skew_ms.unsigned_abs() > 5 * MINUTE_MS {
-            let (machine_ms, now_ms) = (self.wall_ms(at), self.now_ms);
+            let machine_ms = self.wall_ms(at);
+            let now_ms = self.now_ms;
             self.lanes[at].skew_ms = 0;
             self.write(at, Fact::ClockCorrected { machine_ms, now_ms });
         }
@@ -156,7 +159,8 @@ impl World {
     fn step(&mut self) {
         let pause_ms = [MINUTE_MS, 20 * MINUTE_MS, 120 * MINUTE_MS][self.random.lane()];
         self.now_ms += 1 + self.random.below(pause_ms);
-        let (at, lot) = (self.random.lane(), self.lot);
+        let at = self.random.lane();
+        let lot = self.lot;
         let now = time(self.wall_ms(at));
         match self.random.below(40) {
             0..18 => {
@@ -165,7 +169,8 @@ impl World {
                 self.write(at, sold(&self.lanes[at].journal, lot, milli, now));
             }
             18..22 => {
-                let (milli, cents) = (self.random.milli(12), self.random.below(100));
+                let milli = self.random.milli(12);
+                let cents = self.random.below(100);
                 self.shelf_milli += milli;
                 self.write(
                     at,
@@ -186,18 +191,18 @@ impl World {
 
     /// Applies all entries in a random order. Returns the stock, the latest count and whether one is needed.
     fn outcome(&mut self) -> (i64, Option<ledger::StockVariance>, bool) {
-        let (mut left, mut entries) = (
-            self.lanes
-                .each_ref()
-                .map(|lane| lane.journal.entries.iter()),
-            Vec::new(),
-        );
+        let mut left = self
+            .lanes
+            .each_ref()
+            .map(|lane| lane.journal.entries.iter());
+        let mut entries = Vec::new();
         while left.iter().any(|entries| entries.len() > 0) {
             let run = 1 + self.random.below(12) as usize;
             entries.extend(left[self.random.lane()].by_ref().take(run).cloned());
         }
         let store = store_with(entries);
-        let (view, milk) = (store.view(), "milk".into());
+        let view = store.view();
+        let milk = "milk".into();
         let level = view.stock_level(&milk).unwrap().unwrap();
         let booked = view
             .stock_days()
@@ -225,7 +230,8 @@ impl World {
 fn stock_equals_the_shelf_in_any_order_or_a_recount_is_requested() {
     let runs =
         std::env::var("LANEMESH_STOCK_RUNS").map_or(RUNS_DEFAULT, |runs| runs.parse().unwrap());
-    let (mut recounts, mut wrong) = (0, 0);
+    let mut recounts = 0;
+    let mut wrong = 0;
     for seed in 0..runs {
         let mut world = World::new(seed);
         let opened = time(world.wall_ms(0));

@@ -755,7 +755,8 @@ fn percent_upper_bound(value: i64, rate: Rate) -> i128 {
 /// `SCALE`. The bound holds for every tier in `tiers`. `worth` is the total price of those units. A fixed set
 /// price is divided evenly among the set's units.
 fn distinct_set_bound(tiers: impl Iterator<Item = (u32, Reward)>, units: i64, worth: i64) -> i128 {
-    let (mut rate, mut left) = (Rate::ZERO, None);
+    let mut rate = Rate::ZERO;
+    let mut left = None;
     for (titles, reward) in tiers {
         match reward {
             Reward::Percent(own) => rate = rate.max(own),

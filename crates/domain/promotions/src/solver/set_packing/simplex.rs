@@ -179,7 +179,8 @@ impl Tableau {
 
     /// Removes the nonbasic sets for which `is_useless` holds.
     pub fn remove_sets(&mut self, is_useless: impl Fn(usize) -> bool) {
-        let (height, values) = (self.height(), self.nonbasic.len());
+        let height = self.height();
+        let values = self.nonbasic.len();
         for at in (0..values).rev() {
             if matches!(self.nonbasic[at], Variable::Set(set) if is_useless(set)) {
                 self.nonbasic.swap_remove(at);
@@ -240,7 +241,8 @@ impl Tableau {
             return Some(self.pivot(row, column));
         }
         // No solution is feasible. Move the prices along this row until their bound is negative.
-        let (height, value) = (self.height(), self.values().nth(row)?);
+        let height = self.height();
+        let value = self.values().nth(row)?;
         let length = (i128::from(self.objective()) + i128::from(SCALE)) * i128::from(ONE)
             / -i128::from(value);
         for column in self.entries.chunks_exact_mut(height) {

@@ -76,7 +76,8 @@ pub async fn smtp() -> Inbox<String> {
         loop {
             let (reader, mut writer) = listener.accept().await.unwrap().0.into_split();
             let mut lines = BufReader::new(reader).lines();
-            let (mut transcript, mut is_data) = (String::new(), false);
+            let mut transcript = String::new();
+            let mut is_data = false;
             writer.write_all(b"220 ready\r\n").await.unwrap();
             while let Ok(Some(line)) = lines.next_line().await {
                 transcript += &format!("{line}\n");

@@ -123,7 +123,8 @@ impl Lane {
     pub fn open_office_kiosk(&self) -> Result<String, LaneProblem> {
         // A browser's file dialogs can reach the lane's keys, so no other role may open one.
         let employee = self.require_role(Role::Manager)?.employee;
-        let (link, mut state) = (self.new_office_secret(), self.access_state());
+        let link = self.new_office_secret();
+        let mut state = self.access_state();
         let url = state.local_url.clone().ok_or_else(not_running)?;
         state.kiosk = Some(Kiosk {
             employee,

@@ -77,7 +77,8 @@ impl StockDesk<'_> {
         use StockTransferAction::{Fulfill, Receive};
         self.require(kind.permission())?;
         self.refuse_card_data(name)?;
-        let (id, mut facts) = (self.caller.form.clone(), Vec::new());
+        let id = self.caller.form.clone();
+        let mut facts = Vec::new();
         if let WorksheetKind::Transfer(Fulfill { number } | Receive { number }) = &kind {
             let transfer = self.read(|store| store.stock_transfer(number))?;
             let Some(transfer) = transfer.filter(|transfer| transfer.is_open()) else {
@@ -263,7 +264,8 @@ impl StockDesk<'_> {
     ) -> Result<Vec<WorksheetLine>, OfficeFault> {
         let counted =
             BTreeSet::from_iter(counted.iter().map(|line| (&line.item, line.lot.as_deref())));
-        let (mut lines, mut after) = (Vec::new(), None);
+        let mut lines = Vec::new();
+        let mut after = None;
         loop {
             after = self.read(|store| {
                 let page = store.stock_after(after.as_ref(), BATCH_ROWS)?;

@@ -67,7 +67,8 @@ impl Layout {
                 ticket, open, at, ..
             }) => {
                 let settings = self.settings();
-                let (store_name, locale) = (&settings.store_name, settings.locale());
+                let store_name = &settings.store_name;
+                let locale = settings.locale();
                 let document =
                     devices::suspend_ticket_document(ticket, open, store_name, *at, locale);
                 vec![(

@@ -38,7 +38,8 @@ pub struct RedirectedJobs {
 
 impl RedirectedJobs {
     pub fn localize(&self, language: Language) -> String {
-        let (count, lane) = (self.jobs, &self.lane_name);
+        let count = self.jobs;
+        let lane = &self.lane_name;
         unsent::Redirected { count, lane }.localize(language)
     }
 }

@@ -77,7 +77,9 @@ pub(super) fn rank(name: &str, typed: &[String], language: Language) -> (i32, bo
     /// The penalty for a word that matches only a department or a code.
     const NOT_IN_NAME: i32 = 14;
     let subject = Subject::of(name, language);
-    let (mut score, mut names_noun, mut length) = (0, false, 0);
+    let mut score = 0;
+    let mut names_noun = false;
+    let mut length = 0;
     for word in typed.iter().flat_map(|word| words_of(word)) {
         let best = [exact_penalty, loose_penalty]
             .into_iter()

@@ -168,7 +168,8 @@ impl Printer {
         for y in 0..CHAR_SIZE.1 * self.height_scale {
             for x in 0..CHAR_SIZE.0 {
                 let bits = glyph[y * 8 / (CHAR_SIZE.1 * self.height_scale)];
-                let (at, before) = (x * 8 / CHAR_SIZE.0, x.saturating_sub(1) * 8 / CHAR_SIZE.0);
+                let at = x * 8 / CHAR_SIZE.0;
+                let before = x.saturating_sub(1) * 8 / CHAR_SIZE.0;
                 let is_black = bits >> at & 1 == 1 || self.is_bold && bits >> before & 1 == 1;
                 self.printout.dots[top + y][left + x] |= is_black;
             }
@@ -220,7 +221,8 @@ impl Printer {
 impl Printout {
     pub fn to_png(&self) -> Vec<u8> {
         let side = |dots: usize| u32::try_from(dots).expect("the printout size fits in u32");
-        let (width, height) = (side(self.dots[0].len()), side(self.dots.len()));
+        let width = side(self.dots[0].len());
+        let height = side(self.dots.len());
         let mut file = Vec::new();
         let mut encoder = png::Encoder::new(&mut file, width, height);
         encoder.set_color(png::ColorType::Grayscale);

@@ -136,7 +136,8 @@ fn receipt(sold: &[SoldItem], promotions: &[(&str, &str)], cash: &[&str]) -> Rec
         let wanted = taxes.iter().filter(|tax| tax.included == included);
         wanted.fold(money("0"), |sum, tax| sum + tax.amount)
     };
-    let (gross, discount) = (sum(&|t| t.extended), sum(&|t| t.discount));
+    let gross = sum(&|t| t.extended);
+    let discount = sum(&|t| t.discount);
     let deposits = sum(&|t| t.deposit);
     let total = gross - discount + deposits + tax_of(false);
     let tenders: Vec<Tender> = cash
@@ -405,7 +406,8 @@ fn a_receipt_has_the_logo_and_the_link_of_the_store() {
 #[test]
 fn a_receipt_shows_its_signature_or_a_signing_failure() {
     let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
-    let (entry, before) = ("E".repeat(43), "B".repeat(22));
+    let entry = "E".repeat(43);
+    let before = "B".repeat(22);
     let what = "LM1_17_receipt_1-000042_2026-11-28T08:47:00-05:00_USD1.11_2.25%:0.02";
     receipt.detail.signature = Some(Signature::Signed(Box::new(SignatureLink {
         number: 17,

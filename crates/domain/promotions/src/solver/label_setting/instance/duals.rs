@@ -46,10 +46,8 @@ impl Instance {
     /// returns how many times the unit pays the dual price in that placement.
     pub(super) fn net_gain(&self, kind: usize, number: usize) -> (i128, i64) {
         let unit = &self.kinds[kind];
-        let (place, off) = (
-            unit.placements[number],
-            self.discounts[unit.discounts_offset + number],
-        );
+        let place = unit.placements[number];
+        let off = self.discounts[unit.discounts_offset + number];
         let rules = &self.offers[place.offer];
         let alone = i128::from(unit.standalone) * SCALE;
         match &rules.kind {
@@ -76,7 +74,8 @@ impl Instance {
         let OfferKind::Cheapest { of, units, .. } = &rules.kind else {
             return self.net_gain(kind, number).0;
         };
-        let (price, alone) = (rules.prices[kind], i128::from(unit.standalone) * SCALE);
+        let price = rules.prices[kind];
+        let alone = i128::from(unit.standalone) * SCALE;
         if free {
             self.discounts[unit.discounts_offset + number] - alone - price * i128::from(of - units)
         } else {
@@ -154,7 +153,10 @@ impl Instance {
         let mut paid = PriceUsage::new(&self.offers);
         let mut best = self.evaluate_dual(&counts, &mut paid);
         let mut checkpoint = Checkpoint::new(self.offers.len(), &paid);
-        let (mut bound, mut step, mut waited, mut done) = (best, FULL_STEP, 0, 0);
+        let mut bound = best;
+        let mut step = FULL_STEP;
+        let mut waited = 0;
+        let mut done = 0;
         while done < rounds && step > 0 && best >= incumbent + SCALE {
             done += 1;
             self.subgradient_step(&paid, step * (bound - incumbent), &mut checkpoint);

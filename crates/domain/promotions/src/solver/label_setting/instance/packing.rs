@@ -243,8 +243,10 @@ impl<'g> Search<'g> {
         self.chosen.clear();
         self.chosen.push((0, 0));
         let mut truncated = false;
-        let (mut left, mut partials) = (self.counts.clone(), vec![PartialSolution::default()]);
-        let (mut next_left, mut next_partials) = (Vec::new(), Vec::new());
+        let mut left = self.counts.clone();
+        let mut partials = vec![PartialSolution::default()];
+        let mut next_left = Vec::new();
+        let mut next_partials = Vec::new();
         let mut state = Vec::with_capacity(size);
         for kind in 0..self.instance.kinds.len() {
             next_left.clear();

@@ -89,7 +89,8 @@ fn merged(mut units: Vec<Unit>, counts: &[u32]) -> (Vec<Unit>, Vec<(usize, u32)>
     let mut members: Vec<(usize, u32)> = Vec::with_capacity(units.len());
     let mut merged: Vec<Unit> = Vec::with_capacity(units.len());
     for mut unit in units {
-        let (at, place) = (unit.members.start, members.len());
+        let at = unit.members.start;
+        let place = members.len();
         members.push((at, counts[at]));
         match merged.last_mut().filter(|last| last.key() == unit.key()) {
             Some(last) => last.members.end = place + 1,
