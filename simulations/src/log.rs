@@ -4,8 +4,9 @@ use std::io;
 use std::sync::Arc;
 
 use tracing::subscriber::DefaultGuard;
-use tracing_subscriber::EnvFilter;
+use tracing_subscriber::filter::{LevelFilter, Targets};
 use tracing_subscriber::fmt::MakeWriter;
+use tracing_subscriber::layer::SubscriberExt;
 
 use crate::timeline::Timeline;
 
@@ -16,13 +17,17 @@ const DEFAULT_FILTER: &str = "warn,node=debug,consensus=info,sync=info,storage=i
 
 /// Sends this thread's log to the timeline until the guard is dropped.
 pub fn forward_to_timeline(timeline: Arc<Timeline>) -> DefaultGuard {
-    let filter = EnvFilter::try_from_default_env().unwrap_or_else(|_| DEFAULT_FILTER.into());
+    let custom = std::env::var("RUST_LOG")
+        .ok()
+        .and_then(|text| text.parse::<Targets>().ok());
+    let filter = custom.unwrap_or_else(|| DEFAULT_FILTER.parse().expect("the default is valid"));
+
     let subscriber = tracing_subscriber::fmt()
-        .with_env_filter(filter)
-        .with_ansi(false)
+        .with_max_level(LevelFilter::TRACE)
         .without_time()
         .with_writer(Lines(timeline))
-        .finish();
+        .finish()
+        .with(filter);
     tracing::subscriber::set_default(subscriber)
 }
 

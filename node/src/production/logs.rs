@@ -5,7 +5,8 @@ use std::sync::{Mutex, PoisonError};
 
 use tracing_appender::non_blocking::WorkerGuard;
 use tracing_appender::rolling::{Builder, Rotation};
-use tracing_subscriber::EnvFilter;
+use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::layer::SubscriberExt;
 
 /// The number of daily log files to keep.
 const LOG_FILES_MAX: usize = 14;
@@ -52,13 +53,16 @@ pub fn to_files(dir: &Path, name: &str) -> Option<LogGuard> {
         }
     };
     let (writer, guard) = tracing_appender::non_blocking(appender);
-    let filter =
-        EnvFilter::try_from_env("LANEMESH_LOG").unwrap_or_else(|_| EnvFilter::new(DEFAULT_FILTER));
+    let custom = std::env::var("LANEMESH_LOG")
+        .ok()
+        .and_then(|text| text.parse::<Targets>().ok());
+    let filter = custom.unwrap_or_else(|| DEFAULT_FILTER.parse().expect("the default is valid"));
+
     let subscriber = tracing_subscriber::fmt()
-        .with_env_filter(filter)
-        .with_ansi(false)
+        .with_max_level(LevelFilter::TRACE)
         .with_writer(writer)
-        .finish();
+        .finish()
+        .with(filter);
     if tracing::subscriber::set_global_default(subscriber).is_err() {
         eprintln!("logging is already initialized");
     }

@@ -14,19 +14,39 @@ pub mod totals;
 
 pub use files::files_with;
 
+use std::io::Write;
 use std::path::PathBuf;
 
-/// Returns the directory named by `LANEMESH_DATA`. If the variable is not set, prints a notice to standard
-/// error. `skipped` describes what the test has to skip without the data.
-pub fn data_dir(skipped: &str) -> Option<PathBuf> {
-    match std::env::var_os("LANEMESH_DATA") {
-        Some(dir) if !dir.is_empty() => Some(PathBuf::from(dir)),
-        _ => {
-            eprintln!(
-                "LANEMESH_DATA is not set: {skipped}. Run crates/tools/testkit/fetch-data.py to \
-                 create the files."
-            );
-            None
-        }
+/// Reports that the calling test cannot run, because this machine lacks `prerequisite`.
+///
+/// # Panics
+///
+/// Panics in CI, where every test must run.
+pub fn skip(prerequisite: &str) {
+    assert!(
+        std::env::var_os("CI").is_none(),
+        "this test needs {prerequisite}"
+    );
+    notice(&format!("SKIPPED, because it needs {prerequisite}"));
+}
+
+/// Prints a line about the calling test, which is visible even if the test passes.
+pub fn notice(text: &str) {
+    let thread = std::thread::current();
+    let test = thread.name().unwrap_or_default();
+
+    // The test harness captures `eprintln!`, but not a direct write.
+    let _ = writeln!(std::io::stderr(), "note: {test}: {text}");
+}
+
+/// Returns the directory named by `LANEMESH_DATA`. If the variable is not set, prints a notice. `fallback`
+/// describes what the test does without the data.
+pub fn data_dir(fallback: &str) -> Option<PathBuf> {
+    let dir = std::env::var_os("LANEMESH_DATA").filter(|dir| !dir.is_empty());
+    if dir.is_none() {
+        notice(&format!(
+            "{fallback}, because LANEMESH_DATA is not set (see testkit's fetch-data.py)"
+        ));
     }
+    dir.map(PathBuf::from)
 }
