@@ -12,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::mpsc;
 use std::time::{Duration, SystemTime};
 
-use api::{CommandRequest, LanePort, LaneProblem, Query, RequestId, Update};
+use api::{CommandRequest, LanePort, LaneProblem, Query, RequestId, Update, WindowRequest};
 use catalog::Locale;
 use clap::Args;
 use model::Command;
@@ -24,7 +24,6 @@ use ui::{Context, DemoEmployee, WindowError, WindowOptions};
 
 use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
 use crate::report::Report;
-use link::WindowRequest;
 
 /// The environment variable that names a file in which the window lists its texts and touch targets.
 const CONTENTS_FILE_VAR: &str = "LANEMESH_SCREEN_FILE";

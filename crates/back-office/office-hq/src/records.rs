@@ -138,7 +138,7 @@ impl ScopeRecords {
                     .unwrap_or_default()
             }
             Record::SettingsPatch(text) => {
-                let named = toml::from_str::<Settings>(&text).and_then(|_| toml::from_str(&text));
+                let named = Settings::from_toml(&text).and_then(|_| toml::from_str(&text));
                 let merged = named
                     .ok()
                     .and_then(|named| catalog::merge_settings(&self.site.settings, named).ok());

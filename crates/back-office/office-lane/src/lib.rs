@@ -96,14 +96,14 @@ fn call_message(token: &str, form: &str, request: &OfficeRequest) -> OfficeResul
     })
 }
 
-fn ask_json<T: DeserializeOwned>(link: &Link, message: &Message) -> OfficeResult<T> {
-    serde_json::from_str(&link.ask::<String>(message).map_err(from_fault)?).map_err(internal)
+fn decode_reply<T: DeserializeOwned>(reply: Result<String, OfficeFault>) -> OfficeResult<T> {
+    serde_json::from_slice(reply.map_err(from_fault)?.as_bytes()).map_err(internal)
 }
 
 impl LaneOffice {
     fn open(dir: &Path, key: OfficeLinkKey) -> OfficeResult<LaneOffice> {
         let link = Link::new(key);
-        let view: LaneView = ask_json(&link, &Message::View)?;
+        let view: LaneView = decode_reply(link.ask(&Message::View))?;
         Ok(LaneOffice {
             store: view.store,
             lane: view.lane,
@@ -158,7 +158,7 @@ impl LaneOffice {
     }
 
     fn view(&self) -> OfficeResult<Arc<LaneView>> {
-        ask_json(&self.link, &Message::View).map(Arc::new)
+        decode_reply(self.link.ask(&Message::View)).map(Arc::new)
     }
 
     /// Sends a request to the lane in the viewer's name.
@@ -166,7 +166,7 @@ impl LaneOffice {
         let call = call_message(&cx.viewer.token, &cx.form_id(), &request)?;
         match self.link.ask::<String>(&call) {
             Err(OfficeFault::Unapproved(stop)) => Err(access::explain(cx, stop)),
-            reply => serde_json::from_str(&reply.map_err(from_fault)?).map_err(internal),
+            reply => decode_reply(reply),
         }
     }
 
@@ -176,7 +176,7 @@ impl LaneOffice {
         form: &str,
         request: OfficeRequest,
     ) -> OfficeResult<T> {
-        ask_json(&self.link, &call_message(token, form, &request)?)
+        decode_reply(self.link.ask(&call_message(token, form, &request)?))
     }
 }
 

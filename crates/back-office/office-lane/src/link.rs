@@ -181,8 +181,8 @@ fn respond(lane: &Lane, mut office: Connection, runtime: &Handle) -> io::Result<
                 request,
             } => {
                 // The parser's message may quote user input.
-                let request =
-                    serde_json::from_str(&request).map_err(|_| failed("unreadable request"));
+                let request = serde_json::from_slice(request.as_bytes())
+                    .map_err(|_| failed("unreadable request"));
                 let handle = |request| runtime.block_on(lane.handle_office(&token, &form, request));
                 office.send(&request.and_then(handle))
             }

@@ -606,6 +606,12 @@ fn permissions(generator: &mut SchemaGenerator) -> Schema {
 }
 
 impl Settings {
+    /// Parses a settings file. Missing keys get their defaults. Use this instead of `toml::from_str`, which
+    /// compiles a large parser in each caller.
+    pub fn from_toml(text: &str) -> Result<Settings, toml::de::Error> {
+        toml::from_str(text)
+    }
+
     /// Returns how long the lane with this number may be idle before it locks, or `None` if there is no limit.
     pub fn idle_limit(&self, lane: u32) -> Option<std::time::Duration> {
         let locks = self.lock_after_minutes > 0 && !self.self_checkout_lanes.contains(&lane);

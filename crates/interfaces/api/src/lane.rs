@@ -1,6 +1,7 @@
 //! The interface for sending commands to a lane and receiving updates.
 
 use std::sync::Arc;
+use std::time::SystemTime;
 
 use catalog::Locale;
 use model::{Command, Event, Refusal};
@@ -76,6 +77,39 @@ impl LaneProblem {
 }
 
 pub type CommandResult = Result<CommandOutput, LaneProblem>;
+
+/// A message from a window to its lane. The lane sends [`Update`]s in return.
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WindowRequest {
+    Command(RequestId, CommandRequest),
+    /// A command that must not be executed after the deadline. The window and the lane share a clock.
+    CommandBefore(RequestId, CommandRequest, SystemTime),
+    /// Asks for the result of the command with this id, without executing it.
+    Lookup(RequestId, String),
+    Query(RequestId, Query),
+}
+
+impl WindowRequest {
+    pub fn request_id(&self) -> RequestId {
+        match self {
+            WindowRequest::Command(id, _)
+            | WindowRequest::CommandBefore(id, ..)
+            | WindowRequest::Lookup(id, _)
+            | WindowRequest::Query(id, _) => *id,
+        }
+    }
+
+    /// Turns a command that must not run late into a lookup of its result. Other requests are unchanged.
+    pub fn expired(self) -> WindowRequest {
+        match self {
+            WindowRequest::CommandBefore(id, request, _) => {
+                WindowRequest::Lookup(id, request.id.unwrap_or_default())
+            }
+            request => request,
+        }
+    }
+}
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]

@@ -8,6 +8,7 @@ mod backups;
 mod devices;
 pub mod images;
 mod items;
+mod json;
 mod lane;
 mod outages;
 mod query;
@@ -31,8 +32,10 @@ pub use devices::{
     DeviceSecret, DeviceSetup, DiscoveredDevices, PrinterSetup, ScaleSetup, TerminalSetup,
 };
 pub use items::{DepartmentTiles, ItemChanges, ItemDetails, NewItem, TileCatalog, UnknownBarcode};
+pub use json::JsonMessage;
 pub use lane::{
     CommandOutput, CommandRequest, CommandResult, LanePort, LaneProblem, RequestId, Update,
+    WindowRequest,
 };
 pub use outages::{OutageHistory, OutageRecord};
 pub use query::{

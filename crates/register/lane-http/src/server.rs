@@ -29,9 +29,9 @@ use std::time::Duration;
 use api::{
     CommandOutput, CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneStatus, LaneView,
 };
-use axum::Json;
 use axum::body::{Body, Bytes};
-use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
+use axum::extract::rejection::JsonRejection;
+use axum::extract::{DefaultBodyLimit, FromRequest, Path, Query, Request, State};
 use axum::handler::Handler;
 use axum::http::{StatusCode, header};
 use axum::middleware::{self, Next};
@@ -46,6 +46,7 @@ use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
 use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
 use model::{BusinessDay, MaskCodes, Pin};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::net::TcpListener;
@@ -82,6 +83,27 @@ impl ServerState {
 }
 
 type Shared = State<Arc<ServerState>>;
+
+/// A JSON body. Unlike axum's, it is written with the codec that [`api::JsonMessage`] has already compiled.
+struct Json<T>(T);
+
+impl<T: Serialize> IntoResponse for Json<T> {
+    fn into_response(self) -> Response {
+        match serde_json::to_vec(&self.0) {
+            Ok(body) => ([(header::CONTENT_TYPE, "application/json")], body).into_response(),
+            Err(error) => (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()).into_response(),
+        }
+    }
+}
+
+impl<T: DeserializeOwned, S: Send + Sync> FromRequest<S> for Json<T> {
+    type Rejection = JsonRejection;
+
+    async fn from_request(request: Request, state: &S) -> Result<Self, JsonRejection> {
+        let axum::Json(body) = axum::Json::from_request(request, state).await?;
+        Ok(Json(body))
+    }
+}
 
 /// An error response that says what happened and what to do.
 struct ApiError(StatusCode, LaneProblem);
@@ -409,7 +431,9 @@ impl<S> DescribeResponse for Sse<S> {
 
 fn sse<T: Serialize>(kind: &str, value: &T) -> Event {
     let event = Event::default().event(kind);
-    event.json_data(value).unwrap_or_default()
+    serde_json::to_string(value)
+        .map(|json| event.data(json))
+        .unwrap_or_default()
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -6,7 +6,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::{Duration, SystemTime};
 
-use api::{CommandResult, LaneProblem, NewStore, Query, QueryReply, SetupFault, Update};
+use api::{
+    CommandResult, LaneProblem, NewStore, Query, QueryReply, SetupFault, Update, WindowRequest,
+};
 use lane::Lane;
 use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
@@ -15,7 +17,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{LaneArgs, first_run};
-use crate::commands::window::link::{self, LinkAddress, LinkReader, LinkWriter, WindowRequest};
+use crate::commands::window::link::{self, LinkAddress, LinkReader, LinkWriter};
 use crate::production::RunningLane;
 
 /// The pause after a failure to accept a connection.

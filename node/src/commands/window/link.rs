@@ -8,11 +8,10 @@
 use std::io;
 use std::net::Ipv4Addr;
 use std::path::Path;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
-use api::{CommandRequest, Query, RequestId};
+use api::JsonMessage;
 use providers::Random;
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader, Lines};
@@ -23,39 +22,6 @@ use crate::production::SystemRandom;
 
 const ADDRESS_FILE: &str = "window.json";
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(5);
-
-/// A message from a window to its lane. The lane sends [`api::Update`]s in return.
-#[derive(Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum WindowRequest {
-    Command(RequestId, CommandRequest),
-    /// A command that must not be executed after the deadline. The window and the lane share a clock.
-    CommandBefore(RequestId, CommandRequest, SystemTime),
-    /// Asks for the result of the command with this id, without executing it.
-    Lookup(RequestId, String),
-    Query(RequestId, Query),
-}
-
-impl WindowRequest {
-    pub fn request_id(&self) -> RequestId {
-        match self {
-            WindowRequest::Command(id, _)
-            | WindowRequest::CommandBefore(id, ..)
-            | WindowRequest::Lookup(id, _)
-            | WindowRequest::Query(id, _) => *id,
-        }
-    }
-
-    /// Turns a command that must not run late into a lookup of its result. Other requests are unchanged.
-    pub fn expired(self) -> WindowRequest {
-        match self {
-            WindowRequest::CommandBefore(id, request, _) => {
-                WindowRequest::Lookup(id, request.id.unwrap_or_default())
-            }
-            request => request,
-        }
-    }
-}
 
 /// The port and secrets that a window needs to connect to a lane.
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -124,9 +90,9 @@ fn split(stream: TcpStream) -> io::Result<(LinkReader, LinkWriter)> {
 
 impl LinkReader {
     /// Receives the next message. Fails if the other side has disconnected.
-    pub async fn receive<T: DeserializeOwned>(&mut self) -> io::Result<T> {
+    pub async fn receive<T: JsonMessage>(&mut self) -> io::Result<T> {
         while let Some(line) = self.0.next_line().await? {
-            match serde_json::from_str(&line) {
+            match T::from_json(&line) {
                 Ok(message) => return Ok(message),
                 // Log only the column, because the error message may quote user input.
                 Err(error) => tracing::error!(
@@ -141,16 +107,15 @@ impl LinkReader {
 }
 
 impl LinkWriter {
-    pub async fn send(&mut self, message: &impl Serialize) -> io::Result<()> {
-        let mut line = serde_json::to_vec(message)?;
-        line.push(b'\n');
-        self.0.write_all(&line).await
+    pub async fn send(&mut self, message: &api::WindowRequest) -> io::Result<()> {
+        let line = message.to_json()? + "\n";
+        self.0.write_all(line.as_bytes()).await
     }
 
     /// Sends an update without the technical [`i18n::details()`] in its texts. Every update passes through
     /// here, so that OS errors and commands never reach the screen.
     pub async fn send_update(&mut self, update: &api::Update) -> io::Result<()> {
-        let mut line = serde_json::to_string(update)?;
+        let mut line = update.to_json()?;
         if i18n::has_details(&line) {
             let mut value = serde_json::from_str(&line)?;
             remove_details(&mut value);

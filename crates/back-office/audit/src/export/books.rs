@@ -92,7 +92,7 @@ fn apply_settings(file: Option<&Settings>, own: &mut BookSettings) {
 
 fn read_settings(file: &Path) -> anyhow::Result<Settings> {
     let failed = || format!("the settings in {} cannot be read", file.display());
-    toml::from_str(&std::fs::read_to_string(file).with_context(failed)?).with_context(failed)
+    Settings::from_toml(&std::fs::read_to_string(file).with_context(failed)?).with_context(failed)
 }
 
 /// Exports journal entries or liabilities.

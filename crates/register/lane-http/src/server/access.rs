@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use api::{BackOfficeReply, BackOfficeRequest, LaneProblem};
-use axum::Json;
 use axum::extract::{FromRequestParts, Path, State};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
@@ -17,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 
 use super::description::{DescribeRequest, Operation};
-use super::{ApiError, Route, ServerState, Shared, to_api_error};
+use super::{ApiError, Json, Route, ServerState, Shared, to_api_error};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 
 const NAME_BYTES_MAX: usize = 40;

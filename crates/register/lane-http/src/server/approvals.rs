@@ -1,7 +1,6 @@
 //! The local API's endpoints for approval requests.
 
 use api::CommandOutput;
-use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::NoContent;
 use catalog::EmployeeId;
@@ -9,7 +8,7 @@ use model::{ApprovalRequest, Command, Pin};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, to_api_error, to_response};
+use super::{ApiError, Json, Route, Shared, to_api_error, to_response};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

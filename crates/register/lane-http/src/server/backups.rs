@@ -1,11 +1,10 @@
 //! The local API's backups.
 
 use api::{BackupReply, BackupRequest, BackupStatus};
-use axum::Json;
 use axum::extract::State;
 
 use super::access::Author;
-use super::{ApiError, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared, to_api_error};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

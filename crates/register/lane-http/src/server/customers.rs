@@ -1,13 +1,12 @@
 //! The local API's customer endpoints. They require a signed-in employee, and each access is journaled.
 
 use api::{CustomerMatch, CustomerProfile, PurchaseSummary};
-use axum::Json;
 use axum::extract::{Path, Query, State};
 use catalog::CustomerId;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared, to_api_error};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

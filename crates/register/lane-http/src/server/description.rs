@@ -1,7 +1,6 @@
 //! Generates the API's OpenAPI 3.1 description from its routes and its handlers' request and response types.
 
 use api::LaneProblem;
-use axum::Json;
 use axum::body::Bytes;
 use axum::extract::{Path, Query, State};
 use axum::response::NoContent;
@@ -9,7 +8,7 @@ use schemars::generate::SchemaSettings;
 use schemars::{JsonSchema, SchemaGenerator};
 use serde_json::{Map, Value, json};
 
-use super::{ApiError, DESCRIPTION_PATH, Route, TokenProblem};
+use super::{ApiError, DESCRIPTION_PATH, Json, Route, TokenProblem};
 
 /// The location of the schemas within the description.
 const SCHEMAS_PATH: &str = "/components/schemas";

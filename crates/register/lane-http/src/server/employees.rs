@@ -1,6 +1,5 @@
 //! The local API's employee endpoints.
 
-use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::NoContent;
 use catalog::EmployeeId;
@@ -8,7 +7,7 @@ use model::Pin;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared, to_api_error};
 use crate::employees;
 
 pub(super) fn routes() -> Vec<Route> {

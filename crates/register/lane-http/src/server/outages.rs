@@ -1,12 +1,11 @@
 //! The local API's outage history and flight recordings.
 
 use api::OutageHistory;
-use axum::Json;
 use axum::extract::{Query, State};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{ApiError, Route, Shared, unavailable};
+use super::{ApiError, Json, Route, Shared, unavailable};
 
 const DEFAULT_DAYS: u32 = 7;
 

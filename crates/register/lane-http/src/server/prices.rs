@@ -1,13 +1,12 @@
 //! The local API's endpoints for prices and gift card balances.
 
-use axum::Json;
 use axum::extract::{Path, State};
 use model::{PriceCheck, PromotionVerdict};
 use money::Money;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{ApiError, Route, Shared, to_api_error};
+use super::{ApiError, Json, Route, Shared, to_api_error};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

@@ -1,7 +1,6 @@
 //! The local API's endpoints for printing and for emailing receipts.
 
 use api::{LaneProblem, PrinterStatus};
-use axum::Json;
 use axum::extract::{Path, State};
 use axum::http::StatusCode;
 use devices::ReceiptAttachment;
@@ -10,7 +9,7 @@ use lane::{PrintRequestError, RedirectError, RedirectedJobs};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Route, ServerState, Shared, day, not_found, tickets};
+use super::{ApiError, Json, Route, ServerState, Shared, day, not_found, tickets};
 
 pub(super) fn routes() -> Vec<Route> {
     vec![

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use axum::Json;
 use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use devices::{Document, DocumentFormat};
@@ -12,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::description::{DescribeResponse, Operation};
-use super::{ApiError, ServerState, not_found};
+use super::{ApiError, Json, ServerState, not_found};
 
 #[derive(Deserialize, JsonSchema)]
 pub(super) struct FormatQuery {

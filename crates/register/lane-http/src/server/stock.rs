@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use api::{StockList, StockListKind};
-use axum::Json;
 use axum::extract::{Path, Query, State};
 use catalog::{ItemId, Permission, Reference};
 use i18n::missing;
@@ -13,7 +12,7 @@ use money::{Unit, UnitCost};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{ApiError, Route, Shared, find_item, not_found, to_api_error, unavailable};
+use super::{ApiError, Json, Route, Shared, find_item, not_found, to_api_error, unavailable};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use api::SuspendedSaleSummary;
-use axum::Json;
 use axum::extract::{Path, Query, State};
 use catalog::ResourceKind;
 use devices::{Document, DocumentTitle};
@@ -15,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Route, ServerState, Shared, not_found, unavailable};
+use super::{ApiError, Json, Route, ServerState, Shared, not_found, unavailable};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;

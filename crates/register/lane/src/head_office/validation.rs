@@ -74,7 +74,7 @@ pub fn merged_settings(
     text: &str,
 ) -> Result<(Settings, catalog::ImportSummary), String> {
     // Parse the text as `Settings` first, so that errors include a line number.
-    let named = toml::from_str::<Settings>(text).and_then(|_| toml::from_str(text));
+    let named = Settings::from_toml(text).and_then(|_| toml::from_str(text));
     let mut named: serde_json::Map<_, _> = named.map_err(|error| error.to_string())?;
     // An imported logo can have any size and colors, so convert it to the printable form before storing it.
     if let Some(serde_json::Value::String(logo)) = named.get_mut("receipt_logo")
