@@ -78,7 +78,7 @@ impl ConsensusConfig {
             api_channel_size: Some(4096),
             notification_channel_size: Some(16_384),
             state_machine_channel_size: Some(256),
-            backoff: "50ms 100ms 200ms ...500ms".to_owned(),
+            backoff: Some("50ms 100ms 200ms ...500ms".to_owned()),
             // A leader that has lost its quorum stops sending heartbeats. This lets the other lanes elect a
             // new leader even if they can still hear the old one. The pause lasts three maximum election
             // timeouts: up to two for an election to start, and one for it to finish.
@@ -132,8 +132,7 @@ impl Default for Timing {
     /// 0.7 s if heartbeats have recently been late.
     ///
     /// More frequent heartbeats would not be safer. They share one stream, so a late heartbeat delays all
-    /// later heartbeats. They would also cost CPU time, because heartbeats and openraft's ticks (five per
-    /// heartbeat interval) are most of an idle lane's work.
+    /// later heartbeats. They would also cost CPU time, because heartbeats are most of an idle lane's work.
     fn default() -> Timing {
         Timing {
             heartbeat: Duration::from_millis(150),

@@ -47,7 +47,7 @@ pub struct RaftStatus {
     pub failed: Option<String>,
 }
 
-/// openraft's metrics channels. `all` is updated about 40 times per second, even if nothing has changed.
+/// openraft's metrics channels. `all` is updated after every message, even if nothing has changed.
 /// `group` and `log` are updated only when their values change, which is rare on a follower.
 pub struct Metrics {
     pub all: WatchReceiverOf<Types, RaftMetrics<Types>>,
