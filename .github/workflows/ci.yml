@@ -30,6 +30,21 @@ jobs:
       - run: rustup component add clippy
       - run: cargo clippy --features accessibility,wayland -- -D warnings
 
+  # Registers run Linux, but the demo and the simulator must also build on an engineer's laptop.
+  laptops:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [macos-latest, windows-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install 1.95 --profile minimal --no-self-update
+      - run: cargo +1.95 build --locked -p node -p simulations
+      - run: target/debug/simulations run --scenario split-in-two --seed 1
+        shell: bash
+
   dependencies:
     runs-on: ubuntu-latest
     steps:

@@ -27,14 +27,6 @@ static ALLOCATOR: MiMalloc = MiMalloc;
 
 /// Parses this process's arguments and runs the `lanemesh` command.
 pub fn run() -> std::process::ExitCode {
-    set_private_umask();
+    platform::files::set_private_umask();
     cli::run()
-}
-
-/// Sets the umask so that new directories get mode 0700 and new files get mode 0600. This also applies to
-/// databases, logs, exports and any other files that libraries create.
-#[allow(unsafe_code)]
-pub fn set_private_umask() {
-    // SAFETY: `umask` only sets a per-process value and cannot fail.
-    unsafe { libc::umask(0o077) };
 }

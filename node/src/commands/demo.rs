@@ -2,6 +2,7 @@
 
 use demo::DemoArgs;
 use tokio::sync::watch;
+use ui::DemoEmployee;
 
 use crate::report::Report;
 
@@ -25,4 +26,17 @@ fn stop_requests() -> watch::Receiver<u32> {
         }
     });
     receiver
+}
+
+/// Returns the logins that the demo's window lists on its sign-in screen.
+pub fn employees() -> Vec<DemoEmployee> {
+    demo::employees()
+        .into_iter()
+        .map(|person| DemoEmployee {
+            id: person.number,
+            name: person.name,
+            role: person.role,
+            pin: person.pin,
+        })
+        .collect()
 }

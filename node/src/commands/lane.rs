@@ -51,12 +51,9 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     }
     // When a login session ends, systemd sends SIGHUP right after SIGTERM. That must not cut the shutdown
     // short. A child process needs no hangup signal, because it exits with its parent.
-    #[cfg(unix)]
     if args.until_stdin_closes || args.supervised {
-        use tokio::signal::unix::{SignalKind, signal};
         let _context = runtime.enter();
-        // The handler stays installed after the stream is dropped.
-        drop(signal(SignalKind::hangup()).context("cannot handle SIGHUP")?);
+        platform::signals::ignore_hangup().context("cannot handle SIGHUP")?;
     }
     restart_on_panic();
     let _log = log_to_files(&args.dir, "lane");

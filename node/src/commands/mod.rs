@@ -79,23 +79,7 @@ async fn stdin_ended() {
 /// called.
 pub async fn shutdown_requested() {
     tokio::select! {
-        () = signal_received() => {}
+        () = platform::signals::stop_requested() => {}
         () = stdin_ended() => {}
     }
-}
-
-async fn signal_received() {
-    let interrupt = tokio::signal::ctrl_c();
-    #[cfg(unix)]
-    {
-        let terminate = tokio::signal::unix::signal(tokio::signal::unix::SignalKind::terminate());
-        if let Ok(mut terminate) = terminate {
-            tokio::select! {
-                _ = interrupt => {}
-                _ = terminate.recv() => {}
-            }
-            return;
-        }
-    }
-    let _ = interrupt.await;
 }

@@ -1,7 +1,6 @@
 //! `lanemesh status`: shows a lane's status.
 
 mod disk_use;
-mod encryption;
 
 use std::path::Path;
 
@@ -18,7 +17,7 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
         // A lane that cannot read its state must still show the rest of its status.
         anyhow::Ok((client.view().await?, client.backup_status().await.ok()))
     })?;
-    let is_encrypted = encryption::is_encrypted(dir);
+    let is_encrypted = platform::machine::is_encrypted(dir);
     let disk_use = disk_use::DataDirUse::measure(dir).ok();
     let json = json!({
         "ok": true,

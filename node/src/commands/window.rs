@@ -20,7 +20,7 @@ use providers::Random;
 use serde_json::json;
 use tokio::runtime::Runtime;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use ui::{Context, DemoEmployee, WindowError, WindowOptions};
+use ui::{Context, WindowError, WindowOptions};
 
 use crate::production::{PANIC_EXIT_CODE, SystemRandom, log_to_files};
 use crate::report::Report;
@@ -93,7 +93,7 @@ pub fn show(
         dir: Some(args.dir.clone()),
         contents_file: std::env::var_os(CONTENTS_FILE_VAR).map(PathBuf::from),
         demo_employees: if args.demo {
-            demo_employees()
+            super::demo::employees()
         } else {
             Vec::new()
         },
@@ -133,19 +133,6 @@ pub fn connect(runtime: &Runtime, dir: &Path, context: &Context) -> Box<dyn Lane
         first: updates.recv_timeout(FIRST_UPDATE_TIMEOUT).ok(),
         updates,
     })
-}
-
-fn demo_employees() -> Vec<DemoEmployee> {
-    let employee = |person: harness::sample::SampleEmployee| DemoEmployee {
-        id: person.number,
-        name: person.name,
-        role: person.role,
-        pin: person.pin,
-    };
-    harness::sample::employees()
-        .into_iter()
-        .map(employee)
-        .collect()
 }
 
 struct RemoteLane {

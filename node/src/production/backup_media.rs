@@ -9,26 +9,8 @@ use hq_http::HqBlobs;
 use lane::BackupMedia;
 use ledger::{StoreEnrollment, StoreId};
 use mesh::LaneKey;
+use platform::machine::{is_under_drive_root, mounted_drives};
 use tokio::runtime::Handle;
-
-/// The folders under which the system mounts removable drives.
-const DRIVE_ROOTS: [&str; 2] = ["/media", "/run/media"];
-
-/// Returns the mount points of the removable drives.
-pub fn mounted_drives() -> Vec<PathBuf> {
-    let mounts = std::fs::read_to_string("/proc/self/mounts").unwrap_or_default();
-    let points = mounts.lines().filter_map(|line| line.split(' ').nth(1));
-    let points = points.map(|point| PathBuf::from(point.replace("\\040", " ")));
-    let mut drives =
-        Vec::from_iter(points.filter(|point| point.parent().is_some_and(is_under_drive_root)));
-    drives.sort();
-    drives.dedup();
-    drives
-}
-
-fn is_under_drive_root(path: &Path) -> bool {
-    DRIVE_ROOTS.iter().any(|root| path.starts_with(root))
-}
 
 pub struct SystemBackupMedia {
     /// The lane's data directory.
@@ -71,11 +53,8 @@ impl BackupMedia for SystemBackupMedia {
         FolderBlobs::prepare(path)
     }
 
-    /// On Linux, niceness applies to the calling thread only.
-    #[cfg(target_os = "linux")]
     fn yield_to_sales(&self) {
-        const NICENESS: i32 = 10;
-        if let Err(error) = rustix::process::nice(NICENESS) {
+        if let Err(error) = platform::process::lower_thread_priority() {
             tracing::debug!(%error, "cannot lower the backup's priority");
         }
     }

@@ -18,6 +18,8 @@ use std::path::Path;
 use std::time::UNIX_EPOCH;
 
 use clap::Args;
+use platform::files::{change_time, inode};
+use platform::machine::permanent_mac_addresses;
 use providers::{DiskError, SharedDisk};
 use serde::{Deserialize, Serialize};
 
@@ -26,9 +28,6 @@ const ANCHOR_FILE: &str = "place.anchor";
 
 /// The file that records the identity of the anchor file when the directory was bound.
 pub const BINDING_FILE: &str = "place.json";
-
-/// Lists the network interfaces on Linux. It does not exist on other systems.
-const INTERFACES_DIR: &str = "/sys/class/net";
 
 /// Specifies whether a data directory is expected to be in its original location.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -80,29 +79,6 @@ struct Binding {
     mac_addresses: BTreeSet<String>,
 }
 
-/// Returns the MAC addresses that manufacturers gave to this computer's network adapters. Virtual interfaces are
-/// left out, as are addresses that are random or set by software.
-fn permanent_mac_addresses(interfaces: &Path) -> BTreeSet<String> {
-    let interfaces = std::fs::read_dir(interfaces)
-        .into_iter()
-        .flatten()
-        .flatten();
-    let addresses = interfaces.filter_map(|interface| {
-        let path = interface.path();
-        let read = |file| {
-            Some(
-                std::fs::read_to_string(path.join(file))
-                    .ok()?
-                    .trim()
-                    .to_owned(),
-            )
-        };
-        let is_permanent = path.join("device").exists() && read("addr_assign_type")? == "0";
-        read("address").filter(|address| is_permanent && address.contains(|c| c != '0' && c != ':'))
-    });
-    addresses.collect()
-}
-
 /// The attributes that distinguish one file from another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct FileIdentity {
@@ -141,35 +117,9 @@ impl FileIdentity {
     }
 }
 
-#[cfg(unix)]
-fn change_time(metadata: &Metadata) -> Option<(i64, i64)> {
-    use std::os::unix::fs::MetadataExt;
-    Some((metadata.ctime(), metadata.ctime_nsec()))
-}
-
-#[cfg(not(unix))]
-fn change_time(_metadata: &Metadata) -> Option<(i64, i64)> {
-    None
-}
-
-#[cfg(unix)]
-fn inode(metadata: &Metadata) -> Option<u64> {
-    Some(std::os::unix::fs::MetadataExt::ino(metadata))
-}
-
-#[cfg(not(unix))]
-fn inode(_metadata: &Metadata) -> Option<u64> {
-    None
-}
-
 /// Checks that `dir` is in its original location, and binds it if it is not bound yet.
 pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), DirBindingError> {
-    bind(
-        dir,
-        disk,
-        dir_check,
-        permanent_mac_addresses(Path::new(INTERFACES_DIR)),
-    )
+    bind(dir, disk, dir_check, permanent_mac_addresses())
 }
 
 fn bind(
@@ -251,30 +201,6 @@ mod tests {
         check((None, Some(10)), (Some(2), Some(20)), true);
         check((None, None), (Some(2), Some(20)), false);
         check((Some(1), None), (None, Some(20)), false);
-    }
-
-    #[test]
-    fn only_permanent_addresses_of_physical_adapters_identify_a_computer() {
-        let root = tempfile::tempdir().unwrap();
-        for (name, assign_type, address) in [
-            ("eth0/device", 0, "00:00:5e:00:53:01"),
-            ("wlan0/device", 3, "00:00:5e:00:53:02"),
-            ("wwan0/device", 0, "00:00:00:00:00:00"),
-            ("bridge0/queues", 0, "00:00:5e:00:53:03"),
-        ] {
-            let path = root.path().join(name);
-            std::fs::create_dir_all(&path).unwrap();
-            std::fs::write(
-                path.with_file_name("addr_assign_type"),
-                format!("{assign_type}\n"),
-            )
-            .unwrap();
-            std::fs::write(path.with_file_name("address"), format!("{address}\n")).unwrap();
-        }
-        assert_eq!(
-            Vec::from_iter(permanent_mac_addresses(root.path())),
-            ["00:00:5e:00:53:01"]
-        );
     }
 
     #[test]

@@ -1,10 +1,10 @@
 //! The flight recorder's files in a lane's data directory. They never borrow the reserved disk space.
 
-use std::fs::{DirBuilder, File, OpenOptions};
-use std::io::{self, Read};
-use std::os::unix::fs::{DirBuilderExt, FileExt, OpenOptionsExt};
+use std::fs::File;
+use std::io::{self, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
+use platform::files::{private_dir, private_file};
 use recording::FlightFiles;
 
 pub struct FlightFolder(PathBuf);
@@ -27,21 +27,12 @@ impl FlightFiles for FlightFolder {
     }
 
     fn write_from(&self, file: &str, offset: u64, bytes: &[u8]) -> io::Result<()> {
-        let open = || {
-            OpenOptions::new()
-                .write(true)
-                .create(true)
-                .truncate(false)
-                .mode(0o600)
-                .open(self.0.join(file))
-        };
-        let file = open().or_else(|_| {
-            DirBuilder::new()
-                .mode(0o700)
-                .create(&self.0)
-                .and_then(|()| open())
-        })?;
-        file.write_all_at(bytes, offset)?;
+        let open = || private_file().open(self.0.join(file));
+        let mut file = open().or_else(|_| private_dir().create(&self.0).and_then(|()| open()))?;
+
+        file.seek(SeekFrom::Start(offset))?;
+        file.write_all(bytes)?;
+
         let end = offset + bytes.len() as u64;
         if file.metadata()?.len() > end {
             file.set_len(end)?;

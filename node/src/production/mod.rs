@@ -40,7 +40,7 @@ use tokio::net::TcpListener;
 use tokio::runtime::Handle;
 use tokio::task::AbortHandle;
 
-pub use backup_media::{SystemBackupMedia, mounted_drives};
+pub use backup_media::SystemBackupMedia;
 pub use device_manager::DeviceManager;
 pub use dir_binding::{BINDING_FILE, DirBindingError, DirCheck, MovedArg};
 pub use discovery::CombinedDiscovery;
@@ -83,29 +83,13 @@ impl Clock for SystemClock {
     }
 
     fn monotonic_time(&self) -> Duration {
-        elapsed_time()
+        platform::machine::monotonic_time()
     }
 
     fn sleep(&self, duration: Duration) -> BoxFuture<'static, ()> {
         let _entered = self.runtime.enter();
         Box::pin(tokio::time::sleep(duration))
     }
-}
-
-/// Reads `CLOCK_BOOTTIME`. Unlike the clock behind [`std::time::Instant`], it keeps counting while the system
-/// is suspended, so leases expire during a suspend.
-#[cfg(target_os = "linux")]
-fn elapsed_time() -> Duration {
-    let time = rustix::time::clock_gettime(rustix::time::ClockId::Boottime);
-    Duration::try_from(time).expect("the time since boot is not negative")
-}
-
-/// Returns the time since the first call. This clock may stop during a suspend, so the lane also counts
-/// forward jumps of the wall clock against its leases.
-#[cfg(not(target_os = "linux"))]
-fn elapsed_time() -> Duration {
-    static ORIGIN: std::sync::OnceLock<std::time::Instant> = std::sync::OnceLock::new();
-    ORIGIN.get_or_init(std::time::Instant::now).elapsed()
 }
 
 /// The operating system's random number generator.

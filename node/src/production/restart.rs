@@ -3,14 +3,13 @@
 //! A panic normally ends only its own thread or task, which would leave a lane that reports no problem but
 //! cannot sell. The process instead replaces itself with a new instance of the program. To the lane's data,
 //! this is the same as a crash. The process id and the standard streams stay the same, so a restart needs no
-//! supervisor and does not disturb one.
+//! supervisor and does not disturb one. Windows cannot replace a process, so there it exits and needs a supervisor.
 
 use std::io::Write;
-use std::os::unix::process::CommandExt;
 use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
-use harness::processes::current_exe_command;
+use platform::process::{current_exe_command, exec};
 
 use super::logs;
 
@@ -87,7 +86,7 @@ pub fn restart_process(reason: &str) -> ! {
     if let Ok(mut command) = current_exe_command() {
         command.args(std::env::args_os().skip(1));
         // This returns only if it fails.
-        let _ = command.env(FAILURES_VARIABLE, backoff.0.to_string()).exec();
+        let _ = exec(command.env(FAILURES_VARIABLE, backoff.0.to_string()));
     }
     std::process::exit(PANIC_EXIT_CODE)
 }

@@ -100,14 +100,12 @@ impl PostgresAddress {
 }
 
 fn is_local(config: &Config) -> bool {
-    let is_local_host = |host: &Host| match host {
-        Host::Tcp(name) => {
-            name == "localhost" || name.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
-        }
-        #[cfg(unix)]
-        Host::Unix(_) => true,
-    };
-    config.get_hosts().iter().all(is_local_host)
+    let is_loopback =
+        |name: &str| name == "localhost" || name.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
+    // The only other kind of host is a Unix socket.
+    let is_remote = |host: &Host| matches!(host, Host::Tcp(name) if !is_loopback(name));
+
+    !config.get_hosts().iter().any(is_remote)
         && config.get_hostaddrs().iter().all(IpAddr::is_loopback)
 }
 

@@ -28,10 +28,10 @@ fn classify(path: &Path, error: &io::Error) -> BackupError {
 }
 
 fn sync_parent(path: &Path) -> io::Result<()> {
-    let Some(parent) = path.parent().filter(|_| cfg!(unix)) else {
+    let Some(parent) = path.parent() else {
         return Ok(());
     };
-    match File::open(parent)?.sync_all() {
+    match platform::files::sync_dir(parent) {
         // Some network file systems cannot sync a folder.
         Err(error) if error.kind() == ErrorKind::InvalidInput => Ok(()),
         result => result,
@@ -91,8 +91,7 @@ impl FolderBlobs {
         file.write_all(bytes)?;
         file.sync_all()?;
         // Drop the cached pages, so that reading the blob back tests the drive.
-        #[cfg(target_os = "linux")]
-        let _ = rustix::fs::fadvise(&file, 0, None, rustix::fs::Advice::DontNeed);
+        platform::files::drop_cached_pages(&file);
         drop(file);
         ensure_folder(&self.subfolder(name))?;
         let path = self.subfolder(name).join(name);

@@ -50,9 +50,7 @@ pub fn lan_address() -> Option<Ipv4Addr> {
 /// client gets this machine's address in the client's own subnet.
 pub async fn answer_host_name(name: String) -> io::Result<()> {
     let socket = Socket::new(Domain::IPV4, Type::DGRAM, None)?;
-    socket.set_reuse_address(true)?;
-    #[cfg(unix)]
-    socket.set_reuse_port(true)?;
+    platform::sockets::share_port(&socket)?;
     socket.set_nonblocking(true)?;
     socket.set_multicast_ttl_v4(255)?;
     socket.bind(&SocketAddr::from((Ipv4Addr::UNSPECIFIED, PORT)).into())?;

@@ -21,9 +21,11 @@ const IDLE_CONNECTIONS_MAX: usize = 3;
 const STORE_TABLE: &str =
     "CREATE TABLE store (store BLOB PRIMARY KEY, name TEXT NOT NULL, region TEXT NOT NULL)";
 /// Commits are not synced. A power cut can lose the latest rows, but it loses their cursors with them.
+/// Checkpoints are synced, which on macOS takes `fullfsync`.
 const SETTINGS: &str =
     "PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL; PRAGMA cache_size = -6000;
-                        PRAGMA wal_autocheckpoint = 8000; PRAGMA journal_size_limit = 67108864;";
+                        PRAGMA wal_autocheckpoint = 8000; PRAGMA journal_size_limit = 67108864;
+                        PRAGMA fullfsync = ON;";
 
 /// One store's reports in a SQLite file. Readers do not wait for the writer or for each other.
 pub struct ReportFile {

@@ -643,6 +643,8 @@ fn configure(connection: Connection) -> rusqlite::Result<Connection> {
     // Detect damaged cells when a page is read, before they can misdirect a search.
     connection.pragma_update(None, "cell_size_check", true)?;
     connection.pragma_update(None, "temp_store", "MEMORY")?;
+    // On macOS, a plain fsync leaves commits and checkpoints in the drive's cache. Other systems ignore this.
+    connection.pragma_update(None, "fullfsync", true)?;
     Ok(connection)
 }
 

@@ -3,13 +3,13 @@
 //! Invariants: only one process uses a directory at a time, small files are replaced atomically and durably,
 //! and `quarantine` never overwrites a file. SQLite manages the database files itself.
 
-use std::fs::{self, DirBuilder, File, OpenOptions, TryLockError};
+use std::fs::{self, File, OpenOptions, TryLockError};
 use std::io::{self, Read, Write};
-use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt, PermissionsExt};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Once};
 
 use futures::future::BoxFuture;
+use platform::files::{self, make_private, private_dir, private_file};
 use providers::{Disk, DiskError, SqliteLocation, WorkerHandle};
 
 use crate::reserve;
@@ -40,16 +40,11 @@ impl FileDisk {
                 source,
             }
         };
-        DirBuilder::new()
+        private_dir()
             .recursive(true)
-            .mode(0o700)
             .create(&dir)
             .map_err(failed("create the directory"))?;
-        let lock = OpenOptions::new()
-            .write(true)
-            .create(true)
-            .truncate(false)
-            .mode(0o600)
+        let lock = private_file()
             .open(dir.join(LOCK_FILE))
             .map_err(failed("write to the directory"))?;
         match lock.try_lock() {
@@ -121,22 +116,10 @@ impl FileDisk {
     /// Makes file creations and renames in the folder of `file` durable.
     fn sync_dir(&self, file: &str) -> io::Result<()> {
         if file.contains(SEGMENT_SUFFIX) {
-            File::open(self.folder_of(file))?.sync_all()?;
+            files::sync_dir(&self.folder_of(file))?;
         }
-        File::open(&self.dir)?.sync_all()
+        files::sync_dir(&self.dir)
     }
-}
-
-fn make_private(path: &Path) -> io::Result<()> {
-    let metadata = fs::symlink_metadata(path)?;
-    // Even a change to the same mode updates the change time, by which a lane detects copied files.
-    if metadata.is_symlink() || metadata.permissions().mode() & 0o077 == 0 {
-        return Ok(());
-    }
-    fs::set_permissions(
-        path,
-        fs::Permissions::from_mode(metadata.permissions().mode() & 0o700),
-    )
 }
 
 impl Disk for FileDisk {
@@ -161,21 +144,13 @@ impl Disk for FileDisk {
         let failed = self.error_mapper("write", file);
         let temporary = self.path(&format!("{file}.new"));
         let write_temporary = || {
-            let mut new = OpenOptions::new()
-                .write(true)
-                .create(true)
-                .truncate(true)
-                .mode(0o600)
-                .open(&temporary)?;
+            let mut new = private_file().truncate(true).open(&temporary)?;
             new.write_all(bytes)?;
             new.sync_all()
         };
         if file.contains(SEGMENT_SUFFIX) {
             // The reserve is for the small files that a lane needs in order to start.
-            let created = DirBuilder::new()
-                .recursive(true)
-                .mode(0o700)
-                .create(self.folder_of(file));
+            let created = private_dir().recursive(true).create(self.folder_of(file));
             let written = created.and_then(|()| write_temporary());
             written
                 .inspect_err(|_| drop(fs::remove_file(&temporary)))
@@ -257,8 +232,11 @@ impl Disk for FileDisk {
 mod tests {
     use super::*;
 
+    #[cfg(unix)]
     #[test]
     fn writes_replace_the_file_and_are_private_to_the_owner() {
+        use std::os::unix::fs::PermissionsExt;
+
         let dir = tempfile::tempdir().unwrap();
         let disk = FileDisk::new(dir.path().join("lane")).unwrap();
         assert_eq!(disk.read("key").unwrap(), None);

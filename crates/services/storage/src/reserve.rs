@@ -4,11 +4,12 @@
 //! small files that it writes at startup. These writes may borrow from the reserve. Any other writer can take
 //! space while it is lent, so only a small part is lent at a time.
 
-use std::fs::{File, OpenOptions};
-use std::io::{self, Write};
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs::File;
+use std::io::{self, Seek, SeekFrom, Write};
 use std::path::Path;
 use std::sync::Mutex;
+
+use platform::files::private_file;
 
 use crate::journal::lock;
 
@@ -54,13 +55,13 @@ pub(crate) fn lend<T>(dir: &Path, bytes: u64, write: impl FnOnce() -> T) -> Opti
 }
 
 fn open(dir: &Path, create: bool) -> io::Result<File> {
-    let mut options = OpenOptions::new();
-    options.append(true).create(create).mode(0o600);
-    options.open(dir.join(RESERVE_FILE))
+    // Append mode would not do, because Windows cannot truncate such a file.
+    private_file().create(create).open(dir.join(RESERVE_FILE))
 }
 
 fn fill(mut file: &File) -> io::Result<()> {
-    let missing = RESERVE_BYTES.saturating_sub(file.metadata()?.len());
+    let length = file.seek(SeekFrom::End(0))?;
+    let missing = RESERVE_BYTES.saturating_sub(length);
     (0..missing / BLOCK_BYTES as u64).try_for_each(|_| file.write_all(&[0; BLOCK_BYTES]))
 }
 

@@ -74,7 +74,7 @@ fn main() -> ExitCode {
     if std::env::var_os(RUN_AS_LANEMESH).is_some() {
         return node::run();
     }
-    node::set_private_umask();
+    platform::files::set_private_umask();
     let cli = Cli::parse();
     node::print_result(run(cli.command), cli.json)
 }

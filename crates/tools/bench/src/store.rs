@@ -578,11 +578,9 @@ pub(super) async fn window_restart_times(
 ) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     for nth in 0..starts {
-        let pid = wait_for_window(process, nth).await?.to_string();
+        let pid = u32::try_from(wait_for_window(process, nth).await?)?;
         let killed = Instant::now();
-        std::process::Command::new("kill")
-            .args(["-KILL", &pid])
-            .status()?;
+        platform::process::signal(pid, platform::process::Signal::Kill)?;
         wait_for_window(process, nth + 1).await?;
         times.push(killed.elapsed());
         tokio::time::sleep(WINDOW_SETTLE_TIME).await;

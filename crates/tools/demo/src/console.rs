@@ -32,6 +32,8 @@ pub struct DemoConsole {
 
 impl DemoConsole {
     pub fn new(json: bool) -> DemoConsole {
+        platform::terminal::enable_escape_codes();
+
         let terminal = if json {
             std::io::stderr().is_terminal()
         } else {

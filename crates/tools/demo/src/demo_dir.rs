@@ -210,13 +210,18 @@ fn ensure_demo_dir(dir: &Path) -> anyhow::Result<()> {
 
 fn archive(dir: &Path) -> anyhow::Result<PathBuf> {
     ensure_demo_dir(dir)?;
-    let _not_running = lock(dir)?;
+    let not_running = lock(dir)?;
     for number in 1..=OLD_MAX {
         let mut name = dir.as_os_str().to_owned();
         name.push(format!(".old-{number}"));
         let archived = PathBuf::from(name);
         if !archived.exists() {
             std::fs::rename(dir, &archived)
+                .or_else(|_| {
+                    // Windows cannot rename a directory while any file in it is open.
+                    drop(not_running);
+                    std::fs::rename(dir, &archived)
+                })
                 .with_context(|| format!("cannot rename {}", dir.display()))?;
             return Ok(archived);
         }

@@ -1,7 +1,8 @@
 //! Reads and handles the keyboard shortcuts that trigger failures in the store.
 
-use std::io::{IsTerminal, Read};
+use std::io::Read;
 
+use platform::terminal::SingleKeyMode;
 use tokio::sync::mpsc;
 
 use super::fleet::Fleet;
@@ -14,23 +15,18 @@ pub struct DemoKeys {
     presses: mpsc::Receiver<u8>,
     /// The index of the lane that `p` and `k` act on.
     selected: usize,
-    #[cfg(unix)]
-    original: rustix::termios::Termios,
+    _mode: SingleKeyMode,
 }
 
 impl DemoKeys {
     /// Starts reading keys, with the last lane selected. Returns `None` if standard input is not a terminal
     /// or the demo is running in the background. In that case, standard input is left untouched.
     pub fn open(fleet: &Fleet) -> Option<DemoKeys> {
-        if !std::io::stdin().is_terminal() {
-            return None;
-        }
         let (sender, presses) = mpsc::channel(KEYS_MAX);
         let keys = DemoKeys {
             presses,
             selected: fleet.lanes.len() - 1,
-            #[cfg(unix)]
-            original: disable_line_editing()?,
+            _mode: SingleKeyMode::enter()?,
         };
         // Use a dedicated thread, because a blocked read would prevent the runtime from shutting down.
         std::thread::spawn(move || {
@@ -96,35 +92,5 @@ impl DemoKeys {
         format!(
             "[w] {wan} internet  [p] {lan} lane {number}  [k] kill it  [1-{last}] lane  [q] quit"
         )
-    }
-}
-
-/// Makes the terminal deliver each key at once and without echo, and returns its previous settings. Ctrl-C
-/// still sends a signal.
-#[cfg(unix)]
-fn disable_line_editing() -> Option<rustix::termios::Termios> {
-    use rustix::termios::{
-        LocalModes, OptionalActions, SpecialCodeIndex, tcgetattr, tcgetpgrp, tcsetattr,
-    };
-    let stdin = std::io::stdin();
-    // Do nothing when running in the background. The OS stops a background job that reads from its terminal
-    // or changes the terminal's settings.
-    if tcgetpgrp(&stdin).ok()? != rustix::process::getpgrp() {
-        return None;
-    }
-    let original = tcgetattr(&stdin).ok()?;
-    let mut changed = original.clone();
-    changed.local_modes -= LocalModes::ICANON | LocalModes::ECHO;
-    changed.special_codes[SpecialCodeIndex::VMIN] = 1;
-    tcsetattr(&stdin, OptionalActions::Flush, &changed).ok()?;
-    Some(original)
-}
-
-#[cfg(unix)]
-impl Drop for DemoKeys {
-    fn drop(&mut self) {
-        use rustix::termios::{OptionalActions, tcsetattr};
-        // This fails only if the terminal is gone.
-        let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, &self.original);
     }
 }

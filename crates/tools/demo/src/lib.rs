@@ -21,6 +21,8 @@ mod story;
 mod terminal;
 mod wan;
 
+pub use harness::sample::employees;
+
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -299,13 +301,11 @@ fn opening_line(window: Result<(), &str>, plays_story: bool) -> String {
 
 /// Checks whether the checkout window can be opened, and returns the reason if not.
 fn window(args: &DemoArgs) -> Result<(), &'static str> {
-    let set = |name: &str| std::env::var_os(name).is_some_and(|value| !value.is_empty());
-    let needs_display = cfg!(all(unix, not(target_os = "macos")));
     if args.headless {
         return Err("You chose --headless");
     }
-    if needs_display && !set("DISPLAY") {
-        if !set("WAYLAND_DISPLAY") {
+    if !platform::machine::has_display() {
+        if !platform::machine::has_wayland_display() {
             return Err("No display was found");
         }
         if !cfg!(feature = "wayland") {

@@ -110,9 +110,8 @@ fn last_error(printed: &str) -> String {
 
 /// Returns a command that runs this executable in its own process group.
 pub fn self_command() -> anyhow::Result<Command> {
-    let mut command = processes::current_exe_command()?;
-    #[cfg(unix)]
-    std::os::unix::process::CommandExt::process_group(&mut command, 0);
+    let mut command = platform::process::current_exe_command()?;
+    platform::process::use_own_group(&mut command);
     Ok(command)
 }
 

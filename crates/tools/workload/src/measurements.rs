@@ -65,16 +65,11 @@ pub fn percentile<T: Copy>(sorted: &[T], percent: usize) -> Option<T> {
 /// Describes the current machine, so that measurements from different machines are not compared by accident.
 pub fn machine_info() -> Value {
     let cores = std::thread::available_parallelism().map_or(1, usize::from);
-    let cpu = std::fs::read_to_string("/proc/cpuinfo").unwrap_or_default();
-    let model = cpu
-        .lines()
-        .find_map(|line| line.strip_prefix("model name"))
-        .map(|rest| rest.trim_start_matches([' ', '\t', ':']).to_owned());
     json!({
         "os": std::env::consts::OS,
         "arch": std::env::consts::ARCH,
         "cores": cores,
-        "cpu": model,
+        "cpu": platform::machine::cpu_model(),
         "build": if cfg!(debug_assertions) { "development" } else { "release" },
     })
 }

@@ -90,7 +90,7 @@ pub async fn set_up_store(lane: &Lane, new: NewStore) -> Result<QueryReply, Setu
 }
 
 pub fn drives_with_backups() -> Vec<String> {
-    let drives = crate::production::mounted_drives().into_iter();
+    let drives = platform::machine::mounted_drives().into_iter();
     let drives = drives.filter(|drive| drive.join(backup::BACKUP_FOLDER).is_dir());
     drives.map(|drive| drive.display().to_string()).collect()
 }

@@ -8,7 +8,7 @@ use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
 use anyhow::Context;
-use harness::processes::current_exe_command;
+use platform::process::{current_exe_command, use_own_group};
 use serde_json::Value;
 use tokio::process::Command;
 use tokio::sync::watch;
@@ -73,8 +73,7 @@ async fn keep_running(
     command.stdin(Stdio::piped()).kill_on_drop(true);
     // Put the child in its own process group, so that Ctrl-C reaches only the supervisor. The supervisor then
     // stops its children.
-    #[cfg(unix)]
-    command.process_group(0);
+    use_own_group(command.as_std_mut());
     let mut stop = stop.subscribe();
     let mut backoff = RestartBackoff::default();
     loop {

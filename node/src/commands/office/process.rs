@@ -9,9 +9,9 @@ use std::process::{ExitStatus, Stdio};
 use std::time::Instant;
 
 use anyhow::Context;
-use harness::processes::current_exe_command;
 use lane::Lane;
 use office_lane::OfficeLinkKey;
+use platform::process::{self, current_exe_command};
 use providers::Random;
 use serde_json::Value;
 use tokio::io::AsyncWriteExt;
@@ -24,8 +24,6 @@ use crate::report::Report;
 
 /// If this environment variable is `off`, the lane serves no back office.
 const SWITCH_VARIABLE: &str = "LANEMESH_OFFICE";
-/// Gives the process about a tenth of a contended core. Linux derives the disk priority from it too.
-const NICENESS: i32 = 10;
 
 /// Keeps the back office of a lane running. Dropping the future ends the process.
 pub async fn supervise(lane: Lane, dir: &Path) {
@@ -52,8 +50,8 @@ async fn run_once(lane: Lane, dir: &Path) -> anyhow::Result<ExitStatus> {
     let mut command = Command::from(current_exe_command()?);
     command.args(["office", "serve", "--"]).arg(dir);
     command.stdin(Stdio::piped()).stdout(Stdio::null());
-    // In a group of its own, the process does not receive the lane's Ctrl-C.
-    let mut child = command.process_group(0).kill_on_drop(true).spawn()?;
+    process::use_own_group(command.as_std_mut());
+    let mut child = command.kill_on_drop(true).spawn()?;
     let mut lifeline = child.stdin.take().context("the process has no stdin")?;
     let line = serde_json::to_string(&key)? + "\n";
     lifeline.write_all(line.as_bytes()).await?;
@@ -65,11 +63,11 @@ async fn run_once(lane: Lane, dir: &Path) -> anyhow::Result<ExitStatus> {
 
 pub fn serve(dir: &Path) -> anyhow::Result<Report> {
     // Threads inherit the priority, so this comes before any are started.
-    if let Err(error) = rustix::process::nice(NICENESS) {
+    if let Err(error) = process::lower_thread_priority() {
         eprintln!("cannot lower the back office's priority: {error}");
     }
     // If memory runs out, Linux should end this process rather than the lane.
-    let _ = std::fs::write("/proc/self/oom_score_adj", "1000");
+    process::prefer_for_oom_kill();
     let mut line = String::new();
     std::io::stdin().read_line(&mut line)?;
     let key = serde_json::from_str(&line).context("only a lane can start this command")?;

@@ -7,6 +7,7 @@ use std::time::Duration;
 use api::{DeviceCandidate, DiscoveredDevices};
 use catalog::Language;
 use i18n::device;
+use platform::machine::has_serial_port;
 
 use crate::production::find_user_files;
 
@@ -72,11 +73,8 @@ fn local_ports(root: &Path, language: Language) -> DiscoveredDevices {
         paths.sort();
         paths
     };
-    // Linux creates nodes for serial ports that do not exist. Their type is 0.
     let exists = |path: &String| {
-        let kind = root.join(format!("sys/class/tty/{}/type", &path["/dev/".len()..]));
-        is_numbered(path, &["/dev/ttyS"])
-            && std::fs::read_to_string(kind).is_ok_and(|kind| kind.trim() != "0")
+        is_numbered(path, &["/dev/ttyS"]) && has_serial_port(root, &path["/dev/".len()..])
     };
     let printers = list("/dev/usb/")
         .into_iter()

@@ -28,28 +28,14 @@ const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
 const BUFFER_BYTES_MAX: usize = 32 * 1024;
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
 /// The file descriptors left for the database, logs and outgoing connections.
-#[cfg(unix)]
 const RESERVED_FILES: u64 = 256;
 
 /// Raises the open-file limit as far as needed and allowed, and returns how many connections fit in it.
-#[cfg(unix)]
 pub(super) fn fit_open_file_limit(wanted: usize) -> usize {
-    use rustix::process::{Resource, getrlimit, setrlimit};
     let needed = (wanted as u64).saturating_add(RESERVED_FILES);
-    let mut limit = getrlimit(Resource::Nofile);
-    if limit.current.is_some_and(|current| current < needed) {
-        limit.current = Some(limit.maximum.map_or(needed, |maximum| maximum.min(needed)));
-        // The limit is read again below, so a failure only means fewer connections.
-        let _ = setrlimit(Resource::Nofile, limit);
-    }
-    let files = getrlimit(Resource::Nofile).current.unwrap_or(u64::MAX);
+    let files = platform::process::raise_open_file_limit(needed).unwrap_or(u64::MAX);
     let available = files.saturating_sub(RESERVED_FILES).max(files / 2);
     usize::try_from(available).map_or(wanted, |available| available.min(wanted))
-}
-
-#[cfg(not(unix))]
-pub(super) fn fit_open_file_limit(wanted: usize) -> usize {
-    wanted
 }
 
 struct Slot {

@@ -233,8 +233,7 @@ fn listen(address: SocketAddr) -> Result<(TcpListener, SocketAddr), ServeError> 
             SocketAddr::V4(_) => TcpSocket::new_v4()?,
             SocketAddr::V6(_) => TcpSocket::new_v6()?,
         };
-        // On Windows, this option would let another program take over the port.
-        socket.set_reuseaddr(cfg!(unix))?;
+        platform::sockets::allow_rebinding(&socket)?;
         socket.bind(address)?;
         let local_addr = socket.local_addr()?;
         Ok((socket.listen(BACKLOG)?, local_addr))

@@ -180,12 +180,7 @@ impl PrinterConnection {
 /// Opens a device in non-blocking mode. A printer that is out of paper accepts no data, so a blocking write
 /// would hang.
 fn open_device(path: &Path) -> io::Result<File> {
-    let mut options = OpenOptions::new();
-    #[cfg(unix)]
-    {
-        use std::os::unix::fs::OpenOptionsExt as _;
-        options.custom_flags(libc::O_NONBLOCK | libc::O_NOCTTY);
-    }
+    let mut options = platform::files::nonblocking_device();
     match options.read(true).write(true).open(path) {
         Ok(file) => Ok(file),
         // Some devices are write-only.

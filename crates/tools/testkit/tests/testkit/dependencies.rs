@@ -7,8 +7,25 @@ use std::process::Command;
 
 use serde_json::Value;
 
+use crate::sources::root;
+
+/// The directories that hold the crates. A crate may depend only on its own group and on earlier ones.
+const GROUPS: [&str; 11] = [
+    "crates/domain",
+    "crates/interfaces",
+    "crates/services",
+    "consensus",
+    "crates/register",
+    "crates/head-office",
+    "crates/back-office",
+    "ui",
+    "crates/tools",
+    "node",
+    "simulations",
+];
+
 /// The pure crates. Each may depend only on those listed before it.
-const PURE: [&str; 8] = [
+pub const PURE: [&str; 8] = [
     "money",
     "i18n",
     "catalog",
@@ -38,8 +55,19 @@ const IMPURE: [&str; 12] = [
     "rand",
 ];
 
-/// Slow-to-build crates, each paired with the only workspace crates that may depend on it.
-const RESTRICTED: [(&str, &[&str]); 10] = [
+/// Crates that only the listed workspace crates may depend on.
+const RESTRICTED: &[(&str, &[&str])] = &[
+    // Editing one of these must rebuild little else.
+    ("ui", &["node", "bench"]),
+    ("demo", &["node", "bench"]),
+    ("audit", &["node", "bench"]),
+    ("harness", &["demo", "bench"]),
+    // These call the operating system.
+    ("rustix", &["platform", "workspace-hack"]),
+    ("windows-sys", &["platform"]),
+    ("libc", &[]),
+    ("nix", &[]),
+    // These are slow to build.
     ("workspace-hack", &["node", "simulations", "bench"]),
     ("openraft", &["consensus"]),
     ("libp2p", &["mesh"]),
@@ -56,7 +84,15 @@ const RESTRICTED: [(&str, &[&str]); 10] = [
     ),
     (
         "reqwest",
-        &["node", "lane-http", "hq-http", "demo", "adyen", "bench"],
+        &[
+            "node",
+            "lane-http",
+            "hq-http",
+            "demo",
+            "harness",
+            "adyen",
+            "bench",
+        ],
     ),
     (
         "getrandom",
@@ -74,13 +110,11 @@ const RESTRICTED: [(&str, &[&str]); 10] = [
 /// Crates that the simulator must not depend on, because it runs lanes on a simulated network and disks.
 const NOT_SIMULATED: [&str; 5] = ["axum", "libp2p", "mdns-sd", "egui", "reqwest"];
 
-/// Crates that only the binary and the benchmarks may depend on, so that editing them rebuilds nothing else.
-const LEAVES: [&str; 3] = ["ui", "demo", "audit"];
-
-/// The workspace crates that each adapter may depend on.
-const MAY_USE: [(&str, &[&str]); 16] = [
+/// Limits that are stricter than the order of the groups: the only workspace crates that each may depend on.
+const MAY_USE: &[(&str, &[&str])] = &[
+    ("platform", &[]),
     ("recording", &["catalog", "model"]),
-    ("backup", &["model", "ledger", "providers"]),
+    ("backup", &["platform", "model", "ledger", "providers"]),
     ("providers", &[]),
     (
         "reports",
@@ -103,12 +137,22 @@ const MAY_USE: [(&str, &[&str]); 16] = [
         ],
     ),
     ("api", &["money", "catalog", "model"]),
-    ("devices", &["money", "i18n", "catalog", "model"]),
+    (
+        "devices",
+        &["platform", "money", "i18n", "catalog", "model"],
+    ),
     (
         "storage",
-        &["checksums", "model", "ledger", "wire", "providers"],
+        &[
+            "platform",
+            "checksums",
+            "model",
+            "ledger",
+            "wire",
+            "providers",
+        ],
     ),
-    ("mesh", &["providers"]),
+    ("mesh", &["platform", "providers"]),
     ("sync", &["model", "ledger", "wire", "providers"]),
     (
         "hq",
@@ -127,6 +171,7 @@ const MAY_USE: [(&str, &[&str]); 16] = [
     (
         "hq-http",
         &[
+            "platform",
             "money",
             "catalog",
             "model",
@@ -148,60 +193,50 @@ const MAY_USE: [(&str, &[&str]); 16] = [
             "api", "money", "i18n", "catalog", "model", "devices", "raster",
         ],
     ),
-    ("testkit", &["money", "catalog", "model"]),
+    ("testkit", &["platform", "money", "catalog", "model"]),
 ];
 
-struct Workspace {
-    crates: BTreeSet<String>,
-    /// The direct dependencies of each crate, excluding dev and build dependencies.
-    direct: BTreeMap<String, BTreeSet<String>>,
+struct Member {
+    /// The index in [`GROUPS`].
+    group: usize,
+    /// The direct dependencies on any system, excluding dev and build dependencies.
+    dependencies: BTreeSet<String>,
 }
 
-impl Workspace {
-    fn read() -> Workspace {
-        let output = Command::new(env!("CARGO"))
-            .args(["metadata", "--format-version=1", "--offline", "--locked"])
-            .args(["--filter-platform", &host()])
-            .current_dir(root())
-            .output()
-            .expect("cargo runs");
-        assert!(
-            output.status.success(),
-            "cargo metadata: {}",
-            String::from_utf8_lossy(&output.stderr)
-        );
-        let metadata: Value = serde_json::from_slice(&output.stdout).expect("cargo prints JSON");
-        let mut names = BTreeMap::new();
-        for package in metadata["packages"].as_array().expect("packages") {
-            names.insert(
-                package["id"].as_str().expect("id").to_owned(),
-                package["name"].as_str().expect("name").to_owned(),
-            );
-        }
-        let name_of = |id: &Value| names[id.as_str().expect("id")].clone();
-        let members = metadata["workspace_members"].as_array().expect("members");
-        let mut direct: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-        for node in metadata["resolve"]["nodes"].as_array().expect("nodes") {
-            let dependencies = node["deps"].as_array().expect("deps").iter();
-            let normal = dependencies.filter(|dep| {
-                let kinds = dep["dep_kinds"].as_array().expect("kinds");
-                kinds.iter().any(|kind| kind["kind"].is_null())
-            });
-            let entry = direct.entry(name_of(&node["id"])).or_default();
-            entry.extend(normal.map(|dep| name_of(&dep["pkg"])));
-        }
-        Workspace {
-            crates: members.iter().map(name_of).collect(),
-            direct,
-        }
-    }
+/// Returns the workspace's crates by name.
+fn members() -> BTreeMap<String, Member> {
+    let metadata = cargo(&["metadata", "--format-version=1", "--no-deps"]);
+    let metadata: Value = metadata.parse().expect("cargo prints JSON");
+    let name_of = |package: &Value| package["name"].as_str().expect("name").to_owned();
 
-    fn workspace_dependencies(&self, name: &str) -> Vec<&String> {
-        let members_by_name = self.direct[name].intersection(&self.crates);
-        members_by_name
-            .filter(|name| *name != FAILPOINT_CRATE)
-            .collect()
+    let mut members = BTreeMap::new();
+    for package in metadata["packages"].as_array().expect("packages") {
+        let manifest = Path::new(package["manifest_path"].as_str().expect("path"));
+        let group = GROUPS
+            .iter()
+            .position(|dir| manifest.starts_with(root().join(dir)));
+
+        let dependencies = package["dependencies"].as_array().expect("dependencies");
+        let normal = dependencies.iter().filter(|it| it["kind"].is_null());
+
+        let member = Member {
+            group: group.expect("every crate is in a group"),
+            dependencies: normal.map(name_of).collect(),
+        };
+        members.insert(name_of(package), member);
     }
+    members
+}
+
+fn cargo(args: &[&str]) -> String {
+    let output = Command::new(env!("CARGO"))
+        .args(args)
+        .args(["--offline", "--locked"])
+        .current_dir(root())
+        .output()
+        .expect("cargo runs");
+    assert!(output.status.success(), "cargo {args:?}: {output:?}");
+    String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 /// Returns a crate's transitive dependencies when it is built on its own. `cargo metadata` cannot be used
@@ -215,36 +250,14 @@ fn transitive_dependencies(name: &str) -> BTreeSet<String> {
 /// Lists the packages needed to build `selection`, following only the dependency kinds in `edges`. Each is
 /// formatted as `name version|features`.
 fn cargo_tree(selection: &[&str], edges: &str) -> BTreeSet<String> {
-    let output = Command::new(env!("CARGO"))
-        .args(["tree", "--offline", "--locked", "--prefix", "none"])
-        .args(["-f", "{p}|{f}", "-e", edges])
-        .args(selection)
-        .current_dir(root())
-        .output()
-        .expect("cargo runs");
-    assert!(output.status.success(), "cargo tree {selection:?}");
-    let text = String::from_utf8_lossy(&output.stdout).replace(" (*)", "");
+    let tree = ["tree", "--prefix", "none", "-f", "{p}|{f}", "-e", edges];
+    let text = cargo(&[&tree, selection].concat()).replace(" (*)", "");
     let packages = text.lines().filter(|line| line.contains('|'));
     packages.map(str::to_owned).collect()
 }
 
 fn package_name(package: &str) -> &str {
     package.split(' ').next().unwrap_or_default()
-}
-
-/// Returns the host's target triple. Only dependencies for this target are sure to have been downloaded.
-fn host() -> String {
-    let output = Command::new("rustc")
-        .arg("-vV")
-        .output()
-        .expect("rustc runs");
-    let text = String::from_utf8_lossy(&output.stdout).into_owned();
-    let host = text.lines().find_map(|line| line.strip_prefix("host: "));
-    host.expect("rustc names its host").to_owned()
-}
-
-fn root() -> &'static Path {
-    Path::new(concat!(env!("CARGO_MANIFEST_DIR"), "/../../.."))
 }
 
 #[test]
@@ -261,21 +274,32 @@ fn pure_crates_have_no_impure_dependencies() {
 }
 
 #[test]
-fn dependencies_point_one_way() {
-    let workspace = Workspace::read();
-    for (i, name) in PURE.iter().enumerate() {
-        for dependency in workspace.workspace_dependencies(name) {
-            let allowed = &PURE[..i];
-            assert!(
-                allowed.contains(&dependency.as_str()),
-                "{name} may depend on {allowed:?}, not on {dependency}"
-            );
+fn groups_depend_only_downward() {
+    let members = members();
+    for (name, member) in &members {
+        for (other, dependency) in &members {
+            // The benchmarks measure the real program.
+            let is_exception = name == "bench" && other == "node";
+            if member.dependencies.contains(other) && !is_exception {
+                assert!(
+                    dependency.group <= member.group,
+                    "{name} may not depend on {other}, which is in a later group"
+                );
+            }
         }
     }
-    for (name, allowed) in MAY_USE {
-        for dependency in workspace.workspace_dependencies(name) {
+}
+
+#[test]
+fn crates_keep_to_their_boundaries() {
+    let members = members();
+    let pure = (0..PURE.len()).map(|i| (PURE[i], &PURE[..i]));
+
+    for (name, listed) in pure.chain(MAY_USE.iter().copied()) {
+        let allowed = [listed, &[FAILPOINT_CRATE]].concat();
+        for dependency in &members[name].dependencies {
             assert!(
-                allowed.contains(&dependency.as_str()),
+                !members.contains_key(dependency) || allowed.contains(&dependency.as_str()),
                 "{name} may depend on {allowed:?}, not on {dependency}"
             );
         }
@@ -291,28 +315,11 @@ fn simulator_depends_on_no_gui_or_real_network() {
     assert!(forbidden.is_empty(), "simulations depends on {forbidden:?}");
 }
 
-#[test]
-fn only_the_binary_depends_on_leaf_crates() {
-    let workspace = Workspace::read();
-    for name in workspace
-        .crates
-        .iter()
-        .filter(|name| !["node", "bench"].contains(&name.as_str()))
-    {
-        for leaf in LEAVES {
-            assert!(
-                !workspace.direct[name].contains(leaf),
-                "{name} may not depend on {leaf}"
-            );
-        }
-    }
-}
-
 /// Checks that `cargo run`, `cargo run -p simulations` and `cargo test --workspace` can share one build of
 /// every third-party crate.
 #[test]
 fn binaries_resolve_the_same_features() {
-    let members = Workspace::read().crates;
+    let members = members();
     // Cargo resolves features separately for build scripts and macros, so a crate can appear twice. The first
     // pass leaves out build scripts and macros, so that their features cannot hide a difference in the linked
     // code.
@@ -324,7 +331,7 @@ fn binaries_resolve_the_same_features() {
                 let name = package_name(package);
                 let expected = workspace.iter().filter(|other| package_name(other) == name);
                 assert!(
-                    members.contains(name),
+                    members.contains_key(name),
                     "{binary} builds {package}, but the workspace builds {:?}: update workspace-hack",
                     Vec::from_iter(expected)
                 );
@@ -337,95 +344,20 @@ fn binaries_resolve_the_same_features() {
 fn failpoints_have_no_dependencies_and_are_off_by_default() {
     let reached = transitive_dependencies(FAILPOINT_CRATE);
     assert_eq!(reached, BTreeSet::from([FAILPOINT_CRATE.to_owned()]));
-    let manifest = root()
-        .join("crates")
-        .join(FAILPOINT_CRATE)
-        .join("Cargo.toml");
+    let manifest = root().join("crates/domain/failpoints/Cargo.toml");
     let manifest = std::fs::read_to_string(manifest).expect("the crate has a manifest");
     assert!(manifest.contains("\non = []\n") && !manifest.contains("\ndefault"));
 }
 
 #[test]
-fn heavy_dependencies_stay_where_they_belong() {
-    let workspace = Workspace::read();
-    for (dependency, homes) in RESTRICTED {
-        for name in &workspace.crates {
-            let uses = workspace.direct[name].contains(dependency);
+fn restricted_dependencies_stay_where_they_belong() {
+    for (name, member) in members() {
+        for (dependency, homes) in RESTRICTED {
+            let uses = member.dependencies.contains(*dependency);
             assert!(
                 !uses || homes.contains(&name.as_str()),
                 "{dependency} belongs in {homes:?}, not in {name}"
             );
-        }
-    }
-}
-
-/// Checks that deterministic crates do not mention clocks, I/O or production-only types.
-#[test]
-fn deterministic_crates_use_no_clocks_or_production_types() {
-    let check = |dir: &str, words: &[&str], allowed: &[&str]| {
-        let mut files = Vec::new();
-        collect(&root().join(dir), &mut files);
-        assert!(!files.is_empty(), "{dir} has no sources");
-        for file in files {
-            let shown = file
-                .strip_prefix(root())
-                .unwrap_or(&file)
-                .display()
-                .to_string();
-            if allowed.iter().any(|prefix| shown.starts_with(prefix)) {
-                continue;
-            }
-            let text = std::fs::read_to_string(&file).expect("sources are text");
-            let code = text
-                .lines()
-                .filter(|line| !line.trim_start().starts_with("//"));
-            for (number, line) in code.enumerate() {
-                for word in words {
-                    assert!(!line.contains(word), "{shown}:{number}: {word} in: {line}");
-                }
-            }
-        }
-    };
-    let clocks = [
-        "SystemTime",
-        "Instant::now",
-        "Timestamp::now",
-        "Zoned::now",
-        "std::fs",
-        "std::net",
-        "HashMap",
-        "HashSet",
-    ];
-    for name in PURE {
-        check(&format!("crates/{name}/src"), &clocks, &[]);
-    }
-    let production = [
-        "tokio::time",
-        "tokio::fs",
-        "tokio::net",
-        "spawn_blocking",
-        "libp2p",
-        "rusqlite",
-        "SystemTime",
-        "Instant::now",
-        "std::fs",
-        "std::net",
-    ];
-    check("crates/register/lane/src", &production, &[]);
-    check(
-        "consensus/src",
-        &production,
-        &["consensus/src/tests", "consensus/src/runtime"],
-    );
-}
-
-fn collect(dir: &Path, files: &mut Vec<std::path::PathBuf>) {
-    for entry in std::fs::read_dir(dir).into_iter().flatten().flatten() {
-        let path = entry.path();
-        if path.is_dir() {
-            collect(&path, files);
-        } else if path.extension().is_some_and(|extension| extension == "rs") {
-            files.push(path);
         }
     }
 }

@@ -3,4 +3,5 @@
 mod dependencies;
 mod links;
 mod sample;
+mod sources;
 mod style;

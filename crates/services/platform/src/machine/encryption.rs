@@ -8,7 +8,7 @@ const LAYERS_MAX: u32 = 8;
 
 /// Returns whether `dir` is on an encrypted block device, or `None` if that cannot be determined, as in a
 /// container.
-pub(super) fn is_encrypted(dir: &Path) -> Option<bool> {
+pub fn is_encrypted(dir: &Path) -> Option<bool> {
     let mounts = fs::read_to_string("/proc/self/mountinfo").ok()?;
     let dir = dir.canonicalize().ok()?;
     let (numbers, source) = find_mount(&mounts, &dir)?;
