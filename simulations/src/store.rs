@@ -608,7 +608,6 @@ impl Store {
             terminal: self.terminal_of(slot),
             printer: self.peripherals_of(slot).map(|printer| printer as _),
             scale: None,
-            signer: self.peripherals_of(slot).map(|signer| signer as _),
             mailer: None,
         };
         let started_at = Instant::now();
@@ -713,7 +712,7 @@ impl Store {
             .then(|| all.entry(slot.name.clone()).or_insert_with(new).clone())
     }
 
-    /// Describes a receipt that is still waiting to be printed or signed, if there is one. Always returns
+    /// Describes a receipt that is still waiting to be printed, if there is one. Always returns
     /// `None` if the lanes have no peripherals.
     pub fn unfinished_receipt(&self) -> Option<String> {
         let all = self
@@ -726,16 +725,15 @@ impl Store {
             .iter()
             .filter(|sale| !observations.destroyed.contains(&sale.lane))
             .map(|sale| &sale.receipt)
-            // A machine that is fenced signs nothing more, and leaves its print queue behind when it rejoins.
+            // A machine that is fenced leaves its print queue behind when it rejoins.
             .filter(|receipt| !observations.contested.contains(receipt.id.as_str()))
             .filter(|_| !all.is_empty());
         let unfinished = receipts.find(|receipt| {
             let mut queues = observations.abandoned_queues.iter();
             let is_left_behind = queues.any(|queue| queue.contains(&receipt.barcode()));
             !(is_left_behind || all.values().any(|lane| lane.has_printed(receipt)))
-                || !all.values().any(|lane| lane.has_signed(receipt))
         });
-        unfinished.map(|receipt| format!("receipt {} has not been printed and signed", receipt.id))
+        unfinished.map(|receipt| format!("receipt {} has not been printed", receipt.id))
     }
 
     /// Returns a lane's card terminal, if the scenario uses cards.

@@ -38,7 +38,6 @@ mod sample;
 mod scale;
 mod scenarios;
 mod segments;
-mod signing;
 mod store;
 mod training;
 mod transfers;

@@ -14,7 +14,6 @@ mod mail;
 mod printer;
 mod restart;
 mod scale;
-mod signer;
 mod terminal;
 mod test_overrides;
 mod user_files;
@@ -29,7 +28,7 @@ use clap::Args;
 use devices::printer::PrinterAddress;
 use devices::scale::ScaleAddress;
 use futures::future::BoxFuture;
-use lane::{Identity, Lane, LaneDeps, LaneError, LogLimits, Signer};
+use lane::{Identity, Lane, LaneDeps, LaneError, LogLimits};
 use lane_http::pins;
 use mesh::{LaneKey, ListenOn, Mesh, MeshConfig, MeshError};
 use providers::{
@@ -51,7 +50,6 @@ pub use restart::{
     PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process, stop_restarting,
 };
 pub use scale::ToledoScale;
-pub use signer::KeyFileSigner;
 pub use terminal::{NexoTerminal, TerminalAddress};
 pub use user_files::find_user_files;
 
@@ -313,10 +311,6 @@ pub struct LaneOptions {
     /// (192.168.1.60:4001). Append ",lb" if it weighs in pounds.
     #[arg(long, value_name = "DEVICE")]
     pub scale: Option<ScaleAddress>,
-    /// Sign every receipt and voided sale, as fiscal law requires in some countries. The key is stored in the
-    /// lane's data directory, and the signature is printed on receipts.
-    #[arg(long)]
-    pub fiscal: bool,
     #[command(flatten)]
     pub moved: MovedArg,
     #[command(flatten)]
@@ -336,26 +330,6 @@ pub struct RunningLane {
 /// Starts the lane in a data directory.
 pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane, StartError> {
     let env = LaneEnvironment::open(dir, options.moved.into(), &options.network).await?;
-    let Providers { disk, random, .. } = &env.providers;
-    let signer = options
-        .fiscal
-        .then(|| KeyFileSigner::open(disk, random.as_ref()));
-    let signer = signer.transpose()?;
-    let signer = signer.map(|signer| Arc::new(signer) as Arc<dyn Signer>);
-    let running = start_lane_with(env, dir, options, signer).await?;
-    if let Err(error) = storage::fill_reserve(dir) {
-        tracing::warn!(%error, "cannot reserve disk space for the next start");
-    }
-    Ok(running)
-}
-
-/// Starts the lane in an open data directory, with the given signing device.
-async fn start_lane_with(
-    env: LaneEnvironment,
-    dir: &Path,
-    options: &LaneOptions,
-    signer: Option<Arc<dyn Signer>>,
-) -> Result<RunningLane, StartError> {
     let disk = env.providers.disk.clone();
     let identity = Identity::read(&disk).map_err(LaneError::from)?;
     let port = options.api_port.unwrap_or(0);
@@ -389,7 +363,6 @@ async fn start_lane_with(
             lane_key: open_key(&disk)?,
             runtime: Handle::current(),
         })),
-        signer,
     })
     .await
     .map_err(|error| classify_start_error(&disk, error))?;
@@ -411,6 +384,10 @@ async fn start_lane_with(
     };
     let api_address = serde_json::to_vec(&api_address).expect("plain data always encodes");
     disk.write(API_ADDRESS_FILE, &api_address)?;
+
+    if let Err(error) = storage::fill_reserve(dir) {
+        tracing::warn!(%error, "cannot reserve disk space for the next start");
+    }
     Ok(RunningLane {
         lane,
         dir: dir.to_owned(),

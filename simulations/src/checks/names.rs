@@ -133,7 +133,7 @@ checks! {
         "while no needed lane is missing, changes commit, uploads continue, and a leader that \
          cannot write steps down";
     Devices "devices" "P1"
-        "no document prints twice unless marked as a reprint, and no signature covers two sales";
+        "no document prints twice unless marked as a reprint";
     ReservationsBalance "reservations-balance" "P3"
         "granted = spent + held + returned + reclaimed";
     Reported "reported" "P9"

@@ -177,7 +177,7 @@ pub struct Scenario {
     /// Whether customers also use cards, vouchers and single-use coupons, and have a credit limit.
     #[serde(default)]
     pub all_tenders: bool,
-    /// Whether lanes have printers and signing devices.
+    /// Whether lanes have printers.
     #[serde(default)]
     pub peripherals: bool,
     /// The folders and files of a real store, relative to the scenario file. They are absolute once loaded.

@@ -152,17 +152,7 @@ fn seed_24_a_copy_of_the_only_voter_asks_its_peer_before_it_leads() {
 }
 
 #[test]
-fn a_training_receipt_gets_its_signature_after_training_ends() {
-    check(
-        4,
-        "lanes = 1\nduration = '4s'\nperipherals = true\nerrands = ['training']\n\
-         workload = { rate = 30, scans = 1 }",
-        "",
-    );
-}
-
-#[test]
-fn a_signature_does_not_block_a_takeover() {
+fn takeovers_succeed_on_busy_lanes() {
     check(
         3,
         "lanes = 3\nduration = '9s'\nperipherals = true\nerrands = ['takeover']\n\

@@ -19,8 +19,7 @@ use jiff::Timestamp;
 use lane::{Identity, LANE_FILE};
 use ledger::{Entry, Fact, Hlc, LaneId, Seq, StoreView};
 use model::{
-    BusinessDay, Cart, DrawerEvent, Event, FiscalEvent, LineTotal, LocalTime, Register, SaleEvent,
-    SessionEvent, SigningEvent,
+    BusinessDay, Cart, DrawerEvent, Event, LineTotal, LocalTime, Register, SaleEvent, SessionEvent,
 };
 use money::{Money, Quantity};
 use sale::evolve;
@@ -291,8 +290,7 @@ impl RegisterEvent<'_> {
             Event::Session(SessionEvent::SignedIn { employee, at, .. }) => {
                 Some((*at, Some(employee)))
             }
-            Event::Session(SessionEvent::SignedOut { at })
-            | Event::Fiscal(FiscalEvent::Signing { at, .. }) => Some((*at, None)),
+            Event::Session(SessionEvent::SignedOut { at }) => Some((*at, None)),
             Event::Sale(SaleEvent::CartVoided { at, .. }) => Some((*at, cashier)),
             Event::Drawer(DrawerEvent::NoSale { by, at, .. })
             | Event::Sale(SaleEvent::Suspended { by, at, .. })
@@ -312,14 +310,6 @@ impl RegisterEvent<'_> {
             Event::Sale(SaleEvent::Suspended { open, .. }) => Some(&open.day),
             Event::Sale(SaleEvent::CartVoided { .. }) => {
                 self.before.cart.as_ref().map(|cart| &cart.day)
-            }
-            Event::Fiscal(FiscalEvent::Signing {
-                event: SigningEvent::Signed { link },
-                ..
-            }) => {
-                let last = self.before.last_receipt.as_ref();
-                let last = last.filter(|last| Some(&last.id) == link.receipt.as_ref());
-                last.map(|last| &last.day)
             }
             _ => self.before.day.as_ref(),
         };

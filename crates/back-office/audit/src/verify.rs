@@ -23,7 +23,6 @@ mod lane_dirs;
 mod rows;
 mod sealed;
 mod seen;
-mod signatures;
 mod tally;
 mod union;
 

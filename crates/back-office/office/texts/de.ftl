@@ -370,7 +370,6 @@ lanes-during = Umsatz während des Ausfalls
 lanes-fault-clock = Uhrzeit prüfen
 lanes-fault-disk = Speicherproblem
 lanes-fault-printer = Drucker prüfen
-lanes-fault-signer = TSE prüfen
 lanes-fault-stopped = Verkauf nicht möglich
 lanes-from-to = { $what } von { $from } bis { $until }
 lanes-in-store = Kassen werden in der Filiale hinzugefügt und stillgelegt.

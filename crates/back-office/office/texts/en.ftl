@@ -370,7 +370,6 @@ lanes-during = sold during the outage
 lanes-fault-clock = Check the clock
 lanes-fault-disk = Storage problem
 lanes-fault-printer = Check the printer
-lanes-fault-signer = Check the fiscal device
 lanes-fault-stopped = Cannot sell
 lanes-from-to = { $what } from { $from } to { $until }
 lanes-in-store = Registers are added and retired in the store.

@@ -370,7 +370,6 @@ lanes-during = en ventas durante la interrupción
 lanes-fault-clock = Revise el reloj
 lanes-fault-disk = Problema de almacenamiento
 lanes-fault-printer = Revise la impresora
-lanes-fault-signer = Revise el dispositivo fiscal
 lanes-fault-stopped = No puede vender
 lanes-from-to = { $what } de { $from } a { $until }
 lanes-in-store = Las cajas se añaden y se dan de baja en la tienda.

@@ -370,7 +370,6 @@ lanes-during = de ventes pendant la coupure
 lanes-fault-clock = Vérifier l’horloge
 lanes-fault-disk = Problème de stockage
 lanes-fault-printer = Vérifier l’imprimante
-lanes-fault-signer = Vérifier le module fiscal
 lanes-fault-stopped = Vente impossible
 lanes-from-to = { $what } de { $from } à { $until }
 lanes-in-store = Les caisses s’ajoutent et se retirent en magasin.

@@ -18,8 +18,8 @@ use crate::topics::by_topic;
 use crate::{
     BearerCode, BusinessDay, CardPayment, CardRequest, CardResponse, Cart, CartDiscount, CartId,
     CustomerSnapshot, Demand, DrawerCount, LocalTime, OfflineCardPayment, PostVoid,
-    PresentedCoupon, Receipt, Reservation, ReturnOrigin, Risk, SaleSite, Share, SigningEvent,
-    StockOperation, TakeoverSource, Tally,
+    PresentedCoupon, Receipt, Reservation, ReturnOrigin, Risk, SaleSite, Share, StockOperation,
+    TakeoverSource, Tally,
 };
 
 /// A line's tax category, as it was when the item was scanned.
@@ -780,11 +780,6 @@ by_topic! {
             Training { event: Box<Event> },
         }
 
-        /// Fiscal signatures.
-        Fiscal(FiscalEvent) {
-            /// An event from the fiscal signing device.
-            Signing { event: SigningEvent, at: LocalTime },
-        }
     }
 }
 

@@ -29,7 +29,6 @@ mod register;
 mod report_sales;
 mod reservation;
 mod returns;
-mod signing;
 mod status_change;
 mod stock;
 mod stored_value;
@@ -64,8 +63,8 @@ pub use customer::{
 pub use day_reports::{CashierActivity, ItemSales};
 pub use event::TenderKind;
 pub use event::{
-    CardEvent, CartEvent, CustomerEvent, DrawerEvent, FiscalEvent, SaleEvent, SessionEvent,
-    StockEvent, TrainingEvent,
+    CardEvent, CartEvent, CustomerEvent, DrawerEvent, SaleEvent, SessionEvent, StockEvent,
+    TrainingEvent,
 };
 pub use event::{
     CashMovement, Event, LaneAtClose, LaneDayStatus, Line, LineData, LineDetail, LineTax,
@@ -107,7 +106,6 @@ pub use reservation::{
 pub use returns::{
     ReturnBasis, ReturnOrigin, Returner, SoldReceipt, UnreceiptedReturn, unreceipted_refund,
 };
-pub use signing::{Signature, SignatureChain, SignatureLink, SigningEvent, SigningInput};
 pub use status_change::{LaneCondition, ModeKind, PeerLink, StatusChange};
 pub use stock::{
     COUNT_LANES_MAX, CUSTOM_AMOUNT_ID, ChainStore, DeliveryNoteScans, EnteredStockLine, KitTax,

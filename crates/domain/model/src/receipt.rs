@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::terms::is_default;
 use crate::{
     BusinessDay, CartId, Fund, Line, LocalTime, OverrideReason, PostVoid, PresentedCoupon,
-    PrintedCoupon, ReceiptId, Signature, Tender, Terms, Totals,
+    PrintedCoupon, ReceiptId, Tender, Terms, Totals,
 };
 
 /// A self-contained receipt that can be printed without the catalog.
@@ -98,10 +98,6 @@ pub struct ReceiptDetail {
     /// Whether this is a training receipt rather than a real one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub training: bool,
-    /// The fiscal signature, if the lane has a signing device. In the journal this is always pending, because
-    /// the receipt is signed after it is journaled.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub signature: Option<Signature>,
 }
 
 impl ReceiptDetail {

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::terms::is_default;
 use crate::{
     BusinessDay, CardState, CartId, Demand, Line, LocalTime, OverrideReason, PostVoid, Receipt,
-    Reservation, SavedDocument, SignatureChain, Tally, Tender, Terms, WrongPins,
+    Reservation, SavedDocument, Tally, Tender, Terms, WrongPins,
 };
 
 pub const CART_LINES_MAX: usize = 999;
@@ -207,9 +207,6 @@ pub struct Register {
     /// The state of card payments.
     #[serde(default, skip_serializing_if = "CardState::is_default")]
     pub cards: CardState,
-    /// The state of the signing device.
-    #[serde(default, skip_serializing_if = "SignatureChain::is_default")]
-    pub signatures: SignatureChain,
     /// Set in training mode, during which commands apply to the training register.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub training: Option<Box<Training>>,
@@ -261,10 +258,6 @@ impl Training {
                 cashier: real.cashier.clone(),
                 day: real.day,
                 is_training: true,
-                signatures: SignatureChain {
-                    key: real.signatures.key.clone(),
-                    ..SignatureChain::default()
-                },
                 ..Register::default()
             },
         }

@@ -25,7 +25,6 @@ pub use context::{Context, DecideError, Lookups, Need, Reservations, finish_deci
 pub use decide::{decide, decide_without_fetching, refusal_events, wrong_pin_events};
 pub use operations::clerk::StockClerk;
 pub use operations::day::day_to_close;
-pub use operations::signing::signing_events;
 pub use operations::stock::StockQueries;
 pub use payment::card::handle_card_response;
 pub use payment::offline::handle_offline_charge;

@@ -13,13 +13,11 @@ use model::{
 use money::Money;
 
 use crate::cart::refused_scans;
-use crate::operations::signing;
 
 /// Applies one event to the register. Events come from `decide` or from the journal, in order. An event that
 /// does not fit the current state is ignored.
 pub fn evolve(register: &mut Register, event: &Event) {
     update_totals(register, event);
-    signing::evolve(register, event);
     // The cashier is selling again, so the manager has left.
     if let Event::Cart(CartEvent::LineAdded { .. } | CartEvent::Tendered { .. }) = event {
         register.manager = None;
@@ -56,8 +54,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
             | CustomerEvent::CustomerErased { .. }
             | CustomerEvent::CustomerFlagged { .. },
         )
-        | Event::Stock(_)
-        | Event::Fiscal(_) => {}
+        | Event::Stock(_) => {}
     }
 }
 

@@ -67,8 +67,6 @@ pub enum LaneFault {
     /// The machine's clock is wrong, or the lane cannot tell whether it is right.
     Clock,
     Printer,
-    /// The fiscal signing device does not sign.
-    Signer,
 }
 
 fn is_default<T: Default + PartialEq>(value: &T) -> bool {

@@ -82,7 +82,6 @@ pub use peripherals::print::{
     PrintFailure, PrintHandle, PrintProgress, PrintRequestError, ReceiptPrinter, RedirectError,
     RedirectedJobs, receipt_document,
 };
-pub use peripherals::signing::{SignRequest, Signer};
 pub use queries::LaneQueries;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;

@@ -20,11 +20,10 @@ type Label = [(&'static str, &'static str); 1];
 
 /// The upper bounds of the latency buckets. A lane may wait 0.1 seconds for a peer.
 const BUCKET_SECONDS: [f64; 10] = [0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 1.0, 5.0];
-const FAULTS: [(&str, LaneFault); 4] = [
+const FAULTS: [(&str, LaneFault); 3] = [
     ("disk", LaneFault::Disk),
     ("clock", LaneFault::Clock),
     ("printer", LaneFault::Printer),
-    ("signer", LaneFault::Signer),
 ];
 
 pub(crate) struct CommandMetrics {

@@ -1,5 +1,4 @@
-//! The devices attached to a lane: the printer with its cash drawer, the card terminal and the fiscal signing
-//! device.
+//! The devices attached to a lane: the printer with its cash drawer, and the card terminal.
 //!
 //! No device blocks a sale, because devices act only on events that are already in the journal.
 
@@ -8,7 +7,6 @@ pub mod cards;
 pub mod mail;
 pub mod print;
 pub mod reprint_log;
-pub mod signing;
 
 use std::sync::Arc;
 
@@ -19,7 +17,6 @@ use crate::start::{LaneDeps, Tasks};
 use mail::MailQueue;
 use print::{PrintHandle, PrintRedirector, PrintSpooler, SpoolerDeps};
 use reprint_log::ReprintLog;
-use signing::{FiscalSigner, Signatures};
 
 /// Handles to the lane's devices.
 pub struct Peripherals {
@@ -27,7 +24,6 @@ pub struct Peripherals {
     pub mail: Option<Arc<MailQueue>>,
     pub print: PrintHandle,
     pub redirector: PrintRedirector,
-    pub signatures: Signatures,
 }
 
 pub fn start(
@@ -37,13 +33,6 @@ pub fn start(
     mirror: &JournalMirror,
     tasks: &mut Tasks,
 ) -> Peripherals {
-    let (actor, fault) = FiscalSigner::new(core.clone(), parts.signer.clone(), register.clone());
-    tasks.spawn(actor.run());
-    let signatures = Signatures {
-        core: core.clone(),
-        register: register.state.clone(),
-        fault,
-    };
     let reprint_log = Arc::new({
         let state = register.state.borrow();
         let last = state.register.last_receipt.as_ref();
@@ -57,7 +46,6 @@ pub fn start(
         register: register.clone(),
         reprint_log: reprint_log.clone(),
         replicas: mirror.replica_watch(),
-        signatures: signatures.clone(),
     });
     tasks.spawn(actor.run());
     let redirector = PrintRedirector {
@@ -87,6 +75,5 @@ pub fn start(
         reprint_log,
         print,
         redirector,
-        signatures,
     }
 }

@@ -26,7 +26,6 @@ use crate::outages::OutageLog;
 use crate::peripherals::attached::AttachedDevices;
 use crate::peripherals::cards::CardTerminal;
 use crate::peripherals::print::ReceiptPrinter;
-use crate::peripherals::signing::Signer;
 use crate::peripherals::{self, Peripherals};
 use crate::register::approvals::Approvals;
 use crate::register::needs::{NeedSources, Scale};
@@ -64,8 +63,6 @@ pub struct LaneDeps {
     /// The client for the store's mail server.
     pub mailer: Option<Arc<dyn crate::Mailer>>,
     pub scale: Option<Arc<dyn Scale>>,
-    /// The device that signs the lane's receipts, if the law requires one.
-    pub signer: Option<Arc<dyn Signer>>,
     /// The places that the lane can back up to. Without them, it neither makes backups nor warns about them.
     pub backups: Option<Arc<dyn crate::BackupMedia>>,
     /// The flight recorder's files. Without them, the lane records nothing.

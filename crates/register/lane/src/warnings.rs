@@ -17,8 +17,6 @@ struct WarningSources {
     discovery: Arc<dyn Discovery>,
     core: Core,
     mail: Option<Arc<MailQueue>>,
-    /// The reason that receipts are not being signed, if any.
-    unsigned: watch::Receiver<Option<String>>,
 }
 
 impl WarningSources {
@@ -44,11 +42,6 @@ impl WarningSources {
             .tentative
             .read(|tables| StoreView::new(tables).settings().language);
         self.core.time.warning(language.unwrap_or_default())
-    }
-
-    fn unsigned(&self) -> Option<String> {
-        let reason = self.unsigned.borrow().clone()?;
-        Some(i18n::register::NotSigning { reason }.localize(self.core.locale()))
     }
 
     fn discovery(&self) -> Option<String> {
@@ -80,7 +73,6 @@ impl WarningSources {
                 .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
                 .chain(self.discovery())
                 .chain(self.unknown_peers())
-                .chain(self.unsigned())
                 .chain(self.clock())
                 .chain(crate::backups::warning(&self.core))
                 .chain(self.repairs())
@@ -111,7 +103,6 @@ pub fn start(
         core: core.clone(),
         mail: peripherals.mail.clone(),
         discovery: parts.discovery.clone(),
-        unsigned: peripherals.signatures.fault.clone(),
     };
     tasks.spawn(sources.watch(warn));
     warnings

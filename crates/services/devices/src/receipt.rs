@@ -4,8 +4,7 @@ use std::collections::BTreeMap;
 
 use catalog::{Locale, Settings, TaxId};
 use model::{
-    CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, Signature, TaxTotal, Tender,
-    Totals,
+    CardApproval, CardPayment, Line, Receipt, ReturnBasis, Returner, TaxTotal, Tender, Totals,
 };
 use money::{Money, Rate, Unit};
 
@@ -448,7 +447,6 @@ impl ReceiptWriter {
         if receipt.detail.voids.is_some() {
             write_signature_line(&mut self.doc);
         }
-        self.write_signature(receipt);
         // A training receipt gets no link, because the sale does not exist.
         if !style.qr.is_empty() && !receipt.detail.training {
             self.doc.push(Block::Blank);
@@ -460,31 +458,6 @@ impl ReceiptWriter {
             self.write_training_banner()
         } else {
             self.doc.push(Block::Barcode(receipt.barcode()))
-        }
-    }
-
-    /// Writes the receipt's signature as text, and as a QR code that also contains the signed data.
-    fn write_signature(&mut self, receipt: &Receipt) {
-        let Some(signature) = &receipt.detail.signature else {
-            return;
-        };
-        let localizer = self.localizer;
-        self.doc.push(Block::Blank);
-        match signature {
-            Signature::Pending => {
-                let text = localizer.text(printout::SIGNER_FAILED);
-                self.doc.push_text(Align::Center, Emphasis::Bold, text);
-            }
-            Signature::Signed(link) => {
-                let label = printout::Signature {
-                    number: link.number,
-                }
-                .localize(localizer.0);
-                self.doc.push_text(Align::Center, Emphasis::Plain, &label);
-                let text = &link.signature;
-                self.doc.push_text(Align::Center, Emphasis::Plain, text);
-                self.doc.push_qr(&link.qr_code_text());
-            }
         }
     }
 }

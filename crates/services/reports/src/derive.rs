@@ -187,7 +187,7 @@ impl Derived {
                     "",
                 );
             }
-            Event::Cart(_) | Event::Card(_) | Event::Training(_) | Event::Fiscal(_) => {}
+            Event::Cart(_) | Event::Card(_) | Event::Training(_) => {}
         }
     }
 

@@ -42,10 +42,9 @@ use catalog::{CustomerField, CustomerId, EmployeeId, TaxId};
 use model::{
     CardApproval, CardEvent, CardOperation, CardResponse, CardTransaction, CartCommand, CartEvent,
     Command, CountedCash, CustomerCommand, CustomerEvent, DiscountValue, DocumentKind,
-    DrawerCommand, DrawerEvent, Event, FiscalEvent, ItemCommand, LineCommand, OfflineCardPayment,
-    PaymentMethod, Pin, PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand,
-    SessionEvent, SigningEvent, StockCommand, StockEvent, StockOperation, TenderCommand,
-    TrainingEvent,
+    DrawerCommand, DrawerEvent, Event, ItemCommand, LineCommand, OfflineCardPayment, PaymentMethod,
+    Pin, PricingCommand, Register, ReturnCommand, SaleEvent, SessionCommand, SessionEvent,
+    StockCommand, StockEvent, StockOperation, TenderCommand, TrainingEvent,
 };
 use money::{Currency, Money};
 
@@ -981,13 +980,6 @@ fn format_staff_event(event: &Event) -> String {
             reason,
             ..
         }) => format!("{by} approved {command} for lane {lane}: {reason}"),
-        Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => match signing {
-            SigningEvent::Started { signer, .. } => format!("{signer} signs from now on"),
-            SigningEvent::Ended => "nothing is signed from now on".to_owned(),
-            SigningEvent::Signed { link } => {
-                format!("signature {} of entry {}", link.number, link.entry)
-            }
-        },
         Event::Session(SessionEvent::DateConfirmed { by, at, .. }) => format!("date {at} by {by}"),
         Event::Training(TrainingEvent::TrainingStarted { by, .. }) => {
             format!("training begun by {by}")

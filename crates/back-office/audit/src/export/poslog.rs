@@ -123,7 +123,7 @@ impl<W: Write> PosLog<W> {
                     log.close("TillSettle")
                 })?;
             }
-            // The standard has no element for other events, such as receipt signatures.
+            // The standard has no element for other events.
             _ => return Ok(false),
         }
         Ok(true)

@@ -1,8 +1,7 @@
 //! Exports sales and drawer counts as CSV. The `kind` column identifies each row:
 //!
 //! - A receipt has a `sale` or `return` row for each line. If it reverses another receipt entirely, it has
-//!   `void` rows instead. It also has a `tender` row for each tender and a `change` row. If a signing device
-//!   signed it, it has a `signature` row too.
+//!   `void` rows instead. It also has a `tender` row for each tender and a `change` row.
 //! - A sale without a receipt has a `suspended` or `voided` row for each line. Discounts and taxes are known
 //!   only for quotes and orders.
 //! - A drawer count has a `count` row for each denomination, or a single `count` row for the total. It also
@@ -11,10 +10,7 @@
 use std::io::Write;
 
 use catalog::CustomerId;
-use model::{
-    DrawerEvent, Event, FiscalEvent, Line, LineTotal, Receipt, SaleEvent, SignatureLink,
-    SigningEvent,
-};
+use model::{DrawerEvent, Event, Line, LineTotal, Receipt, SaleEvent};
 use money::{Currency, Money};
 use reports::accounting::escape_formula;
 
@@ -76,10 +72,6 @@ impl<W: Write> CsvTable<W> {
                 self.write_receipt(register_event, receipt)?
             }
             Event::Drawer(DrawerEvent::DrawerCounted { .. }) => self.write_count(register_event)?,
-            Event::Fiscal(FiscalEvent::Signing {
-                event: SigningEvent::Signed { link },
-                ..
-            }) => return self.write_signature(register_event, link),
             _ => match register_event.unpaid_sale() {
                 Some(unpaid) => self.write_unpaid(register_event, &unpaid)?,
                 None => return Ok(false),
@@ -159,23 +151,6 @@ impl<W: Write> CsvTable<W> {
         Ok(())
     }
 
-    /// Writes a signature row whose description is the code printed on the receipt. Returns false if the
-    /// signature is not for a receipt.
-    fn write_signature(
-        &mut self,
-        register_event: &RegisterEvent<'_>,
-        link: &SignatureLink,
-    ) -> csv::Result<bool> {
-        let Some(id) = &link.receipt else {
-            return Ok(false);
-        };
-        let mut cells = <[String; 15]>::default();
-        cells[DESCRIPTION] = link.qr_code_text();
-        self.rows(register_event, id, None)
-            .row("signature", cells, None)?;
-        Ok(true)
-    }
-
     fn rows<'r>(
         &'r mut self,
         register_event: &RegisterEvent<'_>,
@@ -244,7 +219,6 @@ impl<W: Write> RowWriter<'_, W> {
 }
 
 /// Indexes into the cells of an item line.
-const DESCRIPTION: usize = 3;
 const QUANTITY: usize = 5;
 const UNIT_PRICE: usize = 7;
 

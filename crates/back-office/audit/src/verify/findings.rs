@@ -30,7 +30,6 @@ pub enum AuditCheck {
     Agreement,
     HeadOffice,
     HeadOfficeTotals,
-    Signatures,
 }
 
 impl AuditCheck {
@@ -56,7 +55,6 @@ impl AuditCheck {
             AuditCheck::Agreement => "lanes in agreement on the store's state",
             AuditCheck::HeadOffice => "entries at head office",
             AuditCheck::HeadOfficeTotals => "day totals at head office equal to their receipts",
-            AuditCheck::Signatures => "receipts and voided sales signed in unbroken chains",
         }
     }
 }

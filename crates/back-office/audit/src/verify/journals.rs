@@ -6,7 +6,6 @@ use storage::{OfflineJournal, SegmentId, SegmentPresence, StorageError};
 use super::audit::Audit;
 use super::chain::Chain;
 use super::findings::AuditCheck;
-use super::signatures::SignatureAudit;
 use super::tally::decode_receipt;
 
 /// The maximum number of entries to read at a time.
@@ -84,9 +83,7 @@ fn chain(
 ) -> Result<u64, StorageError> {
     let mut chain = Chain::new(audit.store);
     let applied = audit.last_applied_seq(lane);
-    let mut signatures = SignatureAudit::default();
     let mut read = 0;
-    let mut is_whole = true;
     loop {
         let from = chain.head().next_seq;
         let page = match journal.read(lane, from, PAGE_ENTRIES, PAGE_BYTES) {
@@ -96,7 +93,6 @@ fn chain(
                     id.lane == lane && (id.first_seq..id.end.next_seq).contains(&from)
                 };
                 chain.skip_segment(absent.iter().find(holds_it).ok_or(error)?.end);
-                is_whole = false;
                 continue;
             }
         };
@@ -109,12 +105,6 @@ fn chain(
             for broken in chain.verify_next(entry) {
                 audit.report_chain_fault(AuditCheck::Chains, location, lane, &broken);
             }
-            if is_whole && let Some(message) = signatures.verify_next(entry) {
-                let message = format!("{}: {message}", audit.lane_name(lane));
-                audit
-                    .findings
-                    .report_problem(AuditCheck::Signatures, location, message);
-            }
             // Sales up to `applied` were already identified when the state was read.
             let is_sale = entry.seq > applied && matches!(decode_receipt(entry), Ok(Some(_)));
             audit.seen.record(location, entry, is_sale);
@@ -122,20 +112,5 @@ fn chain(
     }
     audit.findings.record_checked(AuditCheck::Chains, read);
     audit.check_copy(location, Some(own), lane, &chain);
-    if signatures.checked_count() > 0 {
-        let checked = signatures.checked_count();
-        audit
-            .findings
-            .record_checked(AuditCheck::Signatures, checked);
-    }
-    if !is_whole {
-        let name = audit.lane_name(lane);
-        audit.findings.add_note(format!("{location} lacks segments of {name}, so any fiscal signatures after them were not checked."));
-    } else if lane == own && signatures.pending_count() > 0 {
-        let name = audit.lane_name(lane);
-        let due = signatures.pending_count();
-        let note = format!("{name}: {due} receipts and voided sales are waiting to be signed.");
-        audit.findings.add_note(note);
-    }
     Ok(chain.last_seq())
 }

@@ -66,7 +66,6 @@ impl LaneOverview {
             LaneFault::Disk => t!(cx, "lanes-fault-disk"),
             LaneFault::Clock => t!(cx, "lanes-fault-clock"),
             LaneFault::Printer => t!(cx, "lanes-fault-printer"),
-            LaneFault::Signer => t!(cx, "lanes-fault-signer"),
         };
         match self.state {
             LaneAvailability::Running if self.faults.is_empty() => t!(cx, "lanes-running"),

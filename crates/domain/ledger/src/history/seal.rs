@@ -213,9 +213,6 @@ impl Rules<'_, '_> {
         if record.entry.take() != Some(global) {
             return Ok(false);
         }
-        if record.signature == receipt.detail.signature {
-            record.signature = None;
-        }
         if record == ReceiptRecord::default() || failpoints::is("seal-forgets-returns") {
             self.tables
                 .set(Table::Receipt, receipt.id.as_bytes(), None)?;

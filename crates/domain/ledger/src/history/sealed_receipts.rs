@@ -3,9 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{
-    BusinessDay, Event, FiscalEvent, LaneId, Receipt, ReceiptId, SaleEvent, Signature, SigningEvent,
-};
+use model::{BusinessDay, Event, LaneId, Receipt, ReceiptId, SaleEvent};
 
 use crate::history::segments::segment_key;
 use crate::log::apply::Rules;
@@ -28,27 +26,12 @@ fn number_key(lane: u32, number: u64) -> Vec<u8> {
     [&lane.to_be_bytes()[..], &number.to_be_bytes()].concat()
 }
 
-/// Returns the receipts in `entries` with their positions. A receipt includes its fiscal signature if that is
-/// among the entries.
+/// Returns the receipts in `entries` with their positions.
 pub fn receipts_in(entries: &[Entry]) -> Vec<(usize, Receipt)> {
-    let mut receipts: Vec<(usize, Receipt)> = Vec::new();
+    let mut receipts = Vec::new();
     for (at, entry) in entries.iter().enumerate() {
-        match entry.event() {
-            Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => {
-                receipts.push((at, *receipt))
-            }
-            Some(Event::Fiscal(FiscalEvent::Signing {
-                event: SigningEvent::Signed { link },
-                ..
-            })) => {
-                let signed = receipts
-                    .iter_mut()
-                    .rfind(|(_, one)| link.receipt.as_deref() == Some(&*one.id));
-                if let Some((_, receipt)) = signed {
-                    receipt.detail.signature = Some(Signature::Signed(link));
-                }
-            }
-            _ => {}
+        if let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = entry.event() {
+            receipts.push((at, *receipt));
         }
     }
     receipts

@@ -5,4 +5,3 @@ pub(crate) mod entry;
 pub(crate) mod fact;
 pub(crate) mod journal_mark;
 pub(crate) mod lane_key;
-pub(crate) mod signing;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, btree_map};
 
 use i18n::exception;
-use model::{Event, FiscalEvent, LaneId, SaleEvent, SessionEvent};
+use model::{Event, LaneId, SaleEvent, SessionEvent};
 
 use crate::reference::book::RecordScope;
 use crate::state::store::{
@@ -356,9 +356,6 @@ impl Rules<'_, '_> {
             // deleted in between, and would forget that its supply has shrunk.
             Event::Sale(SaleEvent::Resumed { open, .. }) => {
                 self.replace_holds(&crate::Holder::Sale(entry.lane), &[], &open.reservations)?
-            }
-            Event::Fiscal(FiscalEvent::Signing { event: signing, .. }) => {
-                self.record_signature(signing)?
             }
             Event::Session(SessionEvent::PinRecovered { name, at, .. }) => {
                 self.record_pin_recovery(entry, name, *at)?

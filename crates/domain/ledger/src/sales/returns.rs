@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
-use model::{
-    Portion, PostVoid, PurchaseHistory, Receipt, ReceiptId, SigningEvent, Tender, parse_voucher_key,
-};
+use model::{Portion, PostVoid, PurchaseHistory, Receipt, ReceiptId, Tender, parse_voucher_key};
 use money::Money;
 
 use crate::customers::purchases::customer_prefix;
@@ -100,23 +98,6 @@ impl Rules<'_, '_> {
             }
         }
         Ok(())
-    }
-
-    /// Records a receipt's signature. Training receipts are not in the ledger and are
-    /// skipped.
-    pub(crate) fn record_signature(&mut self, value: &SigningEvent) -> Result<(), TableError> {
-        let SigningEvent::Signed { link } = value else {
-            return Ok(());
-        };
-        let Some(id) = &link.receipt else {
-            return Ok(());
-        };
-        let mut record = self.receipt_record(id)?;
-        if record.entry.is_none() && !StoreView::new(self.tables).is_receipt_sealed(id)? {
-            return Ok(());
-        }
-        record.signature = Some(model::Signature::Signed(link.clone()));
-        self.put_row(Table::Receipt, id.as_bytes(), &record)
     }
 
     fn add_to_history(&mut self, receipt: &Receipt) -> Result<(), TableError> {

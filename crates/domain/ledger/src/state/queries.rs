@@ -46,9 +46,6 @@ impl StoreView<'_> {
         let Some(mut receipt) = found.or(foreign) else {
             return Ok(None);
         };
-        if record.signature.is_some() {
-            receipt.detail.signature = record.signature;
-        }
         receipt.detail.voided_by = record.voided_by;
         for (tender, charge) in record.charged {
             attach_charge(&mut receipt, tender, charge);

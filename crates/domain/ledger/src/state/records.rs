@@ -132,9 +132,6 @@ pub struct ReceiptRecord {
     /// numbered from 1.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub charged: BTreeMap<u32, CardTransaction>,
-    /// The receipt's fiscal signature, unless it is in the same segment as the receipt.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub signature: Option<model::Signature>,
     /// The receipt that voided this one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub voided_by: Option<ReceiptId>,

@@ -23,7 +23,6 @@ fn entries() {
     assert_all_variants(&samples::returners());
     assert_all_variants(&samples::card_operations());
     assert_all_variants(&samples::card_responses());
-    assert_all_variants(&samples::signings());
     assert_all_variants(&samples::stock_operations());
     let read = |bytes: &[u8]| {
         let entry = Entry {

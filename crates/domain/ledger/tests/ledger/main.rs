@@ -29,7 +29,6 @@ mod replicas;
 mod returns;
 mod samples;
 mod sealing;
-mod signing;
 mod stock;
 mod takeover;
 mod tentative;

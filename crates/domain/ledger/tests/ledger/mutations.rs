@@ -206,7 +206,6 @@ impl Stage {
         let entries = vec![entry.clone()];
         apply(&mut tables, 100, &Proposal::Ingest { entries }).unwrap();
         if let Ok(Fact::Register { event, .. }) = body.as_ref().map(|body| &body.fact) {
-            ledger::text_to_sign(&entry, event, None);
             self.use_event(&mut tables, event);
         }
         let view = StoreView::new(&tables);

@@ -9,11 +9,11 @@ use model::{
     BusinessDay, CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse,
     CardTenderRef, CardTransaction, Cart, CartDiscount, CartEvent, CartId, CartPhase, CashMovement,
     CustomerEvent, CustomerSnapshot, DiscountValue, DocumentKind, DrawerCount, DrawerEvent, Event,
-    FiscalEvent, LaneAtClose, LaneDayStatus, Line, LineDetail, LineTotal, OfflineCardPayment,
-    OverrideReason, PointsTotal, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory,
-    Receipt, ReturnBasis, ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument, SessionEvent,
-    Signature, SignatureLink, SigningEvent, StockEvent, StockOperation, Tally, TaxDetail,
-    TaxPartTotal, TaxRules, TaxTotal, Tender, Terms, TrainingEvent, UnreceiptedReturn,
+    LaneAtClose, LaneDayStatus, Line, LineDetail, LineTotal, OfflineCardPayment, OverrideReason,
+    PointsTotal, PostVoid, PresentedCoupon, PromotionTotal, PurchaseHistory, Receipt, ReturnBasis,
+    ReturnOrigin, Returner, SaleEvent, SaleSite, SavedDocument, SessionEvent, StockEvent,
+    StockOperation, Tally, TaxDetail, TaxPartTotal, TaxRules, TaxTotal, Tender, Terms,
+    TrainingEvent, UnreceiptedReturn,
 };
 use money::{Money, Quantity, Rate, Unit};
 use promotions::PricedUnits;
@@ -665,7 +665,6 @@ fn full_receipt() -> Receipt {
     detail.funding = Some(funds());
     detail.refund_override = Some(reason("the card is lost"));
     detail.voids = Some(Box::new(voids()));
-    detail.signature = Some(Signature::Pending);
     receipt
 }
 
@@ -1041,24 +1040,7 @@ pub fn stock_operations() -> [StockOperation; 3] {
     ]
 }
 
-pub fn signings() -> [SigningEvent; 3] {
-    let begun = SigningEvent::Started {
-        signer: "A device".to_owned(),
-        key: "a2V5".to_owned(),
-        after: 4,
-    };
-    let link = SignatureLink {
-        number: 1,
-        entry: 7,
-        receipt: Some("1-000003".into()),
-        text: "LM1_1_receipt".to_owned(),
-        signature: "c2lnbmVk".to_owned(),
-    };
-    let link = Box::new(link);
-    [begun, SigningEvent::Signed { link }, SigningEvent::Ended]
-}
-
-/// Returns the events for stock, customers, training and signatures.
+/// Returns the events for stock, customers and training.
 fn other_events() -> Vec<Event> {
     let by = by;
     let at = fixed_time();
@@ -1075,7 +1057,6 @@ fn other_events() -> Vec<Event> {
             at,
         })
     });
-    let signed = signings().map(|event| Event::Fiscal(FiscalEvent::Signing { event, at }));
     let values = CustomerField::ALL.map(|field| {
         let text = format!("{} said", field.name());
         (
@@ -1126,7 +1107,7 @@ fn other_events() -> Vec<Event> {
         }),
         Event::Training(TrainingEvent::TrainingEnded { by: by(), at }),
     ];
-    moved.into_iter().chain(signed).chain(others).collect()
+    moved.into_iter().chain(others).collect()
 }
 
 /// Returns a sample of every event variant, with extra samples for variants that have several forms.

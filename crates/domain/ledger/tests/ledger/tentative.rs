@@ -9,9 +9,8 @@ use ledger::{
     TentativeTables,
 };
 use model::{
-    BusinessDay, CardResponse, DrawerEvent, Event, FiscalEvent, PresentedCoupon, SaleEvent,
-    SignatureLink, SigningEvent, StockEvent, StockOperation, Tender, account_balance_key,
-    gift_card_key, points_key, voucher_key,
+    BusinessDay, CardResponse, DrawerEvent, Event, PresentedCoupon, SaleEvent, StockEvent,
+    StockOperation, Tender, account_balance_key, gift_card_key, points_key, voucher_key,
 };
 use proptest::prelude::*;
 use sale::StoreQueries;
@@ -143,20 +142,6 @@ fn fact(letter: char, seq: Seq, kind: usize, which: u64) -> Fact {
             by: "103".into(),
             at: fixed_time(),
         }),
-        21 => {
-            let link = Box::new(SignatureLink {
-                number: seq,
-                entry: seq - 1,
-                receipt: Some(format!("{letter}-{}", seq - 1).into()),
-                text: "text".to_owned(),
-                signature: id,
-            });
-            let signing = SigningEvent::Signed { link };
-            Event::Fiscal(FiscalEvent::Signing {
-                event: signing,
-                at: fixed_time(),
-            })
-        }
         _ => return Fact::LaneClosed,
     };
     register_fact(event)
@@ -266,7 +251,7 @@ proptest! {
     /// added to the tentative state.
     #[test]
     fn tentative_state_matches_the_committed_state(
-        steps in prop::collection::vec((0..3_usize, 0..23_usize, 0..3_u64), 1..30),
+        steps in prop::collection::vec((0..3_usize, 0..22_usize, 0..3_u64), 1..30),
         cuts in (0..30_usize, 0..30_usize),
     ) {
         let mut journals = LANES.map(Journal::for_lane);

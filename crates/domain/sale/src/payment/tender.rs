@@ -366,7 +366,6 @@ impl<'a> PaymentState<'a> {
                 voids: cart.voids.clone(),
                 voided_by: None,
                 training: register.is_training,
-                signature: register.signatures.initial_status(),
             },
         }
     }

@@ -28,7 +28,6 @@ mod repricing;
 mod returns;
 mod sample;
 mod scenarios;
-mod signing;
 mod taxes;
 mod tenders;
 mod terms;

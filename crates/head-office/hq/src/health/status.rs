@@ -63,7 +63,7 @@ pub struct LaneHealth {
     pub state: LaneContactState,
     pub release: String,
     pub unreplicated_sales: u64,
-    /// Any of `stopped`, `disk`, `clock`, `printer` and `signer`.
+    /// Any of `stopped`, `disk`, `clock` and `printer`.
     #[schemars(with = "Vec<String>")]
     pub faults: Vec<LaneFault>,
 }

@@ -22,7 +22,6 @@ const VITALS_LIFETIME: Duration = Duration::from_secs(12);
 struct VitalsSources {
     release: String,
     view: watch::Receiver<Arc<LaneView>>,
-    signer_fault: watch::Receiver<Option<String>>,
     membership_fault: watch::Receiver<Option<MembershipFault>>,
 }
 
@@ -49,7 +48,6 @@ pub fn connect(shared: &Shared, release: String) {
     shared.core.health.sources.get_or_init(|| VitalsSources {
         release,
         view: shared.view.clone(),
-        signer_fault: shared.peripherals.signatures.fault.clone(),
         membership_fault: shared.fault.subscribe(),
     });
 }
@@ -72,7 +70,6 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
             LaneFault::Printer,
             printer.is_some_and(|it| it.error.is_some()),
         ),
-        (LaneFault::Signer, sources.signer_fault.borrow().is_some()),
     ];
     let faults = faults.into_iter().filter(|(_, is_present)| *is_present);
     Some(LaneVitals {

@@ -26,11 +26,10 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use wire::ForwardedPrintJob;
 
 use crate::peripherals::reprint_log::ReprintLog;
-use crate::peripherals::signing::Signatures;
 use crate::register::{LaneEvent, RegisterHandle, RegisterState};
 use crate::replication::journal_mirror::ReplicaWatch;
 use crate::{Core, Lane, LaneError, await_optional};
-use documents::{Layout, attachment_document, receipt_style, waits_for_signature};
+use documents::{Layout, attachment_document, receipt_style};
 pub use documents::{receipt_document, report_names, z_report_document};
 use queue::{JobOrigin, PrintQueue, QueueFull};
 pub use queue::{PrintJobInfo, QUEUE_FILE};
@@ -200,14 +199,11 @@ pub struct SpoolerDeps {
     pub register: RegisterHandle,
     pub reprint_log: Arc<ReprintLog>,
     pub replicas: ReplicaWatch,
-    pub signatures: Signatures,
 }
 
 /// The print job in progress.
 type InFlight = BoxFuture<'static, (u64, Result<Option<String>, PrintFailure>)>;
 type Opening = BoxFuture<'static, Result<(), String>>;
-/// Completes when a receipt has been signed or can be printed without a signature.
-type SignatureWait = BoxFuture<'static, ()>;
 /// Resolves to the job number and outcome of each redirected job. An unknown outcome is `None`.
 type RedirectFuture = BoxFuture<'static, Vec<(u64, Option<RedirectOutcome>)>>;
 
@@ -227,11 +223,9 @@ pub struct PrintSpooler {
     drawer_fault: Option<String>,
     /// A warning that is set if any characters have failed to print since the lane started.
     character_warning: Option<String>,
-    /// Set while a receipt waits for its signature, or a failed read for its retry. Events that arrive in the
+    /// Set while a failed read of the journal waits for its retry. Events that arrive in the
     /// meantime are read from the journal afterwards.
-    signature_wait: Option<SignatureWait>,
-    /// The sequence number of the last receipt that waited for a signature.
-    last_waited_seq: Seq,
+    read_retry: Option<BoxFuture<'static, ()>>,
     /// A request to redirect the queued jobs, which is served once the printer is idle.
     redirect_request: Option<oneshot::Sender<RedirectBatch>>,
     /// Set while a redirect is in progress. It resolves to the jobs' outcomes.
@@ -272,7 +266,6 @@ impl PrintSpooler {
                 reprint_log: parts.reprint_log,
                 lane_name: identity.lane_name.clone(),
                 lane_number: identity.number,
-                signatures: parts.signatures,
             },
             lane: identity.lane,
             journal,
@@ -282,8 +275,7 @@ impl PrintSpooler {
             fault: None,
             drawer_fault: None,
             character_warning: None,
-            signature_wait: None,
-            last_waited_seq: 0,
+            read_retry: None,
             redirect_request: None,
             redirect: None,
             retry_at: Duration::ZERO,
@@ -341,8 +333,8 @@ impl PrintSpooler {
                     opening = None;
                     self.on_drawer_opened(opened);
                 }
-                () = await_optional(&mut self.signature_wait) => {
-                    self.signature_wait = None;
+                () = await_optional(&mut self.read_retry) => {
+                    self.read_retry = None;
                     self.catch_up();
                 }
                 gone = await_optional(&mut self.redirect) => {
@@ -389,7 +381,7 @@ impl PrintSpooler {
                 Err(error @ storage::StorageError::Io { .. }) => {
                     tracing::warn!(%error, "failed to read the journal; printing is delayed");
                     // Processing a later event now would permanently skip the unread ones.
-                    self.signature_wait = Some(self.clock.sleep(RETRY_DELAY));
+                    self.read_retry = Some(self.clock.sleep(RETRY_DELAY));
                     return;
                 }
                 Err(error) => {
@@ -398,7 +390,7 @@ impl PrintSpooler {
                 }
             };
             for entry in page {
-                if self.signature_wait.is_some() {
+                if self.read_retry.is_some() {
                     return;
                 }
                 match entry.body().map(|body| body.fact) {
@@ -414,19 +406,11 @@ impl PrintSpooler {
             .queue
             .last_processed_seq()
             .is_none_or(|through| seq <= through);
-        if is_processed || self.signature_wait.is_some() {
-            return;
-        }
-        if seq > self.last_waited_seq && waits_for_signature(event) {
-            self.last_waited_seq = seq;
-            let signatures = self.layout.signatures.clone();
-            self.signature_wait = Some(Box::pin(
-                async move { signatures.wait_until_signed().await },
-            ));
+        if is_processed || self.read_retry.is_some() {
             return;
         }
         self.queue.mark_processed(seq);
-        let mut documents = self.layout.documents_for(seq, event);
+        let mut documents = self.layout.documents_for(event);
         if let (Event::Drawer(model::DrawerEvent::ReportedZ { .. }), [(_, report)]) =
             (event, documents.as_mut_slice())
         {
@@ -720,19 +704,13 @@ impl Lane {
     }
 
     /// Looks up a receipt and its returns by number or barcode. The receipt may come from any lane. In
-    /// training mode, only the last training receipt can be found. If the receipt is being signed, this waits
-    /// for the signature.
+    /// training mode, only the last training receipt can be found.
     pub async fn find_receipt(
         &self,
         text: &str,
     ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
         let sealed = &self.shared.register.sources.sealed_receipts;
         sealed.load(&self.shared.core, text).await?;
-        let found = self.find_receipt_now(text)?;
-        if !Signatures::is_pending(&found.0.receipt) {
-            return Ok(found);
-        }
-        self.shared.peripherals.signatures.wait_until_signed().await;
         self.find_receipt_now(text)
     }
 

@@ -4,10 +4,9 @@ use std::sync::Arc;
 
 use api::LaneProblem;
 use catalog::{Reference, Settings};
-use ledger::{Head, StoreView, TableError, contain_panic};
+use ledger::{StoreView, TableError, contain_panic};
 use model::{
-    CardEvent, CartEvent, Event, FiscalEvent, LimitedResource, LocalTime, Refusal, SaleEvent,
-    SessionEvent, SigningEvent,
+    CardEvent, CartEvent, Event, LimitedResource, LocalTime, Refusal, SaleEvent, SessionEvent,
 };
 use sale::{Context, DecideError, Need, price_cart};
 
@@ -164,7 +163,6 @@ impl RegisterTask {
                 let saved = (self.outbox).save_events(&parts.core, store, events, input.id());
                 let mut events = saved.map_err(|error| unsaved_problem(&error, settings))?;
                 doubt_counts(&mut events, &parts.core);
-                set_signing_start(&mut events, self.current.head);
                 set_terminal_route(&mut events, terminal.as_deref());
                 parts.sources.reservations.spend_shares(&events);
                 if let Some(Event::Session(SessionEvent::DateConfirmed { at, .. })) =
@@ -298,15 +296,6 @@ fn unsaved_problem(reason: &crate::LaneError, settings: &Settings) -> LaneProble
 fn keyed_hash(key: &[u8; 32], text: &str) -> u64 {
     let hash = blake3::keyed_hash(key, text.as_bytes());
     u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at]))
-}
-
-/// Records the journal position at which a signing device was enabled.
-fn set_signing_start(events: &mut [Event], head: Head) {
-    if let [Event::Fiscal(FiscalEvent::Signing { event, .. })] = events
-        && let SigningEvent::Started { after, .. } = event
-    {
-        *after = head.next_seq - 1;
-    }
 }
 
 /// Adds the terminal's address to new card requests, so that a lane that takes over the sale can reach the

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use api::{CommandRequest, CommandResult, LaneProblem};
 use ledger::{AuditAction, Entry, Fact, Seq};
 use model::{
-    CardResponse, Event, LocalTime, OfflineCardPayment, Register, SigningEvent, Totals,
-    UnavailablePromotion,
+    CardResponse, Event, LocalTime, OfflineCardPayment, Register, Totals, UnavailablePromotion,
 };
 use money::Money;
 use promotions::Hint;
@@ -107,11 +106,6 @@ impl RegisterHandle {
         answer: CardResponse,
     ) -> CommandResult {
         self.submit(Input::Charged { stored, answer }).await
-    }
-
-    /// Journals a signing event and returns once it is durable.
-    pub async fn submit_signing_event(&self, event: SigningEvent) -> CommandResult {
-        self.submit(Input::Signing(event)).await
     }
 
     /// Submits an input to the register and fetches any data that the register needs, without blocking other

@@ -7,12 +7,10 @@ use api::CommandRequest;
 use catalog::{EmployeeId, Role};
 use model::{
     ApprovalRequest, Approver, CardResponse, Event, OfflineCardPayment, Pin, Refusal, Register,
-    SigningEvent,
 };
 use sale::{
     Context, DecideError, OpenApprovalRequest, approve_remotely, decide, finish_decision,
-    handle_card_response, handle_offline_charge, refusal_events, signing_events, verify_role,
-    wrong_pin_events,
+    handle_card_response, handle_offline_charge, refusal_events, verify_role, wrong_pin_events,
 };
 
 pub enum Input {
@@ -39,8 +37,6 @@ pub enum Input {
     },
     /// Replaces or removes the card terminal. This journals nothing.
     AttachTerminal(Option<Arc<dyn crate::CardTerminal>>),
-    /// An event from the signing device.
-    Signing(SigningEvent),
     /// Authenticates an employee and checks their role, for an action outside the register.
     Authenticate {
         employee: EmployeeId,
@@ -93,7 +89,6 @@ impl Input {
             Input::Card { .. }
             | Input::Charged { .. }
             | Input::AttachTerminal(_)
-            | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
             | Input::StrayCharge(_)
@@ -128,7 +123,6 @@ impl Input {
                 finish_decision(sale::void_duplicate(register, duplicate, context), context)?
             }
             Input::StrayCharge(stray) => sale::reverse_stray_charge(register, stray, context)?,
-            Input::Signing(event) => signing_events(register, event.clone(), context.now),
             Input::Authenticate {
                 employee,
                 pin,
@@ -189,7 +183,6 @@ impl Input {
             Input::Card { .. }
             | Input::Charged { .. }
             | Input::AttachTerminal(_)
-            | Input::Signing(_)
             | Input::Surrender
             | Input::Duplicate(_)
             | Input::StrayCharge(_)

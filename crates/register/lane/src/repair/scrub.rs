@@ -26,7 +26,6 @@ const SMALL_FILES: &[&str] = &[
     "print-queue.json",
     "register.checkpoint",
     "repairs.json",
-    "signing.key",
     "vote.json",
 ];
 

@@ -5,12 +5,10 @@ use std::sync::Arc;
 
 use devices::{Align, Block, Document, DocumentFormat, DocumentTitle, Emphasis, PrintKind};
 use maud::{Markup, html};
-use model::{
-    Event, FiscalEvent, Line, MaskCodes, Receipt, ReceiptCode, Signature, SigningEvent, StoreId,
-};
+use model::{Line, MaskCodes, Receipt, ReceiptCode, StoreId};
 use reports::{ReceiptCriteria, ReceiptHit, ReportFilter, RowRange};
 
-use super::{PAGE_ENTRIES, receipt_in, view_url};
+use super::{receipt_in, view_url};
 use crate::form::{self, field};
 use crate::pages::reports::period::DaySpan;
 use crate::widgets::{self, Tint, button, card, list_row, mark};
@@ -80,27 +78,14 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 /// Reads a receipt, and adds what was journaled about it later.
 fn load(cx: &Cx, hit: &ReceiptHit) -> OfficeResult<Receipt> {
     let source = &hit.source;
-    let read = |limit| {
-        cx.host
-            .journal_page(source.store, source.lane, source.seq, limit)
-    };
-    let mut receipt = read(1)?
+    let page = cx
+        .host
+        .journal_page(source.store, source.lane, source.seq, 1)?;
+    let mut receipt = page
         .first()
         .and_then(receipt_in)
         .ok_or(OfficeError::NotFound)?;
     receipt.detail.voided_by.clone_from(&hit.voided_by);
-    if receipt.detail.signature == Some(Signature::Pending) {
-        let signed = read(PAGE_ENTRIES as usize)?
-            .iter()
-            .find_map(|entry| match entry.event()? {
-                Event::Fiscal(FiscalEvent::Signing {
-                    event: SigningEvent::Signed { link },
-                    ..
-                }) if link.entry == source.seq => Some(link),
-                _ => None,
-            });
-        receipt.detail.signature = Some(signed.map_or(Signature::Pending, Signature::Signed));
-    }
     Ok(receipt)
 }
 

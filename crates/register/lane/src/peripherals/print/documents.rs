@@ -13,7 +13,7 @@ use ledger::{StoreView, TableError};
 use model::{DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, TrainingEvent};
 use promotions::PromotionFile;
 
-use super::{ReprintLog, Signatures};
+use super::ReprintLog;
 use crate::StoreDay;
 use crate::tentative::TentativeReader;
 
@@ -23,19 +23,14 @@ pub struct Layout {
     pub reprint_log: Arc<ReprintLog>,
     pub lane_name: String,
     pub lane_number: u32,
-    pub signatures: Signatures,
 }
 
 impl Layout {
-    /// Returns the documents to print for the event of the journal entry `seq`, with their titles.
-    pub fn documents_for(&self, seq: ledger::Seq, event: &Event) -> Vec<(String, Document)> {
+    /// Returns the documents to print for an event, with their titles.
+    pub fn documents_for(&self, event: &Event) -> Vec<(String, Document)> {
         match event {
-            Event::Training(TrainingEvent::Training { event }) => self.documents_for(seq, event),
+            Event::Training(TrainingEvent::Training { event }) => self.documents_for(event),
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                let signed = Signatures::is_pending(receipt)
-                    .then(|| self.signatures.signed_receipt(seq, receipt))
-                    .flatten();
-                let receipt = signed.as_ref().unwrap_or(receipt);
                 let settings = self.settings();
                 // A void receipt is always printed, because it must be signed.
                 let is_printed = !settings.receipts_on_request || receipt.detail.voids.is_some();
@@ -236,13 +231,4 @@ pub fn attachment_document(
     let document = attachment.build_document(receipt, style)?;
     let title = DocumentTitle::Attachment(attachment, &receipt.id).localize(style.locale);
     Some((title, document))
-}
-
-/// Whether printing for this event must wait until the signing device returns a signature or fails.
-pub fn waits_for_signature(event: &Event) -> bool {
-    match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Signatures::is_pending(receipt),
-        Event::Training(TrainingEvent::Training { event }) => waits_for_signature(event),
-        _ => false,
-    }
 }

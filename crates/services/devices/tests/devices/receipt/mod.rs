@@ -14,8 +14,8 @@ use devices::{
 use model::{
     CardApproval, CardPayment, CardTransaction, Cart, CartId, CartPhase, DocumentKind, LaneId,
     Line, LineData, LineTax, LineTotal, LocalTime, OverrideReason, PointsTotal, PostVoid,
-    PromotionTotal, Receipt, SavedDocument, Signature, SignatureLink, TaxDetail, TaxPartTotal,
-    TaxTotal, Tender, Terms, Totals,
+    PromotionTotal, Receipt, SavedDocument, TaxDetail, TaxPartTotal, TaxTotal, Tender, Terms,
+    Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Rounding};
 
@@ -237,7 +237,7 @@ fn check_document(name: &str, receipt: &Receipt, document: &Document) {
     }
     check_golden(&format!("{name}.txt"), text.as_bytes());
     let formats = match name {
-        "everything" | "pictures" | "signed" => DocumentFormat::ALL.to_vec(),
+        "everything" | "pictures" => DocumentFormat::ALL.to_vec(),
         // Glyphs outside the code page depend on the system fonts, so compare only the HTML.
         "letters" => vec![DocumentFormat::Html],
         _ => vec![DocumentFormat::Escpos],
@@ -401,39 +401,6 @@ fn a_receipt_has_the_logo_and_the_link_of_the_store() {
     receipt.detail.training = true;
     let text = render_text(&receipt_document(&receipt, &style));
     assert!(!text.contains("example.com"), "{text}");
-}
-
-#[test]
-fn a_receipt_shows_its_signature_or_a_signing_failure() {
-    let mut receipt = receipt(&[plain("Milk 1 l", "1.09")], &[], &["5.00"]);
-    let entry = "E".repeat(43);
-    let before = "B".repeat(22);
-    let what = "LM1_17_receipt_1-000042_2026-11-28T08:47:00-05:00_USD1.11_2.25%:0.02";
-    receipt.detail.signature = Some(Signature::Signed(Box::new(SignatureLink {
-        number: 17,
-        entry: 230,
-        receipt: Some(receipt.id.clone()),
-        text: format!("{what}_{entry}_{before}"),
-        signature: "S".repeat(86),
-    })));
-    check("signed", &receipt, &style());
-    receipt.detail.signature = Some(Signature::Pending);
-    let failed = Language::ALL.map(|language| {
-        let style = ReceiptStyle {
-            locale: language.into(),
-            ..style()
-        };
-        let text = render_text(&receipt_document(&receipt, &style));
-        let rows: Vec<&str> = text.lines().map(str::trim).collect();
-        rows[rows.len() - 3].to_owned()
-    });
-    let expected = [
-        "Signing device failed",
-        "Sicherheitseinrichtung ausgefallen",
-        "Dispositif de signature en panne",
-        "Dispositivo de firma averiado",
-    ];
-    assert_eq!(failed, expected);
 }
 
 /// Returns a cart that has been saved as a quote or order.
