@@ -452,18 +452,6 @@ async fn lanes_leave_until_one_is_left() {
     proposed.unwrap();
 }
 
-/// xorshift64*; source: Vigna, "An experimental exploration of Marsaglia's xorshift generators".
-struct XorShift(u64);
-
-impl XorShift {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.0 ^= self.0 >> 12;
-        self.0 ^= self.0 << 25;
-        self.0 ^= self.0 >> 27;
-        self.0.wrapping_mul(0x2545_F491_4F6C_DD1D) % limit
-    }
-}
-
 /// Starts a group of three lanes. The first is the leader, and the other two are about to be promoted to
 /// voters.
 async fn growing_group(folder: &std::path::Path) -> (Store, Vec<Node>) {
@@ -492,12 +480,12 @@ async fn the_group_keeps_its_quorum_when_the_leader_closes_during_a_promotion() 
     const TRIALS: u64 = 8;
     let seed = std::process::id().into();
     println!("seed {seed}");
-    let mut rng = XorShift(seed);
+    let mut rng = fastrand::Rng::with_seed(seed);
     for _ in 0..TRIALS {
         let folder = tempfile::tempdir().unwrap();
         let (_store, mut nodes) = growing_group(folder.path()).await;
         commit(&nodes, "milk=129").await;
-        tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
+        tokio::time::sleep(Duration::from_micros(rng.u64(..GROWN_WITHIN_US))).await;
         assert_eq!(close(&mut nodes, 1, &[1]).await, VoteRelease::Released);
         commit(&nodes, "milk=135").await;
     }
@@ -508,12 +496,12 @@ async fn a_promotion_interrupted_at_any_point_is_completed() {
     const TRIALS: u64 = 12;
     let seed = std::process::id().into();
     println!("seed {seed}");
-    let mut rng = XorShift(seed);
+    let mut rng = fastrand::Rng::with_seed(seed);
     for _ in 0..TRIALS {
         let folder = tempfile::tempdir().unwrap();
         let (store, mut nodes) = growing_group(folder.path()).await;
         let before = commit(&nodes, "milk=129").await;
-        tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
+        tokio::time::sleep(Duration::from_micros(rng.u64(..GROWN_WITHIN_US))).await;
         take(&mut nodes, 1).kill();
         nodes.push(store.start(1).await.unwrap());
         for node in &nodes {
@@ -531,7 +519,7 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
     const KILLED_WITHIN_US: u64 = 40_000;
     let seed = std::process::id().into();
     println!("seed {seed}");
-    let mut rng = XorShift(seed);
+    let mut rng = fastrand::Rng::with_seed(seed);
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), |config| {
         fast_timing(config);
@@ -553,7 +541,7 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
         status.voters.contains(&learner) || !status.is_leader
     })
     .await;
-    tokio::time::sleep(Duration::from_micros(rng.below(KILLED_WITHIN_US))).await;
+    tokio::time::sleep(Duration::from_micros(rng.u64(..KILLED_WITHIN_US))).await;
     old.kill();
     let next = leader(&nodes).await;
     wait_until(&next.consensus, "the change is over", |status| {
@@ -732,7 +720,7 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
     const TRIALS: u64 = 8;
     let seed = std::process::id().into();
     println!("seed {seed}");
-    let mut rng = XorShift(seed);
+    let mut rng = fastrand::Rng::with_seed(seed);
     let folder = tempfile::tempdir().unwrap();
     let store = Store::new(folder.path(), stable_voters);
     let mut node = group_with_milk(&store, 1).await.remove(0);
@@ -742,7 +730,7 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
     for trial in 0..TRIALS {
         epoch = epoch.next(1);
         let proposal = || format!("trial={trial}").into_bytes();
-        let limit = Duration::from_micros(rng.below(killed_within_us));
+        let limit = Duration::from_micros(rng.u64(..killed_within_us));
         drop(tokio::time::timeout(limit, node.consensus.begin_epoch(epoch, proposal())).await);
         node.kill();
         node = store.start(1).await.unwrap();

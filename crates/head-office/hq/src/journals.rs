@@ -14,7 +14,7 @@ use wire::PackedEntries;
 use crate::ingest::StoredFork;
 use crate::segments::Branch;
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, Paged, as_hex, page_limit};
+use crate::{HeadOffice, HqError, Paged, page_limit};
 
 /// The maximum number of entries in one page of a lane's journal.
 pub const PAGE_ENTRIES_MAX: usize = 1_000;
@@ -48,7 +48,7 @@ pub struct LaneSummary {
     /// The number of stored entries. Their sequence numbers run from 1 to this value without gaps.
     pub entries: u64,
     /// The hash of the last stored entry.
-    #[serde(with = "as_hex::hash")]
+    #[serde(with = "HexHash")]
     #[schemars(with = "String")]
     pub hash: EntryHash,
     /// The other branches of the lane's journal. They are kept as evidence and are not in the totals.
@@ -85,20 +85,25 @@ pub struct TotalRow {
     pub total: DayFigures,
 }
 
+/// Serializes an entry hash as hexadecimal text.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "EntryHash")]
+struct HexHash(#[serde(with = "hex")] [u8; 32]);
+
 /// A journal entry exactly as the store uploaded it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct StoredEntry {
     pub seq: Seq,
     /// The BLAKE3 hash of `bytes`.
-    #[serde(with = "as_hex::hash")]
+    #[serde(with = "HexHash")]
     #[schemars(with = "String")]
     pub hash: EntryHash,
-    #[serde(with = "as_hex")]
+    #[serde(with = "hex")]
     #[schemars(with = "String")]
     pub bytes: Vec<u8>,
     /// The lane's Ed25519 signature of its journal up to this entry. Most entries have none, because a later
     /// signature covers them.
-    #[serde(default, with = "as_hex", skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, with = "hex", skip_serializing_if = "Vec::is_empty")]
     #[schemars(with = "String")]
     pub signature: Vec<u8>,
 }
@@ -129,7 +134,7 @@ pub struct QuarantinedEntry {
     pub store: StoreId,
     pub lane: LaneId,
     pub seq: Seq,
-    #[serde(with = "as_hex::hash")]
+    #[serde(with = "HexHash")]
     #[schemars(with = "String")]
     pub hash: EntryHash,
     pub reason: String,

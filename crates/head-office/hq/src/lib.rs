@@ -14,7 +14,6 @@
 //! [`HeadOffice`] implements all of this once, in SQL that runs on both SQLite and PostgreSQL (see [`sql`]).
 
 mod access;
-mod as_hex;
 pub mod audit;
 mod backups;
 mod books;

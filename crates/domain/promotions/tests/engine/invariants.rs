@@ -202,13 +202,8 @@ fn ten_thousand_baskets_price_the_same_everywhere() {
 fn an_unproven_result_is_no_worse_than_greedy() {
     let mut unproven = 0;
     for seed in 1..=6_u64 {
-        let mut state = seed;
-        let mut roll = |below: u64| {
-            state = state
-                .wrapping_mul(6_364_136_223_846_793_005)
-                .wrapping_add(1_442_695_040_888_963_407);
-            (state >> 33) % below
-        };
+        let mut rng = fastrand::Rng::with_seed(seed);
+        let mut roll = |below: u64| rng.u64(..below);
         let bundle = |number: usize, roll: &mut dyn FnMut(u64) -> u64| {
             let mut item = || format!("\"i{}\"", roll(12));
             let a = item();

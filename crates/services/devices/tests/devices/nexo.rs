@@ -357,19 +357,13 @@ fn lost_responses_never_cause_a_double_charge() {
     const PAYMENTS: u64 = 10_000;
     const SEED: u64 = 0x5eed_cafe;
     println!("seed {SEED:#x}");
-    let mut state = SEED;
-    let script: PaymentScript = Box::new(move |_| {
-        // A linear congruential generator with the constants of Knuth's MMIX.
-        state = state
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        match state >> 61 {
-            0 | 1 => PaymentBehavior::DisconnectBeforeCharge,
-            2 | 3 => PaymentBehavior::DisconnectAfterCharge,
-            4 => PaymentBehavior::Decline,
-            5 => PaymentBehavior::Delay(Duration::from_micros(50)),
-            _ => PaymentBehavior::Approve,
-        }
+    let mut rng = fastrand::Rng::with_seed(SEED);
+    let script: PaymentScript = Box::new(move |_| match rng.u8(..8) {
+        0 | 1 => PaymentBehavior::DisconnectBeforeCharge,
+        2 | 3 => PaymentBehavior::DisconnectAfterCharge,
+        4 => PaymentBehavior::Decline,
+        5 => PaymentBehavior::Delay(Duration::from_micros(50)),
+        _ => PaymentBehavior::Approve,
     });
     let simulator = Simulator::start(0, script).expect("a free port");
     let terminal = terminal(&simulator);

@@ -13,6 +13,7 @@ use catalog::{
 use devices::nexo::{
     Charge, PaymentBehavior, PaymentScript, Simulator, Terminal, TerminalSettings,
 };
+use fastrand::Rng;
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, CartPhase, Command, Event, ItemCommand,
     LaneId, LocalTime, OfflineCardPayment, PaymentMethod, PendingCardRequest, Pin, Receipt,
@@ -36,24 +37,6 @@ const CARDS_TRIED_MAX: u32 = 3;
 const OFFLINE_MAX: u32 = 5;
 /// The maximum number of abandoned requests to accumulate before querying their outcomes.
 const ABANDONED_MAX: usize = 50;
-
-/// A seeded linear congruential generator with the constants of Knuth's MMIX.
-#[derive(Clone)]
-struct Rng(u64);
-
-impl Rng {
-    fn below(&mut self, limit: u64) -> u64 {
-        self.0 = self
-            .0
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        (self.0 >> 33) % limit
-    }
-
-    fn chance_percent(&mut self, percent: u64) -> bool {
-        self.below(100) < percent
-    }
-}
 
 /// Reference data with one item and two employees.
 struct TestReference;
@@ -236,7 +219,7 @@ impl TestLane {
     fn advance_request(&mut self, open: &PendingCardRequest) {
         let number = open.request.number;
         if open.unknown_reason.is_some() {
-            if self.rng.chance_percent(50) {
+            if self.rng.u8(..100) < 50 {
                 self.restore_network()
             } else {
                 let left = Command::Tender(TenderCommand::DeferCard {
@@ -251,13 +234,13 @@ impl TestLane {
                 }));
                 return;
             }
-        } else if !open.canceled && self.rng.chance_percent(2) {
+        } else if !open.canceled && self.rng.u8(..100) < 2 {
             self.submit_ok(&Command::Tender(TenderCommand::CancelCard));
-        } else if self.rng.chance_percent(1) {
+        } else if self.rng.u8(..100) < 1 {
             self.crash();
         }
         let response = self.send(&open.request);
-        if self.rng.chance_percent(1) {
+        if self.rng.u8(..100) < 1 {
             // Crash before the response is journaled.
             self.crash();
             return;
@@ -288,7 +271,7 @@ impl TestLane {
         assert!(stored.len() <= usize::try_from(OFFLINE_MAX).expect("few"));
         for stored in stored {
             let response = self.terminal.charge_stored_card(&stored, TIME, "0.1.0");
-            if self.rng.chance_percent(10) {
+            if self.rng.u8(..100) < 10 {
                 // Crash before the response is journaled.
                 self.crash();
                 continue;
@@ -301,10 +284,10 @@ impl TestLane {
     }
 
     fn sell(&mut self) {
-        if self.rng.chance_percent(70) {
+        if self.rng.u8(..100) < 70 {
             self.restore_network();
         }
-        let pieces = 1 + self.rng.below(9);
+        let pieces = 1 + self.rng.u64(..9);
         self.submit_ok(&Command::Item(ItemCommand::Scan {
             code: "soup".to_owned(),
             quantity: Some(pieces.to_string()),
@@ -316,9 +299,9 @@ impl TestLane {
                 continue;
             }
             let by_card = |tender: &Tender| matches!(tender, Tender::Card { .. });
-            if cart.tenders.iter().any(by_card) && self.rng.chance_percent(20) {
+            if cart.tenders.iter().any(by_card) && self.rng.u8(..100) < 20 {
                 // Random loss alone rarely leaves a reversal in doubt, and some runs would flag none.
-                if self.rng.chance_percent(60) {
+                if self.rng.u8(..100) < 60 {
                     self.network_down.store(true, Ordering::SeqCst);
                 }
                 self.submit_ok(&Command::Tender(TenderCommand::VoidTender { number: 1 }));
@@ -333,7 +316,7 @@ impl TestLane {
             }
             tried += 1;
             let is_first = matches!(cart.phase, CartPhase::Selling);
-            let part = is_first && pieces > 1 && self.rng.chance_percent(20);
+            let part = is_first && pieces > 1 && self.rng.u8(..100) < 20;
             self.submit_ok(&Command::Tender(TenderCommand::Tender {
                 with: PaymentMethod::Card { tip: None },
                 amount: part.then(|| "1.37".to_owned()),
@@ -358,20 +341,20 @@ impl TestLane {
 fn script(mut rng: Rng, network_down: Arc<AtomicBool>) -> PaymentScript {
     let mut in_outage = false;
     Box::new(move |_| {
-        let lost = match rng.below(100) {
+        let lost = match rng.u64(..100) {
             0..15 => PaymentBehavior::DisconnectBeforeCharge,
             15..30 => PaymentBehavior::DisconnectAfterCharge,
             30..40 => return PaymentBehavior::Decline,
             // An acquirer outage usually lasts for more than one payment.
-            _ if std::mem::take(&mut in_outage) || rng.chance_percent(8) => {
-                in_outage = rng.chance_percent(60);
+            _ if std::mem::take(&mut in_outage) || rng.u8(..100) < 8 => {
+                in_outage = rng.u8(..100) < 60;
                 return PaymentBehavior::Unreachable;
             }
             40..45 => return PaymentBehavior::ApproveOffline,
             45..50 => return PaymentBehavior::Delay(Duration::from_micros(50)),
             _ => return PaymentBehavior::Approve,
         };
-        if rng.chance_percent(30) {
+        if rng.u8(..100) < 30 {
             network_down.store(true, Ordering::SeqCst);
         }
         lost
@@ -437,12 +420,12 @@ fn card_payments_on_receipts_match_the_terminal_charges() {
 
 fn run_lane(seed: u64) -> Counts {
     let network_down = Arc::new(AtomicBool::new(false));
-    let simulator =
-        Simulator::start(0, script(Rng(seed), network_down.clone())).expect("a free port");
-    let mut losses = Rng(seed ^ 1);
+    let simulator = Simulator::start(0, script(Rng::with_seed(seed), network_down.clone()))
+        .expect("a free port");
+    let mut losses = Rng::with_seed(seed ^ 1);
     let is_network_down = network_down.clone();
     simulator.set_response_loss(Box::new(move || {
-        is_network_down.load(Ordering::SeqCst) || losses.chance_percent(5)
+        is_network_down.load(Ordering::SeqCst) || losses.u8(..100) < 5
     }));
     let file = PromotionFile::parse("schema = 1").expect("no promotions");
     let mut lane = TestLane {
@@ -465,7 +448,7 @@ fn run_lane(seed: u64) -> Counts {
         }),
         network_down,
         maybe_sent: BTreeSet::new(),
-        rng: Rng(seed ^ 2),
+        rng: Rng::with_seed(seed ^ 2),
         crashes: 0,
     };
     lane.submit_ok(&Command::Session(SessionCommand::SignIn {
@@ -474,10 +457,10 @@ fn run_lane(seed: u64) -> Counts {
     }));
     while lane.payment_count() < PAYMENTS {
         lane.sell();
-        if lane.rng.chance_percent(3) || lane.register.cards.deferred.len() > ABANDONED_MAX {
+        if lane.rng.u8(..100) < 3 || lane.register.cards.deferred.len() > ABANDONED_MAX {
             lane.recover_abandoned();
         }
-        if lane.rng.chance_percent(20) {
+        if lane.rng.u8(..100) < 20 {
             lane.charge_stored();
         }
     }

@@ -320,23 +320,12 @@ fn open_reader(dir: &TestDir, file: &str) -> Result<ReadAll, StorageError> {
     })
 }
 
-/// Returns a seeded pseudorandom number generator (SplitMix64).
-fn rng(seed: u64) -> impl FnMut(u64) -> u64 {
-    let mut state = seed;
-    move |below| {
-        state = state.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (state ^ (state >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) % below
-    }
-}
-
 /// Flips one random bit in the file. The first page is excluded, because it is read at every start.
 fn flip(path: &Path, seed: u64) {
-    let mut below = rng(seed);
+    let mut rng = fastrand::Rng::with_seed(seed);
     let mut bytes = fs::read(path).unwrap();
-    let place = 4096 + below(bytes.len() as u64 - 4096) as usize;
-    bytes[place] ^= 1 << below(8);
+    let place = rng.usize(4096..bytes.len());
+    bytes[place] ^= 1 << rng.u8(..8);
     overwrite(path, place as u64, &bytes[place..=place]);
 }
 

@@ -89,15 +89,11 @@ impl VirtualClock {
 }
 
 /// A simple deterministic generator, so that jitter is nonzero but reproducible.
-struct CountingRandom(Mutex<u64>);
+struct SeededRandom(Mutex<fastrand::Rng>);
 
-impl Random for CountingRandom {
+impl Random for SeededRandom {
     fn fill(&self, bytes: &mut [u8]) {
-        let mut count = self.0.lock().unwrap();
-        *count = count
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(99);
-        bytes.fill((*count >> 32) as u8);
+        self.0.lock().unwrap().fill(bytes);
     }
 }
 
@@ -466,7 +462,9 @@ impl World {
             lane,
             clock: clock.clone(),
         });
-        let random = Arc::new(CountingRandom(Mutex::new(lane as u64)));
+        let random = Arc::new(SeededRandom(Mutex::new(fastrand::Rng::with_seed(
+            lane as u64,
+        ))));
         source.peers.send_replace(PeerSyncReports::new());
         let saved = source.saved.lock().unwrap().clone();
         let (uploader, handle) = Uploader::new(UploaderDeps {

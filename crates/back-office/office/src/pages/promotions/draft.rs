@@ -103,10 +103,9 @@ pub(super) struct Draft {
     pub weekdays: Vec<String>,
 }
 
-/// Quotes a TOML string. Quotes are escaped, so the result never looks like a multiline string.
+/// Quotes a TOML string.
 fn quote(text: &str) -> String {
-    let quoted = serde_json::Value::from(text).to_string();
-    quoted.replace("''", "'\\u0027")
+    serde_json::Value::from(text).to_string()
 }
 
 fn list<'a>(texts: impl Iterator<Item = &'a String>) -> String {

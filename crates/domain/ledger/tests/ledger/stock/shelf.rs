@@ -12,26 +12,6 @@ const RUNS_DEFAULT: u64 = 40;
 const STEPS: u64 = 30;
 const LANES: usize = 3;
 
-/// The SplitMix64 generator.
-struct Random(u64);
-
-impl Random {
-    fn below(&mut self, end: u64) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mixed = (self.0 ^ (self.0 >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        let mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        (mixed ^ (mixed >> 31)) % end
-    }
-
-    fn lane(&mut self) -> usize {
-        self.below(LANES as u64) as usize
-    }
-
-    fn milli(&mut self, units_max: u64) -> i64 {
-        (1 + self.below(units_max) as i64) * 1000
-    }
-}
-
 struct ShelfLane {
     journal: Journal,
     /// Lanes on the same side of the partition can reach each other.
@@ -43,7 +23,7 @@ struct ShelfLane {
 }
 
 struct World {
-    random: Random,
+    random: fastrand::Rng,
     now_ms: u64,
     lanes: [ShelfLane; LANES],
     shelf_milli: i64,
@@ -65,11 +45,11 @@ fn store_with(entries: Vec<Entry>) -> TestStore {
 
 impl World {
     fn new(seed: u64) -> World {
-        let mut random = Random(seed);
+        let mut random = fastrand::Rng::with_seed(seed);
         let lanes = ['a', 'b', 'c'].map(|letter| ShelfLane {
             journal: Journal::for_lane(letter),
             side: 0,
-            skew_ms: random.below(4 * MINUTE_MS) as i64 - 2 * MINUTE_MS as i64,
+            skew_ms: random.u64(..4 * MINUTE_MS) as i64 - 2 * MINUTE_MS as i64,
             hlc: Hlc::default(),
             held: [0; LANES],
         });
@@ -77,8 +57,8 @@ impl World {
             now_ms: fixed_time().unix_ms,
             lanes,
             shelf_milli: 500_000,
-            lot: (random.below(4) == 0).then_some("L1"),
-            has_wrong_clocks: random.below(3) == 0,
+            lot: (random.u64(..4) == 0).then_some("L1"),
+            has_wrong_clocks: random.u64(..3) == 0,
             random,
         }
     }
@@ -113,7 +93,7 @@ impl World {
 
     fn count(&mut self, at: usize) {
         // A third of the counts follow a theft. It is less than one unit, so that no misplaced sale can hide it.
-        self.shelf_milli -= i64::from(self.random.below(3) == 0);
+        self.shelf_milli -= i64::from(self.random.u64(..3) == 0);
         let held = self.lanes.iter().zip(self.lanes[at].held);
         let seen = held
             .clone()
@@ -157,20 +137,20 @@ impl World {
     }
 
     fn step(&mut self) {
-        let pause_ms = [MINUTE_MS, 20 * MINUTE_MS, 120 * MINUTE_MS][self.random.lane()];
-        self.now_ms += 1 + self.random.below(pause_ms);
-        let at = self.random.lane();
+        let pause_ms = [MINUTE_MS, 20 * MINUTE_MS, 120 * MINUTE_MS][self.random.usize(..LANES)];
+        self.now_ms += 1 + self.random.u64(..pause_ms);
+        let at = self.random.usize(..LANES);
         let lot = self.lot;
         let now = time(self.wall_ms(at));
-        match self.random.below(40) {
+        match self.random.u64(..40) {
             0..18 => {
-                let milli = self.random.milli(4);
+                let milli = self.random.i64(1..=4) * 1000;
                 self.shelf_milli -= milli;
                 self.write(at, sold(&self.lanes[at].journal, lot, milli, now));
             }
             18..22 => {
-                let milli = self.random.milli(12);
-                let cents = self.random.below(100);
+                let milli = self.random.i64(1..=12) * 1000;
+                let cents = self.random.u64(..100);
                 self.shelf_milli += milli;
                 self.write(
                     at,
@@ -178,11 +158,11 @@ impl World {
                 );
             }
             22..28 => self.count(at),
-            28..36 => self.lanes[at].side = self.random.below(LANES as u64),
+            28..36 => self.lanes[at].side = self.random.u64(..LANES as u64),
             36 if self.has_wrong_clocks
                 && self.lanes[at].skew_ms.unsigned_abs() <= 5 * MINUTE_MS =>
             {
-                let hours = [-30, -2, 2, 30][self.random.below(4) as usize];
+                let hours = [-30, -2, 2, 30][self.random.usize(..4)];
                 self.lanes[at].skew_ms = hours * 60 * MINUTE_MS as i64;
             }
             _ => self.correct_clock(at),
@@ -197,8 +177,8 @@ impl World {
             .map(|lane| lane.journal.entries.iter());
         let mut entries = Vec::new();
         while left.iter().any(|entries| entries.len() > 0) {
-            let run = 1 + self.random.below(12) as usize;
-            entries.extend(left[self.random.lane()].by_ref().take(run).cloned());
+            let run = 1 + self.random.usize(..12);
+            entries.extend(left[self.random.usize(..LANES)].by_ref().take(run).cloned());
         }
         let store = store_with(entries);
         let view = store.view();
