@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::ExitCode;
 
 use audit::{ExportArgs, VerifyArgs};
-use clap::{Parser, Subcommand};
+use clap::{CommandFactory, FromArgMatches, Parser, Subcommand};
 use demo::DemoArgs;
 use lane_http::ClientError;
 use serde_json::json;
@@ -34,6 +34,45 @@ const EXIT_CODES: &str = "Exit codes:\n  0  Success\n  1  The command failed; th
  command line is invalid\n  3  The lane is not running or does not respond\n  4  Some rows \
  of an import or of past baskets were skipped; the valid rows took effect\n\nWithout a \
  command, `lanemesh demo` is run.";
+
+/// The sections of `--help`. A test checks that every command is in exactly one.
+const COMMAND_GROUPS: [(&str, &[&str]); 5] = [
+    (
+        "Commands for trying Lanemesh",
+        &["demo", "terminal", "scale"],
+    ),
+    (
+        "Commands for installers",
+        &[
+            "store", "invite", "join", "enroll", "lane", "window", "retire",
+        ],
+    ),
+    (
+        "Commands for store managers",
+        &[
+            "office",
+            "import",
+            "employee",
+            "badge",
+            "gift-cards",
+            "exceptions",
+            "printer",
+            "price",
+            "promotions",
+            "export",
+        ],
+    ),
+    (
+        "Commands for support staff",
+        &[
+            "status", "diagnose", "recover", "backup", "restore", "verify",
+        ],
+    ),
+    (
+        "Commands for head office and integrators",
+        &["hq", "token", "schema"],
+    ),
+];
 
 #[derive(Debug, Parser)]
 #[command(name = "lanemesh", version, about = "A point of sale in which every register is a peer", after_help = EXIT_CODES)]
@@ -140,9 +179,38 @@ enum Command {
     },
 }
 
+/// Returns the parser with its commands grouped in `--help`. clap has only one heading for subcommands, so each
+/// group is rendered as the help of a separate command.
+fn grouped_parser() -> clap::Command {
+    let parser = Cli::command();
+    let mut template = "{about}\n\n{usage-heading} {usage}\n\n".to_owned();
+
+    for (heading, names) in COMMAND_GROUPS {
+        let mut group = clap::Command::new("group")
+            .subcommand_help_heading(heading)
+            .disable_help_flag(true)
+            .disable_help_subcommand(true)
+            .help_template("{all-args}");
+        for &name in names {
+            let about = parser
+                .find_subcommand(name)
+                .and_then(clap::Command::get_about);
+            group = group
+                .subcommand(clap::Command::new(name).about(about.cloned().unwrap_or_default()));
+        }
+        template += &format!("{}\n", group.render_help().ansi());
+    }
+
+    let style = parser.get_styles().get_header();
+    template += &format!("{style}Options:{style:#}\n{{options}}{{after-help}}");
+    parser.help_template(template)
+}
+
 /// Parses this process's arguments and runs the command.
 pub fn run() -> ExitCode {
-    let cli = Cli::parse();
+    let matches = grouped_parser().get_matches();
+    let cli = Cli::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+
     let command = cli
         .command
         .unwrap_or_else(|| Command::Demo(DemoArgs::default()));
@@ -213,4 +281,20 @@ fn print(report: &Report, json: bool) {
         (false, Exit::Done | Exit::RowsSkipped) => writeln!(std::io::stdout(), "{}", report.text),
         (false, _) => writeln!(std::io::stderr(), "{}", report.text),
     };
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_command_is_in_exactly_one_group() {
+        let parser = Cli::command();
+        let mut commands = Vec::from_iter(parser.get_subcommands().map(clap::Command::get_name));
+        let mut grouped = COMMAND_GROUPS.map(|(_, names)| names).concat();
+
+        commands.sort_unstable();
+        grouped.sort_unstable();
+        assert_eq!(grouped, commands);
+    }
 }

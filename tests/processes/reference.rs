@@ -22,8 +22,13 @@ fn help(path: &[&str]) -> String {
     let lines: Vec<&str> = text.lines().map(str::trim_end).collect();
     let title = [&["lanemesh"], path].concat().join(" ");
     let mut page = format!("\n## {title}\n\n```text\n{}\n```\n", lines.join("\n"));
-    let commands = lines.iter().skip_while(|line| **line != "Commands:");
-    for line in commands.skip(1).take_while(|line| !line.is_empty()) {
+    let sections = lines.split(|line| line.is_empty());
+    let groups = sections.filter(|section| {
+        section
+            .first()
+            .is_some_and(|heading| heading.starts_with("Commands"))
+    });
+    for line in groups.flat_map(|group| &group[1..]) {
         // Continuation lines of a wrapped description are indented further, so `name` is empty for them.
         let name = line[2..].split(' ').next().unwrap_or_default();
         if !["", "help"].contains(&name) {
