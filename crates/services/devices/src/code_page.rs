@@ -15,12 +15,21 @@ const HIGH: [char; 32] = [
     '’', '“', '”', '•', '–', '—', '˜', '™', 'š', '›', 'œ', '\0', 'ž', 'Ÿ',
 ];
 
-/// Characters that look identical to a character in the code page, with the byte to print for them.
+/// Characters that look like a character in the code page, with the byte to print for them.
 const LOOKALIKES: &[(&str, u8)] = &[
-    ("‐‑‒−", b'-'),
-    ("\u{2002}\u{2003}\u{2009}\u{202f}", b' '),
-    ("′", b'\''),
-    ("″", b'"'),
+    ("‐‑‒−⁃", b'-'),
+    ("―", 0x97),
+    (
+        "\u{2000}\u{2001}\u{2002}\u{2003}\u{2004}\u{2005}\u{2006}\u{2007}",
+        b' ',
+    ),
+    (
+        "\u{2008}\u{2009}\u{200a}\u{2028}\u{2029}\u{202f}\u{205f}",
+        b' ',
+    ),
+    ("′ʼ‛", b'\''),
+    ("″‟", b'"'),
+    ("ẞ", 0xDF),
 ];
 
 /// ASCII substitutes for accented Latin letters that are not in the code page.

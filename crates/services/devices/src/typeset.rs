@@ -15,6 +15,7 @@ use harfrust::font::Blob;
 use harfrust::font::glyph::outline::{DrawMemory, DrawOptions, PathElement};
 use harfrust::{Buffer, Direction, Font, GlyphId, Script, ShapeOptions, ShaperFont};
 use unicode_bidi::ParagraphBidiInfo;
+use unicode_width::UnicodeWidthChar as _;
 
 use crate::code_page::{ascii_substitute, encode_char};
 use crate::document::TextRow;
@@ -30,12 +31,39 @@ fn fonts() -> MutexGuard<'static, Fonts> {
 /// Returns the characters in `text` that cannot be printed because neither the code page nor any system font
 /// has them.
 pub fn missing_characters(text: &str) -> String {
-    let others: Vec<char> = text.chars().filter(|c| encode_char(*c).is_none()).collect();
+    let others = characters_needing_a_font(text);
     if others.is_empty() {
         String::new()
     } else {
         fonts().missing_characters(&others)
     }
+}
+
+fn characters_needing_a_font(text: &str) -> Vec<char> {
+    let mut chars = compose_accents(text);
+    chars.retain(|c| needs_glyph(*c) && encode_char(*c).is_none());
+    chars
+}
+
+/// Returns false for control and zero-width characters, which are omitted if no font has them.
+fn needs_glyph(c: char) -> bool {
+    c.width().is_some_and(|columns| columns > 0)
+}
+
+/// Joins letters with their combining accents, because the code page has only precomposed letters.
+fn compose_accents(text: &str) -> Vec<char> {
+    let mut chars: Vec<char> = Vec::new();
+    for c in text.chars() {
+        if let Some(last) = chars.last_mut()
+            && let Some(code) = harfrust::unicode::compose(u32::from(*last), u32::from(c))
+            && let Some(composed) = char::from_u32(code)
+        {
+            *last = composed;
+        } else {
+            chars.push(c);
+        }
+    }
+    chars
 }
 
 /// How a row is rendered.
@@ -185,12 +213,17 @@ impl Fonts {
         missing
     }
 
-    /// Replaces each character that no font has with its ASCII substitute.
+    /// Replaces each character that no font has with its ASCII substitute, or omits it if it has no width.
     fn substitute_missing(&mut self, row: &TextRow, han: HanVariant) -> TextRow {
         let mut readable = |text: &str| {
-            let chars = text.chars().map(|c| match encode_char(c) {
-                None if self.font_for(c, han).is_none() => ascii_substitute(c),
-                _ => c,
+            let chars = compose_accents(text).into_iter().filter_map(|c| {
+                if encode_char(c).is_some() || self.font_for(c, han).is_some() {
+                    Some(c)
+                } else if needs_glyph(c) {
+                    Some(ascii_substitute(c))
+                } else {
+                    None
+                }
             });
             chars.collect()
         };
@@ -419,19 +452,34 @@ pub(crate) fn transform_path(
 mod tests {
     use super::*;
     use crate::Emphasis;
+    use crate::code_page::decode_byte;
 
     #[test]
-    fn without_fonts_characters_are_substituted_and_reported_missing() {
+    fn without_fonts_only_letters_of_other_languages_are_missing() {
         let mut fonts = Fonts::new(false);
-        let row = TextRow {
-            align: Align::Left,
-            emphasis: Emphasis::Plain,
-            left: "Żubrówka 牛奶".to_owned(),
-            right: "1.00".to_owned(),
-        };
-        let readable = fonts.substitute_missing(&row, HanVariant::default());
-        assert_eq!(readable.left, "Zubrówka ??");
-        assert!(is_in_code_page(&readable) && !is_in_code_page(&row));
-        assert_eq!(fonts.missing_characters(&['Ż', '牛', '奶', '牛']), "Ż牛奶");
+        for (text, printed, missing) in [
+            ("“Joe’s” – £1…", "“Joe’s” – £1…", ""),
+            ("„Süße Äpfel“ GROẞ", "„Süße Äpfel“ GROß", ""),
+            ("«\u{202f}Bœuf\u{202f}» 1\u{2007}€", "« Bœuf » 1 €", ""),
+            ("¿Año? ¡Sí! — 1.º ― −2", "¿Año? ¡Sí! — 1.º — -2", ""),
+            ("Cre\u{300}me, pin\u{303}a", "Crème, piña", ""),
+            ("a\r\n\t\0\u{1b}\u{7f}\u{90}b", "ab", ""),
+            ("a\u{200b}\u{200c}\u{200d}\u{feff}\u{fe0f}b", "ab", ""),
+            ("\u{2068}a\u{2069}\u{200e}\u{202a}b", "ab", ""),
+            ("Żubrówka 牛奶牛", "Zubrówka ???", "Ż牛奶"),
+        ] {
+            let row = TextRow {
+                align: Align::Left,
+                emphasis: Emphasis::Plain,
+                left: text.to_owned(),
+                right: String::new(),
+            };
+            let row = fonts.substitute_missing(&row, HanVariant::default());
+            let bytes = row.left.chars().map(|c| encode_char(c).unwrap());
+            assert_eq!(String::from_iter(bytes.map(decode_byte)), printed);
+
+            let others = characters_needing_a_font(text);
+            assert_eq!(fonts.missing_characters(&others), missing, "{text:?}");
+        }
     }
 }

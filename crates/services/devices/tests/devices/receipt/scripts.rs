@@ -161,14 +161,47 @@ fn images(printout: &Printout) -> impl Iterator<Item = &[Vec<bool>]> {
     })
 }
 
+/// Returns whether the system fonts cover `text`, and reports a skip if they do not.
+fn has_fonts_for(text: &str) -> bool {
+    let missing = devices::missing_characters(text);
+    if !missing.is_empty() {
+        testkit::skip(&format!("fonts for {missing}"));
+    }
+    missing.is_empty()
+}
+
 #[test]
+fn a_receipt_in_each_language_prints_without_images() {
+    let receipt = receipt(&[plain("Crème\u{202f}€", "1234.50")], &[], &["2000.00"]);
+    for language in catalog::Language::ALL {
+        let mut style = style();
+        style.locale = language.into();
+
+        let printout = print(&printed_bytes("", &receipt_document(&receipt, &style)), 512);
+        assert_eq!(images(&printout).count(), 0, "{language:?}");
+    }
+}
+
+#[test]
+fn a_receipt_in_the_code_page_is_readable_on_every_roll() {
+    check_readable(STORES.iter().filter(|store| store.fits_code_page));
+}
+
+#[test]
+#[ignore = "needs fonts; run with --include-ignored"]
 fn a_receipt_is_readable_in_every_script_on_every_roll() {
+    if has_fonts_for(&STORES.map(|store| store.name).concat()) {
+        check_readable(STORES.iter().filter(|store| !store.fits_code_page));
+    }
+}
+
+fn check_readable<'a>(stores: impl Iterator<Item = &'a SampleStore>) {
     let rolls = [
         ("", 512, true),
         (",48columns", 576, true),
         (",58mm,no-cutter", 384, false),
     ];
-    for store in STORES {
+    for store in stores {
         let document = store.receipt();
         for (roll, width, is_cut) in rolls {
             let printout = print(&printed_bytes(roll, &document), width);
@@ -249,7 +282,12 @@ fn count_components(mut dots: Vec<Vec<bool>>) -> usize {
 }
 
 #[test]
+#[ignore = "needs fonts; run with --include-ignored"]
 fn text_is_shaped_and_ordered_according_to_its_script() {
+    if !has_fonts_for("حש") {
+        return;
+    }
+
     // Arabic letters are joined within a word.
     assert_eq!(count_components(printed_dots("ححح")), 1);
     assert_eq!(count_components(printed_dots("ح ح ح")), 3);
