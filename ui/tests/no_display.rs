@@ -25,6 +25,15 @@ impl LanePort for NoopLane {
 const DISPLAY_VARIABLES: [&str; 3] = ["DISPLAY", "WAYLAND_DISPLAY", "WAYLAND_SOCKET"];
 
 fn main() -> ExitCode {
+    // nextest runs only the tests that a binary lists.
+    let has_flag = |flag: &str| std::env::args().any(|argument| argument == flag);
+    if has_flag("--list") {
+        if !has_flag("--ignored") {
+            println!("no_display: test");
+        }
+        return ExitCode::SUCCESS;
+    }
+
     if DISPLAY_VARIABLES
         .iter()
         .any(|name| std::env::var_os(name).is_some())

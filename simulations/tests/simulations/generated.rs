@@ -412,7 +412,7 @@ fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "openraft panics; see FOUND.md")]
+#[cfg(not(debug_assertions))] // openraft panics in debug builds; see FOUND.md.
 fn a_lane_that_a_clone_admitted_stays_in_the_store() {
     check_drawn(100328, include_str!("swarm-100328.toml"));
 }

@@ -35,6 +35,7 @@ impl Drop for Server {
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn a_steered_run_is_saved_as_a_scenario_that_reproduces_it() {
     let Some(browser) = Browser::start() else {
         return;

@@ -885,7 +885,8 @@ fn no_two_lanes_grant_from_one_balance_unless_a_risk_was_accepted() {
 }
 
 #[test]
-#[ignore = "explores many more states; run it in a release build"]
+#[cfg(not(debug_assertions))] // These scopes have too many states for a debug build.
+#[ignore = "slow; run with --include-ignored"]
 fn the_rules_hold_in_larger_scopes() {
     check((Start::Morning, [0, 0, 0]));
     check((Start::Evening, [1, 1, 0]));

@@ -19,8 +19,7 @@ impl HeadlessDisplay {
             .stderr(Stdio::null())
             .spawn();
         let Ok(mut server) = server else {
-            assert!(std::env::var_os("CI").is_none(), "Xvfb is not installed");
-            eprintln!("skipped: tests of the window, because Xvfb is not installed");
+            crate::skip("Xvfb");
             return None;
         };
         let output = server.stdout.take().expect("its output is a pipe");

@@ -15,7 +15,7 @@ pub mod totals;
 pub use files::files_with;
 
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// Reports that the calling test cannot run, because this machine lacks `prerequisite`.
 ///
@@ -28,6 +28,22 @@ pub fn skip(prerequisite: &str) {
         "this test needs {prerequisite}"
     );
     notice(&format!("SKIPPED, because it needs {prerequisite}"));
+}
+
+/// Returns whether the system has CA certificates, and calls [`skip`] if it does not.
+pub fn has_ca_certificates() -> bool {
+    let bundles = [
+        "/etc/ssl/certs/ca-certificates.crt",
+        "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/ssl/cert.pem",
+    ];
+    let is_found =
+        !cfg!(target_os = "linux") || bundles.iter().any(|file| Path::new(file).exists());
+
+    if !is_found {
+        skip("CA certificates");
+    }
+    is_found
 }
 
 /// Prints a line about the calling test, which is visible even if the test passes.

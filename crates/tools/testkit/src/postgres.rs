@@ -75,6 +75,9 @@ impl PostgresCluster {
     /// Returns the cluster that all tests of this process share, and starts it if necessary.
     pub fn shared() -> Option<&'static PostgresCluster> {
         static SHARED: OnceLock<Option<PostgresCluster>> = OnceLock::new();
+
+        // Every test reports its own skip.
+        programs()?;
         SHARED.get_or_init(PostgresCluster::start).as_ref()
     }
 
@@ -128,11 +131,7 @@ fn programs() -> Option<PathBuf> {
     let mut candidates = debian.chain(std::env::split_paths(&path));
     let found = candidates.find(|dir| dir.join("initdb").exists() && dir.join("psql").exists());
     if found.is_none() {
-        assert!(
-            std::env::var_os("CI").is_none(),
-            "PostgreSQL is not installed"
-        );
-        eprintln!("skipped: tests of head office on PostgreSQL, because it is not installed");
+        crate::skip("PostgreSQL");
     }
     found
 }

@@ -193,9 +193,10 @@ fn exports_receipts_as_csv() {
 /// Validates the output with `xmllint` if `LANEMESH_POSLOG_XSD` points to a copy of `POSLogV6.0.0.xsd`. The
 /// schema belongs to the standards body and is not included in this project.
 #[test]
+#[ignore = "needs xmllint; run with --include-ignored"]
 fn poslog_conforms_to_its_schema() {
     let Some(schema) = std::env::var_os("LANEMESH_POSLOG_XSD") else {
-        eprintln!("skipped: LANEMESH_POSLOG_XSD does not point to a copy of POSLogV6.0.0.xsd");
+        testkit::notice("SKIPPED, because LANEMESH_POSLOG_XSD does not name POSLogV6.0.0.xsd");
         return;
     };
     let dir = tempfile::tempdir().unwrap();
@@ -206,9 +207,10 @@ fn poslog_conforms_to_its_schema() {
         .args(["--noout", "--schema"])
         .arg(PathBuf::from(schema))
         .arg(&file);
-    let output = xmllint
-        .output()
-        .expect("xmllint should be installed (package libxml2-utils)");
+    let Ok(output) = xmllint.output() else {
+        testkit::skip("xmllint");
+        return;
+    };
     let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success(), "{stderr}");
 }

@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, Read};
-use std::path::PathBuf;
 
 use catalog::{
     Import, ImportKind, ImportProblem, PinHasher, Record, SellingOptions, TaxPart, TaxThreshold,
@@ -575,11 +574,7 @@ proptest! {
 /// Imports a real catalog of 68,222 items, if one is available.
 #[test]
 fn a_large_catalog_imports_without_a_problem() {
-    let Some(dir) = std::env::var_os("LANEMESH_DATA").map(PathBuf::from) else {
-        println!(
-            "skipped: set LANEMESH_DATA to a directory with catalog.csv.gz (product_id, \
-             department, product_type, regular_price, ...)"
-        );
+    let Some(dir) = testkit::data_dir("SKIPPED") else {
         return;
     };
     let file = std::fs::File::open(dir.join("catalog.csv.gz")).unwrap();

@@ -89,7 +89,9 @@ fn cases_file() -> Option<Value> {
 #[test]
 fn the_list_matches_the_cases_file() {
     let Some(file) = cases_file() else {
-        eprintln!("skipped: promotions/cases.json is not in or next to LANEMESH_DATA");
+        testkit::notice(
+            "SKIPPED, because promotions/cases.json is not in or next to LANEMESH_DATA",
+        );
         return;
     };
     let cases = file["cases"].as_array().unwrap();

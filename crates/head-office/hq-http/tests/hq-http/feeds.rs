@@ -149,7 +149,11 @@ async fn a_regional_token_reads_only_its_own_stores() {
         .post("/v1/tokens", &request)
         .await
         .unwrap();
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
+    let client = reqwest::Client::builder()
+        .no_proxy()
+        .tls_certs_only([])
+        .build()
+        .unwrap();
     let request = client.get(office.url("/v1/feed/receipts"));
     let response = request
         .bearer_auth(issued["secret"].as_str().unwrap())

@@ -377,6 +377,7 @@ async fn invalid_queries_get_descriptive_errors() {
 #[tokio::test]
 async fn a_damaged_database_is_quarantined_and_refilled() {
     if testkit::postgres::is_selected() {
+        testkit::notice("this test applies only to SQLite");
         return;
     }
     let check = async |damage: &dyn Fn(&std::path::Path), expected: &str| {
@@ -406,6 +407,7 @@ async fn a_damaged_database_is_quarantined_and_refilled() {
 #[tokio::test]
 async fn the_database_can_be_read_whether_or_not_the_server_is_running() {
     if testkit::postgres::is_selected() {
+        testkit::notice("this test applies only to SQLite");
         return;
     }
     let office = TestHq::open().await;

@@ -142,7 +142,12 @@ fn the_key_id_is_the_peer_id() {
 }
 
 #[tokio::test]
+#[ignore = "needs CA certificates; run with --include-ignored"]
 async fn uses_tls_for_https_urls() {
+    if !testkit::has_ca_certificates() {
+        return;
+    }
+
     let url = serve(Router::new()).await.replace("http:", "https:");
     let result = tokio::time::timeout(Duration::from_secs(20), deliver_to(&url)).await;
     let message = result.unwrap().unwrap_err().to_string();

@@ -2,6 +2,7 @@
 //! are uploading.
 
 use std::io::{BufRead, BufReader};
+use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering::SeqCst};
 use std::time::Duration;
@@ -20,15 +21,11 @@ const SALES: u64 = 6;
 const DATABASE_VARIABLE: &str = "LANEMESH_TEST_DATABASE";
 const DIR_VARIABLE: &str = "LANEMESH_TEST_DIR";
 
-#[tokio::test]
-#[ignore = "runs as a child process of another test"]
-async fn server_process() {
-    let Some(dir) = std::env::var_os(DIR_VARIABLE) else {
-        return;
-    };
+/// Runs head office in a child process, until the parent closes its input.
+async fn serve_as_child(dir: &Path) {
     let config = HqConfig {
         database: std::env::var(DATABASE_VARIABLE).ok(),
-        ..config(dir.as_ref())
+        ..config(dir)
     };
     let running = serve(config).await.unwrap();
     println!("\nhttp://{}", running.local_addr());
@@ -45,7 +42,11 @@ impl Server {
     fn spawn(database: &str) -> Server {
         let dir = tempfile::tempdir().unwrap();
         let process = Command::new(std::env::current_exe().unwrap())
-            .args(["outages::server_process", "--ignored", "--nocapture"])
+            .args([
+                "outages::nothing_is_lost_or_doubled",
+                "--ignored",
+                "--nocapture",
+            ])
             .env(DATABASE_VARIABLE, database)
             .env(DIR_VARIABLE, dir.path())
             .stdin(Stdio::piped())
@@ -119,7 +120,13 @@ async fn enroll(
 }
 
 #[tokio::test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 async fn nothing_is_lost_or_doubled_when_a_process_and_the_database_crash() {
+    // `Server::spawn` runs this test again to get a process that can be killed.
+    if let Some(dir) = std::env::var_os(DIR_VARIABLE) {
+        return Box::pin(serve_as_child(dir.as_ref())).await;
+    }
+
     let Some(cluster) = PostgresCluster::start() else {
         return;
     };

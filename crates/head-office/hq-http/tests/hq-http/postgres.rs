@@ -11,12 +11,14 @@ use hq_postgres::{PostgresAddress, PostgresConnection};
 use testkit::postgres::{ENGINE_VARIABLE, PostgresCluster, is_installed};
 
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn all_other_tests_pass_on_postgres() {
     if !is_installed() {
         return;
     }
     let mut tests = Command::new(std::env::current_exe().unwrap());
     tests.env(ENGINE_VARIABLE, "postgres");
+    tests.arg("--include-ignored");
     tests.args(["--skip", "postgres::", "--skip", "outages::"]);
     let output = tests.output().unwrap();
     let report = String::from_utf8_lossy(&output.stdout);
@@ -73,6 +75,7 @@ fn collect_statements(dir: &Path, found: &mut BTreeSet<String>) {
 
 /// Covers the statements that no other test reaches.
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn every_statement_can_be_prepared() {
     let Some(url) = migrated("statements") else {
         return;
@@ -93,6 +96,7 @@ fn every_statement_can_be_prepared() {
 
 /// A column that the parser missed would be missing from every backup.
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn the_parsed_schema_matches_the_database() {
     let Some(url) = migrated("schema") else {
         return;
@@ -151,6 +155,7 @@ fn the_parsed_schema_matches_the_database() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn processes_that_start_together_migrate_once() {
     let Some(cluster) = PostgresCluster::shared() else {
         return;
@@ -171,6 +176,7 @@ fn processes_that_start_together_migrate_once() {
 const INSERT: &str = "INSERT INTO copy_state (state, attempt) VALUES ($1, $2)";
 
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn a_deadlock_is_reported_as_contention() {
     let Some(url) = migrated("deadlock") else {
         return;
@@ -193,6 +199,7 @@ fn a_deadlock_is_reported_as_contention() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn a_transaction_with_an_ignored_error_is_not_reported_as_committed() {
     let Some(url) = migrated("ignored") else {
         return;
@@ -205,6 +212,7 @@ fn a_transaction_with_an_ignored_error_is_not_reported_as_committed() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn a_lost_connection_fails_its_transaction_and_is_replaced_for_the_next() {
     let Some(url) = migrated("lost") else {
         return;
@@ -250,7 +258,12 @@ fn errors_never_contain_the_password() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL and CA certificates; run with --include-ignored"]
 fn required_tls_never_falls_back_to_plain_text() {
+    if !testkit::has_ca_certificates() {
+        return;
+    }
+
     let Some(cluster) = PostgresCluster::shared() else {
         return;
     };

@@ -590,6 +590,7 @@ async fn a_small_upload_that_unpacks_to_too_much_is_refused() {
 async fn a_restore_skips_lost_numbers_and_cancels_schedules_that_are_due() {
     const YEAR_2100_MS: u64 = 4_102_444_800_000;
     if testkit::postgres::is_selected() {
+        testkit::notice("this test applies only to SQLite");
         return;
     }
     let office = open().await;

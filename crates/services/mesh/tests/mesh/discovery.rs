@@ -31,6 +31,7 @@ async fn find(discovery: &MdnsDiscovery, peer: &PeerId) -> Option<DiscoveredLane
 }
 
 #[tokio::test]
+#[ignore = "needs multicast; run with --include-ignored"]
 async fn two_lanes_of_one_machine_find_each_other() {
     let first = announcement(1);
     let second = announcement(2);
@@ -41,11 +42,7 @@ async fn two_lanes_of_one_machine_find_each_other() {
     let (found_two, found_one) = tokio::join!(find(&one, &second.peer), find(&two, &first.peer));
     let (Some(found_two), Some(found_one)) = (found_two, found_one) else {
         let reason = one.unavailable_reason().or(two.unavailable_reason());
-        assert!(
-            std::env::var_os("CI").is_none(),
-            "lanes were not found by multicast: {reason:?}"
-        );
-        eprintln!("skipped: multicast is unavailable on this machine ({reason:?})");
+        testkit::skip(&format!("multicast ({reason:?})"));
         return;
     };
     for (found, expected) in [(found_one, first), (found_two, second)] {

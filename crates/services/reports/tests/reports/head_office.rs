@@ -140,6 +140,7 @@ fn sqlite_equals_the_store() {
 }
 
 #[test]
+#[ignore = "needs PostgreSQL; run with --include-ignored"]
 fn postgres_equals_the_store_with_two_followers() {
     let Some(cluster) = PostgresCluster::shared() else {
         return;

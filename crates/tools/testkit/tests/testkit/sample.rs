@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::process::Command;
 
 #[test]
+#[ignore = "needs Python; run with --include-ignored"]
 fn sample_files_match_their_generator() {
     let sample = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../harness/sample");
     let dir = tempfile::tempdir().expect("a temporary directory");
@@ -16,7 +17,7 @@ fn sample_files_match_their_generator() {
         .output();
     let output = match ran {
         Err(error) if error.kind() == ErrorKind::NotFound => {
-            eprintln!("python3 is not installed: skipping the check of the sample files");
+            testkit::skip("python3");
             return;
         }
         ran => ran.expect("python3 runs"),
