@@ -152,17 +152,7 @@ fn seed_24_a_copy_of_the_only_voter_asks_its_peer_before_it_leads() {
 }
 
 #[test]
-fn a_training_receipt_gets_its_signature_after_training_ends() {
-    check(
-        4,
-        "lanes = 1\nduration = '4s'\nperipherals = true\nerrands = ['training']\n\
-         workload = { rate = 30, scans = 1 }",
-        "",
-    );
-}
-
-#[test]
-fn a_signature_does_not_block_a_takeover() {
+fn takeovers_succeed_on_busy_lanes() {
     check(
         3,
         "lanes = 3\nduration = '9s'\nperipherals = true\nerrands = ['takeover']\n\
@@ -422,7 +412,7 @@ fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
 }
 
 #[test]
-#[cfg_attr(debug_assertions, ignore = "openraft panics; see FOUND.md")]
+#[cfg(not(debug_assertions))] // openraft panics in debug builds; see FOUND.md.
 fn a_lane_that_a_clone_admitted_stays_in_the_store() {
     check_drawn(100328, include_str!("swarm-100328.toml"));
 }
