@@ -68,8 +68,15 @@ pub fn decide(
         // Complete an interrupted joint-consensus change.
         [.., goal] => return (!failpoints::is("joint-change-left-half-way")).then(|| goal.clone()),
     };
+
     let candidates = view.candidates(voters, stable_for);
     let wanted = target_voter_count(candidates.len());
+    debug_assert!(!wanted.is_multiple_of(2), "the number of voters is odd");
+    debug_assert!(
+        wanted <= candidates.len().max(1),
+        "there are enough candidates for the target"
+    );
+
     let is_gone = |node: &NodeId| view.is_closed(*node) || view.is_dead(*node, dead_after);
     let must_change = voters.iter().any(is_gone)
         || voters.len().is_multiple_of(2)
@@ -77,6 +84,7 @@ pub fn decide(
     if !must_change && wanted <= voters.len() {
         return None;
     }
+
     let next = if wanted == 1 {
         BTreeSet::from([view.sole_voter()])
     } else {
@@ -106,6 +114,7 @@ impl GroupView {
                 health.is_responsive && (is_stable || voters.contains(node))
             })
         };
+
         let others = voters.iter().chain(&self.learners).copied();
         let others = others.filter(|node| *node != self.me && is_ready(node));
         let all = [self.me].into_iter().chain(others);
@@ -143,6 +152,11 @@ impl CatchUpTracker {
         for node in caught_up {
             self.caught_up_since.entry(*node).or_insert(now);
         }
+        debug_assert_eq!(
+            self.caught_up_since.len(),
+            caught_up.len(),
+            "a lane that falls behind starts over"
+        );
         let spans = self.caught_up_since.iter();
         spans
             .map(|(node, since)| (*node, now.saturating_sub(*since)))
@@ -225,8 +239,14 @@ mod tests {
                 let mut health = group(&[1], &[]).health[&1];
                 match &state[1..] {
                     "c" => drop(view.closed.insert(node)),
-                    "d" => (health.silent_for, health.is_responsive) = (DEAD, false),
-                    "s" => (health.silent_for, health.is_responsive) = (DEAD / 2, false),
+                    "d" => {
+                        health.silent_for = DEAD;
+                        health.is_responsive = false;
+                    }
+                    "s" => {
+                        health.silent_for = DEAD / 2;
+                        health.is_responsive = false;
+                    }
                     "n" => health.caught_up_for = Some(STABLE / 2),
                     "b" => health.has_whole_log = false,
                     _ => {}

@@ -60,6 +60,7 @@ impl Autopilot {
                 () = self.clock.sleep(self.timing.autopilot_interval) => {}
                 () = self.control.wake.notified() => {}
             }
+
             // Decide under the lock, so that a lane that was told it may leave is never promoted afterward.
             let is_final = self.control.changing.lock().await;
             let metrics = self.raft.metrics().borrow_watched().clone();
@@ -68,6 +69,7 @@ impl Autopilot {
                 leader_term = None;
                 continue;
             }
+
             let now = self.clock.monotonic_time();
             let term = metrics.current_term;
             let current = leader_term
@@ -78,11 +80,14 @@ impl Autopilot {
                 since: now,
                 tracker: CatchUpTracker::default(),
             }));
+
             let view = self.view(&metrics, leader_term, now);
             let mut nodes = metrics.membership_config.nodes();
             let rolled_back =
                 nodes.find(|(node, _)| self.liveness.acknowledged.is_rolled_back(**node, term));
+
             if let Some(successor) = successor(&view) {
+                debug_assert!(successor != view.me, "a leader hands over to another node");
                 // This fails only if the node has stopped.
                 drop(self.raft.trigger().transfer_leader(successor).await);
             } else if let Some((node, member)) = rolled_back {
@@ -100,10 +105,17 @@ impl Autopilot {
         leader_term: &mut LeaderTerm,
         now: Duration,
     ) -> GroupView {
+        debug_assert_eq!(
+            metrics.state,
+            ServerState::Leader,
+            "only the leader chooses the voters"
+        );
+
         let membership = &metrics.membership_config;
         let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
         let nodes: BTreeSet<NodeId> = membership.nodes().map(|(node, _)| *node).collect();
         let time_as_leader = now.saturating_sub(leader_term.since);
+
         // A new leader has not heard from any node yet, so silence is measured from the start of its term.
         let silent_for: BTreeMap<NodeId, Duration> = nodes
             .iter()
@@ -112,6 +124,7 @@ impl Autopilot {
                 (*node, silent.min(time_as_leader))
             })
             .collect();
+
         let caught_up = nodes
             .iter()
             .copied()
@@ -119,6 +132,7 @@ impl Autopilot {
             .filter(|node| has_caught_up(metrics, *node))
             .collect();
         let spans = leader_term.tracker.observe(now, &caught_up);
+
         let contact = |node: &NodeId| PeerHealth {
             silent_for: silent_for[node],
             caught_up_for: spans.get(node).copied(),
@@ -143,6 +157,7 @@ impl Autopilot {
             "{} has lost log entries, and rejoins as a learner",
             member.name
         );
+
         for change in crate::node::lost_log::readmission(node, member) {
             if matches!(change, ChangeMembers::AddNodes(_)) {
                 self.liveness.acknowledged.forget(node);
@@ -195,12 +210,14 @@ fn successor(view: &GroupView) -> Option<NodeId> {
     let [voters] = view.voters.as_slice() else {
         return None;
     };
+
     if !view.is_committed
         || voters.contains(&view.me)
         || failpoints::is("leadership-not-handed-over")
     {
         return None;
     }
+
     let responsive = view
         .health
         .iter()

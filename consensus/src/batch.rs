@@ -35,6 +35,11 @@ impl BatchSizer {
 
     /// Records that a batch of `bytes` was acknowledged.
     pub fn record_success(&mut self, bytes: usize) {
+        debug_assert!(
+            (BYTES_MIN..=BYTES_MAX).contains(&self.bytes_max),
+            "the batch size stays within its limits"
+        );
+
         self.bytes_max = (2 * bytes).clamp(self.bytes_max, BYTES_MAX);
     }
 

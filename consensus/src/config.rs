@@ -65,6 +65,7 @@ impl ConsensusConfig {
             let reason = "the RPC timeout must be shorter than the election timeout".to_owned();
             return Err(ConsensusError::Config { reason });
         }
+
         let config = Config {
             cluster_name: self.group.clone(),
             heartbeat_interval: ms(timing.heartbeat),
@@ -92,6 +93,7 @@ impl ConsensusConfig {
             enable_leader_restore: Some(false),
             ..Config::default()
         };
+
         config.validate().map_err(|error| ConsensusError::Config {
             reason: error.to_string(),
         })

@@ -55,7 +55,9 @@ impl FailureDetector {
             history.cautious_until = now + CAUTION_TIME;
         }
         if leader >= history.leader {
-            (history.leader, history.heard_at, history.is_armed) = (leader, now, true);
+            history.leader = leader;
+            history.heard_at = now;
+            history.is_armed = true;
         }
     }
 
@@ -93,6 +95,7 @@ impl EarlyElections {
             let now = self.clock.monotonic_time();
             let deadline = detector.deadline(&self.status.borrow(), &self.timing);
             let wake_at = deadline.unwrap_or(now + self.timing.election_max);
+
             if wake_at <= now {
                 detector.record_candidate();
                 let applied = self.status.borrow().applied;
@@ -102,11 +105,13 @@ impl EarlyElections {
                 }
                 continue;
             }
+
             tokio::select! {
                 biased;
                 _ = stop.changed() => return,
                 () = self.clock.sleep((wake_at - now).max(Duration::from_millis(1))) => {}
             }
+
             let now = self.clock.monotonic_time();
             if now > wake_at + TIMER_DELAY_MAX {
                 detector.history().cautious_until = now + CAUTION_TIME;

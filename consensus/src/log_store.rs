@@ -74,6 +74,7 @@ impl TailCache {
         if !self.entries.get(&last.index()).is_some_and(is_same) {
             return;
         }
+
         self.durable = self.durable.max(Some(last.index()));
         while self.bytes > CACHE_BYTES_MAX {
             match self.entries.first_entry() {
@@ -122,6 +123,7 @@ impl LogStore {
             db,
             log: Arc::new(Mutex::new(log)),
         };
+
         let last_entry = match store.db.last_index()? {
             Some(last) => store.read_disk(last..last + 1, usize::MAX)?.pop(),
             None => None,
@@ -187,10 +189,12 @@ impl LogStore {
             let recent = entries.range(wanted);
             (recent.map(|(_, (entry, _))| entry.clone()).collect(), from)
         };
+
         let disk_end = range.end.min(recent_from);
         if range.start >= disk_end {
             return Ok(recent);
         }
+
         let older = self.read_disk(range.start..disk_end, bytes_max);
         let mut entries = older.map_err(io::Error::other)?;
         let is_partial = entries
@@ -206,6 +210,7 @@ impl LogStore {
     fn read_some(&self, range: Range<u64>) -> io::Result<Vec<LogEntry>> {
         let end = range.end.min(range.start.saturating_add(READ_ENTRIES_MAX));
         let mut entries = self.read(range.start..end, READ_BYTES_MAX)?;
+
         let mut bytes = 0;
         let fitting = entries.iter().position(|entry| {
             bytes += payload_bytes(entry);
@@ -364,15 +369,19 @@ impl RaftLogStorage<Types> for LogStore {
                 encoded.push((log.last.map_or(0, |last| last.index()), bytes));
             }
         }
+
         let last = self.log().last;
         let log = self.log.clone();
         let done = move |result: Result<(), StorageError>| {
-            if let (Ok(()), Some(last)) = (&result, last) {
+            if result.is_ok()
+                && let Some(last) = last
+            {
                 let mut log = log.lock().unwrap_or_else(PoisonError::into_inner);
                 log.recent.set_durable(&last);
             }
             callback.io_completed(result.map_err(io::Error::other));
         };
+
         if failpoints::every(9, "append-not-persisted") {
             done(Ok(()));
             return Ok(());
@@ -391,6 +400,7 @@ impl RaftLogStorage<Types> for LogStore {
                 log.last = last.or(log.purged);
             }
         }
+
         let from = from + u64::from(failpoints::is("truncated-too-little"));
         self.write(RaftWrite::TruncateFrom(from)).await
     }

@@ -96,6 +96,7 @@ impl Connection {
             leads_quorum: shared.liveness.leads_quorum(),
             ask: body,
         };
+
         let bytes = Bytes::from(encode(&request));
         let answer = shared.transport.call(&self.member, class, bytes, limit);
         match answer.await {
@@ -129,6 +130,7 @@ impl Connection {
         if count < 2 {
             return Ok(false);
         }
+
         if self.log_end.is_none() {
             let term = request.vote.leader_id.term;
             let limit = self.shared.timing.append_timeout;
@@ -139,13 +141,19 @@ impl Connection {
                 other => return Err(unexpected(&other)),
             }
         }
+
         let is_known =
             |entry: &LogEntry| self.log_end.is_some_and(|end| end.includes(&entry.log_id));
         let Some(known) = request.entries[..count - 1].iter().rposition(is_known) else {
             return Ok(false);
         };
+
         request.prev_log_id = Some(request.entries[known].log_id);
         request.entries.drain(..=known);
+        debug_assert!(
+            !request.entries.is_empty(),
+            "the last entry is never skipped"
+        );
         Ok(true)
     }
 
@@ -182,8 +190,13 @@ impl Connection {
         let mut progress = self
             .call_for_progress(RaftRequest::SnapshotBegin(seal))
             .await?;
+
         let mut failures = 0;
         while !progress.complete {
+            debug_assert!(
+                failures < CHUNK_TRIES_MAX,
+                "the retries of a chunk are bounded"
+            );
             let chunk = self
                 .shared
                 .snapshots
@@ -192,6 +205,7 @@ impl Connection {
             if chunk.last.is_none() {
                 break;
             }
+
             let rows = RaftRequest::SnapshotRows {
                 seal,
                 after: progress.last.clone(),
@@ -206,6 +220,7 @@ impl Connection {
                 Err(_) => failures += 1,
             }
         }
+
         let limit = self.shared.timing.snapshot_install_timeout;
         let end = RaftRequest::SnapshotEnd { seal, vote };
         match self.call_snapshot(limit, end).await? {
@@ -232,6 +247,7 @@ fn truncate_batch(entries: &mut Vec<LogEntry>, bytes_max: usize) -> usize {
         }
         count += 1;
     }
+
     entries.truncate(count);
     bytes
 }
@@ -253,6 +269,7 @@ impl RaftNetworkV2<Types> for Connection {
         _option: RPCOption,
     ) -> RpcResult<AppendEntriesResponse<Types>> {
         let has_skipped = self.skip_known_entries(&mut request).await?;
+
         // openraft's own timeout is one heartbeat interval, which is too short for a node with a slow disk.
         // Use the longer timeouts from `Timing` instead.
         let timing = &self.shared.timing;
@@ -260,21 +277,33 @@ impl RaftNetworkV2<Types> for Connection {
             StreamClass::Append => timing.append_timeout,
             _ => timing.rpc_timeout,
         };
+
         let logs = &self.shared.liveness.acknowledged;
         let term = request.vote.leader_id.term;
         let must_match = request
             .prev_log_id
             .is_some_and(|id| logs.includes(self.target, term, id.index()));
+
         let count = request.entries.len();
         let bytes = truncate_batch(&mut request.entries, self.batch.bytes_max());
         let is_partial = request.entries.len() < count;
+        debug_assert!(
+            count == 0 || !request.entries.is_empty(),
+            "a batch keeps at least one entry"
+        );
+
         let last = request
             .entries
             .last()
             .map(|entry| entry.log_id)
             .or(request.prev_log_id);
         // Only replication counts as progress. A heartbeat can match an entry that is not durable yet.
-        let last = last.filter(|_| self.append_class == StreamClass::Append);
+        let last = if self.append_class == StreamClass::Append {
+            last
+        } else {
+            None
+        };
+
         let body = RaftRequest::Append(request);
         let answer = self.call(self.append_class, RPCTypes::AppendEntries, limit, body);
         match answer.await.inspect_err(|_| self.batch.record_failure())? {

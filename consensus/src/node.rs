@@ -193,6 +193,7 @@ impl Consensus {
         let free_space = WriteRetry::new(clock.clone());
         let (mut log, condition) = lost_log::open_log(&disk, &free_space, &state, &snapshots)?;
         let damage_detector = log.damage_detector();
+
         let StateDb { writer, reader } = state;
         let snapshot_actor =
             SnapshotActor::start(&disk, snapshots.clone(), reader, free_space.clone());
@@ -204,10 +205,12 @@ impl Consensus {
             snapshot_actor.clone(),
             free_space.clone(),
         )?;
+
         let is_only_voter = replay_committed(config.me, &mut log, &mut machine, &free_space).await;
         config.defer_elections |= is_only_voter && config.defer_if_only_voter;
         let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()), condition);
         let liveness = Arc::new(Liveness::new(clock.clone(), gate));
+
         let group = config.group;
         let me = config.me;
         let timing = config.timing;
@@ -222,6 +225,7 @@ impl Consensus {
         let raft = RaftNode::new(me, Arc::new(openraft_config), connections, log, machine)
             .await
             .map_err(stopped)?;
+
         let (stop, stopping) = watch::channel(());
         let status = spawn_status_task(&raft, &liveness, &timing, &clock, stopping.clone());
         let inner = Inner {
@@ -241,8 +245,10 @@ impl Consensus {
             stop,
             is_stopped: AtomicBool::new(false),
         };
+
         inner.update_gate(|_| ());
         inner.spawn_supervisors(stopping);
+
         let inner = Arc::new(inner);
         let weak = Arc::downgrade(&inner);
         let waiting = inner.free_space.waiting();
@@ -257,6 +263,7 @@ impl Consensus {
                 self.inner.update_gate(|gate| gate.newest = Epoch::FIRST);
                 self.inner.finish_recovery()?;
             }
+
             let members = BTreeMap::from([(self.inner.me, me)]);
             match self.inner.raft.initialize(members).await {
                 Ok(()) => Ok(()),
@@ -319,6 +326,7 @@ impl Consensus {
         Box::pin(async move {
             let inner = self.inner.as_ref();
             let failed = |error: &dyn std::fmt::Display| ConsensusError::Other(error.to_string());
+
             // No real node has the id 0, so the founder still has to win an election.
             let id = LogId::new(LeaderId::new_committed(epoch.base(), 0), epoch.base());
             let current = inner
@@ -331,15 +339,19 @@ impl Consensus {
             let members = BTreeMap::from_iter(members);
             let membership = Membership::new(vec![BTreeSet::from([inner.me])], members);
             let membership = StoredMembership::new(Some(id), membership.map_err(|e| failed(&e))?);
+
             let file = inner.snapshot_actor.build_epoch(id, &membership, proposal);
             let snapshot = to_openraft_snapshot(file.await?).map_err(|error| failed(&error))?;
+
             inner.observe_epoch(epoch);
             if self.newest_epoch() > epoch {
                 return Err(failed(&"another lane has started a newer epoch"));
             }
+
             let vote = Vote::new_committed(epoch.base(), 0);
             let installed = inner.raft.install_full_snapshot(vote, snapshot).await;
             installed.map_err(stopped)?;
+
             inner.finish_recovery()?;
             self.enable_elections();
             Ok(())
@@ -371,6 +383,7 @@ impl Consensus {
             if !status.members.contains_key(&node) {
                 return Ok(());
             }
+
             let nodes = BTreeSet::from([node]);
             if status.voters == nodes {
                 let successor = self.inner.wait_for_successor(&status.learners).await;
@@ -381,11 +394,13 @@ impl Consensus {
                 ];
                 return self.change_membership(changes).await;
             }
+
             if !status.voters.contains(&node) {
                 return self
                     .change_membership([ChangeMembers::RemoveNodes(nodes)])
                     .await;
             }
+
             let demoted = ChangeMembers::RemoveVoters(nodes.clone());
             let removed = ChangeMembers::RemoveNodes(nodes);
             self.change_membership([demoted, removed]).await
@@ -411,6 +426,7 @@ impl Consensus {
             }
             Ok(())
         };
+
         let outcome = timeout(clock.as_ref(), timing.propose_timeout, carried_out).await;
         outcome.unwrap_or(Err(ConsensusError::NoQuorum))
     }
@@ -455,12 +471,14 @@ impl Consensus {
             let shut_down = || ProposeError::Stopped {
                 reason: "it was shut down".to_owned(),
             };
+
             if self.inner.is_stopped.load(Ordering::SeqCst) {
                 return Err(shut_down());
             }
             if self.inner.is_superseded() {
                 return Err(ProposeError::NoQuorum);
             }
+
             let write = Box::pin(raft.client_write(Payload(Bytes::from(payload))));
             let written = timeout(clock.as_ref(), timing.propose_timeout, write).await;
             match written {
@@ -487,7 +505,7 @@ impl Consensus {
         Box::pin(async move {
             let answer = match decode::<Request>(&request) {
                 Ok(request) => self.dispatch(request).await,
-                Err(error) => RaftResponse::Refused(error.to_string()),
+                Err(error) => refused(error),
             };
             Bytes::from(encode(&answer))
         })
@@ -496,7 +514,7 @@ impl Consensus {
     async fn dispatch(&self, request: Request) -> RaftResponse {
         let inner = self.inner.as_ref();
         if request.group != inner.group {
-            return RaftResponse::Refused("this node belongs to a different store".to_owned());
+            return refused("this node belongs to a different store");
         }
         if !inner.log_condition().allows(&request.ask) {
             return refused("this node has lost its log");
@@ -504,14 +522,17 @@ impl Consensus {
         if request.to != inner.me && !matches!(request.ask, RaftRequest::Readmit(_)) {
             return RaftResponse::Refused(format!("this is node {}", inner.me));
         }
+
         let position = request.ask.position();
         if inner.liveness.gate.is_superseded(position) {
-            return RaftResponse::Refused("the store has started a newer epoch".to_owned());
+            return refused("the store has started a newer epoch");
         }
         inner.observe_epoch(Epoch::of(position));
+
         if matches!(request.ask, RaftRequest::Vote(_)) {
             inner.liveness.detector.record_candidate();
         }
+
         let leads_quorum = request.leads_quorum;
         let response = match request.ask {
             RaftRequest::Readmit(_) => Ok(Box::pin(self.readmit(request.from)).await),
@@ -571,10 +592,15 @@ impl Consensus {
             let inner = self.inner.as_ref();
             let _no_change = inner.control.changing.lock().await;
             inner.control.wake.notify_one();
+
             let is_closed = inner.control.closed_lanes().contains(&node);
             // A leader stays until its successor has taken over, and then asks that lane.
             let may_leave = node != inner.me || failpoints::is("leadership-not-handed-over");
-            match inner.settled_voters().filter(|_| is_closed) {
+            if !is_closed {
+                return VoteRelease::Pending;
+            }
+
+            match inner.settled_voters() {
                 Some(voters) if voters.iter().eq([&node]) => VoteRelease::OnlyVoter,
                 Some(voters) if !voters.contains(&node) && may_leave => VoteRelease::Released,
                 _ => VoteRelease::Pending,
@@ -591,6 +617,7 @@ impl Consensus {
             *is_final = inner
                 .settled_voters()
                 .is_some_and(|voters| voters.iter().eq([&inner.me]));
+
             if *is_final {
                 // No learner may be ahead of the state from which the lane builds its closing record.
                 inner.is_stopped.store(true, Ordering::SeqCst);
@@ -598,6 +625,7 @@ impl Consensus {
                 let is_drained = status.wait_for(|status| status.applied >= status.last_log);
                 drop(timeout(inner.clock.as_ref(), inner.timing.election_max, is_drained).await);
             }
+
             *is_final && has_begun(*inner.applied.borrow())
         })
     }
@@ -620,6 +648,10 @@ impl Inner {
         let mut gate = self.liveness.gate.lock();
         change(&mut gate);
         let may_elect = gate.may_elect(*self.applied.borrow());
+        debug_assert!(
+            !may_elect || gate.log == lost_log::LogCondition::Intact,
+            "a node that lost its log starts no election"
+        );
         self.raft.runtime_config().elect(may_elect);
     }
 
@@ -653,10 +685,12 @@ impl Inner {
         let committed = crate::status::index_or_zero(append.leader_commit.as_ref());
         let leader = (append.vote.leader_id.term, append.vote.leader_id.node_id);
         let response = self.raft.append_entries(append).await.map_err(refused)?;
+
         let now = self.clock.monotonic_time();
         self.liveness
             .detector
             .record_message(leader, now, &self.timing);
+
         let is_from_leader = !matches!(
             response,
             openraft::raft::AppendEntriesResponse::HigherVote(_)
@@ -699,6 +733,7 @@ impl Inner {
         if nodes.iter().all(|node| *node == self.me) {
             return None;
         }
+
         let found = async {
             loop {
                 match self.best_successor(nodes) {
@@ -773,6 +808,7 @@ async fn step_down_while_disk_is_full(node: Weak<Inner>, mut waiting: watch::Rec
             // This fails only if the node has stopped.
             drop(inner.raft.trigger().transfer_leader(heir).await);
         }
+
         let pause = inner.clock.sleep(inner.timing.election_max);
         drop(inner);
         pause.await;

@@ -25,6 +25,7 @@ pub async fn replay_committed(
     let mut helper = StorageHelper::new(log, machine).with_id(me);
     let initial = Box::pin(helper.get_initial_state()).await;
     free_space.resume();
+
     if let Err(error) = &initial {
         tracing::error!(%error, "starting with a state that is behind the committed log");
         log.forget_committed();

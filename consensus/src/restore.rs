@@ -36,6 +36,7 @@ pub fn seed_state(
         BTreeMap::from([(node, member)]),
     );
     let membership = StoredMembership::new(Some(id), membership.expect("the voter is a member"));
+
     state.set_private(APPLIED_KEY, &encode(&id))?;
     state.set_private(MEMBERSHIP_KEY, &encode(&membership))?;
     state.set_private(EPOCH_PROPOSAL_KEY, &[])?;

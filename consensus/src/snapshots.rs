@@ -76,6 +76,7 @@ impl SnapshotActor {
             sending: None,
             receiving: None,
         };
+
         disk.spawn_worker(
             "snapshots",
             Box::pin(async move {
@@ -84,6 +85,7 @@ impl SnapshotActor {
                 }
             }),
         );
+
         SnapshotActor {
             jobs,
             snapshots,
@@ -203,6 +205,7 @@ impl Worker {
             _ => file.open_rows()?,
         };
         let chunk = rows.read_chunk(after)?;
+
         // An empty chunk marks the end, so the file no longer needs to stay open.
         if chunk.last.is_some() {
             self.sending = Some((file.seal(), rows));
@@ -218,6 +221,7 @@ impl Worker {
                 complete: true,
             });
         }
+
         if self
             .receiving
             .as_ref()

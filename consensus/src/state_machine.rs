@@ -75,6 +75,7 @@ impl StateMachine {
             free_space,
             has_synced_proposal: false,
         };
+
         disk.spawn_worker(
             "apply",
             Box::pin(async move {
@@ -83,6 +84,7 @@ impl StateMachine {
                 }
             }),
         );
+
         Ok((
             StateMachine {
                 jobs,
@@ -142,18 +144,27 @@ impl Worker {
     }
 
     async fn apply(&mut self, batch: Vec<EntryResponder<Types>>) -> io::Result<()> {
+        debug_assert!(batch.len() <= BATCH_ENTRIES_MAX, "a transaction is bounded");
+
         let answers = loop {
             match self.apply_and_sync(&batch) {
                 Err(ApplyError::Storage(error)) if self.free_space.wait_to_retry(&error).await => {}
                 applied => break applied.map_err(io::Error::other)?,
             }
         };
+        debug_assert_eq!(
+            answers.len(),
+            batch.len(),
+            "every entry has exactly one response"
+        );
+
         let last = batch.last().map(|(entry, _)| entry.log_id.index());
         for ((_, responder), answer) in batch.into_iter().zip(answers) {
             if let Some(responder) = responder {
                 responder.send(answer);
             }
         }
+
         if let Some(last) = last {
             self.applied.send_replace(last);
         }
@@ -171,9 +182,11 @@ impl Worker {
         if !is_first && !payloads().any(|it| matches!(it, EntryPayload::Membership(_))) {
             return self.apply_all(batch);
         }
+
         self.writer.set_sync_on_commit(true)?;
         let answers = self.apply_all(batch);
         self.has_synced_proposal |= is_first && answers.is_ok();
+
         // Returning this error could make the caller apply the batch twice.
         if let Err(error) = self.writer.set_sync_on_commit(false) {
             tracing::warn!(%error, "failed to stop syncing every commit of the state");
@@ -193,15 +206,18 @@ impl Worker {
             Some(index) => (self.writer.read_private(EPOCH_PROPOSAL_KEY)?).map(|it| (index, it)),
             None => None,
         };
+
         self.writer.transaction(|state| {
             if let Some((index, proposal)) = &opening {
                 applier.apply(state, *index, proposal)?;
                 state.set_private(EPOCH_PROPOSAL_KEY, &[])?;
             }
+
             let answers = batch
                 .iter()
                 .map(|(entry, _)| apply(state, applier.as_mut(), entry));
             let answers = answers.collect::<Result<Vec<ApplyResult>, ApplyError>>()?;
+
             if let Some((last, _)) = batch.last()
                 && !failpoints::is("applied-index-not-persisted")
             {
@@ -237,6 +253,7 @@ impl Worker {
         {
             return self.writer.replace_with(file);
         }
+
         self.writer.transaction(|state| {
             for key in [
                 APPLIED_KEY,

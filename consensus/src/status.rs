@@ -125,6 +125,7 @@ impl StatusInputs {
             let acked = log.last_quorum_acked;
             acked.is_some_and(|at| at.into_inner().elapsed() <= span)
         };
+
         let is_current = !liveness.gate.is_superseded(self.term);
         let leads_quorum = is_current && is_leader && (self.is_only_voter || has_heard());
         liveness.set_leads_quorum(leads_quorum);
@@ -147,12 +148,14 @@ fn build_status(
 ) -> RaftStatus {
     let source = StatusInputs::new(group, log);
     let has_quorum = source.has_quorum(log, liveness, timing);
+
     let membership = &group.membership_config;
     let voters: BTreeSet<NodeId> = membership.voter_ids().collect();
     let members: BTreeMap<NodeId, Member> = membership
         .nodes()
         .map(|(node, member)| (*node, member.clone()))
         .collect();
+
     RaftStatus {
         me: group.id,
         term: source.term,
@@ -195,6 +198,7 @@ impl Metrics {
     ) {
         let group = self.group.borrow_watched();
         let log = self.log.borrow_watched();
+
         if let Some(source) = source
             .as_ref()
             .filter(|source| source.is_unchanged(&group, &log))
@@ -203,11 +207,13 @@ impl Metrics {
             let is_behind = source.is_behind(liveness);
             status.send_if_modified(|published| {
                 let before = (published.has_quorum, published.is_behind);
-                (published.has_quorum, published.is_behind) = (has_quorum, is_behind);
+                published.has_quorum = has_quorum;
+                published.is_behind = is_behind;
                 before != (has_quorum, is_behind)
             });
             return;
         }
+
         *source = Some(StatusInputs::new(&group, &log));
         let now = build_status(&group, &log, liveness, timing);
         status.send_if_modified(|published| {
@@ -235,6 +241,7 @@ pub async fn publish_updates(
 ) {
     let mut source = None;
     let mut tick = clock.sleep(POLL_INTERVAL);
+
     while metrics.failure().is_none() {
         metrics.publish(&mut source, &liveness, &timing, &status);
         tokio::select! {
@@ -253,6 +260,7 @@ pub async fn publish_updates(
             () = &mut tick => tick = clock.sleep(POLL_INTERVAL),
         }
     }
+
     status.send_modify(|status| {
         status.is_leader = false;
         status.has_quorum = false;

@@ -75,17 +75,20 @@ pub fn open_log(
     if quarantined.is_some() || (log.is_pristine() && has_applied) {
         disk.write(LOST_FILE, &[])?;
     }
+
     let applied = state.writer.applied_index()?;
     let covered = || snapshots.current().map(|file| file.seal().applied_index);
     if covered() > Some(applied) {
         snapshots.quarantine_if_damaged()?;
     }
+
     let mut purged = log.purged_index();
     if covered().max(Some(applied)) < purged {
         let reason = "the state and the snapshot that it continues were both lost";
         disk.write(LOST_FILE, &[])?;
         return Err(storage::request_quarantine(&**disk, LOG_FILE, reason));
     }
+
     // After a failed fsync, the log may be missing entries that were already applied. openraft then purges
     // the log up to the applied index. The state database becomes the only record of those entries, so it
     // must be made durable first.
@@ -93,11 +96,15 @@ pub fn open_log(
         state.writer.make_durable()?;
         purged = Some(applied);
     }
+
     if covered() < purged {
         snapshots.build(&state.reader)?;
     }
-    let lost = disk.read(LOST_FILE)?.map(|_| LogCondition::Lost);
-    Ok((log, lost.unwrap_or(LogCondition::Intact)))
+
+    if disk.read(LOST_FILE)?.is_some() {
+        return Ok((log, LogCondition::Lost));
+    }
+    Ok((log, LogCondition::Intact))
 }
 
 /// Makes a stopped node treat its log as lost, because the log is an older copy that lacks later promises.
@@ -167,6 +174,7 @@ impl Consensus {
                 leads_quorum: false,
                 ask: RaftRequest::Readmit(self.newest_epoch()),
             });
+
             let limit = 2 * inner.timing.propose_timeout;
             let response = transport
                 .call(peer, StreamClass::Replication, request.into(), limit)
@@ -175,11 +183,13 @@ impl Consensus {
             let Some(RaftResponse::Readmitted { term, index }) = response else {
                 return false;
             };
+
             inner.update_gate(|gate| {
                 if gate.log != LogCondition::Intact {
                     gate.log = LogCondition::Readmitted { term };
                 }
             });
+
             // The change has to be durable here, not only applied.
             let progress = inner.raft.watch_log_progress();
             let caught_up = async {
@@ -191,6 +201,7 @@ impl Consensus {
                     inner.clock.sleep(inner.timing.heartbeat).await;
                 }
             };
+
             let limit = inner.timing.snapshot_install_timeout;
             timeout(inner.clock.as_ref(), limit, caught_up)
                 .await
@@ -203,13 +214,16 @@ impl Consensus {
     pub(super) async fn readmit(&self, node: NodeId) -> RaftResponse {
         let status = self.watch_status().borrow().clone();
         let can_commit = status.is_leader && status.has_quorum && !self.inner.is_superseded();
-        let Some(member) = status.members.get(&node).filter(|_| can_commit) else {
-            return refused("this node cannot readmit the sender");
+        let member = match status.members.get(&node) {
+            Some(member) if can_commit => member,
+            _ => return refused("this node cannot readmit the sender"),
         };
+
         if let Err(error) = self.change_membership(readmission(node, member)).await {
             return refused(error);
         }
         self.inner.liveness.acknowledged.forget(node);
+
         let metrics = self.inner.raft.metrics().borrow_watched().clone();
         RaftResponse::Readmitted {
             term: metrics.current_term,

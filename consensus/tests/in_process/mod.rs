@@ -91,7 +91,11 @@ impl Links {
     fn find(&self, from: &str, to: &str) -> Option<Consensus> {
         let state = self.0.lock().unwrap();
         let is_cut = state.isolated.contains(from) || state.isolated.contains(to);
-        state.nodes.get(to).filter(|_| !is_cut).cloned()
+        if is_cut {
+            None
+        } else {
+            state.nodes.get(to).cloned()
+        }
     }
 }
 

@@ -107,12 +107,14 @@ impl Rules<'_, '_> {
             let mut all = StoreView::new(self.tables).credential_revisions()?;
             if all.get(holder).is_none_or(|(known, _)| known < revision) {
                 all.insert(holder.clone(), (*revision, credential.clone()));
+
                 let newest_first = all.keys().rev();
                 let mut sessions =
                     newest_first.filter(|holder| matches!(holder, CredentialHolder::Browser(_)));
                 if let Some(oldest) = sessions.nth(BROWSER_SESSIONS_MAX).cloned() {
                     all.remove(&oldest);
                 }
+
                 self.put_row(Table::Book, CREDENTIALS_KEY, &all)?;
             }
         }
@@ -138,7 +140,11 @@ impl Rules<'_, '_> {
         employee: &EmployeeId,
         at: LocalTime,
     ) -> Result<(), TableError> {
-        let known = Some(employee.0.as_str()).filter(|_| !WrongPins::is_placeholder(employee));
+        let known = if WrongPins::is_placeholder(employee) {
+            None
+        } else {
+            Some(employee.0.as_str())
+        };
         let key = format!("wrong-pins/{}", known.unwrap_or_default()).into_bytes();
         let day = &at.business_day();
         let count = match row::<(BusinessDay, u32)>(self.tables, Table::Meta, &key)? {
@@ -146,9 +152,11 @@ impl Rules<'_, '_> {
             _ => 1,
         };
         self.put_row(Table::Meta, &key, &(day, count))?;
+
         if !WRONG_PIN_THRESHOLDS.contains(&count) {
             return Ok(());
         }
+
         let lane = StoreView::new(self.tables).lane(entry.lane)?;
         let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
         let note = match known {

@@ -26,6 +26,14 @@ pub struct Settlement {
 
 impl Settlement {
     pub const BY_RULE: &str = model::SYSTEM_EMPLOYEE_ID;
+
+    pub(crate) fn by_rule(at: LocalTime, decision: &str) -> Settlement {
+        Settlement {
+            by: Settlement::BY_RULE.to_owned(),
+            at,
+            decision: decision.to_owned(),
+        }
+    }
 }
 
 /// Appends the amount at stake to an exception's message, unless there is none.
@@ -154,6 +162,7 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
+
         let [machine, now] = [machine_ms, now_ms].map(|unix_ms| {
             let at = LocalTime {
                 unix_ms,
@@ -161,6 +170,7 @@ impl Rules<'_, '_> {
             };
             format!("{} {}", at.business_day(), at.format_time())
         });
+
         let lane = self.lane_number(entry.lane)?;
         let message = i18n::exception::ClockWrong { lane, machine, now };
         let lane = Some(entry.lane);
@@ -199,6 +209,7 @@ impl Rules<'_, '_> {
         let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
             return refused(format!("There is no exception {number}."));
         };
+
         match record.settled.replace(settlement.clone()) {
             None => {
                 self.increment_counter(SETTLED_KEY)?;

@@ -135,12 +135,14 @@ impl StoreView<'_> {
         let Some(books) = self.books(None, to)? else {
             return Ok(None);
         };
+
         let mut owed = Liabilities::default();
         if to.is_some() {
             (books.days.iter()).for_each(|day| owed.add_changes(&day.changes));
         } else {
             owed = self.liabilities()?;
         }
+
         Ok(Some(StoreLiabilities {
             store: books.store,
             name: books.name,
@@ -152,6 +154,7 @@ impl StoreView<'_> {
 
     pub fn day_books(&self, day: &BusinessDay) -> Result<DayBooks, TableError> {
         let mut books = DayBooks::new(*day);
+
         let first = crate::state::store::day_key(day, model::LaneId([0; 16]));
         for (key, value) in self
             .tables
@@ -161,6 +164,7 @@ impl StoreView<'_> {
                 books.add_total(&decode(&value)?);
             }
         }
+
         books.changes.add_postings(&self.transfer_postings(day)?);
         books.add_stock(&self.stock_day(day)?);
         books.closed = self.store_day(day)?.and_then(|closed| closed.books);
@@ -176,6 +180,7 @@ impl StoreView<'_> {
         let Some(record) = self.store()? else {
             return Ok(None);
         };
+
         let mut days = BTreeSet::new();
         for table in [
             Table::Total,
@@ -186,6 +191,7 @@ impl StoreView<'_> {
             self.collect_days(table, from, &mut days)?;
         }
         days.retain(|day| to.is_none_or(|to| *day <= to));
+
         let settings = self.settings();
         let name = Some(settings.store_name.clone()).filter(|name| !name.is_empty());
         let days = days.iter().map(|day| self.day_books(day));
@@ -218,6 +224,7 @@ impl StoreView<'_> {
             let Some(day): Option<BusinessDay> = found.and_then(|(key, _)| day(&key)) else {
                 break;
             };
+
             days.insert(day);
             from = Some(day.next());
         }

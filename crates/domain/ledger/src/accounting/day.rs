@@ -33,6 +33,7 @@ impl Rules<'_, '_> {
             self.put_row(Table::Tally, &key, &tally)?;
             self.add_to_day_reports(&day, cashier.as_ref(), event)?;
         }
+
         match event {
             Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
                 self.suspend_sale(ticket, open)
@@ -84,6 +85,7 @@ impl Rules<'_, '_> {
             };
             return self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), twice.note());
         }
+
         self.put_row(Table::StoreDay, day.to_string().as_bytes(), record)?;
         self.report_late_receipts(entry, day)
     }
@@ -94,6 +96,7 @@ impl Rules<'_, '_> {
         let Some(mut record) = StoreView::new(self.tables).store_day(day)? else {
             return Ok(());
         };
+
         for (lane, tally) in StoreView::new(self.tables).tallies(day)? {
             let Some(lane) = StoreView::new(self.tables).lane(lane)? else {
                 continue;
@@ -118,6 +121,7 @@ impl Rules<'_, '_> {
         let mut after = before.clone();
         let cutoff = || StoreView::new(self.tables).settings().day_starts_at_hour;
         let day = after.advance_with(event, cutoff);
+
         if after != before {
             self.put_row(Table::LaneDay, &lane.0, &after)?;
         }
@@ -129,6 +133,7 @@ impl Rules<'_, '_> {
         if row::<SuspendedRecord>(self.tables, Table::Suspended, ticket.as_bytes())?.is_some() {
             return Ok(());
         }
+
         self.replace_holds(&Holder::Ticket(ticket.to_owned()), &[], &open.reservations)?;
         let record = SuspendedRecord {
             open: Some(open.clone()),
@@ -150,9 +155,11 @@ impl Rules<'_, '_> {
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
             return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
         }
+
         if let Some(open) = known.open {
             self.replace_holds(&Holder::Ticket(ticket.to_owned()), &open.reservations, &[])?;
         }
+
         let record = SuspendedRecord {
             open: failpoints::is("ticket-not-used-up").then(|| cart.clone()),
             resumed_on: Some(entry.lane),
@@ -185,7 +192,8 @@ impl LaneDayRecord {
             }
             Event::Drawer(DrawerEvent::DayOpened { day, .. }) => Some(*self.open.insert(*day)),
             Event::Drawer(DrawerEvent::DayClosed { day, .. }) => {
-                (self.open, self.unclosed) = (None, None);
+                self.open = None;
+                self.unclosed = None;
                 Some(*self.closed.insert(*day))
             }
             _ => event
@@ -200,6 +208,7 @@ impl LaneDayRecord {
                 }),
         };
         self.last = day.or(self.last);
+
         match event {
             Event::Session(SessionEvent::SignedIn { employee, .. }) => {
                 self.cashier = Some(employee.clone())
@@ -209,6 +218,7 @@ impl LaneDayRecord {
             Event::Sale(_) | Event::Cart(CartEvent::ScanDismissed { .. }) => self.sale = None,
             _ => {}
         }
+
         day
     }
 }

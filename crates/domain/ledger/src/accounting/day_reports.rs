@@ -67,9 +67,11 @@ impl Rules<'_, '_> {
             self.add_item_sales(receipt, 1)?;
             cashier = Some(&receipt.cashier);
         }
+
         let Some(key) = cashier.map(|cashier| key(day, &cashier.0)) else {
             return Ok(());
         };
+
         let before: CashierActivity =
             row(self.tables, Table::CashierDay, &key)?.unwrap_or_default();
         let mut after = before;
@@ -86,6 +88,11 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         sign: i64,
     ) -> Result<(), TableError> {
+        debug_assert!(
+            sign == 1 || sign == -1,
+            "a receipt is added or taken out once"
+        );
+
         for (item, sales) in sales_by_line(receipt) {
             let key = key(&receipt.day, item);
             let sum = sum_item_sales(row(self.tables, Table::ItemSales, &key)?, sales, sign);

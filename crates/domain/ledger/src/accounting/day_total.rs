@@ -101,6 +101,7 @@ impl DayTotal {
         let turnover = (postings.clone())
             .try_fold(0_i64, |sum, one| sum.checked_add(one.amount.checked_abs()?));
         self.add_turnover(dated.currency.unwrap_or(self.currency), turnover)?;
+
         postings.for_each(|posting| self.postings.add(posting));
         if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
             self.receipts = self.receipts.saturating_add(1);
@@ -142,6 +143,7 @@ impl DayTotal {
             let sums = sums.filter(|sum| sum.to.class == C::Checkout && selects(sum.from.class));
             sums.map(|sum| sum.amount).fold(0, i64::saturating_add)
         };
+
         let mut tenders: BTreeMap<String, i64> = BTreeMap::new();
         for sum in postings
             .iter()
@@ -152,6 +154,7 @@ impl DayTotal {
                 *total = total.saturating_add(sum.amount);
             }
         }
+
         DayFigures {
             currency: self.currency,
             receipts: self.receipts,

@@ -27,6 +27,7 @@ impl StoreView<'_> {
         let classes = self.trial_balance()?;
         let balance = |class: AccountClass| class.balance_of(*classes.get(&class).unwrap_or(&0));
         let mut violations = Vec::new();
+
         let mut units: BTreeMap<AccountUnit, i64> = BTreeMap::new();
         for (class, debit) in &classes {
             let sum = units.entry(class.unit()).or_default();
@@ -37,12 +38,14 @@ impl StoreView<'_> {
                 "The trial balance in the unit {unit:?} is {sum}, not zero."
             ));
         }
+
         let unpaid = balance(AccountClass::Checkout);
         if unpaid != 0 {
             violations.push(format!(
                 "The receipts differ from their tenders by {unpaid} minor units."
             ));
         }
+
         let itemized = self.sum_balances()?;
         for class in ITEMIZED {
             let rows = *itemized.get(&class).unwrap_or(&0);
@@ -54,6 +57,7 @@ impl StoreView<'_> {
                 ));
             }
         }
+
         self.check_prepayments(&mut violations)?;
         Ok(violations)
     }
@@ -65,6 +69,7 @@ impl StoreView<'_> {
             *sum = sum.wrapping_add(balance);
             Ok(())
         };
+
         self.for_each_row(Table::Credit, |key, balance| {
             add(Account::from_balance_key(key).class(), balance)
         })?;
@@ -80,11 +85,13 @@ impl StoreView<'_> {
             let Some(cart) = record.open else {
                 return Ok(());
             };
+
             let mut sums = PostingSums::default();
             let postings = cart.prepayment_postings(ticket);
             postings.iter().for_each(|posting| sums.add(posting));
             let paid = sums.balance(AccountClass::Prepaid);
             let owed = self.balance(&Account::Prepaid(ticket.to_owned()))?;
+
             if paid != owed {
                 violations.push(format!(
                     "Suspended sale {ticket} has payments of {paid} minor units, but {owed} are posted."
@@ -105,6 +112,7 @@ impl StoreView<'_> {
             for (key, value) in &page {
                 visit(&String::from_utf8_lossy(key), decode(value)?)?;
             }
+
             match page.last() {
                 Some((last, _)) if page.len() == PAGE_ROWS => from = [last, &[0][..]].concat(),
                 _ => return Ok(()),

@@ -44,9 +44,11 @@ impl Rules<'_, '_> {
             Event::Drawer(DrawerEvent::BalancesOpened { .. }) => event.clone(),
             _ => return Ok(None),
         };
+
         if StoreView::new(self.tables).balance_importer()?.is_none() {
             self.put_row(Table::OpeningBalance, IMPORTER_KEY, &entry.lane)?;
         }
+
         let mut count = 0_u64;
         if let Event::Drawer(DrawerEvent::BalancesOpened { balances, .. }) = &mut event {
             for balance in std::mem::take(balances) {
@@ -63,6 +65,7 @@ impl Rules<'_, '_> {
                 }
             }
         }
+
         // This takes two groups of lanes that each continued without the other.
         if count > 0 {
             let lane = self.lane_number(entry.lane)?;

@@ -31,28 +31,33 @@ fn balance_row(account: &Account) -> Option<(Table, String)> {
 
 fn write_postings(tables: &mut dyn Tables, postings: &[Posting]) -> Result<(), TableError> {
     let mut classes = StoreView::new(tables).trial_balance()?;
+
     for (account, debit) in postings.iter().flat_map(Posting::debits) {
         let class = account.class();
         if debit == 0 {
             continue;
         }
+
         if !(class == AccountClass::GiftCard && failpoints::is("post-skips-control-account")) {
             let sum = classes.entry(class).or_default();
             // Wrapping keeps the books in balance even if forged amounts overflow.
             *sum = sum.wrapping_add(debit);
         }
+
         let Some((table, key)) = balance_row(account) else {
             continue;
         };
         if debit > 0 && class != AccountClass::Prepaid && failpoints::is("spent-credit-stays") {
             continue;
         }
+
         let before: i64 = row(tables, table, key.as_bytes())?.unwrap_or(0);
         let after = before.saturating_add(class.balance_of(debit));
         // An empty gift card keeps its row, so that it is not mistaken for an unknown one.
         let value = (after != 0 || table == Table::Credit).then(|| encode(&after));
         tables.set(table, key.as_bytes(), value.as_deref())?;
     }
+
     classes.retain(|_, debit| *debit != 0);
     tables.set(Table::Meta, TRIAL_BALANCE_KEY, Some(&encode(&classes)))
 }
@@ -121,6 +126,7 @@ impl Rules<'_, '_> {
         if !postings.iter().flat_map(Posting::debits).any(is_personal) {
             return write_postings(self.tables, postings);
         }
+
         let mut resolved = Vec::with_capacity(postings.len());
         for Posting { from, to, amount } in postings {
             let from = resolve(self.tables, from)?;
@@ -135,9 +141,11 @@ impl Rules<'_, '_> {
         let Some(dated) = event.postings() else {
             return Ok(());
         };
+
         self.add_to_day_total(entry, event, &dated)?;
         self.exempt_new_balances(entry.lane, &dated.postings)?;
         self.post(&dated.postings)?;
+
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.check_limits(entry, receipt, &dated.postings)
@@ -157,6 +165,7 @@ impl Rules<'_, '_> {
         let Err(reason) = DayTotal::add_to(&mut total, event, dated) else {
             return total.map_or(Ok(()), |total| self.put_row(Table::Total, &key, &total));
         };
+
         let lane = self.lane_number(entry.lane)?;
         let day = &dated.day;
         let message = match event {
@@ -185,6 +194,7 @@ impl Rules<'_, '_> {
             let sum = debits.entry(resolve(self.tables, account)?).or_default();
             *sum = sum.saturating_add(debit);
         }
+
         // A return takes points back even if they were spent or reserved. That is not overspending, and
         // neither is completing a sale that had reserved them.
         let mut taken_back: BTreeMap<Account, i64> = BTreeMap::new();
@@ -198,6 +208,7 @@ impl Rules<'_, '_> {
             let sum = taken_back.entry(account).or_default();
             *sum = sum.saturating_add(*points);
         }
+
         for (account, debit) in debits {
             if account == Account::WriteOffs {
                 let lost = exception::AccountErased {
@@ -206,11 +217,16 @@ impl Rules<'_, '_> {
                 };
                 self.raise_for_entry(ExceptionKind::AccountErased, Some(entry), lost.note())?;
             }
+
             let exempt = taken_back.get(&account).copied().unwrap_or(0);
             let spent = debit.saturating_sub(exempt);
-            let Some(resource) = account.limit().filter(|_| spent > 0) else {
+            if spent <= 0 {
+                continue;
+            }
+            let Some(resource) = account.limit() else {
                 continue;
             };
+
             let left = StoreView::new(self.tables).supply(&resource)?;
             let over = left.saturating_add(exempt).saturating_neg();
             if over > 0 {
@@ -227,9 +243,12 @@ impl Rules<'_, '_> {
         resource: LimitedResource,
         units: i64,
     ) -> Result<(), TableError> {
+        debug_assert!(units > 0, "only an exceeded limit is reported");
+
         let lane = self.lane_number(entry.lane)?;
         let currency = receipt.change.currency();
         let store = StoreView::new(self.tables);
+
         let (kind, message) = if let LimitedResource::Account(customer) = &resource {
             let owed = store.balance(&Account::Receivable(customer.clone()))?;
             let limit = store.settings().account_limit_minor.unwrap_or(i64::MAX);
@@ -249,6 +268,7 @@ impl Rules<'_, '_> {
             let message = resource.display_name().followed_by(over.note());
             (ExceptionKind::CreditOverspent, message)
         };
+
         self.report_overspend(entry, resource, kind, message)
     }
 }

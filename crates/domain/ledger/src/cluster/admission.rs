@@ -27,6 +27,7 @@ impl Rules<'_, '_> {
         let Some(record) = row::<InvitationRecord>(self.tables, Table::Invitation, &key)? else {
             return refused("There is no such invitation. Ask for a new code.");
         };
+
         let known = StoreView::new(self.tables).lane(lane)?;
         let used_by = match record.used_by {
             Some(user) => StoreView::new(self.tables).lane(user)?,
@@ -40,6 +41,7 @@ impl Rules<'_, '_> {
         if now_ms > record.expires_ms && !is_repeated {
             return refused("This invitation has expired. Ask for a new code.");
         }
+
         match known {
             Some(known) if known.peer != peer => return refused("This lane is already a member."),
             Some(known) if !known.is_member() => {
@@ -57,11 +59,13 @@ impl Rules<'_, '_> {
             }
             None => {}
         }
+
         let used = InvitationRecord {
             used_by: Some(lane),
             ..record
         };
         self.put_row(Table::Invitation, &key, &used)?;
+
         let node = failpoints::instead("node-id-reused", FOUNDER_NODE, self.index);
         let outcome = self.admit(lane, lane_name, peer, node, now_ms)?;
         if let Some(record) = StoreView::new(self.tables).lane(lane)? {
@@ -69,6 +73,7 @@ impl Rules<'_, '_> {
             self.report_access(vec![crate::AccessGrant::Lane { name }], lane, "", now_ms)?;
             self.record_decision(Decision::Admitted(Box::new(record)))?;
         }
+
         self.retire_previous_lanes(peer, lane, now_ms)?;
         Ok(outcome)
     }
@@ -116,6 +121,8 @@ impl Rules<'_, '_> {
         mut lane: LaneRecord,
         departure: Departure,
     ) -> Result<(), TableError> {
+        debug_assert!(lane.is_member(), "a lane leaves the store only once");
+
         self.record_decision(Decision::Departed {
             lane: lane.lane,
             departure: departure.clone(),
@@ -135,6 +142,7 @@ impl Rules<'_, '_> {
         let Some(record) = lanes.iter().find(|known| known.lane == lane) else {
             return refused("This store has no such lane.");
         };
+
         if !record.is_member() {
             return Ok(Outcome::Done);
         }
@@ -146,6 +154,7 @@ impl Rules<'_, '_> {
         {
             return refused("This lane has already started.");
         }
+
         let departure = Departure {
             reason: reason.clone(),
             by: by.to_owned(),
@@ -161,13 +170,16 @@ impl Rules<'_, '_> {
         if StoreView::new(self.tables).lane(record.lane)?.is_some() {
             return Ok(());
         }
+
         let count = counter(self.tables, LANE_COUNT_KEY)?.max(record.number.into());
         self.put_row(Table::Meta, LANE_COUNT_KEY, &count)?;
+
         let record = LaneRecord {
             head: Head::default(),
             ..record.clone()
         };
         self.put_row(Table::Lane, &record.lane.0, &record)?;
+
         // The epoch's founder did not know this lane, so it neither collected its journal nor listed it as missing.
         match StoreView::new(self.tables).replay_in_progress()? {
             Some(crate::EpochCause::Manager { by, .. }) if record.is_member() => {
@@ -224,6 +236,7 @@ impl Rules<'_, '_> {
         let Some(mut record) = StoreView::new(self.tables).lane(lane)? else {
             return refused("This store has no such lane.");
         };
+
         if record.fenced.contains(&fenced) {
             return Ok(Outcome::Done);
         }
@@ -231,10 +244,16 @@ impl Rules<'_, '_> {
         {
             return refused("The conflict between these incarnations has already been resolved.");
         }
+
         remember_incarnation(&mut record.fenced, fenced);
         if !record.confirmed.contains(&active) {
             remember_incarnation(&mut record.confirmed, active);
         }
+        debug_assert!(
+            !record.fenced.contains(&active),
+            "the confirmed incarnation keeps running"
+        );
+
         let copied = exception::LaneCopied {
             number: record.number,
             name: &record.name,
@@ -242,6 +261,7 @@ impl Rules<'_, '_> {
         let copied = copied.note();
         self.put_row(Table::Lane, &lane.0, &record)?;
         self.raise_exception(ExceptionKind::LaneCloned, Some(lane), None, copied)?;
+
         self.record_decision(Decision::Fenced {
             lane,
             active,

@@ -155,6 +155,7 @@ impl StoreView<'_> {
                 }
             }
         }
+
         let members = lanes.iter().filter(|lane| lane.is_member());
         let record = ClosingRecord {
             index,
@@ -163,9 +164,11 @@ impl StoreView<'_> {
             shares,
             decisions: self.unjournaled_decisions()?,
         };
+
         let Some(EpochCause::Handover(mut earlier)) = self.replay_in_progress()? else {
             return Ok(record);
         };
+
         // This state is still catching up with the earlier record, and has granted nothing since.
         earlier.index = index;
         for lane in lanes {
@@ -177,11 +180,13 @@ impl StoreView<'_> {
                 earlier.members.remove(&lane.lane);
             }
         }
+
         for decision in record.decisions {
             if !earlier.decisions.contains(&decision) {
                 earlier.decisions.push(decision);
             }
         }
+
         Ok(earlier)
     }
 }
@@ -193,6 +198,7 @@ impl Rules<'_, '_> {
 
     pub(crate) fn begin_epoch(&mut self, cause: &EpochCause) -> Result<Outcome, TableError> {
         self.forget_hashes()?;
+
         match cause {
             // The replay needs to know every lane.
             EpochCause::Handover(closing) => {
@@ -205,6 +211,7 @@ impl Rules<'_, '_> {
             EpochCause::Restore(restoration) => self.begin_restoration(restoration)?,
             EpochCause::Manager { by, missing } => self.continue_without(missing.clone(), by)?,
         }
+
         self.put_row(Table::Meta, REPLAY_KEY, cause)?;
         Ok(Outcome::Done)
     }
@@ -253,6 +260,7 @@ impl Rules<'_, '_> {
                     ));
                 }
             }
+
             for decision in closing.decisions {
                 self.restore(&decision)?;
                 self.record_decision(decision)?;
@@ -261,6 +269,7 @@ impl Rules<'_, '_> {
                 self.restore_share(*lane, share)?;
             }
         }
+
         self.tables.set(Table::Meta, REPLAY_KEY, None)?;
         Ok(Outcome::Done)
     }
@@ -273,13 +282,16 @@ impl Rules<'_, '_> {
         by: &str,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
-        let (mut absences, Some(record)) = (store.absences()?, store.lane(lane)?) else {
+        let mut absences = store.absences()?;
+        let Some(record) = store.lane(lane)? else {
             return Ok(());
         };
+
         let known = absences.get(&lane);
         if known.is_some_and(|known| known.epoch >= epoch) {
             return Ok(());
         }
+
         let exception = if store.missing_lanes()?.contains(&lane) {
             known.and_then(|known| known.exception)
         } else {
@@ -292,6 +304,7 @@ impl Rules<'_, '_> {
             };
             Some(self.raise_exception(ExceptionKind::LaneMissing, Some(lane), None, note)?)
         };
+
         absences.insert(lane, Absence { epoch, exception });
         self.put_row(Table::Meta, MISSING_KEY, &absences)
     }
@@ -303,6 +316,7 @@ impl Rules<'_, '_> {
         if known.is_some_and(|known| known.epoch > epoch) {
             return Ok(());
         }
+
         if let Some(number) = known.and_then(|known| known.exception) {
             let settlement = Settlement {
                 by: format!("lane {}", self.lane_number(entry.lane)?),
@@ -314,6 +328,7 @@ impl Rules<'_, '_> {
             };
             self.record_settlement(number, &settlement)?;
         }
+
         let exception = None;
         absences.insert(entry.lane, Absence { epoch, exception });
         self.put_row(Table::Meta, MISSING_KEY, &absences)

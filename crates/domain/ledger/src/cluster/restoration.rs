@@ -54,6 +54,7 @@ impl StoreView<'_> {
         let Some(doubt) = self.open_doubt()? else {
             return Ok(false);
         };
+
         let is_old = |balance: &str| {
             Ok(self
                 .tables
@@ -86,10 +87,12 @@ impl Rules<'_, '_> {
             later_lanes,
             copied_at,
         } = restoration;
+
         for record in later_lanes.iter().chain([founder]) {
             self.restore_lane(record)?;
         }
         self.record_decision(Decision::Admitted(Box::new(founder.clone())))?;
+
         for record in StoreView::new(self.tables).lanes()? {
             if record.is_member() && record.lane != founder.lane {
                 let departure = Departure {
@@ -100,6 +103,7 @@ impl Rules<'_, '_> {
                 self.record_departure(record, departure)?;
             }
         }
+
         let day = copied_at.business_day();
         let time = copied_at.format_time();
         let note = exception::Restored {
@@ -110,6 +114,7 @@ impl Rules<'_, '_> {
         .note();
         let exception =
             self.raise_exception(ExceptionKind::Restored, Some(founder.lane), None, note)?;
+
         self.put_row(
             Table::Meta,
             DOUBT_KEY,
@@ -136,6 +141,7 @@ impl Rules<'_, '_> {
         ) {
             return Ok(());
         }
+
         let lanes = StoreView::new(self.tables).lanes()?;
         let is_trusted = lanes
             .iter()

@@ -34,22 +34,30 @@ pub struct WitnessRecord {
 
 impl WitnessRecord {
     pub fn apply(&mut self, request: WitnessRequest) {
+        let before = self.index;
+
         match request {
             WitnessRequest::Report { index, voters } if index > self.index => {
-                (self.index, self.voters, self.closing) = (index, voters, None);
+                self.index = index;
+                self.voters = voters;
+                self.closing = None;
             }
             WitnessRequest::Deposit { record, voter } if record.index >= self.index => {
-                (self.index, self.voters) = (record.index, vec![voter]);
+                self.index = record.index;
+                self.voters = vec![voter];
                 self.closing = Some(record);
             }
             WitnessRequest::Claim { index, epoch }
                 if self.unclaimed().is_some_and(|open| open.index == index)
                     && epoch.base() > index =>
             {
-                (self.index, self.voters) = (epoch.base(), vec![epoch.founder()]);
+                self.index = epoch.base();
+                self.voters = vec![epoch.founder()];
             }
             _ => {}
         }
+
+        debug_assert!(self.index >= before, "the witness's index never decreases");
     }
 
     /// Returns the closing record if its vote can be claimed.
@@ -66,7 +74,11 @@ impl WitnessRecord {
 
     /// Returns the closing record if its vote was claimed in order to start `epoch`.
     pub fn claimed_for(&self, epoch: Epoch) -> Option<&ClosingRecord> {
-        self.closing.as_ref().filter(|_| self.index == epoch.base())
+        if self.index == epoch.base() {
+            self.closing.as_ref()
+        } else {
+            None
+        }
     }
 }
 
@@ -91,6 +103,11 @@ impl Promises {
     pub fn assume_all(applied: u64) -> Promises {
         let newest = Epoch::of(applied);
         let end = newest.last_index();
+        debug_assert_eq!(
+            Epoch::of(end),
+            newest,
+            "the promises do not extend into a later epoch"
+        );
         Promises {
             newest,
             deposited: Some(applied),

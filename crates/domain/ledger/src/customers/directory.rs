@@ -115,6 +115,7 @@ impl CustomerRecord {
                 && scratch.set_field(*field, text).is_ok()
                 && scratch.field_text(*field) == *text
         });
+
         are_fields_valid
             && (!self.is_erased || self.fields.is_empty())
             && self.merged_into.len() <= MERGES_MAX
@@ -178,7 +179,7 @@ impl CustomerRecord {
     pub fn absorb(&mut self, alias: &mut CustomerRecord, now_ms: u64) {
         for field in MERGED_FIELDS {
             let is_empty = self.fields.get(&field).is_none_or(|it| it.1.is_empty());
-            if let Some((_, text)) = alias.fields.get(&field).filter(|_| is_empty) {
+            if is_empty && let Some((_, text)) = alias.fields.get(&field) {
                 self.write(field, text, now_ms);
             }
         }
@@ -192,15 +193,19 @@ impl CustomerRecord {
                 self.fields.insert(field, write);
             }
         }
+
         for into in other.merged_into {
             self.make_alias(into);
         }
         self.is_number_taken |= other.is_number_taken;
+
         // Head office decides the origin.
         let rank = |chain: &Option<ChainView>, origin| (chain.as_ref().map(|view| view.at), origin);
         if rank(&self.chain, self.origin) < rank(&other.chain, other.origin) {
-            (self.chain, self.origin) = (other.chain, other.origin);
+            self.chain = other.chain;
+            self.origin = other.origin;
         }
+
         if self.is_erased || other.is_erased {
             self.erase();
         }
@@ -269,6 +274,7 @@ impl StoreView<'_> {
         let Some(mut customer) = self.customer_record(&id)?.and_then(|it| it.customer()) else {
             return Ok(None);
         };
+
         let tiers = &self.settings().tiers;
         if !tiers.is_default() {
             let earned = tiers.tier_for(self.chain_history(&id)?.spent_minor);
@@ -364,6 +370,7 @@ impl StoreView<'_> {
             let Record::Customer(new) = record else {
                 continue;
             };
+
             if edit.starts_ms.is_some() {
                 let reason = "Customers cannot be scheduled. Import them without a start time.";
                 return Ok(Err(reason.to_owned()));
@@ -371,6 +378,7 @@ impl StoreView<'_> {
             if self.is_erased(&new.id)? || resolve_merged(self.tables, &new.id)? != new.id {
                 continue;
             }
+
             let known = self.resolve_customer(&new.id)?;
             let mut stored = self.record_or_new(&new.id, own)?;
             if stored.origin.is_some_and(|origin| origin != own)
@@ -382,6 +390,7 @@ impl StoreView<'_> {
                     new.id
                 )));
             }
+
             let old = known.clone().unwrap_or(Customer::new(new.id.clone()));
             let mut is_changed = known.is_none();
             for field in CustomerField::ALL {
@@ -392,10 +401,12 @@ impl StoreView<'_> {
                     is_changed |= stored.write(field, &text, now_ms);
                 }
             }
+
             if is_changed {
                 records.insert(new.id.clone(), stored);
             }
         }
+
         Ok(Ok(records.into_values().collect()))
     }
 
@@ -410,6 +421,7 @@ impl StoreView<'_> {
         if current.as_ref() == Some(id) {
             return Ok(None);
         }
+
         let mut record = self.record_or_new(id, own)?;
         match current {
             _ if record.is_erased => return Ok(None),

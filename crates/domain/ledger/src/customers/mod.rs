@@ -111,6 +111,7 @@ impl Customers<'_> {
     ) -> Result<Conflict, TableError> {
         let id = resolve_merged(self.0, customer)?;
         let mut notes = notes(self.0, &id)?;
+
         if let Some(erased) = notes.erased {
             if created && notes.erased_early_by.take().is_some_and(|by| by != lane) {
                 self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
@@ -118,9 +119,11 @@ impl Customers<'_> {
             }
             return Ok((at > erased).then(|| exception::CustomerErased { customer: id }.note()));
         }
+
         let twice = || exception::CustomerTwice { customer: &id }.note();
         let mut conflict = (created && notes.is_created).then(twice);
         notes.is_created |= created;
+
         for (field, replaced) in base {
             if let Some((other, also_replaced)) =
                 notes.last_change.insert(*field, (lane, *replaced))
@@ -140,6 +143,7 @@ impl Customers<'_> {
                 conflict.get_or_insert(twice.note());
             }
         }
+
         self.put(Table::CustomerMetadata, id.0.as_bytes(), &notes)?;
         Ok(conflict)
     }
@@ -155,17 +159,20 @@ impl Customers<'_> {
         if from == into {
             return Ok(None);
         }
+
         if notes(self.0, &into)?.erased.is_some() || notes(self.0, &from)?.erased.is_some() {
             // Both numbers belong to the person who asked to be erased.
             self.erase(&from, at, None)?;
             self.erase(&into, at, None)?;
             return Ok(Some(exception::MergedErased { from, into }.note()));
         }
+
         let alias = CustomerMetadata {
             merged_into: Some(into.clone()),
             ..CustomerMetadata::default()
         };
         self.put(Table::CustomerMetadata, from.0.as_bytes(), &alias)?;
+
         move_balances(self.0, &from, Some(&into))?;
         let taken = self.take_history(&from)?;
         self.add_history(&into, taken)?;
@@ -180,13 +187,16 @@ impl Customers<'_> {
     ) -> Result<(), TableError> {
         let id = resolve_merged(self.0, customer)?;
         let before = notes(self.0, &id)?;
-        let by = by.filter(|_| !before.is_created && before.erased.is_none());
+
+        let is_early = !before.is_created && before.erased.is_none();
+        let by = if is_early { by } else { None };
         let erased = CustomerMetadata {
             erased: before.erased.or(Some(at)),
             erased_early_by: before.erased_early_by.or(by),
             ..CustomerMetadata::default()
         };
         self.put(Table::CustomerMetadata, id.0.as_bytes(), &erased)?;
+
         move_balances(self.0, &id, None)?;
         self.take_history(&id).map(drop)
     }
@@ -199,6 +209,7 @@ impl Customers<'_> {
         if StoreView::new(self.0).is_flagged(customer, concern)? {
             return Ok(None);
         }
+
         self.put(Table::CustomerFlag, &flag_key(customer, concern), &true)?;
         Ok(Some(match concern {
             CustomerConcern::DuplicateOf(other) => {
@@ -210,9 +221,9 @@ impl Customers<'_> {
 
     /// Removes and returns a customer's purchase history.
     fn take_history(&mut self, id: &CustomerId) -> Result<CustomerActivity, TableError> {
-        let key = id.0.as_bytes();
-        let history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
+        let history = StoreView::new(self.0).history(id)?;
         put_history(self.0, id, &PurchaseHistory::default())?;
+
         let mut redemptions = BTreeMap::new();
         for promotion in history.redemptions.keys() {
             let key = redemption_key(promotion, Some(id));
@@ -221,6 +232,7 @@ impl Customers<'_> {
                 redemptions.insert(promotion.clone(), record);
             }
         }
+
         Ok(CustomerActivity {
             history,
             redemptions,
@@ -243,10 +255,12 @@ impl Customers<'_> {
             let page = self.0.scan(table, &prefix, PAGE_SIZE)?;
             let of_this = page.into_iter().filter(|(key, _)| key.starts_with(&prefix));
             let of_this: Vec<_> = of_this.collect();
+
             for (key, value) in &of_this {
                 self.0.set(table, key, None)?;
                 taken.insert(key[prefix.len()..].to_vec(), decode(value)?);
             }
+
             if of_this.len() < PAGE_SIZE {
                 return Ok(taken);
             }
@@ -254,10 +268,10 @@ impl Customers<'_> {
     }
 
     fn add_history(&mut self, id: &CustomerId, more: CustomerActivity) -> Result<(), TableError> {
-        let key = id.0.as_bytes();
-        let mut history: PurchaseHistory = row(self.0, Table::History, key)?.unwrap_or_default();
+        let mut history = StoreView::new(self.0).history(id)?;
         history.merge(more.history);
         put_history(self.0, id, &history)?;
+
         for (promotion, record) in more.redemptions {
             let key = redemption_key(&promotion, Some(id));
             let sum = row::<RedemptionRecord>(self.0, Table::Redemptions, &key)?;
@@ -265,11 +279,13 @@ impl Customers<'_> {
             sum.merge(record);
             self.put(Table::Redemptions, &key, &sum)?;
         }
+
         for (item, pieces) in more.bought {
             let key = [customer_prefix(id), item].concat();
             let before: i64 = row(self.0, Table::Bought, &key)?.unwrap_or(0);
             self.put(Table::Bought, &key, &before.saturating_add(pieces))?;
         }
+
         for (period, mut purchases) in more.sealed {
             let key = [customer_prefix(id), period].concat();
             purchases.extend(
@@ -277,10 +293,12 @@ impl Customers<'_> {
             );
             self.put(Table::SealedPurchases, &key, &purchases)?;
         }
+
         for (place, global) in more.purchases {
             let key = [customer_prefix(id), place].concat();
             self.put(Table::Purchase, &key, &global)?;
         }
+
         Ok(())
     }
 }
@@ -301,10 +319,12 @@ pub(crate) fn put_history(
 ) -> Result<(), TableError> {
     let value = (*history != PurchaseHistory::default()).then(|| encode(history));
     tables.set(Table::History, id.0.as_bytes(), value.as_deref())?;
+
     let key = customer_prefix(id);
     if let Some(old) = row::<u64>(tables, Table::HistoryPosition, &key)? {
         tables.set(Table::HistoryChange, &old.to_be_bytes(), None)?;
     }
+
     let position = row::<u64>(tables, Table::HistoryPosition, LAST_POSITION_KEY)?.unwrap_or(0) + 1;
     for key in [LAST_POSITION_KEY, &key] {
         tables.set(Table::HistoryPosition, key, Some(&encode(&position)))?;
@@ -340,12 +360,14 @@ impl Rules<'_, '_> {
         let Event::Customer(event) = event else {
             return Ok(());
         };
+
         // An entry with a readable body always has a timestamp.
         let at = entry.timestamp().unwrap_or_default();
         let conflict = Customers(self.tables).apply(event, entry.lane, at)?;
         if let CustomerEvent::CustomersMerged { .. } = event {
             self.merge_escrows()?;
         }
+
         match conflict {
             Some(message) => {
                 self.raise_for_entry(ExceptionKind::CustomerConflict, Some(entry), message)

@@ -95,12 +95,14 @@ impl Rules<'_, '_> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
+
         let ms = receipt.priced_at.unix_ms;
         let key = [
             &customer_prefix(&customer)[..],
             &(ms / SEALED_ROW_MS).to_be_bytes(),
         ]
         .concat();
+
         let mut purchases: SealedPurchases =
             row(self.tables, Table::SealedPurchases, &key)?.unwrap_or_default();
         purchases.push((ms, lane, number));
@@ -144,6 +146,7 @@ impl StoreView<'_> {
             Some(position) => [position.key(customer).as_slice(), &[0]].concat(),
             None => prefix.clone(),
         };
+
         let rows = self.tables.scan(Table::Purchase, &from, limit)?;
         let theirs = rows
             .iter()

@@ -70,6 +70,7 @@ impl Rules<'_, '_> {
         if !store.is_receipt_sealed(id)? {
             return Ok(());
         }
+
         let mut waiting: Vec<Review> =
             row(self.tables, Table::Review, id.as_bytes())?.unwrap_or_default();
         waiting.push(review);
@@ -83,21 +84,22 @@ impl Rules<'_, '_> {
         else {
             return refused("This entry is not a receipt.");
         };
+
         let store = StoreView::new(self.tables);
         let id = receipt.id.clone();
         let is_in_segment = store.segment_of_receipt(&id)?.is_some_and(|segment| {
             segment.lane == original.lane
                 && (segment.first_seq..segment.end.next_seq).contains(&original.seq)
         });
-        let Some(sold) = store
-            .sold_receipt(&id, Some(*receipt))?
-            .filter(|_| is_in_segment)
-        else {
-            return refused("This receipt is not sealed.");
+        let sold = match store.sold_receipt(&id, Some(*receipt))? {
+            Some(sold) if is_in_segment => sold,
+            _ => return refused("This receipt is not sealed."),
         };
+
         let waiting: Vec<Review> =
             row(self.tables, Table::Review, id.as_bytes())?.unwrap_or_default();
         self.tables.set(Table::Review, id.as_bytes(), None)?;
+
         for review in waiting {
             if !failpoints::is("sealed-return-not-reviewed") {
                 // A review that fails must not be proposed forever.
@@ -129,6 +131,7 @@ impl Rules<'_, '_> {
                 after,
             } => {
                 self.reverse_benefits(receipt, &before, &after)?;
+
                 let mut left = receipt.whole_portion();
                 left.subtract(&after.taken);
                 if left.lines.iter().any(|line| line.milli < 0)

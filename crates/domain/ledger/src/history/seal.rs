@@ -46,6 +46,10 @@ impl Candidate {
             self.kept_from = global;
             return false;
         }
+        debug_assert!(
+            self.globals.len() < SEGMENT_ENTRIES_MAX,
+            "a segment stays within its limit"
+        );
         self.globals.push(global);
         if entry.signature.is_some() {
             self.signed = Some((self.globals.len(), head_after(entry)));
@@ -93,19 +97,23 @@ impl StoreView<'_> {
         let days = u64::from(self.settings().working_days.max(1));
         let cutoff_ms = (now_ms / day_ms.max(1)).saturating_sub(days) * day_ms;
         let young_ms = cutoff_ms..now_ms.saturating_add(AHEAD_MS_MAX);
+
         let mut lanes: BTreeMap<LaneId, Candidate> = BTreeMap::new();
         let mut after = 0;
         let mut young = 0;
         let mut due = 0;
+
         while young < YOUNG_ENTRIES_MAX && due < DUE_ENTRIES_MAX {
             let page = self.entries_after(after, PAGE_ENTRIES)?;
             let Some((last, _)) = page.last() else { break };
             after = *last;
+
             for (global, entry) in page {
                 let candidate = match lanes.entry(entry.lane) {
                     btree_map::Entry::Occupied(known) => known.into_mut(),
                     btree_map::Entry::Vacant(new) => new.insert(self.new_candidate(entry.lane)?),
                 };
+
                 if young_ms.contains(&written_ms(&entry)) {
                     young += 1;
                     candidate.kept_from = candidate.kept_from.min(global);
@@ -117,6 +125,7 @@ impl StoreView<'_> {
                 }
             }
         }
+
         let longest = lanes
             .iter()
             .max_by_key(|(_, one)| one.signed.map(|(count, _)| count));
@@ -152,6 +161,7 @@ impl StoreView<'_> {
                 _ => return Ok(None),
             }
         }
+
         Ok((candidate.signed == Some((entries.len(), end))).then_some(entries))
     }
 }
@@ -164,17 +174,23 @@ impl Rules<'_, '_> {
         globals: &[u64],
     ) -> Result<Outcome, TableError> {
         let store = StoreView::new(self.tables);
-        let (Some(entries), Some(record)) = (
-            store.entries_to_seal(lane, end, globals)?,
-            store.lane(lane)?,
-        ) else {
+        let entries = store.entries_to_seal(lane, end, globals)?;
+        let record = store.lane(lane)?;
+        let Some((entries, record)) = entries.zip(record) else {
             return refused("These entries cannot be sealed, or have been sealed already.");
         };
+        debug_assert_eq!(
+            entries.len(),
+            globals.len(),
+            "a seal removes only the entries that it checked"
+        );
+
         let mut sealed = BTreeMap::new();
         for (at, receipt) in receipts_in(&entries) {
             let global = globals[at];
             self.unlist_receipt(&receipt, global)?;
             self.unindex_purchase(&receipt, global)?;
+
             // A quarantined receipt stays out of the indexes, and so does one with a peer's number.
             if self.shrink_record(&receipt, global)?
                 && let Some((prefix, number)) = parse_receipt_id(&receipt.id)
@@ -187,6 +203,7 @@ impl Rules<'_, '_> {
                 sealed.insert(number, receipt);
             }
         }
+
         let segment = SegmentRef {
             lane,
             first_seq: entries[0].seq,
@@ -197,11 +214,14 @@ impl Rules<'_, '_> {
             receipts: span(sealed.keys().copied()),
             order: SegmentRef::pack_order(globals),
         };
+        debug_assert!(segment.signature.is_some(), "a segment ends at a signature");
+
         for global in globals {
             self.tables.set(Table::Entry, &global.to_be_bytes(), None)?;
         }
         self.add_segment(&segment)?;
         self.index_sealed_receipts(&segment, record.number, &sealed)?;
+
         self.prune_stock_history(written_ms(&entries[0]).min(segment.last_ms))?;
         Ok(Outcome::Done)
     }
@@ -213,9 +233,11 @@ impl Rules<'_, '_> {
         if record.entry.take() != Some(global) {
             return Ok(false);
         }
+
         if record.signature == receipt.detail.signature {
             record.signature = None;
         }
+
         if record == ReceiptRecord::default() || failpoints::is("seal-forgets-returns") {
             self.tables
                 .set(Table::Receipt, receipt.id.as_bytes(), None)?;

@@ -82,6 +82,7 @@ impl StoreView<'_> {
         let Some((prefix, number)) = parse_receipt_id(id) else {
             return Ok(None);
         };
+
         let found = self
             .tables
             .scan(Table::SealedNumbers, &number_key(prefix, number), 1)?
@@ -90,11 +91,10 @@ impl StoreView<'_> {
         else {
             return Ok(None);
         };
+
         let (first, lane, seq): (u64, LaneId, Seq) = decode(&value)?;
-        Ok(self
-            .segments_from(lane, seq, 1)?
-            .pop()
-            .filter(|_| first <= number))
+        let segment = self.segments_from(lane, seq, 1)?.pop();
+        Ok(if first <= number { segment } else { None })
     }
 
     pub(crate) fn is_receipt_sealed(&self, id: &str) -> Result<bool, TableError> {
@@ -113,6 +113,7 @@ impl StoreView<'_> {
         let Some((_, value)) = self.tables.scan(Table::SealedDay, &from, 1)?.pop() else {
             return Ok(None);
         };
+
         let (day, oldest_ms, newest_ms, lane, seq) = decode(&value)?;
         let segment = self.segments_from(lane, seq, 1)?.pop();
         Ok(segment.map(|segment| SealedDayPart {
@@ -134,17 +135,21 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let lane = segment.lane;
         let seq = segment.first_seq;
+
         let numbers = Vec::from_iter(receipts.keys().copied());
         for run in numbers.chunk_by(|one, next| one + 1 == *next) {
             let key = number_key(prefix, run[run.len() - 1]);
             self.put_row(Table::SealedNumbers, &key, &(run[0], lane, seq))?;
         }
+
         let mut days = BTreeMap::new();
         for receipt in receipts.values() {
             let ms = receipt.priced_at.unix_ms;
             let (oldest, newest) = days.entry(receipt.day).or_insert((ms, ms));
-            (*oldest, *newest) = (ms.min(*oldest), ms.max(*newest));
+            *oldest = ms.min(*oldest);
+            *newest = ms.max(*newest);
         }
+
         for (day, (oldest_ms, newest_ms)) in days {
             let part = SealedDayPart {
                 day,

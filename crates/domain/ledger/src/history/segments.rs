@@ -116,6 +116,8 @@ impl Rules<'_, '_> {
             receipts,
             ref order,
         } = *segment;
+        debug_assert!(first_seq < end.next_seq, "a segment is never empty");
+
         // These rows are kept forever, so they omit the field names.
         let value = (
             first_seq,

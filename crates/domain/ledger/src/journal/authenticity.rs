@@ -70,6 +70,10 @@ pub fn sign_entries(store: StoreId, lane: LaneId, signer: &dyn LaneSigner, entri
             span = Span::default();
         }
         span.add(entry);
+        debug_assert!(
+            span.entries == 1 || span.bytes <= SPAN_BYTES_MAX,
+            "only a span of one entry exceeds the size limit"
+        );
         covered = entry.predecessor();
     }
 }
@@ -98,6 +102,7 @@ pub fn take_unsigned_tails(entries: &mut Vec<Entry>) -> Vec<Entry> {
     let mut signed_lanes = BTreeSet::new();
     let mut kept = Vec::new();
     let mut tails = Vec::new();
+
     for entry in entries.drain(..).rev() {
         if entry.signature.is_some() {
             signed_lanes.insert(entry.lane);
@@ -108,8 +113,13 @@ pub fn take_unsigned_tails(entries: &mut Vec<Entry>) -> Vec<Entry> {
             tails.push(entry);
         }
     }
+
     entries.extend(kept.into_iter().rev());
     tails.reverse();
+    debug_assert!(
+        tails.iter().all(|entry| entry.signature.is_none()),
+        "every signed entry is kept"
+    );
     tails
 }
 
@@ -123,12 +133,14 @@ pub fn end_at_signature<E>(
         page.truncate(last + 1);
         return Ok(page);
     }
+
     let mut searched = 0;
     while let Some(next) = page.last().and_then(|last| last.seq.checked_add(1)) {
         let more = read(next)?;
         if more.is_empty() || searched >= SEARCH_ENTRIES_MAX {
             break;
         }
+
         searched += more.len();
         for entry in more {
             let is_signed = entry.signature.is_some();
@@ -138,6 +150,7 @@ pub fn end_at_signature<E>(
             }
         }
     }
+
     Ok(Vec::new())
 }
 
@@ -161,7 +174,10 @@ pub fn authenticate_entries(
     for mut entry in entries.into_iter().rev() {
         // A lane that forwards entries can damage a signature that they do not need. Keeping it would make
         // the recipient's own batches fail.
-        entry.signature = entry.signature.filter(|_| is_valid(&entry));
+        if entry.signature.is_some() && !is_valid(&entry) {
+            entry.signature = None;
+        }
+
         let covered = covered.entry(entry.lane).or_default();
         if entry.signature.is_some() || *covered == Some((entry.seq, entry.hash())) {
             *covered = entry.predecessor();
@@ -170,6 +186,14 @@ pub fn authenticate_entries(
             result.rejected.insert(entry.lane, entry);
         }
     }
+
     result.authentic.reverse();
+    debug_assert!(
+        result
+            .authentic
+            .last()
+            .is_none_or(|last| last.signature.is_some()),
+        "authentic entries end at a signature"
+    );
     result
 }

@@ -213,6 +213,7 @@ impl Entry {
             Ok(body) => body.v,
             Err(_) => self.link()?.v,
         };
+
         if found > CLUSTER_VERSION {
             return Err(EntryError::UnsupportedVersion {
                 lane: self.lane,
@@ -267,6 +268,7 @@ impl Entry {
             seq: self.seq,
             reason,
         };
+
         if link.store != store {
             return Err(broken(format!("it belongs to store {:?}", link.store)));
         }
@@ -282,6 +284,7 @@ impl Entry {
         if link.prev != before.hash && !failpoints::is("entries-not-linked") {
             return Err(broken("its previous hash does not match".to_owned()));
         }
+
         Ok(Head {
             next_seq: self.seq + 1,
             hash: self.hash(),

@@ -123,9 +123,10 @@ impl Rules<'_, '_> {
                 lane,
                 entries,
                 requests,
-            } => self
-                .ingest(entries)
-                .and_then(|_| self.claim_shares(*lane, requests)),
+            } => {
+                self.ingest(entries)?;
+                self.claim_shares(*lane, requests)
+            }
             Proposal::Transfer {
                 day,
                 incoming,
@@ -197,6 +198,7 @@ impl Rules<'_, '_> {
         let Some(store) = self.store()? else {
             return refused("The store has not been created yet.");
         };
+
         let mut lanes: BTreeMap<LaneId, Option<LaneRecord>> = BTreeMap::new();
         for entry in entries {
             let known = match lanes.entry(entry.lane) {
@@ -208,6 +210,7 @@ impl Rules<'_, '_> {
             let Some(lane) = known else {
                 continue;
             };
+
             // Apply only the next expected entry. Earlier entries are duplicates, and later entries will be
             // offered again.
             if entry.seq < lane.head.next_seq && failpoints::is("ingest-dedupe-off") {
@@ -216,14 +219,21 @@ impl Rules<'_, '_> {
             if entry.seq != lane.head.next_seq {
                 continue;
             }
+
             match entry.check_follows(store.store, &lane.head) {
                 Ok(head) => {
+                    debug_assert_eq!(
+                        head.next_seq,
+                        lane.head.next_seq + 1,
+                        "a journal is applied without gaps"
+                    );
                     lane.head = head;
                     self.apply_in_isolation(entry, lane)?;
                 }
                 Err(error) => self.refuse_entry(entry, &error)?,
             }
         }
+
         let mut next = BTreeMap::new();
         for (id, lane) in lanes {
             if let Some(lane) = lane {
@@ -231,6 +241,7 @@ impl Rules<'_, '_> {
                 self.put_row(Table::Lane, &id.0, &lane)?;
             }
         }
+
         // If the review fails, it is repeated after the next batch. It must not hold up this one.
         self.isolate(|rules| rules.review_suspected_overspends())?;
         Ok(Outcome::Ingested { next })
@@ -247,6 +258,7 @@ impl Rules<'_, '_> {
         if noted {
             return Ok(());
         }
+
         let broken = exception::BrokenChain {
             lane: self.lane_number(entry.lane)?,
             reason: error,
@@ -261,6 +273,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let global = self.increment_counter(ENTRY_COUNT_KEY)?;
         self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
+
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
         let read = match entry.body() {
             Ok(body) if body.v > cluster_version => Err(format!(
@@ -270,11 +283,13 @@ impl Rules<'_, '_> {
             Err(EntryError::Invalid { reason, .. }) => return self.quarantine(entry, &reason),
             read => read.map_err(|error| error.to_string()),
         };
+
         match read {
             Ok(body) => {
                 if let Some(reason) = self.foreign_currency_reason(&body.fact)? {
                     return self.quarantine(entry, &reason);
                 }
+
                 match body.fact {
                     Fact::LaneStarted { supports, .. } => {
                         lane.closed = false;
@@ -299,6 +314,7 @@ impl Rules<'_, '_> {
                     | Fact::CaughtUp { .. }
                     | Fact::Salvaged { .. } => {}
                 }
+
                 self.apply_stock_fact(entry, body.hlc, &body.fact)?;
                 self.apply_fact(entry, global, &body.fact)
             }
@@ -345,6 +361,7 @@ impl Rules<'_, '_> {
     fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
         let new_balances = self.open_balances(entry, event)?;
         self.post_event(entry, new_balances.as_ref().unwrap_or(event))?;
+
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 self.apply_receipt(entry, global, receipt)?;
@@ -368,6 +385,7 @@ impl Rules<'_, '_> {
             }
             _ => {}
         }
+
         self.apply_card_event(entry, event)?;
         self.apply_customer_event(entry, event)?;
         self.apply_day_event(entry, event)?;
@@ -395,10 +413,12 @@ impl Rules<'_, '_> {
             return Ok(());
         }
         self.put_row(Table::Meta, &key, &entry.lane)?;
+
         let Some(event) = original.event() else {
             return Ok(());
         };
         self.track_salvaged_cards(entry, original, &event)?;
+
         let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return Ok(());
         };
@@ -406,6 +426,7 @@ impl Rules<'_, '_> {
         if self.is_receipt_entry(&receipt.id, original)? {
             return Ok(());
         }
+
         self.put_row(Table::Meta, &cloned_receipt_key(&receipt.id), &true)?;
         let lane = StoreView::new(self.tables).lane(original.lane)?;
         let lane = lane.map_or_else(

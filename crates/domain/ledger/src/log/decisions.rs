@@ -102,6 +102,7 @@ impl Rules<'_, '_> {
                 .tables
                 .set(Table::Meta, UNJOURNALED_KEY, value.as_deref());
         }
+
         // A retired lane has no say in membership. Its transfers have moved money, so they still count.
         if author.is_member() || matches!(decision, Decision::Transferred { .. }) {
             // The decision may change the author's own record.
@@ -133,8 +134,11 @@ impl Rules<'_, '_> {
                 let mut alike = StoreView::new(self.tables).exception_list()?;
                 alike.retain(|record| ExceptionKey::of(record) == *exception);
                 let is_done = |one: &ExceptionRecord| one.settled.as_ref() == Some(settlement);
-                let open = alike.iter().find(|record| record.settled.is_none());
-                match open.filter(|_| !alike.iter().any(is_done)) {
+                if alike.iter().any(is_done) {
+                    return Ok(());
+                }
+
+                match alike.iter().find(|record| record.settled.is_none()) {
                     Some(open) => self.settle(open.number, settlement).map(drop),
                     None => Ok(()),
                 }
@@ -160,6 +164,7 @@ impl Rules<'_, '_> {
         let before: Option<ExceptionRecord> =
             row(self.tables, Table::Exception, &number.to_be_bytes())?;
         let outcome = self.settle(number, settlement)?;
+
         if let Some(before) = before.filter(|before| before.settled.is_none())
             && !StoreView::new(self.tables).is_exception_open(number)?
         {

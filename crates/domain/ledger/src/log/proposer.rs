@@ -118,6 +118,7 @@ pub fn apply_signed(
         if let Some(reason) = rules.check_proposer(&signed, verifier)? {
             return refused(reason);
         }
+
         let mut command = signed.command;
         match &mut command {
             Proposal::Ingest { entries } | Proposal::Claim { entries, .. } => {
@@ -128,6 +129,7 @@ pub fn apply_signed(
             }
             _ => {}
         }
+
         let outcome = rules.apply(&command)?;
         if !matches!(outcome, Outcome::Refused { .. }) {
             rules.log_proposal(signed.proposer, &command)?;
@@ -148,6 +150,7 @@ impl Rules<'_, '_> {
         if command.has_only_entries() {
             return Ok(None);
         }
+
         let known = StoreView::new(self.tables).lane(proposer)?;
         let is_signed = match (command, self.store()?, &known) {
             (Proposal::CreateStore { store, peer, .. }, None, _) => {
@@ -158,6 +161,7 @@ impl Rules<'_, '_> {
             (Proposal::BeginEpoch(_) | Proposal::EndReplay, _, None) => true,
             _ => false,
         };
+
         let has_left = known.is_some_and(|lane| !lane.is_member());
         let is_mid_epoch = Epoch::offset_of(self.index) != 1;
         Ok(if !is_signed {
@@ -183,6 +187,7 @@ impl Rules<'_, '_> {
         let Some(store) = self.store()? else {
             return Ok(());
         };
+
         let mut peers = BTreeMap::new();
         let mut last_offered = BTreeMap::new();
         for entry in entries.iter() {
@@ -192,6 +197,7 @@ impl Rules<'_, '_> {
                 new.insert(record.map(|record| record.peer));
             }
         }
+
         let peer_of = |lane| peers.get(&lane).and_then(Option::as_deref);
         let all = std::mem::take(entries).into_iter().chain(proof).collect();
         let checked = authenticate_entries(all, |entry| {
@@ -199,6 +205,7 @@ impl Rules<'_, '_> {
         });
         *entries = checked.authentic;
         entries.retain(|entry| last_offered.get(&entry.lane) >= Some(&entry.seq));
+
         // An unknown lane is no sign of forgery, because a new epoch may not have restored it yet.
         let rejected = checked.rejected.values();
         rejected
@@ -214,6 +221,7 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
+
         let lane = self.lane_number(entry.lane)?;
         let note = exception::Forged { lane }.note();
         let number = self.raise_exception(ExceptionKind::Forged, Some(entry.lane), None, note)?;

@@ -55,10 +55,12 @@ impl Rules<'_, '_> {
             scope: self.scope,
         };
         let result = contain_panic(|| rule(&mut rules));
+
         let changed = overlay.into_changes()?;
         let Some(Ok(value)) = result else {
             return Ok(None);
         };
+
         for (table, key, row) in changed.into_rows() {
             self.tables.set(table, &key, row.as_deref())?;
         }
@@ -71,6 +73,11 @@ impl Rules<'_, '_> {
         entry: &Entry,
         lane: &mut LaneRecord,
     ) -> Result<(), TableError> {
+        debug_assert!(
+            entry.seq < lane.head.next_seq,
+            "the head advances even if the entry is quarantined"
+        );
+
         let mut updated = lane.clone();
         let applied = self.isolate(|rules| {
             rules.settle_stranded(entry.lane, entry)?;
@@ -80,6 +87,7 @@ impl Rules<'_, '_> {
             *lane = updated;
             return Ok(());
         }
+
         let global = self.increment_counter(ENTRY_COUNT_KEY)?;
         self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
         self.quarantine(entry, RULE_FAILED)
@@ -95,6 +103,7 @@ impl Rules<'_, '_> {
             }) => rules.discard_open_sale(entry.lane),
             _ => Ok(()),
         })?;
+
         let message = exception::Quarantined {
             entry: entry.seq,
             lane: self.lane_number(entry.lane)?,
@@ -115,6 +124,7 @@ impl Rules<'_, '_> {
         let Some(found) = event.posting_currency() else {
             return Ok(None);
         };
+
         let expected = StoreView::new(self.tables).fixed_currency()?;
         Ok(expected.filter(|it| *it != found).map(|expected| {
             let reason = format!("it is in {found}, not in {expected}");

@@ -48,8 +48,7 @@ pub(crate) struct BookHead {
 }
 
 fn checksum(id: &Revision) -> u64 {
-    let hash = blake3::hash(&encode(id));
-    u64::from_be_bytes(std::array::from_fn(|at| hash.as_bytes()[at])) % CHECKSUMS
+    crate::short_digest(&encode(id)) % CHECKSUMS
 }
 
 /// Returns the version that results from adding a change set to `version`.
@@ -90,6 +89,7 @@ fn pick_newest(
     let Some((chain, others)) = chains.split_first() else {
         return (count == 0 && sum == 0).then(BTreeSet::new);
     };
+
     let available: usize = others.iter().map(Vec::len).sum();
     for taken in count.saturating_sub(available)..=count.min(chain.len()) {
         *steps_left = steps_left.checked_sub(1)?;
@@ -98,6 +98,7 @@ fn pick_newest(
         let rest = (sum + CHECKSUMS - part) % CHECKSUMS;
         if let Some(mut found) = pick_newest(others, count - taken, rest, steps_left) {
             found.extend(picked.iter().map(|(id, _)| *id));
+            debug_assert_eq!(found.len(), count, "no change set is picked twice");
             return Some(found);
         }
     }
@@ -124,6 +125,7 @@ impl StoreView<'_> {
         let Some((lane, mut set)) = stored else {
             return Ok(None);
         };
+
         let mut bytes = Vec::new();
         for seq in std::mem::take(&mut set.parts) {
             let part = self.tables.get(Table::ChangePart, &part_key(lane, seq))?;
@@ -152,6 +154,7 @@ impl StoreView<'_> {
     ) -> Result<Revision, TableError> {
         let mut known = self.recent_change_sets()?;
         known.append(&mut self.scheduled_change_sets()?);
+
         let (ms, step) = match starts_ms {
             Some(ms) => {
                 let last = known.iter().rfind(|id| id.ms == ms);
@@ -162,6 +165,7 @@ impl StoreView<'_> {
                 (now_ms.max(last.map_or(0, |id| id.ms).saturating_add(1)), 0)
             }
         };
+
         let mut id = Revision {
             ms,
             step,
@@ -171,6 +175,11 @@ impl StoreView<'_> {
         while id.step < u32::MAX && self.is_canceled(&id)? {
             id.step += 1;
         }
+        debug_assert_eq!(
+            id.step > 0,
+            starts_ms.is_some(),
+            "only a scheduled change set has a step"
+        );
         Ok(id)
     }
 
@@ -187,6 +196,7 @@ impl StoreView<'_> {
         if count == 0 {
             return Ok(BTreeSet::new());
         }
+
         let count = usize::try_from(count).unwrap_or(usize::MAX);
         let sum = (now % CHECKSUMS + CHECKSUMS - version.0 % CHECKSUMS) % CHECKSUMS;
         let recent = self.recent_change_sets()?;
@@ -194,12 +204,14 @@ impl StoreView<'_> {
         if newest.iter().map(checksum).sum::<u64>() % CHECKSUMS == sum {
             return Ok(newest);
         }
+
         // A lane's change sets take effect in order, so a version lacks only the newest ones of each lane.
         let mut chains: BTreeMap<_, Vec<_>> = BTreeMap::new();
         for id in recent.iter().rev() {
             let chain = chains.entry((id.lane, id.step > 0)).or_default();
             chain.push((*id, checksum(id)));
         }
+
         let chains = Vec::from_iter(chains.into_values());
         let mut steps_left = SEARCH_STEPS_MAX;
         Ok(pick_newest(&chains, count, sum, &mut steps_left).unwrap_or(newest))
@@ -225,6 +237,7 @@ pub fn apply_edit(
         Ok(set) => set,
         Err(reason) => return Ok(Err(reason)),
     };
+
     let mut hashed = HashedTables::new(tables)?;
     for record in customers {
         hashed.set(
@@ -289,13 +302,16 @@ impl Rules<'_, '_> {
                 self.cancel_change_set(id)?;
             }
         }
+
         if StoreView::new(self.tables).is_canceled(&set.id)? {
             return self.take_parts(lane, &set.parts).map(drop);
         }
+
         if set.is_scheduled() && !self.update_head(|head| head.due.remove(&set.id))? {
             self.update_head(|head| head.scheduled.insert(set.id))?;
             return self.put_row(Table::Book, &scheduled_key(&set.id), &(lane, set));
         }
+
         if failpoints::is("change-set-applied-twice")
             && StoreView::new(self.tables).item_count()? > 0
         {
@@ -311,7 +327,10 @@ impl Rules<'_, '_> {
             self.tables.set(Table::Book, &key, None)?;
             self.take_parts(lane, &set.parts)?;
         }
-        self.update_head(|head| (head.scheduled.remove(id), head.due.remove(id)))?;
+        self.update_head(|head| {
+            head.scheduled.remove(id);
+            head.due.remove(id);
+        })?;
         self.put_row(Table::Undo, &canceled_key(id), &true)
     }
 
@@ -319,6 +338,7 @@ impl Rules<'_, '_> {
         if StoreView::new(self.tables).is_canceled(id)? {
             return Ok(());
         }
+
         let key = scheduled_key(id);
         if let Some((lane, set)) = row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &key)? {
             self.tables.set(Table::Book, &key, None)?;
@@ -337,12 +357,14 @@ impl Rules<'_, '_> {
         if self.scope == RecordScope::Shared && set.stock_import.is_none() {
             return Ok(());
         }
+
         let Some(from_parts) = self.take_parts(lane, &set.parts)? else {
             let lane = self.lane_number(lane)?;
             let reason = "a change set is incomplete";
             let unreadable = exception::Unreadable { lane, reason }.note();
             return self.raise_for_entry(ExceptionKind::UnreadableFact, None, unreadable);
         };
+
         let mut recent = StoreView::new(self.tables).recent_change_sets()?;
         recent.insert(set.id);
         if recent.len() > RECENT_MAX {
@@ -350,29 +372,37 @@ impl Rules<'_, '_> {
         }
         self.put_row(Table::Book, RECENT_KEY, &recent)?;
         self.record_author(set.id, &set.author)?;
+
         let scope = self.scope;
         let changes = set.changes.iter().chain(&from_parts);
         let mut changes = Vec::from_iter(changes.filter(|change| {
             scope == RecordScope::All || matches!(change.record, catalog::Record::Stock { .. })
         }));
+
         // The author has validated the records, but a damaged or modified lane may not have.
         let mut invalid = None;
         changes.retain(|change| {
-            let error = change.record.validate().err();
-            error.map(|error| invalid = Some(error.0)).is_none()
+            if let Err(error) = change.record.validate() {
+                invalid = Some(error.0);
+                return false;
+            }
+            true
         });
         if let Some(reason) = invalid {
             let lane = self.lane_number(lane)?;
             let unreadable = exception::Unreadable { lane, reason }.note();
             self.raise_for_entry(ExceptionKind::UnreadableFact, None, unreadable)?;
         }
+
         if failpoints::is("change-set-half-applied")
             && StoreView::new(self.tables).item_count()? > 0
         {
             changes.truncate(changes.len().div_ceil(2));
         }
+
         let access = self.log_change_set(lane, set, &changes)?;
         self.record_replaced(set, &changes)?;
+
         let conflicts = self.merge_changes(set, &changes)?;
         self.import_stock(set, &changes)?;
         self.merge_credentials(set)?;
@@ -380,7 +410,9 @@ impl Rules<'_, '_> {
         if let Some(before) = access {
             self.report_access_since(&before, lane, set)?;
         }
+
         self.update_head(|head| head.version = with_change_set(head.version, &set.id))?;
+
         if let ChangeSource::Publication {
             number,
             after,
@@ -405,6 +437,7 @@ impl Rules<'_, '_> {
         if parts.is_empty() {
             return Ok(Some(Vec::new()));
         }
+
         let mut bytes = Vec::new();
         for key in parts.iter().map(|seq| part_key(lane, *seq)) {
             let Some(part) = self.tables.get(Table::ChangePart, &key)? else {
@@ -423,6 +456,7 @@ impl Rules<'_, '_> {
             .scan(Table::ChangePart, &lane.0, LISTING_ROWS_MAX)?;
         let keys = rows.into_iter().map(|(key, _)| key);
         let mut abandoned = BTreeSet::from_iter(keys.filter(|key| key.starts_with(&lane.0)));
+
         for id in StoreView::new(self.tables).scheduled_change_sets()? {
             let scheduled =
                 row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &scheduled_key(&id))?;
@@ -432,6 +466,7 @@ impl Rules<'_, '_> {
                 }
             }
         }
+
         abandoned
             .iter()
             .try_for_each(|key| self.tables.set(Table::ChangePart, key, None))

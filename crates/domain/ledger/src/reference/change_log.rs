@@ -91,6 +91,7 @@ fn summarize(set: &ChangeSet, changes: &[&RecordChange]) -> LoggedChangeSet {
     let records = changes.iter().map(|change| &change.record);
     let (employees, others): (Vec<_>, Vec<_>) =
         records.partition(|record| matches!(record, Record::Employee(_)));
+
     let credentials = set.credentials.iter().map(|(holder, ..)| match holder {
         CredentialHolder::Employee(id) => format!("The badge of employee {:.60}", id.0),
         CredentialHolder::Program(name) => format!("The token {name:.60}"),
@@ -101,6 +102,7 @@ fn summarize(set: &ChangeSet, changes: &[&RecordChange]) -> LoggedChangeSet {
         CredentialHolder::PhoneAccess => "Phone access".to_owned(),
         CredentialHolder::OfficeCertificates => "The back office's certificates".to_owned(),
     });
+
     let named = employees
         .iter()
         .chain(others.iter().take(RECORDS_NAMED_MAX));
@@ -129,6 +131,7 @@ impl AccessState {
                 Some(old) => (old.pin_hash != new.pin_hash).then_some(AccessGrant::SignIn { name }),
             }
         });
+
         let issued = self.credentials.iter();
         let issued = issued.filter(|(holder, new)| before.credentials.get(holder) != Some(new));
         let credentials = issued.filter_map(|(holder, _)| match holder {
@@ -145,6 +148,7 @@ impl AccessState {
             | CredentialHolder::PhoneAccess
             | CredentialHolder::OfficeCertificates => None,
         });
+
         managers.chain(credentials).collect()
     }
 }
@@ -196,11 +200,13 @@ impl Rules<'_, '_> {
             );
         }
         self.put_row(Table::ChangeLog, &key, &summarize(set, changes))?;
+
         let is_employee = |change: &&RecordChange| matches!(change.record, Record::Employee(_));
         let may_grant = !set.credentials.is_empty() || changes.iter().any(is_employee);
-        may_grant
-            .then(|| StoreView::new(self.tables).access_state())
-            .transpose()
+        if !may_grant {
+            return Ok(None);
+        }
+        StoreView::new(self.tables).access_state().map(Some)
     }
 
     /// Logs a manager's decision under the lane that signed its proposal. Other commands are not logged.
@@ -228,6 +234,7 @@ impl Rules<'_, '_> {
             Proposal::Enroll(new) => ("an enrollment", format!("Head office {:.200}", new.url())),
             _ => return Ok(()),
         };
+
         // Not every command has a time, so use that of the last applied entry.
         let store = StoreView::new(self.tables);
         let last = store
@@ -240,6 +247,7 @@ impl Rules<'_, '_> {
             changed: vec![changed],
             more: 0,
         };
+
         let newest_first = (!logged.at_ms).to_be_bytes();
         let index = self.index.to_be_bytes();
         let key = [lane.0.as_slice(), &newest_first, b"proposal", &index].concat();
@@ -272,6 +280,7 @@ impl Rules<'_, '_> {
         if grants.is_empty() {
             return Ok(());
         }
+
         let mut all = StoreView::new(self.tables).access_changes()?;
         all.extend(grants.into_iter().map(|grant| AccessChange {
             grant,
@@ -298,6 +307,7 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
+
         let mut all = StoreView::new(self.tables).access_changes()?;
         let review = (manager.to_owned(), lane);
         for change in &mut all {

@@ -248,6 +248,7 @@ impl RecordCheck {
             }
             Ok(_) => {}
         }
+
         match record {
             Record::Settings(settings) if self.is_priced && settings.currency != currency => {
                 return Some(format!(
@@ -284,6 +285,7 @@ impl StoreView<'_> {
         let total = edit.records.len() + edit.skipped.len();
         let mut records = last_versions(std::mem::take(&mut edit.records));
         edit.skipped.extend(self.remove_unusable(&mut records)?);
+
         let rejected = match (edit.source, edit.skipped.first()) {
             (_, None) => None,
             (ChangeSource::Publication { number, .. }, Some(_)) => {
@@ -291,7 +293,9 @@ impl StoreView<'_> {
             }
             (_, Some(reason)) => return Ok(Err(reason.clone())),
         };
+
         self.release_moved_codes(&mut records)?;
+
         let currency = self.settings().currency;
         let changes_currency =
             |record: &Record| matches!(record, Record::Settings(new) if new.currency != currency);
@@ -300,6 +304,7 @@ impl StoreView<'_> {
                 "A change of currency cannot be scheduled. Import it without a start time.";
             return Ok(Err(reason.to_owned()));
         }
+
         let id = self.next_change_set_id(lane, now_ms, edit.starts_ms)?;
         let removed_managers = records.iter().filter_map(|record| match record {
             Record::Employee(new) if !new.is_active_manager() => {
@@ -309,11 +314,13 @@ impl StoreView<'_> {
         });
         let removed_managers = removed_managers.map(|old| old.id).collect();
         let (changes, stock_import) = self.prepare_changes(records, &edit, (id, now_ms))?;
+
         let known = self.credential_revisions()?;
         let credentials = edit.credentials.into_iter().map(|(holder, credential)| {
             let seen = known.get(&holder).map(|(seen, _)| *seen);
             (holder, id.above(seen.unwrap_or_default()), credential)
         });
+
         self.check_read_errors()?;
         Ok(Ok(ChangeSet {
             id,
@@ -336,21 +343,20 @@ impl StoreView<'_> {
         (id, now_ms): (Revision, u64),
     ) -> Result<(Vec<RecordChange>, Option<crate::StockImport>), TableError> {
         let is_stock = |record: &Record| matches!(record, Record::Stock { .. });
-        let has_stock = records.iter().any(is_stock);
-        let import = has_stock
-            .then(|| self.stock_import(edit, now_ms))
-            .transpose()?;
+        let import = if records.iter().any(is_stock) {
+            Some(self.stock_import(edit, now_ms)?)
+        } else {
+            None
+        };
+
         let mut changes = Vec::with_capacity(records.len());
         for record in records {
-            match import.as_ref().filter(|_| is_stock(&record)) {
-                Some(import) => {
-                    changes.push(self.prepare_stock_change(
-                        record,
-                        edit.source,
-                        (import, id.lane),
-                    )?);
-                }
-                None => changes.extend(self.prepare_change(record, edit, id)?),
+            if is_stock(&record)
+                && let Some(import) = &import
+            {
+                changes.push(self.prepare_stock_change(record, edit.source, (import, id.lane))?);
+            } else {
+                changes.extend(self.prepare_change(record, edit, id)?);
             }
         }
         Ok((changes, import))
@@ -363,6 +369,7 @@ impl StoreView<'_> {
             is_priced: self.item_count()? > 0
                 || !self.tables.scan(Table::Promotions, &[], 1)?.is_empty(),
         };
+
         let stored = self.employees()?;
         let added = records.iter().filter_map(|record| match record {
             Record::Employee(one) => Some(one),
@@ -373,6 +380,7 @@ impl StoreView<'_> {
             .chain(added)
             .filter(|one| one.is_active_manager());
         let mut managers = BTreeSet::from_iter(managers.map(|one| one.id.clone()));
+
         let mut reasons = Vec::new();
         records.retain(|record| {
             let reason = match record {
@@ -387,7 +395,10 @@ impl StoreView<'_> {
                 }
                 other => currencies.refusal(other),
             };
-            reason.map(|reason| reasons.push(reason)).is_none()
+
+            let is_usable = reason.is_none();
+            reasons.extend(reason);
+            is_usable
         });
         Ok(reasons)
     }
@@ -403,6 +414,7 @@ impl StoreView<'_> {
                 taken.extend(item.codes.iter().map(catalog::ItemCode::key));
             }
         }
+
         let items = records.iter().filter_map(|record| match record {
             Record::Item(item) => Some(item),
             _ => None,
@@ -415,6 +427,7 @@ impl StoreView<'_> {
                 }
             }
         }
+
         for record in records.iter_mut() {
             if let Record::Item(item) = record
                 && let Some(codes) = released.remove(&item.id)
@@ -422,6 +435,7 @@ impl StoreView<'_> {
                 item.codes.retain(|code| !codes.contains(code));
             }
         }
+
         for (holder, codes) in released {
             if let Some(mut item) =
                 row::<catalog::Item>(self.tables, Table::Item, holder.0.as_bytes())?
@@ -441,6 +455,7 @@ impl StoreView<'_> {
         id: Revision,
     ) -> Result<Option<RecordChange>, TableError> {
         let seen = self.record_history(&record)?.revisions;
+
         let revise = |field: &str, seen: Revision, differs: bool| match edit.source {
             ChangeSource::Publication { number, at_ms, .. } => {
                 let published = Revision {
@@ -454,6 +469,7 @@ impl StoreView<'_> {
             }
             source => local_revision(source, id, seen, differs),
         };
+
         let old = match &record {
             Record::Settings(_) => Some(Record::Settings(self.settings().as_ref().clone())),
             other => self.stored_record(other)?,
@@ -462,6 +478,7 @@ impl StoreView<'_> {
             .and_then(|(table, id)| edit.stated_by_record.get(&(table as u8, id)));
         let is_stated =
             |field: &str| edit.stated.contains(field) || own.is_some_and(|own| own.contains(field));
+
         let mut revisions = Revisions::default();
         match old {
             None => revisions.0 = revise(Record::PRICE, seen.latest(), true),
@@ -474,6 +491,7 @@ impl StoreView<'_> {
                 }
             }
         }
+
         if matches!(record, Record::Promotions(_)) {
             let revision = revisions.of(Record::WHOLE);
             let stated = edit
@@ -485,6 +503,7 @@ impl StoreView<'_> {
                 .1
                 .extend(single.map(|field| (field.clone(), revision)));
         }
+
         let is_needed = revisions != Revisions::default();
         Ok(is_needed.then_some(RecordChange { record, revisions }))
     }

@@ -78,6 +78,7 @@ impl Conflict {
             (Record::Promotions(_), _) => record::PROMOTIONS.note(),
             _ => record::SETTINGS.note(),
         };
+
         name.followed_by(exception::RecordConflict { by }.note())
             .followed_by(self.outcome())
     }
@@ -106,6 +107,7 @@ impl StoreView<'_> {
         let mut theirs = new.clone();
         let mut found = None;
         let mut is_held_back = false;
+
         for (field, differs) in old.compare_fields(&change.record) {
             let local = known.of(&field);
             let published = change.revisions.of(&field);
@@ -123,6 +125,7 @@ impl StoreView<'_> {
                 found = Some((kind, local));
             }
         }
+
         let Some((kind, local)) = found else {
             return Ok(None);
         };
@@ -144,6 +147,7 @@ impl StoreView<'_> {
             let Some(now) = self.stored_record(&theirs)? else {
                 continue;
             };
+
             let changed_again = ours.compare_fields(&now);
             let mut accepted = now.clone();
             for (field, differs) in ours.compare_fields(&theirs) {
@@ -151,7 +155,10 @@ impl StoreView<'_> {
                     accepted.copy_field(&theirs, &field);
                 }
             }
-            records.extend((accepted != now).then_some(accepted));
+
+            if accepted != now {
+                records.push(accepted);
+            }
         }
         Ok(records)
     }
@@ -167,19 +174,18 @@ impl Rules<'_, '_> {
         let (kept, open): (Vec<_>, Vec<_>) = conflicts
             .into_iter()
             .partition(|one| one.rule == ConflictRule::Store);
+
         if let Some(message) = summarize(kept.iter().map(Conflict::describe)) {
             let number =
                 self.raise_exception(ExceptionKind::RecordConflict, None, None, message)?;
-            let settlement = Settlement {
-                by: Settlement::BY_RULE.to_owned(),
-                at: LocalTime {
-                    unix_ms: published_ms,
-                    offset_minutes: 0,
-                },
-                decision: ConflictRule::Store.name().to_owned(),
+            let at = LocalTime {
+                unix_ms: published_ms,
+                offset_minutes: 0,
             };
+            let settlement = Settlement::by_rule(at, ConflictRule::Store.name());
             self.record_settlement(number, &settlement)?;
         }
+
         let Some(message) = summarize(open.iter().map(Conflict::describe)) else {
             return Ok(());
         };
@@ -191,6 +197,7 @@ impl Rules<'_, '_> {
         if held.is_empty() {
             return self.raise_for_entry(ExceptionKind::RecordConflict, None, message);
         }
+
         let message = message.followed_by(exception::KEEP_OR_TAKE.note());
         let number = self.raise_exception(ExceptionKind::RecordConflict, None, None, message)?;
         self.put_row(Table::Meta, &held_key(number), &held)

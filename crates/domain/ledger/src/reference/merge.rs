@@ -81,6 +81,7 @@ fn merge_fields(old: &Record, known: &Revisions, change: &RecordChange) -> Recor
         if written == Revision::default() {
             continue;
         }
+
         if written > known || failpoints::is("late-change-overwrites-newer") {
             merged.copy_field(&change.record, &field);
         } else if written == known {
@@ -104,6 +105,7 @@ impl StoreView<'_> {
         let Some((table, key)) = record_key(record) else {
             return Ok(None);
         };
+
         let tables = self.tables;
         Ok(match record {
             Record::Item(_) => row(tables, table, &key)?.map(Record::Item),
@@ -163,6 +165,7 @@ impl StoreView<'_> {
         if ignored.is_empty() {
             return Ok(item.exact_price());
         }
+
         let prices = self.record_history(&Record::Item(item.clone()))?.prices;
         let pinned = prices.iter().rfind(|(_, set, _)| !ignored.contains(set));
         let price = pinned.or(prices.first()).map(|(_, _, price)| *price);
@@ -220,7 +223,8 @@ impl StoreView<'_> {
             .iter_mut()
             .filter(|one| Some(&one.id) == caretaker.as_ref())
         {
-            (one.role, one.left) = (Role::Manager, false);
+            one.role = Role::Manager;
+            one.left = false;
         }
         Ok(all)
     }
@@ -245,6 +249,7 @@ impl Rules<'_, '_> {
                 }
                 other => store.stored_record(other)?,
             };
+
             let mut history = store.record_history(&change.record)?;
             let new = match &old {
                 Some(old) => Some(merge_fields(old, &history.revisions, change)),
@@ -252,6 +257,7 @@ impl Rules<'_, '_> {
                 None => (change.revisions.latest() >= history.revisions.latest())
                     .then(|| change.record.clone()),
             };
+
             if let (Some(old), Some(new), ChangeSource::Publication { at_ms, .. }) =
                 (&old, &new, set.source)
             {
@@ -262,10 +268,12 @@ impl Rules<'_, '_> {
                     at_ms,
                 )?);
             }
+
             new_items += u64::from(old.is_none() && matches!(new, Some(Record::Item(_))));
             let old_codes = history.revisions.of(Record::CODES);
             history.revisions.merge(&change.revisions);
             self.add_to_history_of_prices(set.id, change, &mut history)?;
+
             let codes = history.revisions.of(Record::CODES);
             if let Some(Record::Item(item)) = &new
                 && (codes != old_codes
@@ -273,11 +281,13 @@ impl Rules<'_, '_> {
             {
                 self.claim_codes(old.as_ref(), item, codes)?;
             }
+
             if let Some(new) = new.filter(|new| Some(new) != old.as_ref()) {
                 self.put_record(&new)?;
             }
             self.put_history(&change.record, &history)?;
         }
+
         self.update_head(|head| {
             head.items += new_items + failpoints::noise("unordered-map-in-apply")
         })?;
@@ -311,8 +321,10 @@ impl Rules<'_, '_> {
                 if self.put_promotion_edits(set, change, text)? {
                     return Ok(());
                 }
+
                 let key = write_key(change.revisions.of(Record::WHOLE), set);
                 self.put_row(Table::Promotions, &key, &(set, text))?;
+
                 let rows = self
                     .tables
                     .scan(Table::Promotions, &[], PROMOTIONS_KEPT + 1)?;
@@ -329,6 +341,7 @@ impl Rules<'_, '_> {
         let Some((table, key)) = record_key(record) else {
             return Ok(());
         };
+
         match record {
             Record::Item(item) => self.put_row(table, &key, item),
             Record::Department(department) => self.put_row(table, &key, department),
@@ -363,6 +376,7 @@ impl Rules<'_, '_> {
             Some(Record::Item(old)) => old.codes.as_slice(),
             _ => &[],
         };
+
         let dropped = old.iter().filter(|code| !new.codes.contains(code));
         for code in dropped.chain(&new.codes) {
             let key = code.key();
@@ -373,6 +387,7 @@ impl Rules<'_, '_> {
                 claims.push((revision, new.id.clone()));
                 claims.sort();
             }
+
             if let [.., (_, before), (_, item)] = claims.as_slice()
                 && !old.contains(code)
             {
@@ -384,6 +399,7 @@ impl Rules<'_, '_> {
                 .note();
                 self.raise_for_entry(ExceptionKind::CodeMoved, None, moved)?;
             }
+
             let value = (!claims.is_empty()).then(|| encode(&claims));
             self.tables
                 .set(Table::Code, key.as_bytes(), value.as_deref())?;
@@ -396,9 +412,11 @@ impl Rules<'_, '_> {
         let Some(manager) = set.removed_managers.iter().max() else {
             return Ok(());
         };
+
         let before = row(self.tables, Table::Book, REMOVED_MANAGER_KEY)?;
         let last = before.max(Some((set.id, manager.clone())));
         self.put_row(Table::Book, REMOVED_MANAGER_KEY, &last)?;
+
         match StoreView::new(self.tables).caretaker()? {
             Some(employee) => {
                 let note = exception::LastManagerStays { employee }.note();

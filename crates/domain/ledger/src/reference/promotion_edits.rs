@@ -57,10 +57,12 @@ impl StoreView<'_> {
                 edits.extend(later.map(|it| (id.into_owned(), it.text)));
                 from = [key.as_slice(), &[0]].concat();
             }
+
             if rows.len() < ROWS_PER_SCAN {
                 break;
             }
         }
+
         if !edits.is_empty()
             && let Some(mut merged) = PromotionText::split(file.as_deref().unwrap_or_default())
         {
@@ -84,9 +86,13 @@ impl Rules<'_, '_> {
     ) -> Result<bool, TableError> {
         let fields = change.revisions.listed_fields();
         let ids = Vec::from_iter(fields.filter_map(|it| it.strip_prefix(Record::PROMOTION_PREFIX)));
-        let Some(file) = ids.first().and_then(|_| PromotionText::split(text)) else {
+        if ids.is_empty() {
+            return Ok(false);
+        }
+        let Some(file) = PromotionText::split(text) else {
             return Ok(false);
         };
+
         let promotions = file.promotions();
         let revision = change.revisions.of(Record::WHOLE);
         for id in ids {

@@ -32,6 +32,7 @@ impl Rules<'_, '_> {
         if number <= published.last || (is_known && !is_buggy) {
             return Ok(false);
         }
+
         published.recent.push(AppliedPublication { number, after });
         published.recent.sort_by_key(|one| one.number);
         for one in &published.recent {
@@ -39,6 +40,7 @@ impl Rules<'_, '_> {
                 published.last = published.last.max(one.number);
             }
         }
+
         let complete = published
             .recent
             .partition_point(|one| one.number <= published.last);

@@ -61,7 +61,10 @@ fn withdrawn(mut record: Record) -> Record {
         Record::Employee(employee) => employee.left = true,
         Record::Department(one) => *one = Department::removed(one.id.clone()),
         Record::Promotions(text) => text.clear(),
-        Record::Recall(recall) => (recall.all_lots, recall.lots) = (false, Vec::new()),
+        Record::Recall(recall) => {
+            recall.all_lots = false;
+            recall.lots = Vec::new();
+        }
         _ => {}
     }
     record
@@ -107,6 +110,7 @@ impl StoreView<'_> {
             let before = before.unwrap_or_else(|| withdrawn(after.clone()));
             // A lifted recall has no row.
             let now = self.undoable_part(&after)?.unwrap_or_else(|| after.clone());
+
             let since = after.edited_fields(&now);
             let mut reverted = now.clone();
             for field in before.edited_fields(&after) {
@@ -116,7 +120,10 @@ impl StoreView<'_> {
                     reverted.copy_field(&before, &field);
                 }
             }
-            inverse.extend((reverted != now).then_some(reverted));
+
+            if reverted != now {
+                inverse.push(reverted);
+            }
         }
         Ok(inverse)
     }
@@ -158,6 +165,7 @@ impl Rules<'_, '_> {
         let Some(form) = &set.form else {
             return Ok(());
         };
+
         let store = StoreView::new(self.tables);
         let mut replaced = Vec::new();
         for change in changes {
@@ -172,16 +180,20 @@ impl Rules<'_, '_> {
                 }
                 _ => store.preview_changes(std::slice::from_ref(*change))?.pop(),
             };
+
             let after = after.filter(|after| Some(after) != before.as_ref());
             replaced.extend(after.map(|after| ReplacedRecord { before, after }));
         }
+
         if replaced.is_empty() {
             return Ok(());
         }
+
         let mut list = store.undoable_changes()?;
         for change in &mut list {
             change.is_undone |= form.undoes == Some(change.id);
         }
+
         let total = |list: &[UndoableChange]| list.iter().map(|it| it.records).sum::<usize>();
         while list.len() >= CHANGES_KEPT || total(&list) > RECORDS_KEPT {
             let oldest = list.remove(0);
@@ -190,6 +202,7 @@ impl Rules<'_, '_> {
                     .set(Table::Undo, &records_key(oldest.id, number), None)?;
             }
         }
+
         for (number, part) in replaced.chunks(RECORDS_PER_ROW).enumerate() {
             self.put_row(Table::Undo, &records_key(set.id, number), &part)?;
         }
@@ -199,6 +212,7 @@ impl Rules<'_, '_> {
             records: replaced.len(),
             is_undone: false,
         });
+        debug_assert!(list.len() <= CHANGES_KEPT, "the undo list is bounded");
         self.put_row(Table::Undo, LIST_KEY, &list)
     }
 }

@@ -34,6 +34,7 @@ impl Rules<'_, '_> {
             if !line.is_custom_amount() || line.code.is_empty() || line.detail.returned.is_some() {
                 continue;
             }
+
             let key = line.code.as_bytes();
             let old: Option<UnknownCodeRecord> = row(self.tables, Table::UnknownCode, key)?;
             let sales = old.as_ref().map_or(0, |old| old.sales).saturating_add(1);
@@ -46,6 +47,7 @@ impl Rules<'_, '_> {
                 department: line.department.clone(),
                 tax: line.tax.id.clone(),
             });
+
             self.put_row(
                 Table::UnknownCode,
                 key,

@@ -122,6 +122,7 @@ impl StoreView<'_> {
             Ok((self.coupon_receipt_id(key)?.is_none() && !self.is_handed_over(resource)?).into())
         };
         let merged = |customer: &CustomerId| resolve_merged(self.tables, customer);
+
         match resource {
             LimitedResource::Offer {
                 promotion,
@@ -201,8 +202,10 @@ impl StoreView<'_> {
         if !model::ReceiptCode::is_from_other_store(receipt) && record.voided_by.is_some() {
             return Ok(0);
         }
+
         let returned = record.returned_milli.values().copied();
         let left = returned.fold(RECEIPT_UNITS, i64::saturating_sub);
+
         let resource = LimitedResource::Refund(receipt.clone());
         let departures = self.custody(&resource)?.departures;
         let departures = failpoints::instead("receipt-kept-after-handover", 0, departures);
@@ -219,6 +222,7 @@ impl StoreView<'_> {
         {
             *id = resolve_merged(self.tables, id)?;
         }
+
         let known: Option<EscrowRecord> =
             row(self.tables, Table::Escrow, &resource_key(&resource))?;
         let (holdings, has_shrunk) = known
@@ -299,12 +303,14 @@ impl Rules<'_, '_> {
         let Some(record) = record.filter(LaneRecord::is_member) else {
             return refused("This lane does not belong to the store.");
         };
+
         if requests
             .iter()
             .any(|one| is_orphaned(one.share.id, &record))
         {
             return refused("This lane has closed since it made the request.");
         }
+
         let grants = requests
             .iter()
             .map(|request| self.grant(lane, request))
@@ -325,6 +331,7 @@ impl Rules<'_, '_> {
         let needed = share.reservation.units.max(0);
         let mut record = store.escrow(&share.reservation.resource)?;
         let free = store.available_units(&record)?;
+
         let before = record.holdings.get(&holder).copied();
         let units = match before {
             Some(units) => units,
@@ -336,6 +343,7 @@ impl Rules<'_, '_> {
             None if needed <= free || share.reservation.is_divisible() => needed.min(free).max(0),
             None => 0,
         };
+
         let other = record
             .holdings
             .keys()
@@ -348,7 +356,9 @@ impl Rules<'_, '_> {
             )),
             None => Some(Shortage::Unavailable),
         };
+
         if units > 0 && before.is_none() {
+            debug_assert!(units <= free, "a grant never exceeds the available units");
             self.add_to_totals(&record.resource, units, |sum| &mut sum.granted)?;
             record.holdings.insert(holder, units);
             self.put_escrow(record)?;
@@ -368,6 +378,7 @@ impl Rules<'_, '_> {
         if *units <= 0 || is_ended || record.holdings.contains_key(&holder) {
             return Ok(());
         }
+
         self.add_to_totals(resource, *units, |sum| &mut sum.granted)?;
         record.holdings.insert(holder, *units);
         self.put_escrow(record)
@@ -426,12 +437,15 @@ impl Rules<'_, '_> {
             let Some(left) = record.holdings.get_mut(&Holder::Share(lane, *id)) else {
                 continue;
             };
+
             let units = reservation.units.clamp(0, *left);
             *left -= units;
+            debug_assert!(*left >= 0, "a sale never draws more than the share holds");
             let units = failpoints::instead("spent-share-not-counted", 0, units);
             self.add_to_totals(&reservation.resource, units, |sum| &mut sum.spent)?;
             self.put_escrow(record)?;
         }
+
         let mut taken = risk.into_iter().flat_map(|risk| &risk.taken);
         taken.try_for_each(|one| {
             self.add_to_totals(&one.reservation.resource, one.worth_minor, |sum| {
@@ -454,6 +468,7 @@ impl Rules<'_, '_> {
         let new = after
             .iter()
             .filter(|new| !before.contains(new) && !failpoints::is("sale-holds-nothing"));
+
         for (resource, units) in
             dropped.chain(new.map(|reservation| (&reservation.resource, reservation.units)))
         {

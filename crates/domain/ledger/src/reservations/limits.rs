@@ -12,11 +12,11 @@
 use std::collections::BTreeMap;
 
 use catalog::CustomerId;
-use model::{BusinessDay, PurchaseHistory, Receipt};
+use model::{BusinessDay, Receipt};
 
 use crate::log::apply::Rules;
 use crate::state::store::row;
-use crate::{ReceiptRecord, RedemptionRecord, Table, TableError};
+use crate::{ReceiptRecord, RedemptionRecord, StoreView, Table, TableError};
 
 /// The number of recent business days for which per-day redemption counts are retained.
 pub const REDEMPTION_DAYS_KEPT: usize = 8;
@@ -98,11 +98,10 @@ impl Rules<'_, '_> {
         times: BTreeMap<&str, u64>,
     ) -> Result<(), TableError> {
         let times: BTreeMap<&str, u64> = times.into_iter().filter(|(_, n)| *n > 0).collect();
-        let customer = self.receipt_customer(receipt)?;
-        if let Some(customer) = customer.filter(|_| !times.is_empty()) {
-            let key = customer.0.as_bytes();
-            let mut history: PurchaseHistory =
-                row(self.tables, Table::History, key)?.unwrap_or_default();
+        if let Some(customer) = self.receipt_customer(receipt)?
+            && !times.is_empty()
+        {
+            let mut history = StoreView::new(self.tables).history(&customer)?;
             for (promotion, times) in &times {
                 if let Some(given) = history.redemptions.get_mut(*promotion) {
                     let times = u32::try_from(*times).unwrap_or(u32::MAX);
@@ -111,6 +110,7 @@ impl Rules<'_, '_> {
             }
             crate::customers::put_history(self.tables, &customer, &history)?;
         }
+
         self.update_redemptions(receipt, times, RedemptionRecord::subtract)
     }
 
@@ -127,6 +127,7 @@ impl Rules<'_, '_> {
             .into_iter()
             .filter(|(id, _)| reservations.contains_key(*id));
         let customer = self.receipt_customer(receipt)?;
+
         for (promotion, times) in counted {
             let customer = customer.as_ref().map(Some);
             for customer in [None].into_iter().chain(customer) {
@@ -151,6 +152,7 @@ fn released_redemptions<'r>(
     for (promotion, given) in receipt.totals.redemptions() {
         let mut sold = 0_i128;
         let mut back = 0_i128;
+
         // A promotion that awards a gift instead of a discount is treated as applying to all merchandise on
         // the receipt.
         let is_gift = receipt.totals.gifts.contains_key(promotion);
@@ -163,12 +165,14 @@ fn released_redemptions<'r>(
             let is_given = total.is_some_and(has) || (is_gift && !line.is_non_merchandise());
             line.detail.returned.is_none() && is_given
         });
+
         for line in lines {
             let milli = line.quantity.milli();
             let returned = returned_milli.get(&line.number).copied().unwrap_or(0);
             sold += i128::from(milli);
             back += i128::from(returned.clamp(0, milli.max(0)));
         }
+
         if sold > 0 && back > 0 {
             let times = i128::from(given) * back / sold;
             let times = u64::try_from(times).expect("at most the number of redemptions");

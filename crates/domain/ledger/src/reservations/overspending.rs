@@ -99,14 +99,17 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
+
         let mut seen = store.open_sale_record(entry.lane)?.unwrap_or_default().seen;
         if seen.is_empty() && store.escrow(&resource)?.has_shrunk {
             return Ok(());
         }
+
         seen.retain(|(lane, _)| *lane != entry.lane);
         if store.can_judge(entry.lane, &seen)? {
             return self.raise_for_entry(kind, Some(entry), message);
         }
+
         let mut all: Vec<SuspectedOverspend> =
             row(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?.unwrap_or_default();
         all.push(SuspectedOverspend {
@@ -125,6 +128,7 @@ impl Rules<'_, '_> {
         else {
             return Ok(());
         };
+
         let mut waiting = Vec::new();
         for one in all {
             let store = StoreView::new(self.tables);
@@ -134,6 +138,7 @@ impl Rules<'_, '_> {
                 self.raise_exception(one.kind, Some(one.entry.0), Some(one.entry.1), one.message)?;
             }
         }
+
         let value = (!waiting.is_empty()).then(|| encode(&waiting));
         self.tables
             .set(Table::Meta, SUSPECTED_OVERSPENDS, value.as_deref())
@@ -160,10 +165,12 @@ impl Rules<'_, '_> {
             else {
                 continue;
             };
+
             let count = StoreView::new(self.tables)
                 .supply(&reservation.resource)?
                 .saturating_neg()
                 .min(reservation.units);
+
             // Report only if the sale accepted a risk or a share was written off. Otherwise, the supply is
             // negative only because it is computed from the limit in the reservation, and that limit has
             // since been raised.
@@ -210,6 +217,7 @@ impl Rules<'_, '_> {
             (units.into_iter()).map(move |unit| (is_sold, unit, original, line.number))
         }));
         units.sort();
+
         for (is_sold, resource, original, number) in units {
             let before = StoreView::new(self.tables).serial_record(&resource)?;
             // If the original receipt is from this store, the return may be applied before the sale, so the
@@ -229,6 +237,7 @@ impl Rules<'_, '_> {
                     is_refunded: before.is_refunded || original == Some(&before.receipt),
                 }
             };
+
             self.put_row(Table::Serial, &resource_key(&resource), &after)?;
             if let LimitedResource::Serial { serial, item } = &resource
                 && is_sold

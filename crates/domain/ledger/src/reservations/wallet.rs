@@ -113,7 +113,12 @@ impl Wallet {
     /// Starts a request. The caller must finish it with [`Wallet::finish_request`].
     pub fn start_request(&mut self, reservation: Reservation, now_ms: u64) -> ShareRequest {
         self.last.number += 1;
+        debug_assert!(
+            !self.in_flight.contains_key(&self.last),
+            "share ids are never reused"
+        );
         self.in_flight.insert(self.last, now_ms);
+
         let prefetch = match reservation.resource.kind() {
             ResourceKind::Offer => self.recent_use(&reservation.resource) + reservation.units,
             _ => 0,
@@ -134,6 +139,7 @@ impl Wallet {
             failpoints::instead("timeout-counts-as-grant", share.reservation.units, 0),
             |grant| grant.units,
         );
+
         if let Some(requested_ms) = self.in_flight.remove(&share.id)
             && share.reservation.units > 0
         {
@@ -144,6 +150,11 @@ impl Wallet {
                 0 => self.last_use_ms(&share.reservation.resource),
                 _ => now_ms,
             };
+            debug_assert!(
+                self.leases.iter().all(|lease| lease.share.id != share.id),
+                "a request yields at most one lease"
+            );
+
             self.leases.push(Lease {
                 share,
                 used_ms,
@@ -162,6 +173,7 @@ impl Wallet {
                     failpoints::instead("share-never-empty", 0, reservation.units);
                 *used_ms = now_ms;
             }
+
             if reservation.resource.kind() == ResourceKind::Offer {
                 self.uses
                     .entry(reservation.resource.clone())
@@ -187,6 +199,7 @@ impl Wallet {
             uses.retain(|(at_ms, _)| age(at_ms) < OFFER_IDLE_MS);
             !uses.is_empty()
         });
+
         let mut counted = BTreeSet::new();
         let mut running_out = BTreeSet::new();
         for record in store.escrows()? {
@@ -202,6 +215,7 @@ impl Wallet {
             }
             counted.extend(own);
         }
+
         self.leases.retain(
             |Lease {
                  share,
@@ -217,6 +231,7 @@ impl Wallet {
                         }
             },
         );
+
         self.returned.retain(|id| counted.contains(id));
         let is_kept = |id: &ShareId| {
             self.leases.iter().any(|lease| lease.share.id == *id)
@@ -250,8 +265,12 @@ impl Wallet {
         store: &StoreView<'_>,
         now_ms: u64,
     ) -> Result<Vec<ShareRequest>, TableError> {
+        if !self.in_flight.is_empty() {
+            return Ok(Vec::new());
+        }
+
         let mut low = Vec::new();
-        for resource in self.uses.keys().filter(|_| self.in_flight.is_empty()) {
+        for resource in self.uses.keys() {
             let own = self
                 .leases
                 .iter()
@@ -266,6 +285,7 @@ impl Wallet {
                 });
             }
         }
+
         Ok(low
             .into_iter()
             .map(|reservation| self.start_request(reservation, now_ms))

@@ -147,6 +147,7 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
+
         let lane = self.lane_number(original.lane)?;
         let message = exception::CardOnCopy { lane }.note().followed_by(details);
         let lane = Some(entry.lane);
@@ -164,11 +165,7 @@ impl Rules<'_, '_> {
         let Some(number) = row(self.tables, Table::Meta, key)? else {
             return Ok(());
         };
-        let settlement = Settlement {
-            by: Settlement::BY_RULE.to_owned(),
-            at,
-            decision: decision.to_owned(),
-        };
+        let settlement = Settlement::by_rule(at, decision);
         self.record_settlement(number, &settlement)?;
         self.tables.set(Table::Meta, key, None)
     }

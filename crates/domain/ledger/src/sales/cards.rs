@@ -46,10 +46,12 @@ impl Rules<'_, '_> {
                 if self.record_reversal_response(entry.lane, request, response, *at)? {
                     return Ok(());
                 }
+
                 let is_shared = crate::StoreView::new(self.tables).is_card_shared(request)?;
                 let Some(found) = resolution_note(request, response, is_shared) else {
                     return Ok(());
                 };
+
                 let answered = exception::CardAnswered {
                     request: request.number,
                     lane: self.lane_number(entry.lane)?,
@@ -87,6 +89,7 @@ impl Rules<'_, '_> {
             0 => self.tables.set(Table::OfflineCardTotal, b"total", None)?,
             _ => self.put_row(Table::OfflineCardTotal, b"total", &total)?,
         }
+
         match record {
             Some(record) => self.put_row(Table::OfflineCard, key, record),
             None => self.tables.set(Table::OfflineCard, key, None),
@@ -106,9 +109,11 @@ impl Rules<'_, '_> {
         let Some(mut record) = record else {
             return Ok(());
         };
+
         if let Some(message) = unpaid_note(&record.payment, response) {
             self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
         }
+
         match response {
             CardResponse::Approved { approval } => {
                 let receipt = &stored.source.receipt;
@@ -133,6 +138,7 @@ pub(crate) fn unpaid_note(stored: &OfflineCardPayment, response: &CardResponse) 
         approval, terminal, ..
     } = &stored.card;
     let amount = approval.amount;
+
     let now = match response {
         CardResponse::Approved { approval } if approval.amount >= amount => return None,
         CardResponse::Approved { approval } => {
@@ -150,6 +156,7 @@ pub(crate) fn unpaid_note(stored: &OfflineCardPayment, response: &CardResponse) 
             not_yet.note()
         }
     };
+
     let paid = exception::PaidOffline {
         receipt: &stored.source.receipt,
         brand: approval.brand.as_deref().unwrap_or("a card"),

@@ -63,6 +63,7 @@ impl Rules<'_, '_> {
         let store = StoreView::new(self.tables);
         let mut earlier = first.tenders.clone();
         let first = first.id.clone();
+
         let twice = exception::FinishedTwice {
             first: &first,
             second: &second.id,
@@ -70,6 +71,7 @@ impl Rules<'_, '_> {
             lane: self.lane_number(lane)?,
         };
         let mut message = twice.note();
+
         let mut posted_twice = Vec::new();
         for (number, tender) in (1..).zip(&second.tenders) {
             // Card tenders need not be in `inherited`, because the terminal may have responded after the
@@ -86,6 +88,7 @@ impl Rules<'_, '_> {
                 );
             }
         }
+
         let mut waiting = store.pending_duplicates(lane)?;
         let number =
             self.raise_exception(ExceptionKind::FinishedTwice, Some(lane), Some(seq), message)?;
@@ -114,8 +117,10 @@ impl Rules<'_, '_> {
         let Some(number) = number else {
             return Ok(());
         };
+
         waiting.remove(&number);
         self.put_row(Table::Meta, &key(lane), &waiting)?;
+
         self.add_to_exception(
             number,
             exception::DuplicateVoided { receipt: &void.id }.note(),

@@ -34,6 +34,7 @@ impl StoreView<'_> {
             let number = u64::from_be_bytes(key.strip_prefix(&cart.lane.0)?.try_into().ok()?);
             Some((number - cart.number, value))
         });
+
         let Some((distance, value)) = next else {
             return Ok(None);
         };
@@ -65,6 +66,7 @@ impl Rules<'_, '_> {
         if row(self.tables, Table::Finished, &key(cart))? != Some(FinishedRow::One(own)) {
             return Ok(());
         }
+
         let previous = key(CartId {
             number: cart.number.saturating_sub(1),
             ..cart
@@ -77,6 +79,7 @@ impl Rules<'_, '_> {
             count += before;
             self.tables.set(Table::Finished, &previous, None)?;
         }
+
         self.put_row(
             Table::Finished,
             &key(cart),

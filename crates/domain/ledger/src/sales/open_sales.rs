@@ -65,6 +65,7 @@ impl HandoverRecord {
     fn take_stray_charges(&self, old_tenders: &mut Vec<Tender>) -> Vec<StrayCharge> {
         let mut excess = paid_minor(old_tenders).saturating_sub(self.counted_minor);
         let mut strays = Vec::new();
+
         old_tenders.retain(|tender| match tender {
             Tender::Card { amount, card }
                 if (1..=excess).contains(&amount.minor())
@@ -81,6 +82,10 @@ impl HandoverRecord {
             }
             _ => true,
         });
+        debug_assert!(
+            strays.is_empty() || excess >= 0,
+            "stray charges never exceed the overpayment"
+        );
         strays
     }
 }
@@ -128,6 +133,7 @@ impl StoreView<'_> {
         let Some(handover) = self.handover(&open.handover)? else {
             return Ok(None);
         };
+
         let mut register = Register::default();
         let mut last_known = 0;
         for (step, global) in (1..).zip(&open.entries) {
@@ -138,6 +144,7 @@ impl StoreView<'_> {
                 last_known = register.cards.last_number;
             }
         }
+
         let is_unknown = |tender: &&Tender| {
             matches!(tender, Tender::Card { card, .. }
                 if card.number > last_known && !handover.has_charge(&card.approval.transaction))
@@ -147,6 +154,7 @@ impl StoreView<'_> {
         let request = register.cards.in_flight.map(|open| open.request);
         let request = request.filter(|request| request.number > last_known);
         cards.extend(request.as_ref().map(request_note));
+
         let reported = exception::CardAfterTakeover {
             lane: lane.number,
             to: handover.to,
@@ -166,6 +174,7 @@ impl StoreView<'_> {
         if !matches!(event, Event::Cart(CartEvent::ScanDismissed { .. })) {
             return Ok(false);
         }
+
         let mut register = Register::default();
         for global in open.iter().flat_map(|open| &open.entries) {
             let Some(earlier) = self.event(*global)? else {
@@ -185,6 +194,7 @@ impl StoreView<'_> {
         else {
             return Ok(None);
         };
+
         let mut register = Register::default();
         let lost = usize::from(failpoints::is("takeover-loses-a-scan"));
         for global in &record.entries[..record.entries.len() - lost] {
@@ -193,6 +203,7 @@ impl StoreView<'_> {
             };
             evolve(&mut register, &event);
         }
+
         let card = register.cards.in_flight.map(|open| open.request);
         Ok(register.cart.map(|cart| OpenSale {
             from: TakeoverSource {
@@ -221,6 +232,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let mut open = StoreView::new(self.tables).open_sale_record(entry.lane)?;
         let before = open.as_ref().map(|open| open.reservations.clone());
+
         match event {
             Event::Sale(SaleEvent::CartOpened { cart, .. }) => {
                 open = Some(self.new_open_sale(cart.takeover_id(0), &[])?)
@@ -278,6 +290,7 @@ impl Rules<'_, '_> {
             _ if StoreView::new(self.tables).closes_cart(open.as_ref(), event)? => open = None,
             _ => {}
         }
+
         self.put_open_sale(entry.lane, before, open, global)
     }
 
@@ -293,8 +306,10 @@ impl Rules<'_, '_> {
         if before.is_none() && open.is_none() {
             return Ok(());
         }
+
         let after = open.as_ref().map_or(&[][..], |open| &open.reservations);
         self.replace_holds(&Holder::Sale(lane), &before.unwrap_or_default(), after)?;
+
         let value = open.map(|mut open| {
             open.entries.push(global);
             encode(&open)
@@ -333,6 +348,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
         let to = store.lane(entry.lane)?.map_or(0, |lane| lane.number);
+
         if let Some(first) = store.takeover_lane(name)? {
             let twice = exception::TakenOverTwice {
                 lane: from.number,
@@ -343,6 +359,7 @@ impl Rules<'_, '_> {
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
             return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
         }
+
         if let Some(mut old) = store
             .open_sale_record(from.lane)?
             .filter(|old| old.handover == name)
@@ -356,13 +373,17 @@ impl Rules<'_, '_> {
             self.put_row(Table::OpenSale, &from.lane.0, &old)?;
             self.settle_stranded(from.lane, entry)?;
         }
+
         // The sale has now been taken over twice while its card request is still in flight, so either of the
         // two new lanes may record the payment.
-        if let Some(earlier) = cart.takeovers.checked_sub(2).filter(|_| from.has_card) {
+        if from.has_card
+            && let Some(earlier) = cart.takeovers.checked_sub(2)
+        {
             self.reconcile_payments(entry, &cart.id.takeover_id(earlier), |record| {
                 record.is_unclear |= record.awaits_card
             })?;
         }
+
         let record = HandoverRecord {
             cart: cart.id,
             from: from.clone(),
@@ -388,6 +409,7 @@ impl Rules<'_, '_> {
         let Some(inherited) = &request.inherited else {
             return Ok(());
         };
+
         let minor = match (response, &request.operation) {
             (Some(CardResponse::Unknown { .. }), _) => return Ok(()),
             (Some(CardResponse::Approved { approval }), CardOperation::Pay { amount, .. }) => {
@@ -398,6 +420,7 @@ impl Rules<'_, '_> {
             }
             _ => 0,
         };
+
         self.reconcile_payments(entry, &inherited.takeover_id, |record| {
             if std::mem::take(&mut record.awaits_card) {
                 record.counted_minor = record.counted_minor.saturating_add(minor);
@@ -421,14 +444,18 @@ impl Rules<'_, '_> {
         let Some(mut record) = store.handover(name)? else {
             return Ok(());
         };
+
         let currency = store.settings().currency;
         report(&mut record);
-        if let Some(mut old_tenders) = record.old_tenders.take_if(|_| !record.awaits_card) {
+        if !record.awaits_card
+            && let Some(mut old_tenders) = record.old_tenders.take()
+        {
             for charge in record.take_stray_charges(&mut old_tenders) {
                 self.report_stray_charge(entry, (record.from.lane, record.to), charge)?;
             }
-            let [paid, counted] = [paid_minor(&old_tenders), record.counted_minor]
-                .map(|minor| Money::from_minor(minor, currency));
+
+            let paid = Money::from_minor(paid_minor(&old_tenders), currency);
+            let counted = Money::from_minor(record.counted_minor, currency);
             if paid != counted {
                 let differs = exception::PaymentsDiffer {
                     from: record.from.number,
@@ -439,6 +466,7 @@ impl Rules<'_, '_> {
                 self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), differs.note())?;
             }
         }
+
         self.put_row(Table::Handover, name.as_bytes(), &record)
     }
 
@@ -450,6 +478,7 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
+
         match StoreView::new(self.tables).finished_sale(cart)? {
             Some(FinishedRecord::Receipt(receipt)) => {
                 self.report_finished_and_voided(entry, &receipt)
@@ -473,6 +502,7 @@ impl Rules<'_, '_> {
         if receipt.voids_duplicate() {
             return self.record_duplicate_void(entry.lane, receipt);
         }
+
         match StoreView::new(self.tables).finished_sale(receipt.cart)? {
             Some(FinishedRecord::Receipt(_)) => {
                 match StoreView::new(self.tables).original_of_duplicate(receipt)? {
@@ -509,6 +539,7 @@ impl StoreView<'_> {
         let Some(FinishedRecord::Receipt(first)) = self.finished_sale(receipt.cart)? else {
             return Ok(None);
         };
+
         // Find the first takeover that took the sale away from one of these two lanes. Tenders paid before
         // that takeover appear on both receipts.
         let lanes = [&first, &receipt.id]

@@ -39,20 +39,24 @@ impl Rules<'_, '_> {
         {
             record.entry = Some(global);
         }
+
         let over = record.over_returned_lines(receipt);
         let by = (entry.lane, entry.seq);
         self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
+
         self.add_to_history(receipt)?;
         self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
         self.index_purchase(receipt, global)?;
         self.list_receipt(receipt, global)?;
         self.count_redemptions(receipt, &record)?;
+
         // Returns against this receipt may have been applied before it.
         for line in over {
             let price = receipt.line_price(line);
             let sold_for = price.map(|amount| exception::LineSoldFor { amount }.note());
             self.report_over_return(by, (&receipt.id, line), sold_for)?;
         }
+
         for line in &receipt.lines {
             if let Some((of, number, milli)) = line.receipted_return() {
                 let refund = exception::RefundedOn {
@@ -62,19 +66,23 @@ impl Rules<'_, '_> {
                 self.record_return(entry, (of, number), milli, refund.note())?;
             }
         }
+
         for (key, minor) in receipt.unreceipted_refunds() {
             self.record_unreceipted_return(entry, receipt, &key, minor)?;
         }
+
         self.check_funding(by, receipt, &Portion::default(), &record)?;
         for (of, taken) in receipt.portions_taken() {
             self.take_portion(entry, of, &taken)?;
             self.track_borrowed(of, None)?;
         }
+
         for payment in receipt.offline_card_payments() {
             let lane = entry.lane;
             let key = offline_card_key(&payment.source);
             self.set_offline_card(&key, Some(&OfflineCardRecord { lane, payment }))?;
         }
+
         // The receipt may have been voided before it was applied. In that case, its single-use coupons and
         // vouchers stay available.
         if record.voided_by.is_none() {
@@ -82,6 +90,7 @@ impl Rules<'_, '_> {
                 self.record_single_use(entry, &key, receipt)?;
             }
         }
+
         match &receipt.detail.voids {
             Some(voids) => self.record_void(voids, &receipt.id),
             None => Ok(()),
@@ -93,6 +102,7 @@ impl Rules<'_, '_> {
         let mut record = self.receipt_record(&voids.receipt)?;
         record.voided_by.get_or_insert(by.clone());
         self.put_row(Table::Receipt, voids.receipt.as_bytes(), &record)?;
+
         for key in &voids.released {
             let used: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
             if used.as_ref() == Some(&voids.receipt) {
@@ -143,9 +153,11 @@ impl Rules<'_, '_> {
         if before == after {
             return Ok(());
         }
+
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
+
         let key = customer.0.as_bytes();
         let mut history: PurchaseHistory =
             row(self.tables, Table::History, key)?.unwrap_or_default();
@@ -183,6 +195,7 @@ impl Rules<'_, '_> {
         let Some(first) = first else {
             return self.put_row(Table::Coupon, key.as_bytes(), &receipt.id);
         };
+
         // If a takeover produced two receipts for one sale, both list the same coupons and any vouchers
         // tendered before the takeover. That does not count as using them twice.
         if let Some((original, inherited)) =
@@ -197,6 +210,7 @@ impl Rules<'_, '_> {
                 return Ok(());
             }
         }
+
         let mut amount = receipt.single_use_value(key);
         // A void revokes a printed coupon without redeeming it, so the first receipt has the discount.
         if amount.is_none()
@@ -205,6 +219,7 @@ impl Rules<'_, '_> {
             let redeemed = StoreView::new(self.tables).receipt_in_entry(global)?;
             amount = redeemed.and_then(|redeemed| redeemed.single_use_value(key));
         }
+
         let second = &receipt.id;
         let lane = self.lane_number(entry.lane)?;
         let (kind, twice) = match parse_voucher_key(key) {
@@ -246,6 +261,7 @@ impl Rules<'_, '_> {
         let sum = record.returned_milli.entry(line).or_default();
         *sum = sum.saturating_add(milli);
         self.put_row(Table::Receipt, id.as_bytes(), &record)?;
+
         let by = (entry.lane, entry.seq);
         let after = record;
         self.review(
@@ -272,6 +288,7 @@ impl Rules<'_, '_> {
         let before: i64 = row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0);
         let sum = before.saturating_add(minor);
         self.put_row(Table::Unreceipted, &key, &sum)?;
+
         let settings = StoreView::new(self.tables).settings();
         let limit = settings
             .unreceipted_returns
@@ -279,6 +296,7 @@ impl Rules<'_, '_> {
         if sum <= limit || before > limit {
             return Ok(());
         }
+
         let amount = |minor| Money::from_minor(minor, settings.currency);
         let over = exception::ReturnedOverLimit {
             amount: amount(sum),
@@ -317,6 +335,7 @@ impl Rules<'_, '_> {
         {
             return Ok(());
         }
+
         let whole = receipt.whole_portion();
         let excess = |taken: &Portion| {
             let funds = taken.funds.iter();
@@ -327,6 +346,7 @@ impl Rules<'_, '_> {
         if minor <= 0 {
             return Ok(());
         }
+
         let twice = exception::RefundedTwice {
             amount: Money::from_minor(minor, receipt.change.currency()),
             receipt: &receipt.id,
@@ -350,6 +370,7 @@ impl Rules<'_, '_> {
         if failpoints::is("conflict-unnoticed") {
             return Ok(());
         }
+
         let line = line + u32::from(failpoints::is("exception-names-another-line"));
         let twice = exception::ReturnedTwice {
             line,

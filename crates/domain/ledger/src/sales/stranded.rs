@@ -42,6 +42,7 @@ impl StoreView<'_> {
         let mut found = Vec::new();
         let lane = record.number;
         let currency = self.settings().currency;
+
         if let Some(open) = self.open_sale_of(record)?
             && (open.card.is_some() || !open.cart.tenders.is_empty())
         {
@@ -54,9 +55,11 @@ impl StoreView<'_> {
                 cards.fold(reported, Note::followed_by),
             ));
         }
+
         if let Some(message) = self.cards_after_takeover(record)? {
             found.push((ExceptionKind::CardInDoubt, message));
         }
+
         let mut held = Vec::new();
         for escrow in self.escrows()? {
             let own = escrow
@@ -75,6 +78,7 @@ impl StoreView<'_> {
                 );
             }
         }
+
         if leases_expired && !held.is_empty() {
             let reported = held
                 .into_iter()
@@ -84,6 +88,7 @@ impl StoreView<'_> {
                 reported.followed_by(exception::WRITE_OFF.note()),
             ));
         }
+
         let reported = self.stranded_exceptions(record.lane)?;
         found.retain(|(kind, _)| !reported.contains_key(kind));
         Ok(found)
@@ -105,6 +110,7 @@ impl Rules<'_, '_> {
         else {
             return Ok(Outcome::Done);
         };
+
         let mut numbers = store.stranded_exceptions(lane)?;
         for (kind, message) in store.unreported_stranded_sales(&record, leases_expired)? {
             numbers.insert(kind, self.raise_exception(kind, Some(lane), None, message)?);
@@ -124,6 +130,7 @@ impl Rules<'_, '_> {
         if numbers.is_empty() {
             return Ok(());
         }
+
         let stamped = LocalTime {
             unix_ms: entry.timestamp().unwrap_or_default().wall_ms,
             offset_minutes: 0,
@@ -142,6 +149,7 @@ impl Rules<'_, '_> {
             }
             .to_owned(),
         };
+
         for number in numbers.into_values() {
             self.record_settlement(number, &settlement)?;
         }

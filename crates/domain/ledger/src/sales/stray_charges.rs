@@ -65,6 +65,7 @@ impl Rules<'_, '_> {
             Some(entry.seq),
             message.note(),
         )?;
+
         let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
         strays.insert(
             number,
@@ -85,6 +86,7 @@ impl Rules<'_, '_> {
         let CardOperation::Reverse { original, .. } = &request.operation else {
             return Ok(());
         };
+
         let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
         let Some(stray) = strays
             .values_mut()
@@ -92,6 +94,7 @@ impl Rules<'_, '_> {
         else {
             return Ok(());
         };
+
         stray.request = Some(request.number);
         self.put_row(Table::Meta, &key(lane), &strays)
     }
@@ -112,6 +115,7 @@ impl Rules<'_, '_> {
         else {
             return Ok(false);
         };
+
         match response {
             CardResponse::Unknown { .. } => return Ok(true),
             CardResponse::Declined { reason } => {
@@ -119,14 +123,11 @@ impl Rules<'_, '_> {
             }
             CardResponse::Approved { .. } => {
                 self.add_to_exception(number, exception::CARD_DONE.note())?;
-                let settlement = Settlement {
-                    by: Settlement::BY_RULE.to_owned(),
-                    at,
-                    decision: "the charge was reversed".to_owned(),
-                };
+                let settlement = Settlement::by_rule(at, "the charge was reversed");
                 self.record_settlement(number, &settlement)?;
             }
         }
+
         strays.remove(&number);
         self.put_row(Table::Meta, &key(lane), &strays)?;
         Ok(true)

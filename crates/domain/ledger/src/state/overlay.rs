@@ -60,6 +60,7 @@ impl ChangedRows {
         let Some(changed) = self.0.get(&table) else {
             return below.scan(table, from, limit);
         };
+
         let mut changed = changed
             .range::<[u8], _>((Bound::Included(from), Bound::Unbounded))
             .peekable();
@@ -72,6 +73,7 @@ impl ChangedRows {
             if let Some((last, _)) = page.last() {
                 from = [last.as_slice(), &[0]].concat();
             }
+
             for (key, value) in page {
                 while rows.len() < limit
                     && let Some((key, value)) = changed.next_if(|(changed, _)| **changed < key)
@@ -83,12 +85,14 @@ impl ChangedRows {
                     None => rows.push((key, value)),
                 }
             }
+
             if is_last {
                 let rest = changed.filter_map(|(key, value)| Some((key.clone(), value.clone()?)));
                 rows.extend(rest.take(limit.saturating_sub(rows.len())));
                 break;
             }
         }
+
         rows.truncate(limit);
         Ok(rows)
     }

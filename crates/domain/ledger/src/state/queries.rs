@@ -46,6 +46,7 @@ impl StoreView<'_> {
         let Some(mut receipt) = found.or(foreign) else {
             return Ok(None);
         };
+
         if record.signature.is_some() {
             receipt.detail.signature = record.signature;
         }
@@ -53,6 +54,7 @@ impl StoreView<'_> {
         for (tender, charge) in record.charged {
             attach_charge(&mut receipt, tender, charge);
         }
+
         let mut remainder = receipt.whole_portion();
         remainder.subtract(&record.taken);
         Ok(Some(SoldReceipt {
@@ -75,6 +77,7 @@ impl StoreView<'_> {
         let Some(customer) = self.resolve_customer(number)? else {
             return Ok(None);
         };
+
         let mut positions = self.sealed_purchases(&customer.id)?;
         let mut start = None;
         if let Some(id) = after {
@@ -87,6 +90,7 @@ impl StoreView<'_> {
                 return Ok(None);
             }
         }
+
         positions.retain(|one| Some(one) > start.as_ref());
         let unsealed = self.purchases(&customer.id, start.as_ref(), limit)?;
         positions.extend(unsealed.into_iter().map(|(position, _)| position));
@@ -111,6 +115,7 @@ impl StoreView<'_> {
         let tallies = BTreeMap::from_iter(self.tallies(day)?);
         let lanes = self.lanes()?.into_iter();
         let lanes = lanes.filter(|lane| lane.is_member() || tallies.contains_key(&lane.lane));
+
         let statuses = lanes.map(|lane| {
             let record = self.lane_day(lane.lane)?;
             let open = record.open.or(record.unclosed);
@@ -144,6 +149,7 @@ impl StoreView<'_> {
             let history = self.chain_history(customer)?;
             in_all = history.redemptions.get(promotion).copied().unwrap_or(0);
         }
+
         Ok(PromotionUses {
             before: PriorRedemptions {
                 store: in_store.times,

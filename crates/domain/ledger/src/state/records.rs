@@ -24,7 +24,7 @@ pub struct StoreRecord {
     pub cluster_version: u16,
 }
 
-fn is_zero<T: PartialEq + Default>(value: &T) -> bool {
+pub(crate) fn is_default<T: PartialEq + Default>(value: &T) -> bool {
     *value == T::default()
 }
 
@@ -42,10 +42,10 @@ pub struct LaneRecord {
     pub head: Head,
     /// When the lane was admitted, according to the admitting lane's wall clock. This is 0 for the first
     /// lane.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub admitted_ms: u64,
     /// Whether the lane's applied journal ends with a clean shutdown.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub closed: bool,
     /// The newest version that the lane supports. Until the lane starts for the first time, this is set to
     /// the store's cluster version.

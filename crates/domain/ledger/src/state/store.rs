@@ -284,6 +284,7 @@ impl<'a> StoreView<'a> {
                     return Ok(found);
                 }
             }
+
             if is_last {
                 return Ok(found);
             }

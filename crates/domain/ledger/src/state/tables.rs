@@ -389,6 +389,7 @@ impl Tables for HashedTables<'_> {
                 self.hash.add_row(table, key, new);
             }
         }
+
         self.inner.set(table, key, value)?;
         match table {
             // An import writes hundreds of these rows and touches each only once, so caching them is
@@ -444,6 +445,7 @@ pub fn compute_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
             for (key, value) in rows.iter().filter(|(key, _)| is_hashed(table, key)) {
                 hash.add_row(table, key, value);
             }
+
             match rows.last() {
                 Some((key, _)) if rows.len() == PAGE_ROWS => {
                     from = key.clone();

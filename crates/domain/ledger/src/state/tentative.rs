@@ -115,6 +115,11 @@ impl TentativeState {
         let Some(last) = entries.last() else {
             return Ok(());
         };
+        debug_assert!(
+            entries.iter().all(|entry| entry.lane == last.lane),
+            "journals are ingested one at a time"
+        );
+
         let seen = self.as_tables(applied, journals);
         let mut over = Overlay::new(&seen);
         let mut rules = Rules {
@@ -123,6 +128,7 @@ impl TentativeState {
             scope: RecordScope::Shared,
         };
         let outcome = rules.ingest(entries)?;
+
         for (table, key, value) in over.changed.into_rows() {
             match table {
                 Table::Exception => {}
@@ -133,6 +139,15 @@ impl TentativeState {
                 _ => self.rows.set(table, key, value),
             }
         }
+        debug_assert!(
+            self.rows.table_rows(Table::Exception).next().is_none(),
+            "pending entries never raise exceptions"
+        );
+        debug_assert!(
+            self.rows.get_change(Table::Meta, STORE_KEY).is_none(),
+            "pending entries never change the cluster version"
+        );
+
         let next = match outcome {
             Outcome::Ingested { next } => next.get(&last.lane).copied(),
             _ => None,
@@ -145,7 +160,9 @@ impl TentativeState {
     }
 
     fn record_entry(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
-        if let (Ok(number), Some(value)) = (key.try_into().map(u64::from_be_bytes), value) {
+        if let Ok(number) = key.try_into().map(u64::from_be_bytes)
+            && let Some(value) = value
+        {
             let entry: Entry = decode(value)?;
             self.entries.insert(number, (entry.lane, entry.seq));
         }
@@ -193,9 +210,13 @@ impl TentativeTables<'_> {
         let mut receipts: u64 = 0;
         for (key, total) in self.state.rows.table_rows(Table::Total) {
             let is_counted = parse_day_key(key).is_some_and(|(day, lane)| counts(lane, &day));
-            let Some(total) = total.filter(|_| is_counted) else {
+            if !is_counted {
+                continue;
+            }
+            let Some(total) = total else {
                 continue;
             };
+
             let total: DayTotal = decode(total)?;
             let applied: Option<DayTotal> = row(self.applied, Table::Total, key)?;
             let applied = applied.map_or(0, |applied| applied.receipts);
@@ -221,6 +242,7 @@ impl Tables for TentativeTables<'_> {
         if table != Table::Entry {
             return self.state.rows.scan(self.applied, table, from, limit);
         }
+
         let mut rows = self.applied.scan(table, from, limit)?;
         let first = <[u8; 8]>::try_from(from).map_or(TENTATIVE_SEQ_BASE, u64::from_be_bytes);
         let pending = self.state.entries.range(first..);

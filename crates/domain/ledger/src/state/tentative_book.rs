@@ -37,6 +37,7 @@ impl TentativeBook {
             let Ok(body) = entry.body() else {
                 continue;
             };
+
             if let Fact::ChangeSet(set) = &body.fact {
                 for seq in &set.parts {
                     let key = part_key(entry.lane, *seq);
@@ -48,8 +49,10 @@ impl TentativeBook {
                     }
                 }
             }
+
             rules.isolate(|rules| rules.apply_change_fact(entry, &body.fact))?;
         }
+
         let mut rows = over.changed;
         rows.retain_tables(Table::is_reference);
         let base = applied.get(Table::Book, HEAD_KEY)?;

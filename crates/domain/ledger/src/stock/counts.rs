@@ -69,6 +69,7 @@ impl Count {
                 stamp
             }
         };
+
         Count {
             rank_ms: stamp.ms.max(count.replaces_ms.saturating_add(1)),
             stamp,
@@ -189,6 +190,7 @@ impl Counts {
             } else {
                 Cause::Opening
             };
+
             let stamp = count.stamp;
             let day = count.day;
             let previous = std::mem::replace(&mut previous, count.offset);
@@ -224,12 +226,14 @@ impl Counts {
             let differs = milli != 0 && variance.cause != Cause::Opening;
             let had_wrong_clock = corrections.iter().any(|one| one.affects(count));
             let is_rank_inflated = count.rank_ms > count.stamp.ms.saturating_add(RECOUNT_WINDOW_MS);
+
             let has_rival = self.kept[..at].iter().any(|other| {
                 let may_be_later =
                     count.is_close_to(other.stamp) || had_wrong_clock || is_rank_inflated;
                 let is_concurrent = !other.is_imported && !count.has_seen(other.stamp);
                 is_concurrent && may_be_later && other.offset != count.offset
             });
+
             // An import is not an observation of the shelf, so repeating it would prove nothing.
             is_in_doubt = !count.is_imported
                 && (count.is_clock_in_doubt
@@ -272,6 +276,7 @@ impl StoreView<'_> {
         let Some((count, (variance, milli))) = counts.kept.last().zip(variance) else {
             return Ok(None);
         };
+
         Ok(Some(StockVariance {
             day: count.day,
             counted_milli: count.milli,
@@ -286,6 +291,7 @@ impl StoreView<'_> {
         let place = Place::new(&line.item, line.lot.as_deref());
         let stamp = Stamp::from((line.at.unix_ms, 0, 0, 0));
         let mut count = Count::on_shelf(&line.count, stamp, line.at.business_day());
+
         let latest = self.counts(place)?.kept.pop();
         if latest
             .as_ref()
@@ -293,6 +299,7 @@ impl StoreView<'_> {
         {
             return Ok(None);
         }
+
         let position = self.position(place)?.unwrap_or_default();
         self.compare_with_history(place, &position, &mut count)?;
         let variance = count
@@ -323,6 +330,7 @@ impl Rules<'_, '_> {
         if stamp.ms <= at.unix_ms.saturating_add(RECOUNT_WINDOW_MS / 2) {
             return Ok(stamp);
         }
+
         let was_fast = StoreView::new(self.tables)
             .clock_corrections()?
             .iter()
@@ -332,6 +340,7 @@ impl Rules<'_, '_> {
                     && one.machine_ms > one.stamp.ms
                     && stamp.ms <= until_ms
             });
+
         let ms = if was_fast { at.unix_ms } else { stamp.ms };
         Ok(Stamp { ms, ..stamp })
     }
@@ -350,10 +359,12 @@ impl Rules<'_, '_> {
         if at == 0 && counts.is_truncated {
             return Ok(());
         }
+
         let mut position = store.position(place)?.unwrap_or_default();
         store.compare_with_history(place, &position, &mut count)?;
         let review_ms = count.stamp.ms.saturating_add(RECOUNT_WINDOW_MS);
         position.review_ms = position.review_ms.max(Some(review_ms));
+
         for (lane, end) in &count.seen {
             match position.awaited.iter_mut().find(|(of, _)| of == lane) {
                 Some((_, known)) => *known = (*known).max(*end),
@@ -362,6 +373,7 @@ impl Rules<'_, '_> {
         }
         let applied = books.applied_ends(&store)?;
         (position.awaited).retain(|(lane, end)| applied.get(lane).is_none_or(|next| next < end));
+
         let before = counts.variances(position.stocked_ms);
         counts.kept.insert(at, count);
         let changes = counts.changes(&before, position.stocked_ms);
@@ -369,6 +381,7 @@ impl Rules<'_, '_> {
             counts.kept.remove(0);
             counts.is_truncated = true;
         }
+
         self.put_row(Table::StockCounts, &place.key(), &counts)?;
         self.review_recount(place, &counts, position.stocked_ms, books.at)?;
         self.save_position(place, position, &changes, books)
@@ -386,6 +399,7 @@ impl Rules<'_, '_> {
         let place = movement.place;
         let mut counts = StoreView::new(self.tables).counts(place)?;
         let before = counts.variances(stocked_before_ms);
+
         let mut is_changed = stocked_before_ms != position.stocked_ms;
         for count in &mut counts.kept {
             let noted = (count.has_close_sale, count.has_close_race);
@@ -397,9 +411,11 @@ impl Rules<'_, '_> {
             }
             is_changed |= noted != (count.has_close_sale, count.has_close_race);
         }
+
         if !is_changed {
             return Ok(Vec::new());
         }
+
         self.put_row(Table::StockCounts, &place.key(), &counts)?;
         self.review_recount(place, &counts, position.stocked_ms, books.at)?;
         Ok(counts.changes(&before, position.stocked_ms))
@@ -419,6 +435,7 @@ impl Rules<'_, '_> {
         if counts.cost_rank_ms >= Some(rank_ms) {
             return Ok(());
         }
+
         let mut position = store.position(place)?.unwrap_or_default();
         counts.cost_rank_ms = Some(rank_ms);
         books.revalue(position.milli(), &mut position.cost, cost);
@@ -441,6 +458,7 @@ impl Rules<'_, '_> {
         }
         corrections.push(ClockCorrection { stamp, machine_ms });
         self.put_row(Table::Meta, CORRECTIONS_KEY, &corrections)?;
+
         let at = LocalTime {
             unix_ms: now_ms,
             offset_minutes: 0,
@@ -476,22 +494,21 @@ impl Rules<'_, '_> {
         if is_needed == self.tables.get(Table::Recount, &key)?.is_some() {
             return Ok(());
         }
+
         let number = row(self.tables, Table::Meta, EXCEPTION_KEY)?.unwrap_or(0);
         let is_open = store.is_exception_open(number)?;
         let item = store.item(place.item);
+
         self.tables
             .set(Table::Recount, &key, is_needed.then_some([1].as_slice()))?;
+
         if is_needed && !is_open {
             let description = item.map_or_else(|| place.item.to_string(), |it| it.description);
             let message = exception::StockRecount { description }.note();
             let number = self.raise_exception(ExceptionKind::StockRecount, None, None, message)?;
             self.put_row(Table::Meta, EXCEPTION_KEY, &number)?;
         } else if is_open && self.tables.scan(Table::Recount, &[], 1)?.is_empty() {
-            let settlement = Settlement {
-                by: Settlement::BY_RULE.to_owned(),
-                at,
-                decision: "No item needs a recount any longer.".to_owned(),
-            };
+            let settlement = Settlement::by_rule(at, "No item needs a recount any longer.");
             self.record_settlement(number, &settlement)?;
         }
         Ok(())

@@ -93,6 +93,7 @@ impl StoreView<'_> {
         let prefix = Place::new(item, Some("")).key();
         let mut lots = BTreeMap::new();
         let mut from = prefix.clone();
+
         loop {
             let rows = self.tables.scan(Table::Lot, &from, LOT_PAGE_ROWS)?;
             for (key, value) in &rows {
@@ -100,8 +101,13 @@ impl StoreView<'_> {
                     return Ok(lots);
                 }
                 let milli = decode::<position::Position>(value)?.milli();
-                lots.extend(Place::parse(key).1.filter(|_| milli != 0).zip(Some(milli)));
+                if milli != 0
+                    && let Some(lot) = Place::parse(key).1
+                {
+                    lots.insert(lot, milli);
+                }
             }
+
             match rows.get(LOT_PAGE_ROWS - 1) {
                 Some((key, _)) => from = [key.as_slice(), &[0]].concat(),
                 None => return Ok(lots),
@@ -124,6 +130,7 @@ impl StoreView<'_> {
             unix_ms = edit.starts_ms.unwrap_or(now_ms.min(at_ms));
             lanes.clear();
         }
+
         Ok(StockImport {
             at: LocalTime {
                 unix_ms,
@@ -148,8 +155,10 @@ impl StoreView<'_> {
             revision.publication = number;
         } else if let Record::Stock { item, .. } = &record {
             let replaced_ms = self.count_rank_ms(item, None)?;
-            (revision.ms, revision.lane) = (revision.ms.max(replaced_ms.saturating_add(1)), lane);
+            revision.ms = revision.ms.max(replaced_ms.saturating_add(1));
+            revision.lane = lane;
         }
+
         let revisions = Revisions::of_all_fields(revision);
         Ok(RecordChange { record, revisions })
     }
@@ -253,6 +262,7 @@ impl Rules<'_, '_> {
         let Some(import) = &set.stock_import else {
             return Ok(());
         };
+
         let mut books = self.open_books(import.at);
         for change in changes {
             let Record::Stock { item, milli, cost } = &change.record else {
@@ -264,9 +274,11 @@ impl Rules<'_, '_> {
                 publication,
                 ..
             } = change.revisions.latest();
+
             if let Some(cost) = cost {
                 self.import_cost(item, *cost, ms, &mut books)?;
             }
+
             if let Some(milli) = milli {
                 if StoreView::new(self.tables).tracked_stock_milli(item)? == Some(0) {
                     self.clear_last_unit(item)?;
@@ -276,6 +288,7 @@ impl Rules<'_, '_> {
                 self.count_stock(Place::new(item, None), count, &mut books)?;
             }
         }
+
         self.close_books(books)
     }
 
@@ -302,9 +315,11 @@ impl Rules<'_, '_> {
             let place = Place::new(moved.item, moved.lot);
             let movement = Movement::new(place, stamp, milli, Cause::Sale, receipt.day);
             let (before, after) = self.move_stock(&movement, books)?;
+
             if after >= before || (before != 0 && after != 0) {
                 continue;
             }
+
             let key = last_unit_key(moved.item);
             if after == 0 {
                 // An item that was never received or counted has no last unit. Its stock can still be

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use super::counts::{Count, Variance};
 use super::value::{Books, Cause};
 use crate::log::apply::Rules;
+use crate::state::records::is_default;
 use crate::state::store::{decode, row};
 use crate::{Seq, StoreView, Table, TableError};
 
@@ -58,7 +59,11 @@ impl<'a> Place<'a> {
     }
 
     pub fn table(self) -> Table {
-        self.lot.map_or(Table::Stock, |_| Table::Lot)
+        if self.lot.is_some() {
+            Table::Lot
+        } else {
+            Table::Stock
+        }
     }
 
     fn page_key(self, page: u64) -> Vec<u8> {
@@ -147,10 +152,6 @@ struct Page(
     /// The latest time of any movement on an earlier page.
     u64,
 );
-
-fn is_default<T: Default + PartialEq>(value: &T) -> bool {
-    *value == T::default()
-}
 
 /// A row of [`Table::Stock`] or [`Table::Lot`]. Quantities are in thousandths of the item's unit.
 #[derive(Default, Serialize, Deserialize)]
@@ -285,20 +286,24 @@ impl StoreView<'_> {
             }
             page.1
         };
+
         let mut older_ms = visit(&position.page, count);
         for number in (0..position.pages).rev() {
             if count.is_long_after(older_ms) {
                 break;
             }
+
             let page = row(self.tables, Table::StockHistory, &place.page_key(number))?;
-            match page.filter(|_| position.pages - number <= PAGES_KEPT) {
-                Some(page) => older_ms = visit(&page, count),
-                None => {
-                    count.is_history_lost = true;
-                    break;
-                }
+            if let Some(page) = page
+                && position.pages - number <= PAGES_KEPT
+            {
+                older_ms = visit(&page, count);
+            } else {
+                count.is_history_lost = true;
+                break;
             }
         }
+
         let preceding = position.moved.saturating_sub(following);
         count.offset = count.milli.saturating_sub(preceding);
         Ok(())
@@ -317,6 +322,7 @@ impl Rules<'_, '_> {
                 self.tables.set(Table::StockHistory, key, None)?;
             }
         }
+
         let next = pages.get(SWEPT_PAGES - 1).map_or(&[][..], |(key, _)| key);
         self.put_row(Table::Meta, SWEEP_KEY, &next)
     }
@@ -351,18 +357,22 @@ impl Rules<'_, '_> {
             .unwrap_or_default();
         let before = position.milli();
         let stocked_before_ms = position.stocked_ms;
+
         if place.lot.is_none() {
             books.record(movement, before, &mut position.cost);
         }
+
         position.moved = position.moved.saturating_add(milli);
         if movement.is_derived {
             position.derived = position.derived.saturating_add(milli);
         }
+
         if movement.cause == Cause::Sale {
             position.sales.add(stamp.ms, milli.saturating_neg());
         } else {
             position.stocked_ms = Some(stocked_before_ms.map_or(stamp.ms, |ms| ms.min(stamp.ms)));
         }
+
         position.page.0.push((stamp, milli));
         if position.page.0.len() >= PAGE_MOVEMENTS {
             let Page(movements, older_ms) = &position.page;
@@ -373,6 +383,11 @@ impl Rules<'_, '_> {
             self.put_row(Table::StockHistory, &place.page_key(position.pages), &full)?;
             position.pages += 1;
         }
+        debug_assert!(
+            position.page.0.len() < PAGE_MOVEMENTS,
+            "a full page moves to the history"
+        );
+
         let mut variances = Vec::new();
         if position.concerns_counts(movement) {
             variances = self.revise_counts(movement, stocked_before_ms, &position, books)?;
@@ -405,6 +420,7 @@ impl Rules<'_, '_> {
             }
             position.offset = position.offset.saturating_add(*milli);
         }
+
         self.put_row(place.table(), &place.key(), &position)?;
         Ok(position.milli())
     }

@@ -119,6 +119,7 @@ impl Rules<'_, '_> {
                 None => self.tables.set(Table::ChainStore, &store.0, None)?,
             }
         }
+
         for copy in &news.transfers {
             if let Some((own, mut record)) = self.own_transfer(copy)?
                 && let Some(partner) = copy.partner_of(own)
@@ -140,6 +141,7 @@ impl Rules<'_, '_> {
         let StockTransfer {
             number, from, to, ..
         } = &record.transfer;
+
         let message = match record.transfer.stage() {
             _ if record.notice.is_some() => return Ok(()),
             StockTransferStage::Requested if from.store == own => {
@@ -156,6 +158,7 @@ impl Rules<'_, '_> {
             }
             _ => return Ok(()),
         };
+
         let kind = ExceptionKind::TransferWaiting;
         record.notice = Some(self.raise_exception(kind, None, None, message)?);
         Ok(())
@@ -171,6 +174,7 @@ impl Rules<'_, '_> {
         books: &mut Books,
     ) -> Result<(), TableError> {
         self.move_transfer((stamp, copy), 1, books)?;
+
         let Some((own, mut record)) = self.own_transfer(copy)? else {
             return Ok(());
         };
@@ -178,6 +182,7 @@ impl Rules<'_, '_> {
             record.transfer.merge(copy, own);
             return self.save_transfer(record);
         }
+
         let mut step = (stamp, copy.clone());
         if let Some(mut other) = record.own_step.take() {
             if other.0 < step.0 {
@@ -188,20 +193,19 @@ impl Rules<'_, '_> {
             let message = exception::TransferRepeated { number }.note();
             self.raise_for_entry(ExceptionKind::TransferDiffers, Some(entry), message)?;
         }
+
         if record.transfer.shipped.is_none() {
             // A shipment that is known only from its delivery note.
             record.transfer.merge(&step.1, copy.from.store);
         }
         record.transfer.merge(&step.1, own);
         record.own_step = Some(step);
+
         if let Some(notice) = record.notice {
-            let settlement = Settlement {
-                by: Settlement::BY_RULE.to_owned(),
-                at: books.at,
-                decision: "The transfer was recorded.".to_owned(),
-            };
+            let settlement = Settlement::by_rule(books.at, "The transfer was recorded.");
             self.record_settlement(notice, &settlement)?;
         }
+
         self.save_transfer(record)
     }
 
@@ -212,16 +216,23 @@ impl Rules<'_, '_> {
         sign: i64,
         books: &mut Books,
     ) -> Result<(), TableError> {
+        debug_assert!(
+            sign == 1 || sign == -1,
+            "a step is applied or reversed once"
+        );
+
         let (cause, direction) = match transfer.stage() {
             StockTransferStage::Requested | StockTransferStage::Declined => return Ok(()),
             StockTransferStage::Shipped => (Cause::TransferOut, -sign),
             StockTransferStage::Received => (Cause::TransferIn, sign),
         };
+
         let day = books.day;
         let is_derived = sign < 0;
         let shipped = transfer.shipped_lines();
         let currency = self.in_own_currency(shipped.iter().find_map(|line| line.cost));
         let currency = currency.map(|cost| cost.currency);
+
         for line in shipped {
             let place = Place::new(&line.item, line.lot.as_deref());
             let milli = line.quantity.milli().saturating_mul(direction);
@@ -233,6 +244,7 @@ impl Rules<'_, '_> {
             self.clear_last_unit(&line.item)?;
             self.move_stock(&movement, books)?;
         }
+
         for difference in transfer.differences() {
             let place = Place::new(difference.item, difference.lot);
             let milli = (difference.received_milli - difference.shipped_milli) * sign;
@@ -252,12 +264,16 @@ impl Rules<'_, '_> {
         if !differences.is_empty() && !record.is_difference_reported {
             let describe = |one: &StockTransferDifference<'_>| {
                 let lot = one.lot.map_or(String::new(), |lot| format!(" ({lot})"));
-                let [received, shipped] = [one.received_milli, one.shipped_milli].map(format_milli);
+                let received = format_milli(one.received_milli);
+                let shipped = format_milli(one.shipped_milli);
                 format!("{}{lot}: {received}/{shipped}", one.item)
             };
             let mut lines =
                 Vec::from_iter(differences.iter().take(DIFFERENCES_SHOWN).map(describe));
-            lines.extend((differences.len() > DIFFERENCES_SHOWN).then(|| "…".to_owned()));
+            if differences.len() > DIFFERENCES_SHOWN {
+                lines.push("…".to_owned());
+            }
+
             let message = exception::TransferDiffers {
                 number: &transfer.number,
                 from: &transfer.from.name,
@@ -267,6 +283,7 @@ impl Rules<'_, '_> {
             self.raise_for_entry(ExceptionKind::TransferDiffers, None, message.note())?;
             record.is_difference_reported = true;
         }
+
         let key = transfer.number.as_bytes();
         let open = transfer.is_open().then_some([1].as_slice());
         self.tables.set(Table::OpenStockTransfer, key, open)?;

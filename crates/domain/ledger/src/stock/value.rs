@@ -73,25 +73,40 @@ impl Books {
         before_milli: i64,
         average: &mut Option<UnitCost>,
     ) {
-        if let Some(cost) = movement.cost.filter(|_| average.is_none()) {
+        debug_assert!(
+            movement.place.lot.is_none(),
+            "stock is valued by item, so that a lot is not counted twice"
+        );
+
+        if average.is_none()
+            && let Some(cost) = movement.cost
+        {
             self.revalue(before_milli, average, cost);
         }
+
         let totals = self.changes.entry(movement.day).or_default();
         let Some(average) = average else {
             totals.uncosted_lines += u64::from(movement.cause == Cause::Sale);
             return;
         };
+
         let before = average.value_minor(before_milli);
-        if let Some(cost) = movement.cost.filter(|_| movement.milli > 0) {
+        if let Some(cost) = movement.cost
+            && movement.milli > 0
+        {
             *average = average.average(before_milli, cost, movement.milli);
-        } else if let Some(cost) = movement.cost.filter(|_| movement.cause == Cause::Delivery) {
+        } else if let Some(cost) = movement.cost
+            && movement.cause == Cause::Delivery
+        {
             *average =
                 StockOperation::average_after_undo(*average, before_milli, cost, movement.milli);
         }
+
         let after = average.value_minor(before_milli.saturating_add(movement.milli));
         let change = after.saturating_sub(before);
         let minor = (movement.cost).map_or(change, |cost| cost.value_minor(movement.milli));
         add(&mut totals.cost_adjustments, minor.saturating_sub(change));
+
         match movement.cause {
             Cause::Sale => subtract(&mut totals.cost_of_sales, minor),
             Cause::Delivery => add(&mut totals.received, minor),

@@ -163,6 +163,7 @@ impl StoreView<'_> {
             for (_, value) in &rows {
                 found.push(decode::<(Stamp, T)>(value)?.1);
             }
+
             match rows.get(PAGE_ROWS - 1) {
                 Some((key, _)) => from = [key.as_slice(), &[0]].concat(),
                 None => return Ok(found),

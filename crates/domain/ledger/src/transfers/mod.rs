@@ -76,6 +76,7 @@ impl StoreView<'_> {
     ) -> Result<Option<String>, TableError> {
         let currency = self.settings().currency;
         let currency = currency.code();
+
         let name = match resource {
             LimitedResource::GiftCard(number) => {
                 let number = number.expose();
@@ -111,6 +112,7 @@ impl StoreView<'_> {
         if balance.currency().is_some_and(|code| code != own.code()) {
             return Ok(None);
         }
+
         Ok(Some(match balance {
             ChainBalance::GiftCard { number, .. } => LimitedResource::GiftCard(number.into()),
             ChainBalance::Points { customer, .. } | ChainBalance::PointsOwed { customer, .. } => {
@@ -165,6 +167,7 @@ impl StoreView<'_> {
         if self.chain_wide_name(&resource)?.is_none() || !self.missing_lanes()?.is_empty() {
             return Ok(0);
         }
+
         let escrow = self.escrow(&resource)?;
         Ok(match balance {
             ChainBalance::GiftCard { .. } | ChainBalance::Points { .. } => {
@@ -192,6 +195,7 @@ impl Rules<'_, '_> {
         self.restore_transfers(day, incoming, &[])?;
         let sent = outgoing.iter().map(|one| self.send_balance(day, one));
         let sent: Vec<Transfer> = sent.collect::<Result<_, _>>()?;
+
         if incoming.iter().chain(&sent).any(|one| one.total > 0) {
             self.record_decision(Decision::Transferred {
                 day,
@@ -222,12 +226,16 @@ impl Rules<'_, '_> {
         let Some(balance) = ChainBalance::parse(&to.balance) else {
             return Ok(sent);
         };
+
         sent.total = before.saturating_add(store.transferable_units(balance)?);
         if let Some(LimitedResource::Refund(receipt)) = store.local_resource(balance)? {
-            let own = Some(store.own_returns(&receipt)?).filter(|own| !own.is_empty());
+            let own = store.own_returns(&receipt)?;
             let id = store.own_id()?;
-            sent.returns.extend(own.map(|own| (id, own)));
+            if !own.is_empty() {
+                sent.returns.insert(id, own);
+            }
         }
+
         self.raise_total(day, &sent, Direction::Out)?;
         Ok(sent)
     }
@@ -243,14 +251,21 @@ impl Rules<'_, '_> {
             Direction::Out => Key::Sent(&one.balance, one.store),
         });
         let before: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
-        let Some(balance) = ChainBalance::parse(&one.balance).filter(|_| one.total > before) else {
+        if one.total <= before {
+            return Ok(());
+        }
+
+        let Some(balance) = ChainBalance::parse(&one.balance) else {
             return Ok(());
         };
         let Some(resource) = StoreView::new(self.tables).local_resource(balance)? else {
             return Ok(());
         };
+
         self.put_row(Table::Transfer, &counter, &one.total)?;
+
         let units = one.total.saturating_sub(before);
+        debug_assert!(units > 0, "cumulative amounts only grow");
         let gained = match direction {
             Direction::In => failpoints::instead("transfer-credited-twice", one.total, units),
             Direction::Out => failpoints::instead("transfer-not-debited", 0, -units),
@@ -263,11 +278,14 @@ impl Rules<'_, '_> {
 
     fn post_transfer(&mut self, day: BusinessDay, posting: Posting) -> Result<(), TableError> {
         // An open sale may have reserved points that a debt from another store now takes away.
-        if let Some(resource) = posting.from.limit().filter(|_| posting.amount < 0) {
+        if posting.amount < 0
+            && let Some(resource) = posting.from.limit()
+        {
             let mut escrow = StoreView::new(self.tables).escrow(&resource)?;
             escrow.has_shrunk |= matches!(posting.from, Account::Points(_));
             self.put_escrow(escrow)?;
         }
+
         let mut sums = StoreView::new(self.tables).transfer_postings(&day)?;
         sums.add(&posting);
         self.put_row(Table::TransferDay, day.to_string().as_bytes(), &sums)?;
@@ -281,20 +299,34 @@ impl Rules<'_, '_> {
         direction: Direction,
         times: i64,
     ) -> Result<(), TableError> {
+        debug_assert!(
+            !matches!(
+                resource,
+                LimitedResource::GiftCard(_) | LimitedResource::Points(_)
+            ),
+            "money and points move only through postings"
+        );
+
         let mut record = StoreView::new(self.tables).custody(resource)?;
         let count = match direction {
             Direction::In => &mut record.arrivals,
             Direction::Out => &mut record.departures,
         };
         *count = count.saturating_add(times);
+
         let LimitedResource::Refund(receipt) = resource else {
             return self.put_row(Table::Transfer, &encode(&Key::Custody(resource)), &record);
         };
+
         if direction == Direction::In && !failpoints::is("returns-elsewhere-forgotten") {
             self.record_returns_elsewhere(receipt, &mut record.returns, &one.returns)?;
         }
         self.put_row(Table::Transfer, &encode(&Key::Custody(resource)), &record)?;
-        let reported = one.returns.values().next();
-        self.track_borrowed(receipt, reported.filter(|_| direction == Direction::Out))
+
+        let reported = match direction {
+            Direction::In => None,
+            Direction::Out => one.returns.values().next(),
+        };
+        self.track_borrowed(receipt, reported)
     }
 }

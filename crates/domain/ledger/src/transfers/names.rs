@@ -92,6 +92,7 @@ pub fn gained_balances(dated: &DatedPostings) -> Vec<(String, i64)> {
     let Some(currency) = dated.currency.as_ref().map(|currency| currency.code()) else {
         return Vec::new();
     };
+
     let debits = dated.postings.iter().flat_map(Posting::debits);
     let gains = debits.filter_map(|(account, debit)| {
         let balance = match account {

@@ -79,11 +79,15 @@ impl StoreView<'_> {
         for (_, value) in self.tables.scan(Table::Borrowed, &[], limit)? {
             let receipt: ReceiptId = crate::state::store::decode(&value)?;
             let escrow = self.escrow(&LimitedResource::Refund(receipt.clone()))?;
-            idle.extend(escrow.holdings.is_empty().then_some(receipt));
+            if escrow.holdings.is_empty() {
+                idle.push(receipt);
+            }
         }
+
         if idle.is_empty() {
             return Ok(idle);
         }
+
         for lane in self.lanes()?.iter().filter(|lane| !lane.closed) {
             let open = self.open_sale_of(lane)?;
             let lines = open.iter().flat_map(|open| open.cart.live_lines());
@@ -107,11 +111,13 @@ impl Rules<'_, '_> {
         if more.is_empty() {
             return Ok(());
         }
+
         let before = self.receipt_record(receipt)?;
         let mut record = before.clone();
         record.taken.add(&more);
         add_returned(&mut record.returned_milli, &more);
         self.put_row(Table::Receipt, receipt.as_bytes(), &record)?;
+
         let minor = more.value_minor();
         let after = record;
         self.review(
@@ -134,6 +140,7 @@ impl Rules<'_, '_> {
         if !ReceiptCode::is_from_other_store(receipt) {
             return Ok(());
         }
+
         let store = StoreView::new(self.tables);
         let own = store.own_returns(receipt)?;
         let is_reported = reported.map_or(own.is_empty(), |reported| *reported == own);

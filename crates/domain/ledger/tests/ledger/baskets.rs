@@ -370,9 +370,10 @@ pub fn return_all(store: &mut Store, lane: &mut Lane, sold: &Receipt, rng: &mut 
     let mut given: BTreeMap<String, i64> = BTreeMap::new();
     while !left.is_empty() {
         for _ in 0..=rng.next_below(RETURN_LINES_MAX) {
-            let Some(place) = (!left.is_empty()).then(|| rng.next_below(left.len())) else {
+            if left.is_empty() {
                 break;
-            };
+            }
+            let place = rng.next_below(left.len());
             let (line, pieces) = &mut left[place];
             let more = lane.submit(store, &back(*line, *pieces + 1));
             assert!(

@@ -25,9 +25,11 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
     let event = match words.as_slice() {
         [how @ ("new" | "edit"), id, rest @ ..] => Event::Customer(CustomerEvent::CustomerSaved {
             // Every edit replaces the value that the customer was imported with.
-            base: (fields(rest).into_keys().filter(|_| *how == "edit"))
-                .map(|field| (field, 0))
-                .collect(),
+            base: if *how == "edit" {
+                fields(rest).into_keys().map(|field| (field, 0)).collect()
+            } else {
+                Default::default()
+            },
             customer: (*id).into(),
             created: *how == "new",
             fields: fields(rest),

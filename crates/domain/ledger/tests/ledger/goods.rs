@@ -331,7 +331,8 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
         DAY,
         &[("milk", 1000, 100)],
     );
-    (sold.id, sold.lines[0].detail.marks.serial) = ("1-000002".into(), Some("U1".to_owned()));
+    sold.id = "1-000002".into();
+    sold.lines[0].detail.marks.serial = Some("U1".to_owned());
     ingest(&mut store, vec![a.write(completed_fact(sold))]);
     assert!(is_back(&store, Some("1-000000")) && !is_back(&store, Some("1-000002")));
 }

@@ -248,7 +248,9 @@ fn an_uncountable_receipt_does_not_block_others() {
         let eur = Money::zero(Currency::EUR);
         [totals.gross, totals.discount, totals.deposits] = [eur; 3];
         [totals.tax_added, totals.tax_included, totals.total] = [eur; 3];
-        (receipt.lines, receipt.tenders, receipt.change) = (Vec::new(), Vec::new(), eur);
+        receipt.lines = Vec::new();
+        receipt.tenders = Vec::new();
+        receipt.change = eur;
     };
     check(&in_euros, "it is in EUR");
 }

@@ -310,7 +310,8 @@ fn no_mutation_of_any_field_causes_a_panic() {
     for fact in &facts {
         assert!(Stage::new().exercise(&encode(&to_value(fact))), "{fact:?}");
     }
-    let (facts, mutations) = (&facts, &all_mutations(&facts));
+    let mutations = &all_mutations(&facts);
+    let facts = &facts;
     let threads = std::thread::available_parallelism().map_or(1, usize::from);
     let (valid, failures): (Vec<_>, Vec<_>) = std::thread::scope(|scope| {
         let share = |first| mutations.iter().skip(first).step_by(threads);

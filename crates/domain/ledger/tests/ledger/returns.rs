@@ -644,7 +644,8 @@ fn m24_a_return_is_deducted_from_the_original_buyer_in_any_order() {
             let mut store = TestStore::with_lanes("ab");
             let mut sale = sold("1-000001");
             let mut refund = return_receipt("2-000001", 2000, true);
-            (sale.customer, refund.customer) = (Some("700".into()), bearer.map(Into::into));
+            sale.customer = Some("700".into());
+            refund.customer = bearer.map(Into::into);
             sale.totals.lines = vec![line_total(1, usd(198))];
             refund.totals.lines = vec![line_total(1, usd(-198))];
             refund.totals.total = usd(-198);

@@ -462,7 +462,9 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
     );
     for (lane, id) in [(1, "2-000001"), (0, "1-000001")] {
         let mut one = receipt(cart(0, "").id, DAY, &[("milk", 1000, 1000)]);
-        (one.id, one.tenders, one.change) = (id.into(), paid.clone(), usd(0));
+        one.id = id.into();
+        one.tenders = paid.clone();
+        one.change = usd(0);
         finish(&mut sale, lane, one);
     }
     let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
@@ -479,7 +481,9 @@ fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
         let mut cart = cart(0, "").id;
         cart.number += later;
         let mut one = receipt(cart, DAY, &[("milk", 1000, 500)]);
-        (one.id, one.tenders, one.change) = (id.into(), tenders("x"), usd(0));
+        one.id = id.into();
+        one.tenders = tenders("x");
+        one.change = usd(0);
         completed_fact(one)
     };
     let facts = [

@@ -378,7 +378,8 @@ fn a_conflict_raises_an_exception_only_once_committed() {
 /// the store does not know.
 #[test]
 fn ignores_forked_and_unknown_journals() {
-    let (mut a, mut copied) = (Journal::for_lane('a'), Journal::for_lane('a'));
+    let mut a = Journal::for_lane('a');
+    let mut copied = Journal::for_lane('a');
     let mut fixture = store();
     apply(&mut fixture, &[a.sell(DAY, &[("tv", 1000, 100)])]);
     copied.sell(DAY, &[("tv", 2000, 200)]);

@@ -288,11 +288,11 @@ impl Chain {
             shop.write(Fact::SharesReturned { shares });
             let view = self.shops[at].ledger.view();
             let borrowed = view.receipts_to_send_back(10).unwrap();
-            for receipt in borrowed
-                .iter()
-                .filter(|_| !self.is_down)
-                .collect::<Vec<_>>()
-            {
+            if self.is_down {
+                continue;
+            }
+
+            for receipt in borrowed {
                 let name = format!("receipt/{receipt}");
                 self.pull(at, &name);
                 self.pull(1 - at, &name);
