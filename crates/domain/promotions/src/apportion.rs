@@ -23,11 +23,14 @@ pub(crate) struct Share {
 /// Splits `total` among the shares and returns each share's allocation, with larger discounts listed first.
 /// The discounts sum to `total`, unless that exceeds what the units can absorb.
 pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Vec<Allocation> {
+    debug_assert!(total >= 0, "a discount is never negative");
+
     let mut parts: Vec<Allocation> = shares.iter().map(|_| Allocation::new()).collect();
     let mut open: Vec<usize> = (0..shares.len())
         .filter(|at| shares[*at].count > 0 && shares[*at].headroom > 0 && shares[*at].weight > 0)
         .collect();
     let mut left = i128::from(total);
+
     // If a unit's proportional discount exceeds its maximum discount, cap it at the maximum. The remaining
     // amount is split among the other units.
     loop {
@@ -45,6 +48,7 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
             left -= i128::from(shares[at].headroom) * i128::from(shares[at].count);
         }
     }
+
     let sum = total_weight(shares, &open);
     if sum > 0 {
         let mut bases = vec![(0, 0); shares.len()];
@@ -58,10 +62,16 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
             };
             rest -= bases[at].0 * i128::from(shares[at].count);
         }
+
         let ordered = order(shares, &open, rule, |at| bases[at].1);
         for (place, &at) in ordered.iter().enumerate() {
             let share = &shares[at];
             let own = bases[at].0 as i64;
+            debug_assert!(
+                own <= share.headroom,
+                "every share that exceeds its maximum has been capped"
+            );
+
             let all_to_one = rule != RemainderRule::LargestRemainder && place == 0;
             parts[at] = if all_to_one {
                 give_remainder_to_one(share, own, &mut rest)
@@ -69,11 +79,19 @@ pub(crate) fn apportion(total: i64, shares: &[Share], rule: RemainderRule) -> Ve
                 spread_remainder(share, own, &mut rest)
             };
         }
+
         // Give any remainder to units that are still below their maximum discount.
         for at in ordered {
             absorb_remainder(&shares[at], &mut parts[at], &mut rest);
+            debug_assert_eq!(
+                parts[at].iter().map(|(_, count)| count).sum::<i64>(),
+                shares[at].count,
+                "an allocation covers each unit of its share once"
+            );
         }
+        debug_assert!(rest >= 0, "the parts never sum to more than the whole");
     }
+
     parts
 }
 
@@ -111,11 +129,13 @@ fn order(
                     .map(|key| usize::from(key as u16))
                     .collect();
             }
+
             order.sort_unstable_by_key(|&at| (-remainder(at), !shares[at].rewarded, at));
         }
         RemainderRule::Last => order.reverse(),
         RemainderRule::First => {}
     }
+
     order
 }
 
@@ -142,6 +162,7 @@ fn absorb_remainder(share: &Share, parts: &mut Allocation, rest: &mut i128) {
     if *rest <= 0 {
         return;
     }
+
     let mut allocation = Allocation::new();
     for &(off, count) in parts.iter() {
         let headroom = i128::from(share.headroom - off);
@@ -151,6 +172,7 @@ fn absorb_remainder(share: &Share, parts: &mut Allocation, rest: &mut i128) {
         *rest -= headroom * i128::from(whole);
         let mut plain = count - whole;
         allocation.extend(pieces([(share.headroom, whole), (0, 0)]));
+
         if plain > 0 && headroom > 0 && *rest > 0 {
             allocation.push((off + *rest as i64, 1));
             *rest = 0;
@@ -158,6 +180,7 @@ fn absorb_remainder(share: &Share, parts: &mut Allocation, rest: &mut i128) {
         }
         allocation.extend(pieces([(off, plain), (0, 0)]));
     }
+
     *parts = allocation;
 }
 

@@ -69,7 +69,11 @@ impl BasketLine {
     /// Returns the number of pieces if each can be discounted separately. Pieces that cost a fraction of a
     /// minor unit cannot, so their line is discounted as a whole, like a weighed one.
     pub(crate) fn separate_pieces(&self) -> Option<i64> {
-        self.quantity.pieces().filter(|_| self.price_excess == 0)
+        if self.price_excess == 0 {
+            self.quantity.pieces()
+        } else {
+            None
+        }
     }
 
     /// Creates a line at the price in the catalog.

@@ -257,6 +257,7 @@ impl PromotionSummary {
             && promotion.coupon.is_none()
             && promotion.tender.is_none()
             && promotion.limits == PromotionLimits::default();
+
         let only = match promotion.actions.as_slice() {
             [action] => match &action.kind {
                 ActionKind::Unit { select, .. } => Some(select),
@@ -269,6 +270,7 @@ impl PromotionSummary {
             },
             _ => None,
         };
+
         let needs = promotion.actions.iter().map(|action| &action.needs);
         let matched = promotion
             .actions
@@ -278,6 +280,7 @@ impl PromotionSummary {
             ActionKind::Unit { steps, .. } => steps.iter().any(|(units, _)| *units > 1),
             _ => false,
         };
+
         PromotionSummary {
             matched,
             stepped: promotion.actions.iter().any(stepped),
@@ -335,6 +338,7 @@ impl CompiledPromotion {
             let mut needs = needs.iter();
             needs.any(|need| predicate(&need.select) || any_requirement(&need.or, predicate))
         }
+
         let mut actions = self.actions.iter();
         any_requirement(&self.needs, &predicate)
             || actions.any(|action| {
@@ -377,12 +381,18 @@ impl CompiledBook {
 
     /// Looks up a typed coupon code, ignoring case.
     pub fn find_coupon(&self, typed: &str) -> Option<&str> {
-        let exact = self.coupons.get_key_value(typed).map(|(code, _)| code);
+        if let Some((code, _)) = self.coupons.get_key_value(typed) {
+            return Some(code);
+        }
+
         // Nearly every scanned code consists only of digits. Skip the case-insensitive search for those.
-        let has_letters = typed.bytes().any(|b| b.is_ascii_alphabetic());
-        let mut others = self.coupons.keys().take_while(|_| has_letters);
-        exact
-            .or_else(|| others.find(|code| code.eq_ignore_ascii_case(typed)))
+        if !typed.bytes().any(|b| b.is_ascii_alphabetic()) {
+            return None;
+        }
+
+        self.coupons
+            .keys()
+            .find(|code| code.eq_ignore_ascii_case(typed))
             .map(String::as_str)
     }
 
@@ -406,6 +416,7 @@ impl CompiledBook {
                 ActionKind::Unit { .. } | ActionKind::Set { .. }
             )
         };
+
         let each = promotion.limits.basket?;
         promotion
             .actions
@@ -531,6 +542,7 @@ impl CompiledBook {
         for &place in by_lines.chain(anywhere) {
             met[place as usize / 64] |= 1 << (place % 64);
         }
+
         let mut places = Vec::new();
         for (at, mut word) in met.into_iter().enumerate() {
             while word != 0 {
@@ -538,6 +550,7 @@ impl CompiledBook {
                 word &= word - 1;
             }
         }
+
         places
     }
 

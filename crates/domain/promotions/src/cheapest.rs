@@ -29,16 +29,19 @@ impl CheapestUnits {
         let counts: Vec<(usize, Vec<i64>)> = of_all
             .map(|(at, entrant)| (at, rewarded_counts(state, entrant)))
             .collect();
+
         let mut cheapest = CheapestUnits::default();
         if counts.is_empty() {
             return cheapest;
         }
+
         for (number, cell) in std::mem::take(&mut state.cells).into_iter().enumerate() {
             // Split the cell so that each offer rewards either all or none of the units in each piece.
             let mut ends: Vec<i64> = counts.iter().map(|(_, counts)| counts[number]).collect();
             ends.push(cell.count);
             ends.sort_unstable();
             ends.dedup();
+
             let mut begin = 0;
             for end in ends.into_iter().filter(|end| *end > 0) {
                 state.cells.push(Cell {
@@ -52,7 +55,9 @@ impl CheapestUnits {
                 }
                 begin = end;
             }
+            debug_assert_eq!(begin, cell.count, "splitting a cell keeps all of its units");
         }
+
         cheapest
     }
 
@@ -74,6 +79,7 @@ fn rewarded_counts(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
     let Shape::Parts { parts: sizes, .. } = &*offer.shape else {
         return counts;
     };
+
     let units = i64::from(sizes[0].units);
     let of: i64 = sizes.iter().map(|part| i64::from(part.units)).sum();
     let takes = |cell: &Cell| {
@@ -83,6 +89,7 @@ fn rewarded_counts(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
     let cells = state.cells.iter().enumerate();
     let mut taken: Vec<(usize, &Cell)> = cells.filter(|(_, cell)| takes(cell)).collect();
     taken.sort_by_key(|(at, cell)| (cell.now, Reverse(*at)));
+
     let available: i64 = taken.iter().map(|(_, cell)| cell.count).sum();
     let sets_max = entrant.times_max.map_or(i64::MAX, i64::from);
     let mut left = (available / of).min(sets_max) * units;
@@ -90,5 +97,6 @@ fn rewarded_counts(state: &State<'_>, entrant: &Entrant<'_>) -> Vec<i64> {
         counts[at] = cell.count.min(left);
         left -= counts[at];
     }
+
     counts
 }

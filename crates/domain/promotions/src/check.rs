@@ -104,6 +104,7 @@ const GIVEAWAY_PERCENT: u32 = 90;
 pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> Vec<Finding> {
     let mut findings = likely_mistakes(file, currency);
     findings.extend(unknown_name_findings(file, items));
+
     let rivals = Rivals::new(file, currency);
     for promotion in &file.promotions {
         let mut found = |kind, message| findings.push(Finding::new(promotion, kind, message));
@@ -111,6 +112,7 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
             if !items.is_empty() {
                 check_against_catalog(&benefit.kind, currency, items, &mut found);
             }
+
             let format_amounts = |paid: i64, bound: i64| {
                 [paid, bound].map(|minor| Money::from_minor(minor, currency).to_string())
             };
@@ -125,12 +127,14 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 let message = format!("'{item}' would sell for {paid}, below its cost of {cost}");
                 found(FindingKind::LossMaking, message);
             }
+
             if let Some(set) = bundles::worst_set(&benefit.kind, currency, items) {
                 let [paid, cost] = format_amounts(set.paid, set.cost);
                 let message =
                     format!("a set of {set} would sell for {paid}, below its cost of {cost}");
                 found(FindingKind::LossMaking, message);
             }
+
             let needs = promotion.needs.iter().chain(&benefit.needs);
             if let Some(share) = bundles::max_discount_ratio(&benefit.kind, needs, currency) {
                 let left = |price: i64| price - share.discount_on(price);
@@ -144,6 +148,7 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                     found(FindingKind::LossMaking, message);
                 }
             }
+
             let floor = |item: &CheckItem, paid: i64| Some((paid, item.floor?.minor()));
             if let Some((item, paid, floor)) = worst_loss(&benefit.kind, currency, items, &floor) {
                 let [paid, floor] = format_amounts(paid, floor);
@@ -153,17 +158,20 @@ pub fn check(file: &PromotionFile, currency: Currency, items: &[CheckItem]) -> V
                 );
                 found(FindingKind::LossMaking, message);
             }
+
             if gives_away(promotion, &benefit.kind) {
                 let message =
                     format!("it takes {GIVEAWAY_PERCENT}% or more off, without any limit");
                 found(FindingKind::LossMaking, message);
             }
         }
+
         if let Some(other) = rivals.find_shadowing(promotion, items) {
             let message = format!("{} is always at least as good for the same items", other.id);
             found(FindingKind::Shadowed, message);
         }
     }
+
     findings.sort_by_key(|finding| finding.line);
     findings.dedup();
     findings
@@ -193,6 +201,7 @@ fn check_against_catalog(
             return;
         }
     }
+
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
     let most_expensive = |selector| prices(selector, items).into_iter().max().unwrap_or(0);
     let mut price_for = |price: &FileAmount, regular_price: i64, message: &str| {
@@ -200,6 +209,7 @@ fn check_against_catalog(
             found(FindingKind::Impossible, message.to_owned());
         }
     };
+
     match kind {
         BenefitKind::NFor {
             selector,
@@ -250,6 +260,7 @@ fn check_steps(
     let least = prices.iter().min();
     let most = prices.iter().max();
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
+
     for (_, reward) in steps {
         match reward {
             RewardSpec::Amount(off) if minor(off).is_ok_and(|off| least <= Some(&off)) => {
@@ -273,6 +284,7 @@ fn check_tiers(
 ) {
     prices.sort_unstable_by_key(|price| std::cmp::Reverse(*price));
     let minor = |amount: &FileAmount| Money::parse(&amount.text, currency).map(Money::minor);
+
     for (titles, reward) in tiers {
         let most_expensive = prices.iter().take(*titles as usize);
         if prices.len() < *titles as usize {
@@ -337,6 +349,7 @@ fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
     {
         return false;
     }
+
     let named = [
         (
             selector.items.is_empty(),
@@ -362,11 +375,13 @@ fn matches_item(selector: &Selector, item: &CheckItem) -> bool {
     } else {
         named.iter().any(|(_, has)| *has)
     };
+
     let mut required = selector.attributes.iter();
     let known = required.all(|(name, values)| {
         let value = item.attributes.get(name);
         value.is_some_and(|value| values.contains(value))
     });
+
     let excepted = selector.except.as_ref();
     (unnamed || selector.everything || named)
         && known
@@ -406,6 +421,7 @@ fn worst_loss(
     let worst = |selector: &Selector, paid: &dyn Fn(i64) -> i64| {
         worst_loss_among(selector, items, bound, paid)
     };
+
     match kind {
         BenefitKind::Unit { selector, steps } => {
             let paid = |price| {
@@ -490,6 +506,7 @@ fn gives_away(promotion: &Promotion, kind: &BenefitKind) -> bool {
     let limits = &promotion.limits;
     let limited = limits.basket.is_some() || limits.spans_baskets();
     let bound = promotion.coupon.is_some() || promotion.cap.is_some() || limited;
+
     match kind {
         BenefitKind::Unit { steps, selector } => {
             !selector.fees && !bound && steps.iter().any(|(_, reward)| much(reward))

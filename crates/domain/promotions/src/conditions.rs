@@ -45,6 +45,7 @@ pub(crate) fn unmet_condition(
     let coupon = promotion.coupon.as_ref();
     let no_coupon = |code| basket.coupons.get(code).is_none_or(|count| *count == 0);
     let tender = promotion.tender.as_ref();
+
     // Each check is cheap if the promotion does not have that condition, which is the usual case.
     if !promotion.schedule.is_active(at) {
         Some(UnmetCondition::Inactive)
@@ -79,6 +80,7 @@ pub(crate) fn max_applications(
     if *limits == crate::PromotionLimits::default() {
         return None;
     }
+
     let coupons = promotion
         .coupon
         .as_ref()
@@ -88,14 +90,17 @@ pub(crate) fn max_applications(
     let of_basket = limits
         .basket
         .map(|max| max.saturating_mul(coupons.unwrap_or(1)));
+
     let redeemed = customer
         .redemptions
         .get(&promotion.id)
         .copied()
         .unwrap_or(0);
     let of_customer = limits.customer.map(|max| max.saturating_sub(redeemed));
+
     let held = basket.reservations.get(&promotion.id).copied();
     let reserved = held.or(limits.needs_reservation().then_some(0));
+
     [of_basket, of_customer, reserved]
         .into_iter()
         .flatten()
@@ -115,6 +120,7 @@ fn matches_audience(audience: &CompiledAudience, customer: &Shopper, at: Instant
         let pieces = items.iter().filter_map(|item| customer.bought.get(item));
         pieces.fold(0_u32, |sum, pieces| sum.saturating_add(*pieces)) >= *units
     });
+
     (audience.tiers.is_empty() || tier)
         && one_of(&audience.groups, &customer.groups)
         && (audience.customers.is_empty() || id.is_some_and(|id| audience.customers.contains(id)))
@@ -161,6 +167,7 @@ fn matches_location(place: &LocationFilter, basket: &Basket) -> bool {
     let named = |wanted: &std::collections::BTreeSet<String>, has: &Option<String>| {
         wanted.is_empty() || has.as_ref().is_some_and(|has| wanted.contains(has))
     };
+
     named(&place.stores, &at.store)
         && at
             .store
@@ -191,8 +198,17 @@ pub(crate) fn requirement_deficit(
     need: &CompiledRequirement,
     state: &State<'_>,
 ) -> Option<Deficit> {
+    let (actual, wanted, deficit) = measure_requirement(need, state);
+    (actual < wanted).then(|| deficit(wanted - actual))
+}
+
+/// Returns the amount in the basket, the required amount, and the kind of deficit that a difference is.
+pub(crate) fn measure_requirement(
+    need: &CompiledRequirement,
+    state: &State<'_>,
+) -> (i64, i64, fn(i64) -> Deficit) {
     let select = &need.select;
-    let (actual, wanted, deficit): (i64, i64, fn(i64) -> Deficit) = match need.amount {
+    match need.amount {
         CompiledMeasure::Units(units) => {
             (state.unit_count(select), i64::from(units), Deficit::Units)
         }
@@ -218,6 +234,5 @@ pub(crate) fn requirement_deficit(
             let wanted = minor + i64::from(over);
             (state.total_spend(select, of, tax), wanted, Deficit::Spend)
         }
-    };
-    (actual < wanted).then(|| deficit(wanted - actual))
+    }
 }

@@ -95,10 +95,12 @@ fn run_evaluation(
     if book.currency() != Some(basket.currency) {
         return (Pricing::no_discounts(basket.currency), 0);
     }
+
     let mut state = State::new(book, basket, PromotionScope::Undominated);
     state.search = search;
     let met = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
     let candidates = filter_by_conditions(book, met, (basket, customer, at));
+
     let outcome = price_from_state(state, book, (basket, customer, at), &candidates);
     let work = outcome.state.work.spent();
     (outcome.into_pricing(), work)
@@ -126,6 +128,7 @@ pub fn changes_between(
     if then == now || book.currency() != Some(basket.currency) {
         return false;
     }
+
     let state = State::new(book, basket, PromotionScope::Undominated);
     let met = book.merge_candidates(state.candidates(), PromotionScope::Undominated);
     let mut conditional = met.iter().filter(|met| book.summary(**met).conditional);
@@ -183,6 +186,7 @@ fn price_from_state<'b>(
         work = state.work;
         state
     };
+
     let is_exclusive = |index: &usize| book.summary(*index).exclusive;
     let (alone, together): (Vec<_>, Vec<_>) = candidates.iter().copied().partition(is_exclusive);
     // Most baskets have no exclusive promotion, so avoid cloning the initial state for them.
@@ -193,32 +197,39 @@ fn price_from_state<'b>(
             pass(start.clone(), &together, choice)
         }),
     };
+
     let mut winner = None;
     if let Some(start) = again {
         let is_always =
             |index: &usize| book.promotion(*index).exclusive == Some(Exclusivity::Always);
         let alone = alone.into_iter().take(EXCLUSIVES_MAX);
         let (mut always, if_better): (Vec<usize>, Vec<usize>) = alone.partition(is_always);
+
         for index in if_better {
             let tried = pass(start.clone(), &[index], &GroupChoice::default());
             if tried.total_discount() > state.total_discount() {
-                (state, winner) = (tried, Some(index));
+                state = tried;
+                winner = Some(index);
             }
         }
+
         always.sort_by_key(|index| (-book.promotion(*index).priority, *index));
         for index in always {
             let tried = pass(start.clone(), &[index], &GroupChoice::default());
             if tried.total_discount() > 0 {
-                (state, winner) = (tried, Some(index));
+                state = tried;
+                winner = Some(index);
                 break;
             }
         }
     }
+
     state.work = work;
     state.begin_round();
     let refused = manual_discounts::apply(book, &mut state, basket);
     let given = (winner.as_ref()).map_or(together.as_slice(), std::slice::from_ref);
     let (points, next_coupons) = rewards(book, &state, basket, customer, given);
+
     Outcome {
         state,
         book,
@@ -237,28 +248,34 @@ fn run_stage(
     candidates: &[usize],
     stage: &[PricingPhase],
 ) {
+    debug_assert!(candidates.is_sorted(), "candidates are sorted by promotion");
+
     let phases = Phases::from_phases(stage.iter().copied());
     let giving = |promotion: &&usize| book.summary(**promotion).has_action_in(phases);
     let most = candidates.iter().filter(giving).count();
     if most == 0 {
         return;
     }
+
     let mut totals: Vec<Entrant<'_>> = Vec::new();
     let mut units: Vec<Entrant<'_>> = Vec::with_capacity(most);
     for &promotion in candidates.iter().filter(giving) {
         let summary = book.summary(promotion);
         let compiled = book.promotion(promotion);
-        let ((times_max, coupons), allowance) = if summary.conditional {
-            (
-                times(compiled, state, basket, customer),
-                compiled.allowance_left(customer, at),
-            )
+        let (times_max, coupons) = if summary.conditional {
+            times(compiled, state, basket, customer)
         } else {
-            ((None, 1), i64::MAX)
+            (None, 1)
+        };
+        let allowance = if summary.conditional {
+            compiled.allowance_left(customer, at)
+        } else {
+            i64::MAX
         };
         if times_max == Some(0) {
             continue;
         }
+
         let acts = compiled.actions.iter();
         for action in acts.filter(|action| stage.contains(&action.phase)) {
             let of_kind = match action.kind {
@@ -278,6 +295,7 @@ fn run_stage(
             });
         }
     }
+
     for layer in 0..=book.layers.len() {
         // Usually there is only one layer.
         let is_of_layer = |entrant: &Entrant<'_>| entrant.summary.layer as usize == layer;
@@ -292,6 +310,7 @@ fn run_stage(
             run_layer(book, state, of_layer, layer);
         }
     }
+
     if !totals.is_empty() {
         totals::run(book, state, &totals);
     }
@@ -312,9 +331,11 @@ fn times(
         (Some(count), Some(_)) => i64::from(count),
         _ => 1,
     };
+
     let cards = compiled
         .stamp_progress(state, customer)
         .map(|(stamps, full)| u32::try_from(stamps.max(0) / full).unwrap_or(u32::MAX));
+
     (
         max_applications(compiled, basket, customer)
             .into_iter()
@@ -366,6 +387,7 @@ fn run_group(
             let mut limited: Vec<Entrant<'_>> = limited.collect();
             retain_eligible(state, &mut limited);
             run_level(book, state, entrants);
+
             let mut all = true;
             for entrant in &limited {
                 all &= pool::apply_on_top(state, entrant);
@@ -399,6 +421,7 @@ fn run_level(book: &CompiledBook, state: &mut State<'_>, mut entrants: Vec<Entra
             .flat_map(|entrant| entrant.into_variants(state))
             .collect();
     }
+
     // Offers restricted to full-priced items run last, on the units that no other offer discounted.
     let waits = |entrant: &mut Entrant<'_>| {
         entrant.summary.depends_on_price
@@ -424,6 +447,7 @@ fn group_with_limited_member(book: &CompiledBook, entrants: &[Entrant<'_>]) -> O
     {
         return None;
     }
+
     let limited = entrants.iter().filter(|entrant| entrant.is_limited());
     let mut groups = limited.filter_map(|limited| {
         let group = limited.compiled.competing?;
@@ -433,6 +457,7 @@ fn group_with_limited_member(book: &CompiledBook, entrants: &[Entrant<'_>]) -> O
         let combines = book.competing[group] != GroupStacking::Best;
         (combines && entrants.iter().any(is_other)).then_some(group)
     });
+
     // Selection by priority takes precedence over a group's stacking rule.
     let decides = |group: &usize| {
         let is_own = |entrant: &Entrant<'_>| entrant.compiled.competing == Some(*group);
@@ -455,6 +480,7 @@ fn run_group_with_limited_member(
     let all = entrants.clone();
     let of_group = |entrant: &mut Entrant<'_>| entrant.compiled.competing == Some(group);
     let own: Vec<Entrant<'_>> = entrants.extract_if(.., of_group).collect();
+
     let is_shared = |class: &LineClass| {
         let meets = |some: &[Entrant<'_>]| {
             let mut promotions = some.iter().map(|entrant| entrant.promotion as u32);
@@ -464,19 +490,23 @@ fn run_group_with_limited_member(
     };
     let shared = state.classes.iter().any(is_shared);
     let mut competing = shared.then(|| state.clone());
+
     run_group(book, state, own, book.competing[group]);
     let Some(competing) = &mut competing else {
         return run_shared_pool(book, state, entrants);
     };
+
     let close = |cell: &mut Cell| cell.closed = cell.now < cell.start;
     state.cells.iter_mut().for_each(close);
     run_level(book, state, entrants);
+
     competing.work = state.work;
     run_level(book, competing, all);
     let work = competing.work;
     if competing.total_discount() > state.total_discount() {
         std::mem::swap(state, competing);
     }
+
     state.work = work;
     state.proven = false;
 }
@@ -511,10 +541,17 @@ impl Outcome<'_> {
     fn line_discounts(&self) -> Vec<(usize, u32, i64)> {
         let mut offs: Vec<(usize, u32, i64)> = Vec::with_capacity(2 * self.state.cells.len());
         for cell in &self.state.cells {
+            debug_assert_eq!(
+                cell.discounts.iter().map(|(_, off)| off).sum::<i64>(),
+                cell.original - cell.now,
+                "a unit's discounts account for its whole price reduction"
+            );
+
             let line = self.state.line(cell).line;
             let of_cell = cell.discounts.iter();
             offs.extend(of_cell.map(|(promotion, off)| (*promotion, line, off * cell.count)));
         }
+
         // The cells are in line order, so a stable sort by promotion leaves almost nothing for the full sort.
         offs.sort_by_key(|(promotion, ..)| *promotion);
         offs.sort_by_key(|(promotion, line, _)| (*promotion, *line));
@@ -525,6 +562,7 @@ impl Outcome<'_> {
             }
             same
         });
+
         offs
     }
 
@@ -540,6 +578,7 @@ impl Outcome<'_> {
                 sums.1 += off * cell.count;
             }
         }
+
         let given = lines
             .into_iter()
             .map(|(line, (units, off))| DiscountedLine {
@@ -574,9 +613,15 @@ impl Outcome<'_> {
 
     /// Builds the result for one promotion from its line discounts.
     fn applied(&self, lines: &[(usize, u32, i64)]) -> AppliedPromotion {
+        debug_assert!(
+            lines.is_sorted_by(|a, b| a.1 < b.1),
+            "a promotion lists each line once, in ascending order"
+        );
+
         let index = lines[0].0;
         let money = |minor: i64| Money::from_minor(minor, self.basket.currency);
         let usage = self.state.usage.get(&index).copied().unwrap_or_default();
+
         let (promotion, name, phase) = match index.checked_sub(self.book.len()) {
             None => {
                 let compiled = self.book.promotion(index);
@@ -593,6 +638,7 @@ impl Outcome<'_> {
                 )
             }
         };
+
         AppliedPromotion {
             promotion,
             name,
@@ -620,6 +666,7 @@ impl Outcome<'_> {
             }
             same
         });
+
         let units = merged
             .into_iter()
             .map(|((at, now, listed), count)| PricedUnits {

@@ -68,9 +68,11 @@ pub fn hints(
     if book.currency() != Some(basket.currency) {
         return Vec::new();
     }
+
     let state = State::new(book, basket, PromotionScope::All);
     let whole: i64 = state.cells.iter().map(|cell| cell.now * cell.count).sum();
     let mut near: Vec<((i64, i64), Hint)> = Vec::new();
+
     // Also consider a promotion if the basket has the items that it requires but not the items that it
     // discounts.
     let needing = state.classes.iter();
@@ -78,9 +80,14 @@ pub fn hints(
         .flat_map(|class| book.candidates_by_requirement(&class.keys))
         .collect();
     let met = book.merge_candidates(state.candidates().chain(&needing), PromotionScope::All);
+
     for index in filter_by_conditions(book, met, (basket, customer, at)) {
         let compiled = book.promotion(index);
-        let missing = deficit(book, index, &state, customer).filter(|_| !is_applied(&compiled.id));
+        let missing = deficit(book, index, &state, customer);
+        if missing.is_none() || is_applied(&compiled.id) {
+            continue;
+        }
+
         let (rank, shortfall) = match missing {
             Some(Deficit::Units(units)) if units <= HINT_UNITS_MAX => {
                 ((units, 0), Shortfall::Units { units })
@@ -95,10 +102,12 @@ pub fn hints(
             }
             _ => continue,
         };
+
         // A basket with none of the promotion's items is not close to qualifying.
         if !compiled.any_selector(|select| state.unit_count(select) > 0) {
             continue;
         }
+
         let hint = Hint {
             promotion: compiled.id.clone(),
             name: compiled.name.clone(),
@@ -106,6 +115,7 @@ pub fn hints(
         };
         near.push((rank, hint));
     }
+
     near.sort_by(|(a, one), (b, other)| (a, &one.promotion).cmp(&(b, &other.promotion)));
     near.truncate(HINTS_MAX);
     near.into_iter().map(|(_, hint)| hint).collect()
@@ -233,6 +243,7 @@ impl std::fmt::Display for Explanation {
                     }
                     lines => write!(f, " {lines} lines")?,
                 }
+
                 if *points > 0 {
                     write!(f, ", {points} points")?;
                 }
@@ -283,6 +294,7 @@ pub fn explain(
             refused_manual_discounts: Vec::new(),
         };
     }
+
     let state = State::new(book, basket, PromotionScope::All);
     let met = book.merge_candidates(state.candidates(), PromotionScope::All);
     let unmet_conditions: BTreeMap<usize, Option<UnmetCondition>> = met
@@ -294,12 +306,14 @@ pub fn explain(
             )
         })
         .collect();
+
     let candidates: Vec<usize> = unmet_conditions
         .iter()
         .filter(|(index, unmet)| unmet.is_none() && !book.summary(**index).dominated)
         .map(|(index, _)| *index)
         .collect();
     let outcome = price_with_candidates(book, (basket, customer, at), &candidates);
+
     let explainer = Explainer {
         book,
         basket,
@@ -310,6 +324,7 @@ pub fn explain(
         by_promotion: outcome.discounts_by_promotion(),
         exclusive: outcome.exclusive,
     };
+
     let mut tries = 0;
     let mut verdicts = Vec::with_capacity(met.len());
     for (index, unmet) in &unmet_conditions {
@@ -324,6 +339,7 @@ pub fn explain(
             why: explanation,
         });
     }
+
     ExplainedPricing {
         verdicts,
         refused_manual_discounts: outcome.refused.clone(),
@@ -345,6 +361,7 @@ pub fn refused_manual_discounts(
             .map(|discount| RefusedManualDiscount { discount, left })
             .collect();
     }
+
     let met = book.merge_candidates(
         State::new(book, basket, PromotionScope::Undominated).candidates(),
         PromotionScope::Undominated,
@@ -411,13 +428,16 @@ impl Explainer<'_> {
                 withheld: withheld.map(|minor| self.money(minor)),
             };
         }
+
         if let Some(by) = self.exclusive.filter(|by| *by != index) {
             let by = self.book.promotion(by).id.clone();
             return Explanation::Blocked { by };
         }
+
         if let Some(short) = deficit(self.book, index, &outcome.state, self.customer) {
             return self.explain_deficit(short);
         }
+
         *tries += 1;
         if *tries <= REPRICED_MAX {
             self.explain_loss(index)
@@ -451,9 +471,11 @@ impl Explainer<'_> {
         if worth == 0 {
             return Explanation::NothingToGain;
         }
+
         if let Some(explanation) = self.explain_loss_in_group(index, &lines) {
             return explanation;
         }
+
         let mut by = BTreeSet::new();
         let mut got = 0;
         for (other, other_lines) in &self.by_promotion {
@@ -466,6 +488,7 @@ impl Explainer<'_> {
                 by.insert(*other);
             }
         }
+
         let named = by.into_iter().filter(|other| *other < self.book.len());
         Explanation::Beaten {
             by: named
@@ -488,6 +511,7 @@ impl Explainer<'_> {
         let group = self.book.promotion(index).mixed?;
         let is_other =
             |other: usize| other != index && self.book.promotion(other).mixed == Some(group);
+
         let given = self.by_promotion.iter();
         let given = given.filter(|(other, _)| **other < self.book.len());
         let by = given.filter(|(other, off)| {
@@ -497,6 +521,7 @@ impl Explainer<'_> {
             .map(|(other, _)| self.book.promotion(*other).id.clone())
             .collect();
         let first = by.first()?.clone();
+
         let cells = self.state.cells.iter();
         let cells = cells.filter(|cell| lines.contains_key(&self.state.line(cell).line));
         let met: BTreeSet<usize> = cells
@@ -510,6 +535,7 @@ impl Explainer<'_> {
         }
         let instead =
             price_with_candidates(self.book, (self.basket, self.customer, self.at), &instead);
+
         let off = |lines: &BTreeMap<usize, BTreeMap<u32, i64>>| -> i64 {
             let of_book = lines.range(..self.book.len());
             of_book.flat_map(|(_, lines)| lines.values()).sum()
@@ -541,6 +567,7 @@ fn deficit(
             first_deficit(&action.needs, state).or_else(|| action_deficit(&action.kind, state))
         })
     };
+
     let stamps = compiled
         .stamp_progress(state, customer)
         .filter(|(stamps, full)| stamps < full);
@@ -585,6 +612,7 @@ fn set_deficit(offer: &SetOffer, parts: &[CompiledSelector], state: &State<'_>) 
                     None => needed.push((select, units)),
                 }
             }
+
             let needed = needed.into_iter();
             let deficit = needed.map(|(select, units)| (units - state.unit_count(select)).max(0));
             let deficit: i64 = deficit.sum();

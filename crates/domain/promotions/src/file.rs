@@ -54,6 +54,7 @@ impl PromotionFile {
             reader.report_problem(0, "JSON promotion files are not supported", hint);
             return reader.finish(PromotionFile::default());
         }
+
         let file = match tree::parse_toml(text) {
             Ok(root) => parse_document(&mut reader, &root),
             Err(problems) => {
@@ -73,6 +74,7 @@ impl PromotionFile {
                 PromotionFile::default()
             }
         };
+
         reader.finish(file)
     }
 }
@@ -84,6 +86,7 @@ fn parse_document(reader: &mut Reader<'_>, root: &Node) -> PromotionFile {
         return file;
     };
     check_schema(reader, &mut keys);
+
     let hint = "start each promotion with a [[promotion]] line";
     if let Some(node) = keys.take("promotion") {
         let entries = reader.expect_array(node, hint).unwrap_or_default();
@@ -91,6 +94,7 @@ fn parse_document(reader: &mut Reader<'_>, root: &Node) -> PromotionFile {
             let hint = format!("keep a file to {PROMOTIONS_MAX} promotions");
             reader.report_problem(node.at, "there are too many promotions", hint);
         }
+
         for entry in entries.iter().take(PROMOTIONS_MAX) {
             match Keys::from_node(entry) {
                 Some(keys) => file.promotions.extend(reader.parse_promotion(keys)),
@@ -99,6 +103,7 @@ fn parse_document(reader: &mut Reader<'_>, root: &Node) -> PromotionFile {
         }
         reader.check_unique_ids(entries);
     }
+
     reader.parse_file_settings(&mut keys, &mut file);
     keys.finish(reader);
     file

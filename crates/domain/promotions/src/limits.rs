@@ -90,6 +90,7 @@ pub fn exhausted_promotions<'b>(
     if book.currency() != Some(basket.currency) || !book.has_cross_basket_limits() {
         return Vec::new();
     }
+
     let met = candidates(book, basket);
     let reached = |p: &&_| {
         matches!(

@@ -71,6 +71,7 @@ pub fn tracked_promotions(
     if !book.has_cross_basket_limits() || customer.id.is_none() {
         return tracked;
     }
+
     let state = State::new(book, basket, PromotionScope::Undominated);
     for index in book.merge_candidates(state.candidates(), PromotionScope::Undominated) {
         let promotion = book.promotion(index);
@@ -80,6 +81,7 @@ pub fn tracked_promotions(
                 None | Some(UnmetCondition::LimitReached)
             )
         };
+
         if promotion.allowance.is_some() && applies() {
             tracked.allowances.insert(promotion.id.0.clone());
         }
@@ -92,6 +94,7 @@ pub fn tracked_promotions(
                 .insert(promotion.id.0.clone(), lines.collect());
         }
     }
+
     tracked
 }
 

@@ -49,10 +49,12 @@ pub(crate) fn apply(
     if basket.manual.is_empty() {
         return Vec::new();
     }
+
     let mut lines = vec![Line::default(); state.lines.len()];
     for cell in &state.cells {
         lines[cell.at].before += MILLI * i128::from(cell.now) * i128::from(cell.count);
     }
+
     let mut refused = Vec::new();
     for (number, manual) in basket.manual.iter().enumerate() {
         let is_selected = state.lines.iter().map(|line| match manual.line {
@@ -61,6 +63,7 @@ pub(crate) fn apply(
         });
         let is_selected: Vec<bool> = is_selected.collect();
         let now = cost(state, &is_selected);
+
         let share = |rate| {
             let now = Money::from_minor(now, basket.currency);
             now.share(rate, Rounding::HalfUp).minor()
@@ -70,6 +73,7 @@ pub(crate) fn apply(
             ManualDiscountValue::PercentUpTo(rate, max) => share(rate).min(max.minor()),
             ManualDiscountValue::Amount(amount) => amount.minor(),
         };
+
         let rate = book.manual_max.get(&manual.role);
         let rate = rate.copied().unwrap_or(Rate::ZERO);
         let chosen = lines
@@ -84,6 +88,7 @@ pub(crate) fn apply(
             });
             continue;
         }
+
         let promotion = book.len() + number;
         let selected: Vec<bool> = state
             .cells
@@ -93,8 +98,14 @@ pub(crate) fn apply(
         let rule = RemainderRule::LargestRemainder;
         totals::apportion_over(state, &selected, promotion, off, rule);
         state.record_applied(promotion, 1);
+
         // A floor price may have reduced the discount.
         let taken = MILLI * i128::from(now - cost(state, &is_selected));
+        debug_assert!(
+            (0..=MILLI * i128::from(off)).contains(&taken),
+            "a manual discount never takes more than was authorized"
+        );
+
         let whole: i128 = chosen.iter().map(Line::now).sum();
         for (line, _) in lines
             .iter_mut()
@@ -104,6 +115,7 @@ pub(crate) fn apply(
             line.discounted += taken.saturating_mul(line.now()) / whole.max(1);
         }
     }
+
     refused
 }
 
@@ -123,6 +135,7 @@ fn left(lines: &[Line], rate: Rate, tolerance: i128) -> i64 {
     let now = sum(Line::now);
     // Round the same way as a percentage discount at this rate.
     let whole = (most(before) + MILLI / 2) / MILLI * MILLI - sum(|line| line.discounted);
+
     let of_line = |line: &Line| {
         let room = most(line.before) + tolerance - line.discounted;
         // Saturation can only understate the result, and only for unrealistically large amounts.
@@ -132,6 +145,7 @@ fn left(lines: &[Line], rate: Rate, tolerance: i128) -> i64 {
     let several = lines
         .iter()
         .filter(|line| lines.len() > 1 && line.now() > 0);
+
     let most = several.map(of_line).fold(whole, i128::min).max(0) / MILLI;
     i64::try_from(most).unwrap_or(i64::MAX)
 }

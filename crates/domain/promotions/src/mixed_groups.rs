@@ -54,6 +54,7 @@ pub(crate) fn find(book: &CompiledBook, candidates: &[usize]) -> Vec<MixedGroup>
         let members: Vec<usize> = members
             .filter(|at| book.promotion(*at).mixed == Some(group))
             .collect();
+
         let gives = |at: &usize, is: fn(&Action) -> bool| {
             let mut acts = book.promotion(*at).actions.iter();
             acts.any(|action| is_discount(action.phase) && is(action))
@@ -64,11 +65,13 @@ pub(crate) fn find(book: &CompiledBook, candidates: &[usize]) -> Vec<MixedGroup>
         let mut totals = members.clone();
         totals.retain(|at| gives(at, is_total_discount));
         totals.sort_by_key(|at| priority_key(book, *at));
+
         (members.len() > 1 && off_units && !totals.is_empty()).then_some(MixedGroup {
             within: *within,
             totals,
         })
     };
+
     (book.mixed.iter().enumerate())
         .filter_map(of_group)
         .collect()
@@ -107,12 +110,14 @@ impl<'b> OptionSearch<'_, 'b> {
             self.proven &= state.proven;
             return state;
         };
+
         let mut best: Option<State<'b>> = None;
         for &total in &group.totals {
             if self.left <= 1 {
                 self.proven = false;
                 break;
             }
+
             let tried = self.try_option(group, Some(total), others, choice);
             if !was_applied(self.book, &tried, total) {
                 continue;
@@ -124,6 +129,7 @@ impl<'b> OptionSearch<'_, 'b> {
                 best = Some(tried);
             }
         }
+
         // On a tie, prefer the unit discounts.
         let without = self.try_option(group, None, others, choice);
         let better = best.filter(|best| best.total_discount() > without.total_discount());
@@ -139,13 +145,14 @@ impl<'b> OptionSearch<'_, 'b> {
         others: &[MixedGroup],
         choice: &mut GroupChoice,
     ) -> State<'b> {
-        let before = (choice.picked.len(), choice.excluded.len());
+        let picked_before = choice.picked.len();
+        let excluded_before = choice.excluded.len();
         choice.picked.extend(total);
         let excluded = group.totals.iter().filter(|other| Some(**other) != total);
         choice.excluded.extend(excluded);
         let state = self.decide(others, choice);
-        choice.picked.truncate(before.0);
-        choice.excluded.truncate(before.1);
+        choice.picked.truncate(picked_before);
+        choice.excluded.truncate(excluded_before);
         state
     }
 }
@@ -173,15 +180,19 @@ fn was_applied(book: &CompiledBook, state: &State<'_>, picked: usize) -> bool {
     if state.pending_totals.contains(&picked) {
         return false;
     }
+
     let compiled = book.promotion(picked);
     let goods = covered_lines(state, compiled);
     let is_earlier = |(other, _): &(usize, i64)| {
-        let other = (*other != picked).then(|| book.promotion(*other));
-        other.is_some_and(|other| {
-            let gives = other.actions.iter().any(|action| is_discount(action.phase));
-            other.mixed == compiled.mixed && gives
-        })
+        if *other == picked {
+            return false;
+        }
+
+        let other = book.promotion(*other);
+        let gives = other.actions.iter().any(|action| is_discount(action.phase));
+        other.mixed == compiled.mixed && gives
     };
+
     let mut cells = state.cells.iter().filter(|cell| goods[cell.at]);
     !cells.any(|cell| cell.discounts.iter().any(is_earlier))
 }
@@ -196,6 +207,7 @@ fn covered_lines(state: &State<'_>, compiled: &CompiledPromotion) -> Vec<bool> {
             _ => None,
         });
     let totals: Vec<_> = totals.collect();
+
     let mut covered_lines = vec![false; state.lines.len()];
     let is_for = |cell: &&Cell| totals.iter().any(|select| state.matches(select, cell));
     let cells = state.cells.iter().filter(is_for);

@@ -57,12 +57,14 @@ impl Entrant<'_> {
         if !self.summary.capped {
             return None;
         }
+
         let cap = match &self.action.kind {
             ActionKind::Total { select, tax, .. } => {
                 state.to_priced_basis(self.compiled.cap?, select, *tax)
             }
             _ => self.compiled.cap?,
         };
+
         // A promotion with a single action cannot have given any discount yet.
         let taken = if self.summary.has_one_action {
             0
@@ -126,6 +128,7 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
             .iter()
             .any(|entrant| entrant.is_mispriced_by_solver(state));
     }
+
     let cheapest = CheapestUnits::identify(state, entrants);
     let rewards = entrants.iter().map(|entrant| reward(state, entrant));
     let mut input = PoolInput {
@@ -133,10 +136,12 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
         rewards: rewards.collect(),
         cheapest,
     };
+
     let mut work = state.work;
     let plan = best_plan(book, state, &mut input, &mut work);
     state.work = work;
     state.proven &= plan.proven;
+
     let mut taken: Vec<Vec<(usize, i64)>> = vec![Vec::new(); state.cells.len()];
     let mut in_sets = vec![0_i64; state.cells.len()];
     let mut caps: BTreeMap<usize, i64> = BTreeMap::new();
@@ -145,6 +150,7 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
         apply_set(state, giver, &set.units, &mut caps, &mut taken);
         set.units.iter().for_each(|(cell, _)| in_sets[*cell] += 1);
     }
+
     apply_to_cells(state, &plan.standalone, &in_sets, taken);
 }
 
@@ -162,12 +168,14 @@ fn best_plan(
         choices: &choices,
         owners: &owners,
     };
+
     let (volumes, standalone) = pool.plan_volume_discounts(input);
     // Rebuild the offers. A limited volume discount is modeled as an offer, and it may have just dropped to a
     // lower step.
     if owners.iter().any(|at| input.entrants[*at].summary.stepped) {
         offers = set_offers(state, input).0;
     }
+
     let mut plan = Plan {
         standalone,
         sets: Vec::new(),
@@ -181,6 +189,7 @@ fn best_plan(
         plan.proven = chosen.proven;
         plan.add_sets(input, &chosen.sets, &owners, members);
     }
+
     let spent = work.spent() - before;
     pool.enforce_min_quantities(input, &mut plan, volumes, (work, spent));
     plan.enforce_shared_limits(state, input);
@@ -248,6 +257,7 @@ impl Choices {
             entrant.summary.depends_on_price || entrant.variant != Variant::Whole
         };
         let by_price = input.entrants.iter().any(by_price);
+
         let mut distinct = vec![Choice::default()];
         let mut of_class = vec![0; state.classes.len()];
         let mut standalone = Vec::new();
@@ -256,6 +266,7 @@ impl Choices {
             if cell.closed || cell.max_discount() == 0 {
                 return 0;
             }
+
             let known = &mut of_class[state.class_of(cell)];
             if *known == 0 || by_price {
                 *known = distinct.len();
@@ -269,11 +280,13 @@ impl Choices {
             *known
         });
         let of_cell = of_cell.collect();
+
         // The solver also drops dominated offers, but doing it here is faster if many cells share a choice.
         if !by_price && 2 * distinct.len() <= state.cells.len() {
             let mut lists = Vec::from_iter(distinct.iter_mut().map(|choice| &mut choice.places));
             solver::drop_dominated(&mut lists, offers);
         }
+
         Choices { of_cell, distinct }
     }
 }
@@ -291,15 +304,22 @@ struct EntrantFinder<'a> {
 impl<'a> EntrantFinder<'a> {
     fn new(input: &'a PoolInput<'a>, owners: &[usize]) -> EntrantFinder<'a> {
         let entrants = input.entrants;
+        debug_assert!(
+            entrants.is_sorted_by_key(|entrant| entrant.promotion),
+            "entrants are sorted by promotion"
+        );
+
         let promotions = entrants.last().map_or(0, |entrant| entrant.promotion + 1);
         let mut first = vec![0; promotions];
         for (at, entrant) in entrants.iter().enumerate().rev() {
             first[entrant.promotion] = at as u32 + 1;
         }
+
         let mut offer_of = vec![None; entrants.len()];
         for (offer, owner) in owners.iter().enumerate() {
             offer_of[*owner] = Some(offer);
         }
+
         EntrantFinder {
             input,
             first,
@@ -318,12 +338,14 @@ impl<'a> EntrantFinder<'a> {
         let entrants = self.input.entrants;
         let cell = &state.cells[number];
         let class = &state.classes[state.class_of(cell)];
+
         standalone.clear();
         places.clear();
         let mut add = |at: usize, part: usize| match self.offer_of[at] {
             Some(offer) => places.push(Placement { offer, part }),
             None => standalone.push(at),
         };
+
         for &promotion in &class.candidates {
             let promotion = promotion as usize;
             let Some(at) = (self.first.get(promotion)).and_then(|at| at.checked_sub(1)) else {
@@ -340,6 +362,7 @@ impl<'a> EntrantFinder<'a> {
                 }
                 continue;
             }
+
             let of_promotion = entrants[at..].iter().zip(at..);
             for (entrant, at) in of_promotion.take_while(|(e, _)| e.promotion == promotion) {
                 let allows = |part| self.input.cheapest.allows(at, part, number);
@@ -367,6 +390,7 @@ fn remove_dominated(input: &PoolInput<'_>, standalone: &mut Vec<usize>) {
     let mut rate = Rate::ZERO;
     let mut amount = 0;
     let mut lowest = Reverse(i64::MAX);
+
     standalone.retain(|at| {
         let summary = input.entrants[*at].summary;
         if !summary.is_simple || summary.stepped {
@@ -466,6 +490,7 @@ fn unit_discount_slow(
         }
         _ => Reward::Nothing,
     };
+
     let weighed = !cell.is_piece;
     let of_line = |per_kilogram: i64| {
         // Clamp to the price per kilogram, so that the product cannot overflow.
@@ -474,6 +499,7 @@ fn unit_discount_slow(
             .for_quantity(line.quantity, Rounding::HalfUp)
             .minor()
     };
+
     let off = match reward {
         Reward::Percent(_) if entrant.compiled.price_basis == Some(PriceBasis::List) => {
             reward.discount_on(cell.list)
@@ -485,6 +511,7 @@ fn unit_discount_slow(
         Reward::Price(_) if weighed => 0,
         reward => reward.discount_on(price),
     };
+
     off.clamp(0, (price - cell.floor).max(0))
 }
 
@@ -507,6 +534,7 @@ fn best_standalone(
     number: usize,
 ) -> StandaloneDiscount {
     let cell = &state.cells[number];
+
     // Track the best single promotion, preferring the first on a tie. Entrants are sorted by promotion.
     let mut single: (usize, i64) = (0, 0);
     let mut now: (usize, i64) = (0, 0);
@@ -523,6 +551,7 @@ fn best_standalone(
             grouped.push((group, at));
             continue;
         }
+
         if now.0 != entrant.promotion {
             now = (entrant.promotion, 0);
         }
@@ -531,11 +560,13 @@ fn best_standalone(
             single = (now.0, now.1.min(cell.max_discount()));
         }
     }
+
     let mut best = if single.1 > 0 {
         StandaloneDiscount::One(single)
     } else {
         StandaloneDiscount::Nothing
     };
+
     grouped.sort_unstable();
     for members in grouped.chunk_by(|one, other| one.0 == other.0) {
         let group = members[0].0;
@@ -550,6 +581,7 @@ fn best_standalone(
             best = standalone;
         }
     }
+
     best
 }
 
@@ -563,6 +595,7 @@ fn combined(
 ) -> StandaloneDiscount {
     let entrants = input.entrants;
     members.sort_by_key(|at| (-entrants[*at].compiled.priority, entrants[*at].promotion));
+
     let mut standalone = Vec::new();
     let mut left = cell.now;
     for at in members {
@@ -580,6 +613,7 @@ fn combined(
             }
         }
     }
+
     StandaloneDiscount::Several(standalone)
 }
 
@@ -607,6 +641,7 @@ fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<u
             }
             _ => continue,
         };
+
         offers.push(SetOffer {
             shape,
             sets_min: None,
@@ -615,6 +650,7 @@ fn set_offers(state: &State<'_>, input: &PoolInput<'_>) -> (Vec<SetOffer>, Vec<u
         });
         owners.push(at);
     }
+
     (offers, owners)
 }
 
@@ -629,6 +665,7 @@ fn kinds(
     let has_titles = offers
         .iter()
         .any(|offer| matches!(*offer.shape, Shape::Different { .. }));
+
     let mut titles: Interner<&catalog::ItemId> = Interner::default();
     let mut sorted = Vec::with_capacity(state.cells.len());
     for (number, cell) in state.cells.iter().enumerate() {
@@ -646,6 +683,7 @@ fn kinds(
         }
     }
     sorted.sort_unstable();
+
     let places = |choice: u32| &choices.distinct[choice as usize].places;
     let mut kinds: Vec<UnitKind> = Vec::with_capacity(sorted.len() + 1);
     let mut members = KindCells {
@@ -653,6 +691,7 @@ fn kinds(
         of_kind: Vec::with_capacity(sorted.len() + 1),
         left: state.cells.iter().map(|cell| cell.count).collect(),
     };
+
     for alike in sorted.chunk_by(|a, b| a.0 == b.0 && (a.1 == b.1 || places(a.1) == places(b.1))) {
         let ((Reverse(value), standalone, title), choice, _) = alike[0];
         let count: i64 = alike
@@ -666,9 +705,11 @@ fn kinds(
             title,
             placements: Rc::clone(places(choice)),
         });
+
         let from = members.of_kind.last().map_or(0, |cells| cells.end);
         members.of_kind.push(from..from + alike.len());
     }
+
     (kinds, members)
 }
 
@@ -683,6 +724,7 @@ fn add_tokens(
     let offers = owners.iter().map(|at| &input.entrants[*at]).enumerate();
     let variants =
         Vec::from_iter(offers.filter(|(_, of)| matches!(of.variant, Variant::Discount(_))));
+
     for of_act in variants.chunk_by(|(_, one), (_, other)| std::ptr::eq(one.action, other.action)) {
         let places = of_act
             .iter()
@@ -693,6 +735,7 @@ fn add_tokens(
             .iter()
             .map(|kind| kind.count)
             .fold(0, u32::saturating_add);
+
         kinds.push(UnitKind {
             value: 0,
             standalone: 0,
@@ -745,6 +788,7 @@ fn apply_set(
         .iter()
         .map(|&(cell, part)| (state.cells[cell].now, part))
         .collect();
+
     // Whether the solver took the cap into account.
     let mut counted = entrant.summary.has_one_action && entrant.variant == Variant::Whole;
     let discount = if let ActionKind::Set { offer, .. } = &entrant.action.kind {
@@ -755,16 +799,15 @@ fn apply_set(
         let off = unit_discount(state, (entrant, reward), cell, cell.now);
         Discount::PerUnit(vec![off])
     };
-    let whole: i64 = match &discount {
-        Discount::PerUnit(discounts) => discounts.iter().sum(),
-        Discount::Whole(off) => *off,
-    };
+
+    let whole = discount.total();
     let mut total = whole;
     if let Some(cap) = entrant.cap_left(state) {
         let left = caps.entry(entrant.promotion).or_insert(cap);
         total = total.min(*left);
         *left -= total;
     }
+
     let shares = set_shares(state, entrant, units, &discount);
     let parts = match (&discount, entrant.compiled.spread_over) {
         (Discount::PerUnit(discounts), SpreadOver::Reward) if total == whole => discounts
@@ -774,17 +817,24 @@ fn apply_set(
             .collect(),
         _ => apportion(total, &shares, entrant.compiled.remainder_rule),
     };
+
     let mut given = 0;
     for (&(cell, _), parts) in units.iter().zip(parts) {
         let off: i64 = parts.iter().map(|(off, count)| off * count).sum();
         given += off;
         taken[cell].push((entrant.promotion, off));
     }
+    debug_assert!(
+        given <= total,
+        "a set's units never get more than its capped discount"
+    );
+
     if given < whole {
         state.record_capped(entrant.promotion, whole - given);
         // The solver assumed a larger discount, so another solution might be better.
         state.proven &= entrant.summary.capped && counted;
     }
+
     state.record_applied(entrant.promotion, 1);
 }
 
@@ -799,6 +849,7 @@ fn set_shares(
         Discount::PerUnit(discounts) => discounts[at] > 0,
         Discount::Whole(_) => true,
     };
+
     units
         .iter()
         .enumerate()
@@ -831,6 +882,7 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
         });
     }
     discounts.sort_unstable();
+
     let mut left = entrant.times_max.map_or(i64::MAX, i64::from);
     let mut cap = entrant.cap_left(state).unwrap_or(i64::MAX);
     for (Reverse(off), at) in discounts {
@@ -838,9 +890,16 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
         if off <= 0 || count == 0 {
             break;
         }
+
         let whole = count.min(cap / off);
         discount_units(state, at, (entrant.promotion, off), whole);
-        (left, cap) = (left - whole, cap - off * whole);
+        left -= whole;
+        cap -= off * whole;
+        debug_assert!(
+            left >= 0 && cap >= 0,
+            "a promotion never exceeds its limit or its cap"
+        );
+
         if whole < count {
             // The last unit gets the remainder of the cap.
             if cap > 0 {
@@ -850,6 +909,7 @@ pub(crate) fn apply_on_top(state: &mut State<'_>, entrant: &Entrant<'_>) -> bool
             break;
         }
     }
+
     state.cells.sort_by_key(|cell| cell.at);
     all
 }
@@ -861,6 +921,8 @@ fn discount_units(state: &mut State<'_>, at: usize, (promotion, off): (usize, i6
         return;
     }
     let cell = &mut state.cells[at];
+    debug_assert!(count <= cell.count, "a cell has the units to discount");
+
     let mut given = cell.with_discount(promotion, off, count);
     given.closed = true;
     cell.count -= count;
@@ -885,6 +947,7 @@ fn apply_to_cells(
     if !standalone.iter().zip(in_sets).any(gets) {
         return;
     }
+
     let cells = std::mem::take(&mut state.cells);
     state.cells.reserve(cells.len() + cells.len() / 2);
     for ((number, cell), mut taken) in cells.into_iter().enumerate().zip(taken) {
@@ -895,10 +958,13 @@ fn apply_to_cells(
             part.closed = true;
             state.cells.push(part);
         }
+
         let left = cell.count - in_sets[number];
+        debug_assert!(left >= 0, "every unit is in at most one set");
         if left == 0 {
             continue;
         }
+
         let mut rest = cell;
         rest.count = left;
         for &(promotion, off) in standalone[number].discounts() {

@@ -66,6 +66,7 @@ fn purchase_deficit(
         let same = all.iter().filter(|other| other.company == purchase.company);
         same.map(|other| amount(other.minimum)).sum::<i64>() * times
     };
+
     let (actual, wanted, short): (i64, i64, fn(i64) -> Deficit) = match purchase.minimum {
         MinimumPurchase::Units(_) => {
             let wanted = sum(|least| match least {
@@ -94,6 +95,7 @@ fn purchase_deficit(
         }
         MinimumPurchase::CashierCheck => return None,
     };
+
     (actual < wanted).then(|| short(wanted - actual))
 }
 

@@ -44,6 +44,7 @@ impl Pricing {
             ReturnPolicy::Prorated => paid.minor(),
             ReturnPolicy::KeepBenefit => -paid.minor(),
         });
+
         let first = |most: u32| {
             let mut left = most;
             let mut sum = Money::zero(self.currency);
@@ -54,6 +55,7 @@ impl Pricing {
             }
             (left == 0).then_some(sum)
         };
+
         Some(first(returned.checked_add(count)?)? - first(returned)?)
     }
 
@@ -79,6 +81,7 @@ pub fn reprice(
 ) -> Money {
     let (basket, customer, at) = sold;
     let paid = evaluate(book, basket, customer, at).total_paid();
+
     let mut left = basket.clone();
     left.lines.retain_mut(
         |line| match (kept.get(&line.line), line.quantity.pieces()) {
@@ -94,6 +97,7 @@ pub fn reprice(
             }
         },
     );
+
     let due = paid - evaluate(book, &left, customer, at).total_paid() - refunded;
     if due.is_negative() {
         Money::zero(basket.currency)

@@ -69,6 +69,7 @@ impl<'b> BasketReplay<'b> {
             .remaining_redemptions(at, household.as_ref());
         let known = household.as_ref().and_then(|id| self.households.remove(id));
         let mut customer = known.unwrap_or(shopper);
+
         let pricing = evaluate(self.book, &basket, &customer, at);
         self.redemptions
             .record_pricing(&pricing, at, household.as_ref());
@@ -76,6 +77,7 @@ impl<'b> BasketReplay<'b> {
             add_to_history(&mut customer, &basket, &pricing, (self.book, at));
             self.households.insert(id, customer);
         }
+
         self.count(&basket, &pricing);
     }
 
@@ -86,6 +88,7 @@ impl<'b> BasketReplay<'b> {
         totals.gross_minor += gross(basket).minor();
         totals.discount_minor += pricing.total().minor();
         totals.unproven += u64::from(!pricing.proven);
+
         let mut applied_promotions: BTreeSet<&PromotionId> = BTreeSet::new();
         for applied in &pricing.applied {
             applied_promotions.insert(&applied.promotion);
@@ -98,16 +101,19 @@ impl<'b> BasketReplay<'b> {
                 stats.revenue_minor += (line.extended - pricing.line_discount(line.line)).minor();
             }
         }
+
         for points in &pricing.points {
             applied_promotions.insert(&points.promotion);
             let stats = self.stats.entry(points.promotion.clone()).or_default();
             stats.points = stats.points.saturating_add(points.points);
         }
+
         for coupon in &pricing.next_coupons {
             applied_promotions.insert(&coupon.promotion);
             let stats = self.stats.entry(coupon.promotion.clone()).or_default();
             stats.coupons += u64::from(coupon.count);
         }
+
         totals.promoted += u64::from(!applied_promotions.is_empty());
         for promotion in applied_promotions {
             self.stats.entry(promotion.clone()).or_default().baskets += 1;
@@ -138,6 +144,7 @@ fn add_to_history(
             .filter(|line| numbers.contains(&line.line));
         *customer.stamps.entry(card).or_default() += lines.map(pieces).sum::<i64>();
     }
+
     if book.depends_on_months() {
         let month = customer.months.entry(crate::month_of(at)).or_default();
         month.spent_minor += pricing.total_paid().minor();
@@ -148,12 +155,14 @@ fn add_to_history(
                 .or_default() += applied.amount.minor();
         }
     }
+
     customer.purchases = customer.purchases.map(|before| before + 1);
     customer.spent_minor += (gross(basket) - pricing.total()).minor();
     for line in &basket.lines {
         let bought = customer.bought.entry(line.item.clone()).or_default();
         *bought = bought.saturating_add(u32::try_from(pieces(line)).unwrap_or(u32::MAX));
     }
+
     for (promotion, times) in pricing.redemption_counts() {
         let given = customer.redemptions.entry(promotion.clone()).or_default();
         *given = given.saturating_add(times);

@@ -3,10 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::book::{
-    Action, ActionKind, CompiledMeasure, CompiledPointsBasis, CompiledPromotion,
-    CompiledRequirement, CompiledSelector, Phases,
+    Action, ActionKind, CompiledPointsBasis, CompiledPromotion, CompiledRequirement,
+    CompiledSelector, Phases,
 };
-use crate::conditions::{first_deficit, max_applications, requirement_deficit};
+use crate::conditions::{
+    first_deficit, max_applications, measure_requirement, requirement_deficit,
+};
 use crate::state::State;
 use crate::{
     Basket, CompiledBook, NextCoupon, Points, PriceBasis, PricingPhase, Shopper, TaxBasis,
@@ -45,6 +47,7 @@ pub(crate) fn rewards(
             );
         }
     }
+
     let mut sums: BTreeMap<usize, (i64, i64)> = BTreeMap::new();
     for one in &earned {
         let (points, times) = match &one.0.kind {
@@ -64,6 +67,7 @@ pub(crate) fn rewards(
         let sum = sums.entry(one.1).or_insert((0, 1));
         *sum = (sum.0.saturating_add(points), sum.1.max(times));
     }
+
     let sums = sums.into_iter().filter(|(_, (points, _))| *points > 0);
     let named = sums.map(|(index, (points, times))| Points {
         promotion: book.promotion(index).id.clone(),
@@ -72,6 +76,7 @@ pub(crate) fn rewards(
         times: u32::try_from(times).unwrap_or(u32::MAX),
         lines: earning_lines(book.promotion(index), index, state, &earned),
     });
+
     let coupons = earned
         .iter()
         .filter_map(|(action, index, most)| coupon(state, book.promotion(*index), action, *most));
@@ -107,12 +112,14 @@ fn earning_lines(
             _ => {}
         }
     }
+
     let cells = selects
         .iter()
         .flat_map(|select| state.matching_cells(select));
     let mut lines = Vec::from_iter(cells.map(|cell| state.line(cell).line));
     lines.sort_unstable();
     lines.dedup();
+
     if lines.len() == state.lines.len() {
         lines.clear();
     }
@@ -169,11 +176,13 @@ fn coupon(
     else {
         return None;
     };
+
     let paid = state.total_spend(select, PriceBasis::Running, TaxBasis::AsPriced);
     let count = per
         .map_or(state.unit_count(select).min(1), |per| paid / per)
         .min(most)
         .min(COUPONS_MAX);
+
     let needs = promotion.needs.iter().chain(&action.needs);
     let needs: Vec<&CompiledRequirement> = needs
         .filter_map(|need| first_met_alternative(state, need))
@@ -183,10 +192,12 @@ fn coupon(
         .map(|need| margin(state, need))
         .min()
         .unwrap_or(i64::MAX);
+
     let own = (per.is_some() || needs.is_empty()).then_some(select);
     let selects = needs.iter().map(|need| &need.select).chain(own);
     let cells = selects.flat_map(|select| state.matching_cells(select));
     let lines: BTreeSet<u32> = cells.map(|cell| state.line(cell).line).collect();
+
     (count > 0).then(|| NextCoupon {
         promotion: promotion.id.clone(),
         code: code.clone(),
@@ -216,19 +227,9 @@ fn first_met_alternative<'n>(
 /// Returns the value of the matching items beyond those needed to meet a requirement.
 fn margin(state: &State<'_>, need: &CompiledRequirement) -> i64 {
     let select = &need.select;
-    let (actual, needed) = match need.amount {
-        CompiledMeasure::Units(units) => (state.unit_count(select), i64::from(units)),
-        CompiledMeasure::Distinct(items) => (state.distinct_item_count(select), i64::from(items)),
-        CompiledMeasure::Weight(weight) => {
-            (state.weight_milli(select, weight.unit()), weight.milli())
-        }
-        CompiledMeasure::Spend {
-            minor,
-            over,
-            of,
-            tax,
-        } => (state.total_spend(select, of, tax), minor + i64::from(over)),
-    };
+    let (actual, needed, _) = measure_requirement(need, state);
+    debug_assert!(actual >= needed, "only a met requirement has a margin");
+
     let paid = i128::from(state.total_spend(select, PriceBasis::Running, TaxBasis::AsPriced));
     (paid * i128::from(actual - needed) / i128::from(actual.max(1))) as i64
 }

@@ -54,6 +54,13 @@ impl Cell {
         if off == 0 {
             return;
         }
+
+        debug_assert!(off > 0, "a discount never raises a price");
+        debug_assert!(
+            off <= self.max_discount(),
+            "a discount never takes a unit below its floor"
+        );
+
         self.now -= off;
         if self
             .discounts
@@ -62,6 +69,7 @@ impl Cell {
         {
             return self.discounts.push((promotion, off));
         }
+
         match self
             .discounts
             .binary_search_by_key(&promotion, |(known, _)| *known)
@@ -136,10 +144,12 @@ impl<'b> State<'b> {
         };
         let mut lines: Vec<&BasketLine> = basket.lines.iter().filter(for_sale).collect();
         lines.sort_by_key(|line| line.line);
+
         let mut cells = Vec::with_capacity(lines.len());
         for (at, line) in lines.iter().enumerate() {
             add_cells(at, line, &mut cells);
         }
+
         let mut classes: Interner<(LineKeys, bool)> = Interner::default();
         classes.reserve(lines.len());
         let class_of = lines.iter().map(|line| {
@@ -153,6 +163,7 @@ impl<'b> State<'b> {
             candidates: book.candidates_for_line(&keys, scope),
             keys,
         });
+
         State {
             classes: classes.collect(),
             class_of,
@@ -169,8 +180,10 @@ impl<'b> State<'b> {
 
     /// Starts a round of promotions that are applied together.
     pub fn begin_round(&mut self) {
-        let begin = |cell: &mut Cell| (cell.start, cell.closed) = (cell.now, false);
-        self.cells.iter_mut().for_each(begin);
+        for cell in &mut self.cells {
+            cell.start = cell.now;
+            cell.closed = false;
+        }
     }
 
     /// Filters each line's candidate promotions. `keep` receives the line index and the promotion index.
@@ -301,14 +314,17 @@ impl<'b> State<'b> {
             };
             each.saturating_mul(cell.count)
         };
+
         if tax == TaxBasis::AsPriced {
             return (self.matching_cells(select).map(cost)).fold(0, i64::saturating_add);
         }
+
         let mut by_line: BTreeMap<usize, i64> = BTreeMap::new();
         for cell in self.matching_cells(select) {
             let sum = by_line.entry(cell.at).or_default();
             *sum = sum.saturating_add(cost(cell));
         }
+
         let with_tax = by_line.into_iter().map(|(at, minor)| {
             let line = self.lines[at];
             let whole = Money::from_minor(minor, line.extended.currency());
@@ -372,6 +388,7 @@ fn add_cells(at: usize, line: &BasketLine, cells: &mut Vec<Cell>) {
         Some(_) => floor.minor(),
         None => floor.for_quantity(line.quantity, Rounding::Up).minor(),
     });
+
     for (value, count) in [(each + 1, more), (each, count - more)] {
         if value > 0 && count > 0 {
             cells.push(Cell {

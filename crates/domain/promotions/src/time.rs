@@ -39,7 +39,11 @@ impl Day {
     /// Parses a date such as `2026-05-01`.
     pub fn parse(text: &str) -> Option<Day> {
         // The length check rules out the other ISO 8601 forms, such as a date with a time.
-        let date = text.parse::<Date>().ok().filter(|_| text.len() == 10)?;
+        if text.len() != 10 {
+            return None;
+        }
+
+        let date = text.parse::<Date>().ok()?;
         Some(date.into())
     }
 
@@ -118,6 +122,7 @@ fn seconds(text: &str) -> Option<i64> {
     if !lengths || parts.next().is_some() {
         return None;
     }
+
     let hours: u8 = hours.parse().ok()?;
     let minutes: u8 = minutes.parse().ok()?;
     let seconds: u8 = seconds.parse().ok()?;
@@ -138,9 +143,7 @@ impl WallTime {
             Day::parse(day)?.0 * SECONDS_PER_DAY + seconds(time)?,
         ))
     }
-}
 
-impl WallTime {
     /// Returns the seconds since 1970-01-01 00:00 local time.
     pub fn seconds(self) -> i64 {
         self.0
@@ -267,11 +270,13 @@ impl Validity {
         if !self.windows.is_empty() && !self.windows.iter().any(within) {
             return false;
         }
+
         let today = local.div_euclid(SECONDS_PER_DAY);
         let second = local.rem_euclid(SECONDS_PER_DAY);
         if self.times.is_empty() {
             return self.is_active_on(Day(today));
         }
+
         self.times
             .iter()
             .any(|span| match span.start_day_if_contains(second) {
@@ -315,11 +320,13 @@ impl Validity {
         } else {
             self.times.iter().map(|span| span.from).collect()
         };
+
         let of_days = (first..=first + DAYS_AHEAD_MAX).flat_map(|day| {
             starts
                 .iter()
                 .map(move |start| day * SECONDS_PER_DAY + start)
         });
+
         let of_windows = self.windows.iter().map(|window| window.from.0);
         let later = of_days.chain(of_windows).filter(|start| *start > local);
         later

@@ -14,11 +14,13 @@ use crate::{GroupStacking, PriceBasis, TaxBasis};
 /// stacking rule.
 pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entrant<'_>]) {
     state.begin_round();
+
     let mut layers: BTreeMap<(usize, Option<usize>), Vec<Entrant<'_>>> = BTreeMap::new();
     for entrant in entrants {
         let key = (entrant.compiled.layer, entrant.compiled.competing);
         layers.entry(key).or_default().push(*entrant);
     }
+
     let mut competing: Vec<(GroupStacking, Vec<Entrant<'_>>)> = Vec::new();
     for ((layer, group), mut members) in layers {
         members.sort_by_key(|entrant| (-entrant.compiled.priority, entrant.promotion));
@@ -33,10 +35,12 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
             None => apply_group(state, within, &members),
         }
     }
+
     if let [(within, members)] = competing.as_slice() {
         apply_group(state, *within, members);
         return;
     }
+
     let mut best: Option<State<'_>> = None;
     for (within, members) in &competing {
         let mut tried = state.clone();
@@ -48,6 +52,7 @@ pub(crate) fn run(book: &CompiledBook, state: &mut State<'_>, entrants: &[Entran
             best = Some(tried);
         }
     }
+
     if let Some(best) = best {
         *state = best;
     }
@@ -116,12 +121,14 @@ fn uncapped_discount(
     else {
         return (0, 0);
     };
+
     if first_deficit(&entrant.compiled.needs, basis)
         .or(first_deficit(&entrant.action.needs, basis))
         .is_some()
     {
         return (0, 0);
     }
+
     let sums = basis.selected_sums(select);
     let of = entrant.compiled.price_basis.unwrap_or(PriceBasis::List);
     let to_reach = match tax {
@@ -131,6 +138,7 @@ fn uncapped_discount(
     let Some((_, reward)) = steps.iter().rev().find(|(from, _)| *from <= to_reach) else {
         return (0, 0);
     };
+
     let wanted = per.map_or(entrant.coupons, |per| to_reach / per);
     let times = wanted.min(entrant.times_max.map_or(i64::MAX, i64::from));
     let off = match reward {
@@ -139,6 +147,7 @@ fn uncapped_discount(
             sums.total_spend(entrant.compiled.price_basis.unwrap_or(PriceBasis::Running)),
         ),
     };
+
     let headroom = match before {
         None => sums.headroom,
         Some(_) => state.selected_sums(select).headroom,
@@ -157,6 +166,7 @@ fn apply_discount(state: &mut State<'_>, entrant: &Entrant<'_>, before: Option<&
     if off <= 0 {
         return;
     }
+
     let selected: Vec<bool> = state
         .cells
         .iter()
@@ -170,6 +180,7 @@ fn apply_discount(state: &mut State<'_>, entrant: &Entrant<'_>, before: Option<&
         off,
         entrant.compiled.remainder_rule,
     );
+
     state.record_applied(promotion, 1);
     state.pending_totals.retain(|awaited| *awaited != promotion);
     if cap == Some(off) {
@@ -186,6 +197,12 @@ pub(crate) fn apportion_over(
     off: i64,
     rule: crate::RemainderRule,
 ) {
+    debug_assert_eq!(
+        selected.len(),
+        state.cells.len(),
+        "the selection is indexed like the cells"
+    );
+
     let share = |(cell, selected): (&Cell, &bool)| Share {
         weight: cell.now,
         headroom: if *selected { cell.max_discount() } else { 0 },
@@ -193,6 +210,7 @@ pub(crate) fn apportion_over(
         rewarded: true,
     };
     let shares: Vec<Share> = state.cells.iter().zip(selected).map(share).collect();
+
     let cells = std::mem::take(&mut state.cells);
     state.cells.reserve(cells.len() + cells.len() / 2);
     for (mut cell, parts) in cells.into_iter().zip(&apportion(off, &shares, rule)) {

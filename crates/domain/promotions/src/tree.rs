@@ -75,6 +75,7 @@ fn node(spanned: &Spanned<DeValue<'_>>) -> Node {
         DeValue::Array(array) => Value::List(array.iter().map(node).collect()),
         DeValue::Table(inner) => table(inner),
     };
+
     Node {
         at: spanned.span().start,
         value,

@@ -149,6 +149,7 @@ pub fn dense_book(
         .flatten()
         .copied()
         .collect();
+
     random_book(&near, &bought, count, seed + 100)
 }
 
@@ -195,6 +196,7 @@ fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> 
             products[rng.next_below(products.len())]
         }
     };
+
     let item = pick(rng);
     let other = pick(rng);
     let category = item.select_category();
@@ -205,6 +207,7 @@ fn promotion(products: &[&Product], bought: &[&Product], rng: &mut SplitMix) -> 
     let alike = format!("items = [{}]", alike.join(", "));
     let rate = 5 + rng.next_below(30);
     let units = 2 + rng.next_below(3) as i64;
+
     match rng.next_below(20) {
         0..=4 => format!("percent_off = {rate}\n{alike}"),
         5..=6 => format!("percent_off = {rate}\n{}", item.select_brand()),
@@ -242,6 +245,7 @@ pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
         "schema = 1\n[[promotion]]\nid = \"six\"\nname = \"six\"\nn_for = {{ units = 6, price = \"15.00\" }}\nitems = [{}]\n",
         all.join(", ")
     );
+
     for number in 0..100 {
         let parts: Vec<String> = (0..2 + rng.next_below(3))
             .map(|_| format!("{{ items = [{}] }}", all[rng.next_below(20)]))
@@ -253,6 +257,7 @@ pub fn pathological(baskets: usize) -> (String, Vec<Basket>) {
             parts.join(", ")
         );
     }
+
     let baskets = (0..baskets).map(|_| {
         let lines = (0..20).map(|item| {
             let pieces = 1 + rng.next_below(3) as i64;
@@ -282,6 +287,7 @@ pub fn synthetic_store() -> (Vec<Product>, Vec<Vec<BasketLine>>) {
             price_minor: 80 + rng.next_below(900) as i64,
         })
         .collect();
+
     let baskets = (0..8_000).map(|_| {
         let lines = (0..1 + rng.next_below(12)).map(|_| {
             let product = &products[rng.next_below(products.len())];

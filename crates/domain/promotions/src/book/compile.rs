@@ -43,6 +43,7 @@ impl CompiledBook {
             },
             problems: Vec::new(),
         };
+
         for group in &file.groups {
             let list = match group.across {
                 CrossGroupStacking::Combine => &mut compiler.book.layers,
@@ -50,15 +51,18 @@ impl CompiledBook {
             };
             list.push(group.within);
         }
+
         let mixed = file.groups.iter().zip(&compiler.group_phases);
         let mixed = mixed.filter(|(_, group_phases)| group_phases.is_mixed());
         compiler.book.mixed = mixed.map(|(group, _)| group.within).collect();
+
         let mut in_order: Vec<&Promotion> = file.promotions.iter().collect();
         in_order.sort_by(|a, b| a.id.cmp(&b.id));
         let mut earlier = DominanceIndex::default();
         for promotion in in_order {
             let compiled = compiler.compile_promotion(promotion);
             compiler.book.record_properties(&compiled);
+
             let gift = promotion.gift.clone();
             compiler
                 .book
@@ -67,12 +71,15 @@ impl CompiledBook {
             if promotion.printed_only {
                 compiler.book.printed.extend(promotion.coupon.clone());
             }
+
             compiler.book.add(compiled, &mut earlier);
         }
+
         let mut problems = compiler.problems;
         if problems.is_empty() {
             return Ok(compiler.book);
         }
+
         problems.sort_by_key(|problem| problem.line);
         Err(problems)
     }
@@ -88,6 +95,7 @@ impl CompiledBook {
                 self.printed.insert(code.clone());
             }
         }
+
         self.depends_on_months |=
             compiled.allowance.is_some() || compiled.audience.spent_in.is_some();
         let audience = &compiled.audience;
@@ -95,10 +103,12 @@ impl CompiledBook {
             || audience.spent.is_some()
             || audience.bought.is_some()
             || audience.every_purchases.is_some();
+
         self.depends_on_tenders |= compiled.tender.is_some();
         self.has_cross_basket_limits |= compiled.limits.spans_baskets();
         self.birthday_windows
             .extend(compiled.audience.birthday_days);
+
         let when = &compiled.schedule.when;
         if *when != Validity::default()
             && self.schedules.len() <= SCHEDULES_MAX
@@ -110,15 +120,24 @@ impl CompiledBook {
 
     /// Adds the next promotion to the book and its index.
     fn add(&mut self, compiled: CompiledPromotion, earlier: &mut DominanceIndex) {
+        debug_assert!(
+            self.promotions
+                .last()
+                .is_none_or(|last| last.id <= compiled.id),
+            "promotions are sorted by id"
+        );
+
         let place = self.promotions.len() as u32;
         let mut summary = PromotionSummary::new(&compiled, self);
         self.all.add(place, &compiled, self.names.counts());
         self.by_requirement
             .add_requirements(place, &compiled, self.names.counts());
+
         summary.dominated = earlier.check_and_insert(self, &compiled);
         if !summary.dominated {
             self.undominated.add(place, &compiled, self.names.counts());
         }
+
         self.summaries.push(summary);
         self.promotions.push(compiled);
     }
@@ -141,6 +160,7 @@ impl GroupPhases {
         if !matches!(group.within, GroupStacking::Best | GroupStacking::First) {
             return group_phases;
         }
+
         let members = file.promotions.iter();
         let members = members.filter(|promotion| promotion.group.as_ref() == Some(&group.id));
         for promotion in members {
@@ -155,6 +175,7 @@ impl GroupPhases {
                 }
             }
         }
+
         group_phases
     }
 
@@ -225,14 +246,17 @@ impl Compiler<'_> {
         let (layer, competing) = self.layer(promotion, group);
         let group_phases = group.map_or(GroupPhases::default(), |at| self.group_phases[at]);
         let mixed = group.filter(|at| self.group_phases[*at].is_mixed());
+
         let schedule = Schedule::new(&promotion.when).unwrap_or_else(|| {
             let message = "unknown time zone".to_owned();
             self.report_problem(promotion.line, message, "use a name such as Europe/Berlin");
             Schedule::default()
         });
+
         let allowance = promotion.limits.allowance.as_ref();
         let allowance = allowance.map(|(amount, period)| (self.parse_amount(amount), *period));
         let cap = promotion.cap.as_ref().map(|cap| self.parse_amount(cap));
+
         CompiledPromotion {
             id: promotion.id.clone(),
             name: promotion.name.clone(),
@@ -283,11 +307,13 @@ impl Compiler<'_> {
             self.report_problem(promotion.line, message, hint);
             return (0, None);
         };
+
         let group = &self.groups[at];
         let alike = self.groups[..at]
             .iter()
             .filter(|other| other.across == group.across);
         let place = alike.count();
+
         let by_unit = |benefit: &crate::Benefit| matches!(benefit.kind, BenefitKind::Unit { .. });
         let combined = match group.within {
             GroupStacking::Add => true,
@@ -306,6 +332,7 @@ impl Compiler<'_> {
                 "move it to a group with across = \"combine\" and within = \"best\" or \"chain\"";
             self.report_problem(promotion.line, message, hint);
         }
+
         match group.across {
             CrossGroupStacking::Combine => (place + 1, None),
             CrossGroupStacking::Compete => (0, Some(place)),
@@ -524,10 +551,12 @@ impl Compiler<'_> {
                 cheapest_of_all: false,
             };
         }
+
         let mut parts = vec![(units, reward, select.clone())];
         if of > units {
             parts.push((of - units, Reward::Nothing, select));
         }
+
         let mut kind = set(parts, Reward::Nothing);
         if let ActionKind::Set {
             cheapest_of_all, ..
@@ -535,6 +564,7 @@ impl Compiler<'_> {
         {
             *cheapest_of_all = rewarded == RewardedUnits::CheapestOfAll;
         }
+
         kind
     }
 }
@@ -555,6 +585,7 @@ fn set(parts: Vec<(u32, Reward, CompiledSelector)>, whole: Reward) -> ActionKind
         shapes.push(Part { units, reward });
         selects.push(select);
     }
+
     ActionKind::Set {
         offer: unlimited(Shape::Parts {
             parts: shapes,
@@ -582,6 +613,7 @@ pub(crate) fn phase(promotion: &Promotion, kind: &BenefitKind) -> PricingPhase {
             return PricingPhase::Points;
         }
     };
+
     match (promotion.phase, &promotion.coupon) {
         (Some(stated), _) => stated,
         (None, Some(_)) => PricingPhase::Coupon,

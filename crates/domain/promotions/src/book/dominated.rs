@@ -32,9 +32,11 @@ impl DominanceIndex {
         if !is_comparable(book, next) {
             return false;
         }
+
         let mut hasher = FoldedHasher::default();
         action_selectors(&next.actions[0].kind).for_each(|select| select.hash(&mut hasher));
         let alike = self.by_selectors.entry(hasher.finish()).or_default();
+
         let places = alike.iter().map(|place| *place as usize);
         let is_dominated = places
             .take(COMPARED_MAX)
@@ -42,6 +44,7 @@ impl DominanceIndex {
         if !is_dominated {
             alike.push(book.len() as u32);
         }
+
         is_dominated
     }
 }
@@ -64,12 +67,14 @@ fn is_comparable(book: &CompiledBook, promotion: &CompiledPromotion) -> bool {
     let [action] = promotion.actions.as_slice() else {
         return false;
     };
+
     let within = match (promotion.layer, promotion.competing) {
         (0, Some(group)) => book.competing[group],
         (0, None) if matches!(action.kind, ActionKind::Total { .. }) => GroupStacking::Chain,
         (0, None) => GroupStacking::Best,
         (layer, _) => book.layers[layer - 1],
     };
+
     within == GroupStacking::Best
         && action.matching == crate::Matching::Any
         && matches!(
@@ -83,8 +88,14 @@ fn is_comparable(book: &CompiledBook, promotion: &CompiledPromotion) -> bool {
 
 /// Whether `earlier` always gives at least as large a discount as `later`.
 fn dominates(earlier: &CompiledPromotion, later: &CompiledPromotion) -> bool {
+    debug_assert!(
+        earlier.actions.len() == 1 && later.actions.len() == 1,
+        "only promotions with a single action are compared"
+    );
+
     let action = &earlier.actions[0];
     let other = &later.actions[0];
+
     earlier.layer == later.layer
         && earlier.competing == later.competing
         && earlier.priority == later.priority
@@ -192,5 +203,6 @@ fn requires_no_more(needs: &[CompiledRequirement], others: &[CompiledRequirement
                 _ => false,
             }
     };
+
     needs.len() == others.len() && needs.iter().zip(others).all(no_more)
 }

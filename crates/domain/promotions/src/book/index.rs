@@ -19,6 +19,7 @@ impl Index {
     /// holds the counts of interned items, departments and brands.
     pub fn add(&mut self, place: u32, compiled: &CompiledPromotion, names: (usize, usize, usize)) {
         self.resize(names);
+
         for action in &compiled.actions {
             match &action.kind {
                 ActionKind::Unit { select, .. }
@@ -57,6 +58,7 @@ impl Index {
         if selectors.any(CompiledSelector::is_for_fees) {
             return;
         }
+
         let of_acts = compiled.actions.iter().flat_map(|action| &action.needs);
         let mut needs = compiled.needs.iter().chain(of_acts).peekable();
         if needs.peek().is_some() {
@@ -112,6 +114,7 @@ fn union(one: Vec<u32>, other: &[u32]) -> Vec<u32> {
     if other.is_empty() {
         return one;
     }
+
     let mut all = Vec::with_capacity(one.len() + other.len());
     let mut a = 0;
     let mut b = 0;
@@ -120,6 +123,7 @@ fn union(one: Vec<u32>, other: &[u32]) -> Vec<u32> {
         a += usize::from(x <= y);
         b += usize::from(y <= x);
     }
+
     all.extend_from_slice(&one[a..]);
     all.extend_from_slice(&other[b..]);
     all
@@ -131,6 +135,11 @@ fn lookup(lists: &[Vec<u32>], name: Option<u32>) -> &[u32] {
 }
 
 fn push_unique(list: &mut Vec<u32>, place: u32) {
+    debug_assert!(
+        list.last().is_none_or(|last| *last <= place),
+        "promotions are indexed in ascending order"
+    );
+
     if list.last() != Some(&place) {
         list.push(place);
     }

@@ -132,6 +132,7 @@ impl NameTable {
             list.sort_unstable();
             list
         };
+
         let items = selector.items.iter();
         let departments = selector.departments.iter();
         let brands = selector.brands.iter();
@@ -220,30 +221,31 @@ impl CompiledSelector {
         {
             return false;
         }
+
         let has = |list: &[u32], name: Option<u32>| {
             name.is_some_and(|name| list.binary_search(&name).is_ok())
         };
         let unnamed =
             self.items.is_empty() && self.departments.is_empty() && self.brands.is_empty();
-        let named = match self.all {
-            _ if unnamed => true,
-            true => {
-                let fits = |list: &[u32], name| list.is_empty() || has(list, name);
-                fits(&self.items, line.item)
-                    && fits(&self.departments, line.department)
-                    && fits(&self.brands, line.brand)
-            }
-            false => {
-                self.everything
-                    || has(&self.items, line.item)
-                    || has(&self.departments, line.department)
-                    || has(&self.brands, line.brand)
-            }
+        let named = if unnamed {
+            true
+        } else if self.all {
+            let fits = |list: &[u32], name| list.is_empty() || has(list, name);
+            fits(&self.items, line.item)
+                && fits(&self.departments, line.department)
+                && fits(&self.brands, line.brand)
+        } else {
+            self.everything
+                || has(&self.items, line.item)
+                || has(&self.departments, line.department)
+                || has(&self.brands, line.brand)
         };
+
         let described = self
             .attributes
             .iter()
             .all(|values| values.iter().any(|value| line.attributes.contains(value)));
+
         named
             && described
             && !self

@@ -48,6 +48,7 @@ pub(super) fn worst_set<'i>(
     if matches!(reward, Some(RewardSpec::Percent(_))) {
         return None;
     }
+
     // Returns a unit's price within the set, before any discount on the whole set is applied.
     let price_in_set = |part: &SetPart, item: &CheckItem| {
         let price = item.price.minor();
@@ -55,6 +56,7 @@ pub(super) fn worst_set<'i>(
         price - reward.map_or(0, |reward| off(reward, price, currency))
     };
     let priced = matches!(reward, Some(RewardSpec::Price(_)));
+
     let mut set = WorstSet {
         units: Vec::with_capacity(parts.len()),
         paid: 0,
@@ -72,6 +74,7 @@ pub(super) fn worst_set<'i>(
                 (price_in_set(part, item) - cost, &item.item)
             }
         })?;
+
         let units = i64::from(part.units);
         set.units.push((item, units));
         set.paid += price_in_set(part, item) * units;
@@ -79,10 +82,12 @@ pub(super) fn worst_set<'i>(
         whole += item.price.minor() * units;
         floor += item.floor.map_or(0, Money::minor) * units;
     }
+
     let reward = reward.as_ref();
     set.paid -= reward.map_or(0, |reward| off(reward, set.paid, currency));
     // The set never sells for less than the sum of its floor prices.
     set.paid = set.paid.max(floor.min(whole));
+
     (set.paid < set.cost && set.paid < whole).then_some(set)
 }
 
@@ -96,6 +101,7 @@ fn worst_distinct_set<'i>(
     let known = items.filter_map(|item| Some((item, item.cost?.minor())));
     let mut known: Vec<(&CheckItem, i64)> = known.collect();
     known.sort_by_key(|(item, cost)| (-cost, &item.item));
+
     let sets = tiers.iter().filter_map(|(titles, reward)| {
         let RewardSpec::Price(price) = reward else {
             return None;
@@ -106,12 +112,14 @@ fn worst_distinct_set<'i>(
         let floor = sum(|item| item.floor.map_or(0, Money::minor));
         let cost = set.iter().map(|(_, cost)| *cost).sum();
         let paid = minor(price, currency).max(floor).min(whole);
+
         (paid < cost && paid < whole).then(|| WorstSet {
             units: set.iter().map(|(item, _)| (*item, 1)).collect(),
             paid,
             cost,
         })
     });
+
     sets.max_by_key(|set| set.cost - set.paid)
 }
 
@@ -147,6 +155,7 @@ pub(super) fn max_discount_ratio<'g>(
     else {
         return None;
     };
+
     let needed = needs.filter_map(|need| match &need.measure {
         Measure::Spend { amount, .. } if need.selector == *selector && need.or.is_empty() => {
             Some(minor(amount, currency))
@@ -154,6 +163,7 @@ pub(super) fn max_discount_ratio<'g>(
         _ => None,
     });
     let needed = needed.max().unwrap_or(0);
+
     let shares = steps.iter().filter_map(|(from, reward)| {
         let from = from.as_ref().or(per.as_ref());
         let spend = from.map_or(0, |from| minor(from, currency)).max(needed);
@@ -167,12 +177,14 @@ pub(super) fn max_discount_ratio<'g>(
             RewardSpec::Amount(off) => (minor(off, currency), spend),
             RewardSpec::Price(_) => return None,
         };
+
         (spend > 0).then_some(DiscountRatio {
             selector,
             off,
             spend,
         })
     });
+
     shares.max_by(|a, b| {
         let one = i128::from(a.off) * i128::from(b.spend);
         let other = i128::from(b.off) * i128::from(a.spend);

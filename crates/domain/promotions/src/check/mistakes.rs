@@ -21,12 +21,14 @@ pub fn likely_mistakes(file: &PromotionFile, currency: Currency) -> Vec<Finding>
             .funded_by
             .as_deref()
             .and_then(misspelled_manufacturer);
+
         findings.extend(
             numbers
                 .chain([zone, tender, funder].into_iter().flatten())
                 .map(|message| Finding::new(promotion, FindingKind::Suspicious, message)),
         );
     }
+
     findings
 }
 

@@ -83,6 +83,7 @@ fn names(promotion: &Promotion) -> BTreeSet<Name> {
             names.extend(prices.keys().map(|item| ("item", item.0.clone())));
         }
     }
+
     let bought = promotion
         .audience
         .bought

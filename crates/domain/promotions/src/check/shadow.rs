@@ -44,6 +44,7 @@ impl<'f> Rivals<'f> {
             brands: BTreeMap::new(),
             anywhere: Vec::new(),
         };
+
         if file.choose == SelectionPolicy::Best {
             file.promotions.iter().for_each(|one| rivals.add(one));
         }
@@ -54,6 +55,7 @@ impl<'f> Rivals<'f> {
         let Some((selector, reward)) = per_unit_discount(promotion) else {
             return;
         };
+
         let unlimited = promotion.exclusive.is_none()
             && promotion.cap.is_none()
             && !selector.full_price
@@ -61,12 +63,14 @@ impl<'f> Rivals<'f> {
         if !unlimited {
             return;
         }
+
         let place = self.all.len();
         self.all.push(Rival {
             promotion,
             selector,
             reward,
         });
+
         let named = [
             selector.items.is_empty(),
             selector.departments.is_empty(),
@@ -76,6 +80,7 @@ impl<'f> Rivals<'f> {
             self.anywhere.push(place);
             return;
         }
+
         for item in &selector.items {
             self.items.entry(item).or_default().push(place);
         }
@@ -103,17 +108,20 @@ impl<'f> Rivals<'f> {
         if promotion.exclusive.is_some() || self.all.is_empty() {
             return None;
         }
+
         let selectors = part_items(&benefit.kind)?;
         let items_by_part: Vec<Vec<&CheckItem>> = selectors
             .iter()
             .map(|selector| matching_items(selector, items).collect())
             .collect();
+
         let shadows = |rival: &&Rival<'_>| {
             rival.promotion.id != promotion.id
                 && self.competes(rival.promotion, promotion, &benefit.kind)
                 && (is_broader(rival, promotion)
                     || self.gives_more(rival, promotion, &items_by_part))
         };
+
         // A rival must cover all of the promotion's items, so it is enough to look up the rivals for the
         // first item.
         let first = items_by_part.iter().flatten().next();
@@ -123,6 +131,7 @@ impl<'f> Rivals<'f> {
         };
         near.sort_unstable();
         near.dedup();
+
         let mut near = near.into_iter().map(|at| &self.all[at]);
         near.find(shadows).map(|rival| rival.promotion)
     }
@@ -157,6 +166,7 @@ impl<'f> Rivals<'f> {
             }
             _ => false,
         };
+
         one_of
             && rival.price_basis == promotion.price_basis
             && rival
@@ -183,9 +193,11 @@ impl<'f> Rivals<'f> {
         if !Self::covers(rival, part_items) {
             return false;
         }
+
         let prices = |part: usize| part_items[part].iter().map(|item| item.price.minor());
         let amount = |amount: &FileAmount| minor(amount, self.currency);
         let rival_off = |price: i64| off(rival.reward, price, self.currency);
+
         // Checks whether the rival's per-unit discount is at least as large as the promotion's average
         // discount per unit. The promotion rewards `units` out of every `of` units.
         let each = |part: usize, own: &RewardSpec, (units, of): (u32, u32)| {
@@ -199,6 +211,7 @@ impl<'f> Rivals<'f> {
                     .all(|price| rival_off(price) * of >= off(own, price, self.currency) * units),
             }
         };
+
         // `left` returns the highest price in a set part after the rival's discount. `least` returns the
         // rival's smallest discount in that part.
         let left = |part: usize| prices(part).map(|price| price - rival_off(price)).max();
@@ -206,6 +219,7 @@ impl<'f> Rivals<'f> {
         let costs_no_more = |units: u32, price: &FileAmount| {
             left(0).unwrap_or(0).saturating_mul(i64::from(units)) <= amount(price)
         };
+
         match promotion.benefits.first().map(|benefit| &benefit.kind) {
             Some(BenefitKind::Unit { steps, .. }) => steps.iter().all(|(_, own)| {
                 let earlier = rival.promotion.id < promotion.id;
@@ -303,6 +317,7 @@ fn covers(outer: &Selector, selector: &Selector) -> bool {
     if outer == selector {
         return true;
     }
+
     let plain = |selector: &Selector| {
         !selector.all
             && !selector.fees
@@ -310,6 +325,7 @@ fn covers(outer: &Selector, selector: &Selector) -> bool {
             && selector.price_from.is_none()
             && selector.price_to.is_none()
     };
+
     let everything = outer.everything && plain(outer) && outer.except.is_none() && !selector.fees;
     everything
         || plain(outer)

@@ -48,6 +48,7 @@ impl Reader<'_> {
         for kind in BENEFIT_KEYS {
             given.extend(keys.take(kind).map(|node| (kind, node)));
         }
+
         match given.as_slice() {
             [one] => Some(*one),
             [] if keys.has_typo_for(&BENEFIT_KEYS) => None,
@@ -71,6 +72,7 @@ impl Reader<'_> {
             let parsed_kind = self.benefit_kind(keys);
             return self.apply_matching(keys, parsed_kind, &[]);
         };
+
         let hint = "start each entry with a [[promotion.gives]] line";
         let entries = self.expect_array(node, hint)?;
         if entries.is_empty() || entries.len() > BENEFITS_MAX {
@@ -78,6 +80,7 @@ impl Reader<'_> {
             self.report_problem(node.at, "gives has the wrong number of entries", hint);
             return None;
         }
+
         let mut gives = Vec::with_capacity(entries.len());
         for entry in entries {
             let mut keys = self.expect_table(entry, "each entry of gives must be a table", hint)?;
@@ -87,6 +90,7 @@ impl Reader<'_> {
             keys.finish(self);
             gives.extend(matched?);
         }
+
         Some(gives)
     }
 
@@ -96,6 +100,7 @@ impl Reader<'_> {
             self.parse_selector(keys, EmptySelector::SelectsNothing);
             return None;
         };
+
         match kind {
             "percent_off" | "amount_off" | "price" => {
                 let selector = self.required_selector(keys);
@@ -161,6 +166,7 @@ impl Reader<'_> {
         } else {
             self.parse_text(node, "coupon code", ID_CHARS_MAX)?
         };
+
         Some(BenefitKind::NextCoupon {
             code,
             selector,
@@ -195,10 +201,10 @@ impl Reader<'_> {
     fn n_for(&mut self, node: &Node, selector: Selector) -> Option<BenefitKind> {
         let hint = "write n_for = { units = 3, price = \"5.00\" }";
         let mut keys = self.expect_table(node, "n_for must be a table", hint)?;
-        let units_node = keys.take("units");
-        let units = units_node.map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
+        let units = self.parse_units(&mut keys, "units", SET_UNITS_MAX);
         let price = keys.take("price").map(|node| self.parse_amount(node));
         keys.finish(self);
+
         match (units, price) {
             (Some(units), Some(price)) => Some(BenefitKind::NFor {
                 selector,
@@ -217,12 +223,9 @@ impl Reader<'_> {
         let hint = "write { of = 3, units = 1, percent_off = 100 }";
         let mut keys =
             self.expect_table(node, "cheapest and most_expensive must be tables", hint)?;
-        let of = keys
-            .take("of")
-            .map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
-        let units = keys
-            .take("units")
-            .map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
+
+        let of = self.parse_units(&mut keys, "of", SET_UNITS_MAX);
+        let units = self.parse_units(&mut keys, "units", SET_UNITS_MAX);
         let reward = self.reward_in(&mut keys, node.at);
         let rewarded = match kind {
             "most_expensive" => RewardedUnits::MostExpensive,
@@ -232,6 +235,7 @@ impl Reader<'_> {
             }
         };
         keys.finish(self);
+
         let Some(of) = of else {
             self.report_problem(node.at, "the key 'of' is missing", hint);
             return None;
@@ -242,6 +246,7 @@ impl Reader<'_> {
             self.report_problem(node.at, "units must not be greater than 'of'", hint);
             return None;
         }
+
         Some(BenefitKind::OfEvery {
             selector,
             of,
@@ -257,6 +262,7 @@ impl Reader<'_> {
         let reward = self.reward_in(&mut keys, node.at);
         let parts_node = keys.take("parts");
         keys.finish(self);
+
         let Some(parts_node) = parts_node else {
             self.report_problem(node.at, "the parts are missing", hint);
             return None;
@@ -267,12 +273,11 @@ impl Reader<'_> {
             self.report_problem(parts_node.at, "the set has the wrong number of parts", hint);
             return None;
         }
+
         let mut parts = Vec::with_capacity(entries.len());
         for entry in entries {
             let mut keys = self.expect_table(entry, "this is not a part of a set", hint)?;
-            let units = keys
-                .take("units")
-                .map(|node| self.parse_count(node, "number of units", SET_UNITS_MAX));
+            let units = self.parse_units(&mut keys, "units", SET_UNITS_MAX);
             let reward = self.reward_in(&mut keys, entry.at);
             let selector = self.required_selector(&mut keys);
             keys.finish(self);
@@ -282,6 +287,7 @@ impl Reader<'_> {
                 reward,
             });
         }
+
         let rewarded = parts.iter().filter(|part| part.reward.is_some()).count();
         match (reward.is_some(), rewarded > 0) {
             (true, false) | (false, true) => Some(BenefitKind::Set { parts, reward }),
@@ -312,6 +318,7 @@ impl Reader<'_> {
             };
             let rewards = [reward("percent_off"), reward("price")];
             keys.finish(self);
+
             let reward = match rewards {
                 [Some(reward), None] | [None, Some(reward)] => reward,
                 [None, None] => {
@@ -323,12 +330,14 @@ impl Reader<'_> {
                     return None;
                 }
             };
+
             let Some(titles) = titles else {
                 self.report_problem(entry.at, "titles is missing", hint);
                 return None;
             };
             tiers.push((titles?, reward?));
         }
+
         self.check_ascending(node, tiers.iter().map(|(titles, _)| i64::from(*titles)))?;
         Some(tiers)
     }
@@ -337,17 +346,17 @@ impl Reader<'_> {
         let hint = "write steps = [{ units = 3, percent_off = 10 }]";
         let mut steps = Vec::new();
         for (entry, mut keys) in self.parse_tables(node, hint)? {
-            let units = keys
-                .take("units")
-                .map(|node| self.parse_count(node, "number of units", COUNT_MAX));
+            let units = self.parse_units(&mut keys, "units", COUNT_MAX);
             let reward = self.reward_in(&mut keys, entry.at);
             keys.finish(self);
+
             let (Some(units), Some(reward)) = (units, reward) else {
                 self.report_problem(entry.at, "units or percent_off is missing", hint);
                 return None;
             };
             steps.push((units?, reward));
         }
+
         self.check_ascending(node, steps.iter().map(|(units, _)| i64::from(*units)))?;
         Some(steps)
     }
@@ -361,11 +370,13 @@ impl Reader<'_> {
             "total_amount_off" => vec![(None, RewardSpec::Amount(self.parse_amount(node)?))],
             _ => self.total_steps(node)?,
         };
+
         if per.is_some() && kind != "total_amount_off" {
             let hint = "use per_spend together with total_amount_off";
             self.report_problem(node.at, "per_spend only works with a fixed amount", hint);
             return None;
         }
+
         Some(BenefitKind::Total {
             selector,
             steps,
@@ -381,6 +392,7 @@ impl Reader<'_> {
             let spend = keys.take("spend").map(|node| self.parse_amount(node));
             let reward = self.reward_in(&mut keys, entry.at);
             keys.finish(self);
+
             match (spend, reward) {
                 (Some(spend), Some(reward @ (RewardSpec::Percent(_) | RewardSpec::Amount(_)))) => {
                     steps.push((Some(spend?), reward));
@@ -395,6 +407,7 @@ impl Reader<'_> {
                 }
             }
         }
+
         Some(steps)
     }
 
@@ -409,6 +422,7 @@ impl Reader<'_> {
             self.report_problem(node.at, "the list has the wrong number of entries", hint);
             return None;
         }
+
         let mut tables = Vec::with_capacity(entries.len());
         for entry in entries {
             tables.push((entry, self.expect_table(entry, "this is not a step", hint)?));
@@ -435,6 +449,7 @@ impl Reader<'_> {
     fn prices(&mut self, node: &Node) -> Option<BenefitKind> {
         let hint = "write prices = { \"10234\" = \"1.99\", \"10235\" = [{ units = 10, price = \"1.80\" }] }";
         let mut keys = self.expect_table(node, "this is not a price list", hint)?;
+
         let mut prices = BTreeMap::new();
         for (item, node) in keys.take_remaining() {
             let breaks = match &node.value {
@@ -443,27 +458,29 @@ impl Reader<'_> {
             };
             prices.insert(ItemId(item.to_owned()), breaks);
         }
+
         if prices.is_empty() {
             self.report_problem(node.at, "no items are selected", hint);
             return None;
         }
+
         Some(BenefitKind::Prices(prices))
     }
 
     fn price_breaks(&mut self, node: &Node, hint: &str) -> Option<Vec<(u32, crate::FileAmount)>> {
         let mut breaks = Vec::new();
         for (entry, mut keys) in self.parse_tables(node, hint)? {
-            let units = keys
-                .take("units")
-                .map(|node| self.parse_count(node, "number of units", COUNT_MAX));
+            let units = self.parse_units(&mut keys, "units", COUNT_MAX);
             let price = keys.take("price").map(|node| self.parse_amount(node));
             keys.finish(self);
+
             let (Some(units), Some(price)) = (units, price) else {
                 self.report_problem(entry.at, "units or price is missing", hint);
                 return None;
             };
             breaks.push((units?, price?));
         }
+
         self.check_ascending(node, breaks.iter().map(|(units, _)| i64::from(*units)))?;
         Some(breaks)
     }
@@ -476,10 +493,9 @@ impl Reader<'_> {
             .take("points")
             .map(|node| self.parse_integer(node, "number of points", (1, 1_000_000)));
         let spend = keys.take("spend").map(|node| self.parse_amount(node));
-        let units = keys
-            .take("units")
-            .map(|node| self.parse_count(node, "number of units", COUNT_MAX));
+        let units = self.parse_units(&mut keys, "units", COUNT_MAX);
         keys.finish(self);
+
         let every = match (spend, units) {
             (Some(spend), None) => spend.map(PointsBasis::Spend),
             (None, Some(units)) => units.map(PointsBasis::Units),
@@ -492,10 +508,12 @@ impl Reader<'_> {
                 return None;
             }
         };
+
         let Some(points) = points else {
             self.report_problem(node.at, "points is missing", hint);
             return None;
         };
+
         Some(BenefitKind::PointsPer {
             selector,
             points: points?,

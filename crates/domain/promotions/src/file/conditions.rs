@@ -27,6 +27,7 @@ impl Reader<'_> {
         let Some(mut keys) = self.expect_table(node, "who must be a table", hint) else {
             return Audience::default();
         };
+
         tiers.extend(self.parse_tiers(&mut keys));
         let who = Audience {
             tiers,
@@ -46,6 +47,7 @@ impl Reader<'_> {
             spent_in: self.parse_keyword(&mut keys, "spent_in", &Period::KEYWORDS),
             bought: keys.take("bought").and_then(|node| self.parse_bought(node)),
         };
+
         if who.spent_in.is_some() && who.spent.is_none() {
             self.report_problem(node.at, "the amount is missing", "spent_in requires spent");
         }
@@ -56,9 +58,7 @@ impl Reader<'_> {
     fn parse_bought(&mut self, node: &Node) -> Option<(u32, std::collections::BTreeSet<ItemId>)> {
         let hint = "write bought = { units = 3, items = [\"…\"] }";
         let mut keys = self.expect_table(node, "bought must be a table", hint)?;
-        let units = keys
-            .take("units")
-            .map(|node| self.parse_count(node, "number of units", COUNT_MAX));
+        let units = self.parse_units(&mut keys, "units", COUNT_MAX);
         let items = self.parse_names(&mut keys, "items", ItemId);
         keys.finish(self);
         if items.is_empty() {
@@ -72,6 +72,7 @@ impl Reader<'_> {
         let Some(mut keys) = self.expect_table(node, "where must be a table", hint) else {
             return LocationFilter::default();
         };
+
         let lane = |text: &str| text.parse().ok();
         let place = LocationFilter {
             stores: self.parse_names(&mut keys, "stores", |name| name),
@@ -85,6 +86,7 @@ impl Reader<'_> {
                 .collect(),
             self_checkout: self.parse_bool(&mut keys, "self_checkout"),
         };
+
         keys.finish(self);
         place
     }
@@ -100,10 +102,12 @@ impl Reader<'_> {
                 "until must not be earlier than from",
             );
         }
+
         let hint = "write mon, tue, wed, thu, fri, sat or sun";
         let weekdays = self.parse_list(keys, "weekdays", hint, parse_weekday);
         let hint = "write \"16:00-18:00\"";
         let times = self.parse_list(keys, "times", hint, DailyHours::parse);
+
         let mut when = Validity {
             from,
             until,
@@ -122,6 +126,7 @@ impl Reader<'_> {
                 (number != 0 && (-max..=max).contains(&number)).then_some(number)
             }
         };
+
         let hint =
             "write days from 1 to 31, or negative numbers to count back from the last day (-1)";
         when.month_days = self.parse_list(keys, "month_days", hint, within(31));
@@ -130,6 +135,7 @@ impl Reader<'_> {
         when.weeks = self.parse_list(keys, "weeks", hint, within(5));
         let hint = "write \"2026-11-27T09:00/2026-11-27T09:15\"";
         when.windows = self.parse_list(keys, "windows", hint, Window::parse);
+
         if let Some(node) = keys.take("every_days") {
             when.every_days = self.parse_count(node, "number of days", 366);
             if when.from.is_none() {
@@ -137,6 +143,7 @@ impl Reader<'_> {
                 self.report_problem(node.at, "every_days needs a start date", hint);
             }
         }
+
         if let Some(node) = keys.take("zone") {
             when.zone = self.parse_text(node, "time zone", ID_CHARS_MAX);
             let known = |zone: &String| jiff::tz::TimeZone::get(zone).is_ok();

@@ -14,11 +14,13 @@ impl Reader<'_> {
         let stated =
             ["same_item", "equal_or_lesser", "cheapest_only"].map(|key| self.parse_bool(keys, key));
         let kind = kind?;
+
         let benefit = |kind, matching| Benefit {
             kind,
             matching,
             needs: needs.to_vec(),
         };
+
         let hint = match (stated, &kind) {
             ([false, false, false], _) => return Some(vec![benefit(kind, Matching::Any)]),
             ([true, false, false], _) if supports_same_item(&kind) => {
@@ -52,6 +54,7 @@ impl Reader<'_> {
             }
             _ => "write only one of same_item, equal_or_lesser and cheapest_only",
         };
+
         self.report_problem(keys.at, "these keys cannot be combined", hint);
         None
     }

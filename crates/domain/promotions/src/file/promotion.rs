@@ -60,6 +60,7 @@ impl Reader<'_> {
         let benefits = self.parse_benefits(&mut keys);
         let when = self.parse_validity(&mut keys);
         let tiers = self.parse_tiers(&mut keys);
+
         let mut promotion = Promotion {
             id: PromotionId(String::new()),
             name: String::new(),
@@ -87,10 +88,12 @@ impl Reader<'_> {
             printed_only: false,
             gift: None,
         };
+
         self.parse_conditions(&mut keys, &mut promotion);
         self.parse_loyalty(&mut keys, &mut promotion);
         self.parse_funding(&mut keys, &mut promotion);
         keys.finish(self);
+
         promotion.id = PromotionId(id?);
         promotion.name = name?;
         (!promotion.benefits.is_empty()).then_some(promotion)
@@ -106,6 +109,7 @@ impl Reader<'_> {
         if let Some(node) = keys.take("where") {
             promotion.place = self.parse_location(node);
         }
+
         let mut code = |reader: &mut Self, key: &'static str| {
             keys.take(key)
                 .and_then(|node| reader.parse_text(node, key, ID_CHARS_MAX))
@@ -115,6 +119,7 @@ impl Reader<'_> {
         promotion.tender =
             code(self, "tender").map(|name| name.trim().to_lowercase().replace([' ', '_'], "-"));
         promotion.group = code(self, "group");
+
         promotion.phase = self.parse_keyword(keys, "phase", PHASES);
         let priority = keys.take("priority");
         let priority =
@@ -122,6 +127,7 @@ impl Reader<'_> {
         promotion.priority = priority.map_or(0, |priority| priority as i32);
         promotion.exclusive = self.parse_keyword(keys, "exclusive", EXCLUSIVE);
         promotion.price_basis = self.price_basis(keys);
+
         if promotion.coupon.is_some() && promotion.benefits.iter().any(is_once_per_coupon) {
             promotion.limits.basket = Some(1);
         }
@@ -129,6 +135,7 @@ impl Reader<'_> {
             promotion.limits = self.parse_limits(node, promotion.limits.basket);
         }
         promotion.cap = keys.take("cap").and_then(|node| self.parse_amount(node));
+
         promotion.remainder_rule = self
             .parse_keyword(keys, "remainder", REMAINDERS)
             .unwrap_or_default();
@@ -154,9 +161,11 @@ impl Reader<'_> {
                 );
             }
         }
+
         promotion.limits.allowance = keys
             .take("allowance")
             .and_then(|node| self.parse_allowance(node));
+
         if self.parse_bool(keys, "add_gift") {
             promotion.gift = promotion.benefits.iter().find_map(free_item);
             promotion.limits.basket.get_or_insert(1);
@@ -194,6 +203,7 @@ impl Reader<'_> {
             Some(_) => stated,
             None => gs1.then(|| MANUFACTURER.to_owned()),
         };
+
         promotion.printed_only = self.parse_bool(keys, "printed_only");
         if promotion.printed_only && promotion.coupon.is_none() {
             self.report_problem(
@@ -214,12 +224,14 @@ impl Reader<'_> {
         let Some(mut keys) = self.expect_table(node, "this is not a limit", hint) else {
             return PromotionLimits::default();
         };
+
         let basket = keys
             .take("basket")
             .map_or(basket, |node| match &node.value {
                 Value::Text(text) if text == "unlimited" => None,
                 _ => self.parse_count(node, "limit", COUNT_MAX),
             });
+
         let mut limit = |key: &'static str| {
             let node = keys.take(key)?;
             self.parse_count(node, "limit", COUNT_MAX)
@@ -232,6 +244,7 @@ impl Reader<'_> {
             day: limit("day"),
             ..PromotionLimits::default()
         };
+
         keys.finish(self);
         limits
     }
@@ -240,6 +253,7 @@ impl Reader<'_> {
         file.choose = self
             .parse_keyword(keys, "choose", CHOOSE)
             .unwrap_or_default();
+
         if let Some(node) = keys.take("manual_max") {
             let hint = "write manual_max = { cashier = 5, supervisor = 15, manager = 100 }";
             if let Some(mut keys) = self.expect_table(node, "manual_max must be a table", hint) {
@@ -254,6 +268,7 @@ impl Reader<'_> {
                 keys.finish(self);
             }
         }
+
         if let Some(node) = keys.take("group") {
             let hint = "start each group with a [[group]] line";
             for entry in self.expect_array(node, hint).unwrap_or_default() {
@@ -274,6 +289,7 @@ impl Reader<'_> {
             .unwrap_or_default();
         let at = keys.at;
         keys.finish(self);
+
         let id = id?;
         if before.iter().any(|group| group.id == id) {
             let hint = "give each group a unique id";
@@ -316,11 +332,11 @@ fn free_item(benefit: &Benefit) -> Option<ItemId> {
         return None;
     };
     let free = steps[..] == [(1, RewardSpec::Percent(Rate::from_percent(100)))];
-    selector
-        .items
-        .first()
-        .filter(|_| free && selector.items.len() == 1)
-        .cloned()
+    if !free || selector.items.len() != 1 {
+        return None;
+    }
+
+    selector.items.first().cloned()
 }
 
 /// Whether a coupon code consists of a GS1 company prefix and an offer code (AI 8110 and 8112).

@@ -136,6 +136,17 @@ impl<'i> Reader<'i> {
         u32::try_from(count).ok()
     }
 
+    /// Parses a number of units. Returns `None` if the key is missing, and `Some(None)` if it is invalid.
+    pub fn parse_units(
+        &mut self,
+        keys: &mut Keys<'_>,
+        key: &'static str,
+        max: u32,
+    ) -> Option<Option<u32>> {
+        let node = keys.take(key)?;
+        Some(self.parse_count(node, "number of units", max))
+    }
+
     pub fn parse_bool(&mut self, keys: &mut Keys<'_>, key: &'static str) -> bool {
         match keys.take(key).map(|node| (node.at, &node.value)) {
             None => false,
@@ -162,6 +173,7 @@ impl<'i> Reader<'i> {
                 && text.chars().count() <= chars_max
                 && !text.chars().any(char::is_control)
         };
+
         let text = match &node.value {
             Value::Text(text) => Some(text).filter(is_valid),
             _ => None,
@@ -170,6 +182,7 @@ impl<'i> Reader<'i> {
             let hint = format!("write 1 to {chars_max} characters in quotes");
             self.report_problem(node.at, format!("this is not a {description}"), hint);
         }
+
         text.map(|text| text.trim().to_owned())
     }
 
@@ -201,6 +214,7 @@ impl<'i> Reader<'i> {
             Value::Text(text) => words.iter().find(|(word, _)| word == text),
             _ => None,
         };
+
         if found.is_none() {
             let names: Vec<&str> = words.iter().map(|(word, _)| *word).collect();
             let hint = format!("write one of {}", names.join(", "));
@@ -244,6 +258,7 @@ impl<'i> Reader<'i> {
         let Some(node) = keys.take(key) else {
             return Vec::new();
         };
+
         let list = format!("in a list such as {key} = [\"…\"], {hint}");
         let mut entries = Vec::new();
         for entry in self.expect_array(node, &list).unwrap_or_default() {
@@ -259,6 +274,7 @@ impl<'i> Reader<'i> {
                 }
             }
         }
+
         entries
     }
 
@@ -271,6 +287,7 @@ impl<'i> Reader<'i> {
         let Some(node) = keys.take(key) else {
             return BTreeSet::new();
         };
+
         let hint = "write each in quotes";
         let list = format!("in a list such as {key} = [\"…\"], {hint}");
         let mut names = BTreeSet::new();
@@ -290,6 +307,7 @@ impl<'i> Reader<'i> {
                 _ => self.report_problem(entry.at, format!("invalid entry in {key}"), hint),
             }
         }
+
         names
     }
 
@@ -303,6 +321,7 @@ impl<'i> Reader<'i> {
             let Some((at, Value::Text(id))) = id.map(|id| (id.node.at, &id.node.value)) else {
                 continue;
             };
+
             let id = id.trim();
             if let Some(earlier) = lines.get(id) {
                 let message = format!("the id '{id}' is already used on line {earlier}");

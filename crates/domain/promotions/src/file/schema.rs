@@ -67,6 +67,7 @@ impl ValueShape {
                     schema["description"] = json!(description);
                     properties.insert((*name).to_owned(), schema);
                 }
+
                 json!({
                     "type": "object",
                     "properties": properties,

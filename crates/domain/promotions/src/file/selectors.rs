@@ -47,6 +47,7 @@ impl Reader<'_> {
             brands: self.parse_names(keys, "brands", |brand| brand),
             ..Selector::default()
         };
+
         let excluded = self.parse_names(keys, "exclude_items", ItemId);
         if !excluded.is_empty() {
             selector.except = Some(Box::new(Selector {
@@ -54,6 +55,7 @@ impl Reader<'_> {
                 ..Selector::default()
             }));
         }
+
         selector.all = self.parse_keyword(keys, "match", MATCH).unwrap_or_default();
         selector.everything = self.parse_bool(keys, "everything");
         selector.fees = self.parse_bool(keys, "fees");
@@ -64,9 +66,11 @@ impl Reader<'_> {
         selector.price_to = keys
             .take("price_to")
             .and_then(|node| self.parse_amount(node));
+
         if let Some(node) = keys.take("attributes") {
             self.attributes(node, &mut selector);
         }
+
         if let Some(node) = keys.take("except") {
             let hint = "write except = { items = [\"…\"] }";
             if let Some(mut keys) = self.expect_table(node, "this is not a selection", hint) {
@@ -76,6 +80,7 @@ impl Reader<'_> {
                     let hint = "write full_price = true outside of except";
                     self.report_problem(node.at, "full_price cannot be used inside except", hint);
                 }
+
                 let excluded = selector.except.take();
                 except
                     .items
@@ -83,6 +88,7 @@ impl Reader<'_> {
                 selector.except = Some(Box::new(except));
             }
         }
+
         if selector.is_empty() && everything == EmptySelector::SelectsEverything {
             if has_empty_list {
                 let hint = "add at least one name, or omit the list to select everything";
@@ -90,6 +96,7 @@ impl Reader<'_> {
             }
             selector.everything = true;
         }
+
         selector
     }
 
@@ -145,12 +152,14 @@ impl Reader<'_> {
         for measure in measures {
             stated.extend(keys.take(measure).map(|node| (measure, node)));
         }
+
         let or = self.parse_requirement_list(
             &mut keys,
             "or",
             "write or = [{ units = 1, items = [\"…\"] }]",
         );
         let selector = self.parse_selector(&mut keys, EmptySelector::SelectsEverything);
+
         let spends = stated
             .iter()
             .any(|(measure, _)| measure.starts_with("spend"));
@@ -161,10 +170,12 @@ impl Reader<'_> {
             tax = self.tax_basis(&mut keys);
         }
         keys.finish(self);
+
         let [(measure, node)] = stated.as_slice() else {
             self.report_problem(entry.at, "the required quantity or spend is missing", hint);
             return None;
         };
+
         let measure = match *measure {
             "units" => Measure::Units(self.parse_count(node, "number of units", COUNT_MAX)?),
             "distinct" => {
@@ -179,6 +190,7 @@ impl Reader<'_> {
                 tax,
             },
         };
+
         Some(Requirement {
             selector,
             measure,

@@ -37,6 +37,7 @@ impl PlannedSet {
                 .map(|&(cell, part)| (state.cells[cell].now, part));
             return offer.total_discount(&priced.collect::<SmallVec<[_; 8]>>());
         }
+
         let cell = &state.cells[self.units[0].0];
         unit_discount(
             state,
@@ -106,6 +107,7 @@ impl Plan {
                 .map(|(cell, _)| self.standalone[*cell].sum());
             Reverse(set.discount(state, input) - standalone.sum::<i64>())
         });
+
         let mut applied: BTreeMap<*const Action, u32> = BTreeMap::new();
         for set in limited {
             let entrant = &input.entrants[set.entrant];

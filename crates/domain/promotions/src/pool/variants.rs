@@ -108,6 +108,7 @@ impl Entrant<'_> {
         if self.action.matching == Matching::Any {
             return vec![self];
         }
+
         let mut items = BTreeMap::new();
         let mut prices = BTreeMap::new();
         for (part, select) in action_selectors(&self.action.kind).enumerate() {
@@ -119,6 +120,7 @@ impl Entrant<'_> {
                 }
             }
         }
+
         let variants = items.into_values().chain(prices.into_values());
         variants
             .map(|variant| Entrant { variant, ..self })

@@ -26,7 +26,7 @@ use super::{
 };
 use crate::book::{ActionKind, CompiledBook};
 use crate::solver::{
-    self, Part, Placement, Reward, SearchStrategy, SetOffer, Shape, UnitKind, WorkBudget,
+    self, Part, Placement, Reward, SearchStrategy, SetOffer, Shape, UnitKind, WorkBudget, find_root,
 };
 use crate::state::State;
 
@@ -103,11 +103,17 @@ impl VolumeDiscount<'_> {
     /// Returns the smallest total discount that units must give up for this volume discount to reach its
     /// minimum quantity. Returns `None` if there are too few candidate units.
     fn min_loss(&self, state: &State<'_>) -> Option<i64> {
+        debug_assert!(
+            self.candidate_cells.is_sorted(),
+            "candidates are sorted by loss"
+        );
+
         let mut missing = self.needed();
         let mut sum = 0;
         for (loss, cell) in &self.candidate_cells {
             let taken = missing.min(state.cells[*cell].count);
-            (missing, sum) = (missing - taken, sum + loss * taken);
+            missing -= taken;
+            sum += loss * taken;
         }
         (missing == 0).then_some(sum)
     }
@@ -133,6 +139,7 @@ impl Pool<'_> {
         for volume in &volumes {
             input.rewards[volume.entrant] = Reward::Nothing;
         }
+
         let cells = 0..self.state.cells.len();
         let mut standalone =
             Vec::from_iter(cells.map(|cell| self.standalone_discount(input, self.choices, cell)));
@@ -141,6 +148,7 @@ impl Pool<'_> {
                 volume.step_down();
             }
         }
+
         // Iterate in reverse, so that the earlier of two equal discounts is kept.
         for at in (0..volumes.len()).rev() {
             while (0..volumes.len())
@@ -150,6 +158,7 @@ impl Pool<'_> {
             }
         }
         set_rewards(input, &volumes);
+
         let mut may_change = vec![false; standalone.len()];
         for volume in volumes.iter().filter(|volume| volume.needed() > 0) {
             let own = (volume.entrant, volume.reward());
@@ -157,18 +166,17 @@ impl Pool<'_> {
             for &cell in &volume.cells {
                 let off = self.discount_for(input, own, cell);
                 let so_far = standalone[cell].sum();
-                match volume.plain && off != so_far {
-                    true if off > so_far => {
-                        standalone[cell] = StandaloneDiscount::One((promotion, off))
-                    }
-                    true => {}
-                    false => may_change[cell] = true,
+                if !volume.plain || off == so_far {
+                    may_change[cell] = true;
+                } else if off > so_far {
+                    standalone[cell] = StandaloneDiscount::One((promotion, off));
                 }
             }
         }
         for cell in (0..standalone.len()).filter(|cell| may_change[*cell]) {
             standalone[cell] = self.standalone_discount(input, self.choices, cell);
         }
+
         volumes.retain(|volume| volume.needed() > 1);
         (volumes, standalone)
     }
@@ -197,14 +205,15 @@ impl Pool<'_> {
                 });
             }
         }
+
         let has_limited = selects.iter().any(|(entrant, _)| entrant.is_limited());
         let open = self.state.cells.iter().enumerate();
         for (number, cell) in open.filter(|(_, cell)| !cell.closed && !selects.is_empty()) {
             let Choice {
                 standalone, places, ..
             } = self.choices.for_cell(number);
-            let limited = places.iter().take_while(|_| has_limited);
-            let limited = limited.map(|place| &self.owners[place.offer]);
+            let limited: &[Placement] = if has_limited { places } else { &[] };
+            let limited = limited.iter().map(|place| &self.owners[place.offer]);
             for at in standalone
                 .iter()
                 .chain(limited)
@@ -212,14 +221,17 @@ impl Pool<'_> {
             {
                 volumes[at].cells.push(number);
             }
+
             // A unit at its floor price gets no discount but still counts toward the step.
             if cell.max_discount() == 0 {
                 for (volume, (entrant, select)) in volumes.iter_mut().zip(&selects) {
-                    let counts = entrant.matches(self.state, (select, 0), cell);
-                    volume.cells.extend(counts.then_some(number));
+                    if entrant.matches(self.state, (select, 0), cell) {
+                        volume.cells.push(number);
+                    }
                 }
             }
         }
+
         volumes
     }
 
@@ -235,6 +247,7 @@ impl Pool<'_> {
         if volume.units(self.state) < missing {
             return false;
         }
+
         let mut sum = 0;
         let mut losses = Vec::with_capacity(volume.cells.len());
         for &cell in &volume.cells {
@@ -243,17 +256,23 @@ impl Pool<'_> {
             let count = self.state.cells[cell].count;
             if gain >= 0 {
                 let pieces = self.state.pieces(&self.state.cells[cell]);
-                (sum, missing) = (sum + gain * count, missing - pieces)
+                sum += gain * count;
+                missing -= pieces;
             } else {
                 losses.push(Reverse((-gain, count)))
             }
         }
+
         if missing <= 0 || !volume.plain {
             return true;
         }
+
         let mut losses = BinaryHeap::from(losses);
-        while let Some(Reverse((loss, count))) = losses.pop().filter(|_| missing > 0) {
-            (sum, missing) = (sum - loss * missing.min(count), missing - count);
+        while missing > 0
+            && let Some(Reverse((loss, count))) = losses.pop()
+        {
+            sum -= loss * missing.min(count);
+            missing -= count;
         }
         sum >= 0
     }
@@ -272,6 +291,7 @@ impl Pool<'_> {
         let gives_as_much = |&cell: &usize| {
             volume.cells.binary_search(&cell).is_ok() && off(volume, cell) >= off(other, cell)
         };
+
         volume.plain
             && other.plain
             && (2..=other.needed()).contains(&volume.needed())
@@ -322,6 +342,7 @@ impl Pool<'_> {
                 units += unassigned[cell] * self.state.pieces_per_unit(&self.state.cells[cell]);
             }
         }
+
         if given {
             (volume.needed() - units).max(0)
         } else {
@@ -362,6 +383,7 @@ impl Pool<'_> {
             let without = best_standalone(self.book, self.state, input, &others, cell);
             (plan.standalone[cell].sum() - without.sum()) * unassigned[cell]
         };
+
         let volumes = volumes.iter().enumerate();
         let short = volumes
             .filter(|(_, volume)| self.missing_units(input, (plan, &unassigned), volume) > 0);
@@ -374,6 +396,7 @@ impl Pool<'_> {
             let loss: i64 = given.map(|cell| loss(volume, *cell)).sum();
             (volume.claim == Claim::None, Reverse(loss))
         });
+
         costliest.map(|(at, _)| at)
     }
 
@@ -393,6 +416,7 @@ impl Pool<'_> {
                 .iter()
                 .map(|&cell| (plan.standalone[cell].sum() - own(cell), cell)),
         );
+
         losses.retain(|(loss, _)| *loss < below);
         losses.sort_unstable();
         losses
@@ -410,6 +434,7 @@ impl Pool<'_> {
         let promotion = input.entrants[volume.entrant].promotion;
         let mut missing = self.missing_units(input, (plan, &unassigned), volume);
         let mut plan = plan.clone();
+
         for (_, cell) in self.losses(input, &plan, volume, i64::MAX) {
             let standalone = &plan.standalone[cell];
             if !standalone.includes(promotion)
@@ -430,6 +455,7 @@ impl Pool<'_> {
                 return Some(plan);
             }
         }
+
         None
     }
 
@@ -453,6 +479,7 @@ impl Pool<'_> {
             {
                 return;
             }
+
             let whole = cells <= REGION_CELLS_MAX || plan.proven && spent <= EASY_WORK_MAX;
             if !whole {
                 let limited = |entrant: &super::Entrant<'_>| {
@@ -460,6 +487,7 @@ impl Pool<'_> {
                 };
                 region = self.region(input, plan, (&volumes, short), limited);
             }
+
             let mut inside: Vec<_> = volumes
                 .extract_if(.., |volume| region[volume.cells[0]])
                 .collect();
@@ -473,6 +501,7 @@ impl Pool<'_> {
                 };
                 volume.candidate_cells = self.losses(input, plan, volume, below);
             }
+
             let is_close = bound - best.value <= bound / SMALL_GAP_DIVISOR;
             let (searches_left, work_max) = match (whole, is_close) {
                 _ if cells <= REGION_CELLS_MAX => (SEARCHES_MAX, u64::MAX),
@@ -481,6 +510,7 @@ impl Pool<'_> {
                 (false, false) => (1, u64::MAX),
                 (false, true) => (0, 0),
             };
+
             let mut repair = BranchAndBound {
                 pool: self,
                 region,
@@ -495,6 +525,7 @@ impl Pool<'_> {
             } else {
                 repair.exact = false;
             }
+
             work.spend(repair.work.spent());
             let proven = plan.proven && (repair.exact || repair.best.value >= bound);
             set_rewards(input, &repair.best.volumes);
@@ -524,12 +555,14 @@ impl Pool<'_> {
             };
             volume.plain && volume.steps.len() == 1 && volume.cells.iter().all(is_exact)
         };
+
         if self.state.search != SearchStrategy::Best
             || !plan.proven
             || !volumes.iter().all(is_modeled)
         {
             return false;
         }
+
         let bound = plan.total_discount(self.state, input);
         let initial = self.initial_solution(input, plan.clone(), volumes.to_vec());
         let mut proven = true;
@@ -541,6 +574,7 @@ impl Pool<'_> {
             }
             proven = found.proven;
         }
+
         if proven {
             set_rewards(input, &initial.volumes);
             *plan = initial.plan;
@@ -562,6 +596,7 @@ impl Pool<'_> {
         for volume in volumes {
             input.rewards[volume.entrant] = Reward::Nothing;
         }
+
         let mut choices = self.choices.clone();
         let (mut offers, mut owners) = set_offers(self.state, input);
         for volume in volumes {
@@ -569,6 +604,7 @@ impl Pool<'_> {
                 plan.standalone[cell] = self.standalone_discount(input, self.choices, cell);
                 choices.add_offer(cell, offers.len());
             }
+
             let parts = vec![Part {
                 units: 1,
                 reward: volume.reward(),
@@ -585,12 +621,14 @@ impl Pool<'_> {
             owners.push(volume.entrant);
         }
         set_rewards(input, volumes);
+
         let (mut kinds, mut members) = kinds(self.state, &choices, &plan.standalone, &offers);
         add_tokens(input, &owners, &mut kinds, &mut members);
         let cutoff = gap.start - plan.total_discount(self.state, input);
         let chosen = solver::choose(kinds, &offers, SearchStrategy::Best, cutoff, work);
         plan.proven = chosen.proven;
         plan.add_sets(input, &chosen.sets, &owners, members);
+
         plan
     }
 
@@ -605,11 +643,14 @@ impl Pool<'_> {
         while let Some(short) = self.first_infeasible(input, &plan, &volumes) {
             let volume = &mut volumes[short];
             let is_tried = volume.can_pick_units() && self.state.search == SearchStrategy::Best;
-            let filled = is_tried
-                .then(|| self.fill_step(input, &plan, volume))
-                .flatten();
+            let filled = if is_tried {
+                self.fill_step(input, &plan, volume)
+            } else {
+                None
+            };
             let filled =
                 filled.map(|plan| (plan.total_discount(self.state, input), plan, volume.steps));
+
             volume.step_down();
             input.rewards[volume.entrant] = volume.reward();
             plan.sets.retain(|set| set.entrant != volume.entrant);
@@ -619,13 +660,16 @@ impl Pool<'_> {
                     plan.standalone[cell] = self.standalone_discount(input, self.choices, cell);
                 }
             }
-            if let Some((_, better, steps)) =
-                filled.filter(|(value, ..)| *value > plan.total_discount(self.state, input))
+
+            if let Some((value, better, steps)) = filled
+                && value > plan.total_discount(self.state, input)
             {
-                (plan, volume.steps) = (better, steps);
+                plan = better;
+                volume.steps = steps;
                 input.rewards[volume.entrant] = volume.reward();
             }
         }
+
         Solution {
             value: plan.total_discount(self.state, input),
             plan,
@@ -642,19 +686,13 @@ impl Pool<'_> {
         (volumes, start): (&[VolumeDiscount<'_>], usize),
         links: impl Fn(&super::Entrant<'_>) -> bool,
     ) -> Vec<bool> {
-        fn root(parents: &mut [usize], mut cell: usize) -> usize {
-            while parents[cell] != cell {
-                parents[cell] = parents[parents[cell]];
-                cell = parents[cell];
-            }
-            cell
-        }
         let cells = 0..self.state.cells.len();
         let mut parents: Vec<usize> = cells.clone().collect();
         let mut join = |a, b| {
-            let a = root(&mut parents, a);
-            parents[a] = root(&mut parents, b);
+            let a = find_root(&mut parents, a);
+            parents[a] = find_root(&mut parents, b);
         };
+
         let mut first = vec![None; self.owners.len()];
         let mut linked = vec![None; self.choices.distinct.len()];
         for (cell, &choice) in self.choices.of_cell.iter().enumerate() {
@@ -669,6 +707,7 @@ impl Pool<'_> {
                 }
             }
         }
+
         for set in &plan.sets {
             set.units
                 .iter()
@@ -680,9 +719,10 @@ impl Pool<'_> {
                 .iter()
                 .for_each(|cell| join(*cell, volume.cells[0]));
         }
-        let start = root(&mut parents, volumes[start].cells[0]);
+
+        let start = find_root(&mut parents, volumes[start].cells[0]);
         cells
-            .map(|cell| root(&mut parents, cell) == start)
+            .map(|cell| find_root(&mut parents, cell) == start)
             .collect()
     }
 }
@@ -720,6 +760,7 @@ impl<'v> BranchAndBound<'_, 'v> {
         if value <= self.best.value {
             return;
         }
+
         let Some(short) = self.pool.select_branch(input, &plan, &volumes) else {
             self.best = Solution {
                 value,
@@ -728,11 +769,13 @@ impl<'v> BranchAndBound<'_, 'v> {
             };
             return;
         };
+
         // The discount was already forced to take units and still has too few, so this branch has no better
         // plan.
         if volumes[short].claim != Claim::None {
             return;
         }
+
         // Try a quick repair. Skip it if the value equals the bound, because the plan is then usually the
         // initial one, which has already been repaired.
         if value < self.bound {
@@ -744,6 +787,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             }
             set_rewards(input, &volumes);
         }
+
         let mut claimed = volumes.clone();
         let mut lower = volumes;
         let volume = &claimed[short];
@@ -754,6 +798,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             claimed[short].claim = self.claim(input, &claimed[short]);
         }
         lower[short].step_down();
+
         for volumes in can_gain.then_some(claimed).into_iter().chain([lower]) {
             if value <= self.best.value {
                 return;
@@ -762,6 +807,7 @@ impl<'v> BranchAndBound<'_, 'v> {
                 self.exact = false;
                 return;
             }
+
             self.searches_left -= 1;
             set_rewards(input, &volumes);
             let next = self.solve(input, plan.clone(), &volumes);
@@ -779,6 +825,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             self.exact = false;
             return Claim::All;
         }
+
         // The solver ignores weights and floor prices, so the result is exact only if they do not affect the
         // discount.
         self.exact &= volume.candidate_cells.iter().all(|&(_, cell)| {
@@ -795,14 +842,18 @@ impl<'v> BranchAndBound<'_, 'v> {
         let pool = self.pool;
         let mut choices = pool.choices.clone();
         for (of_cell, inside) in choices.of_cell.iter_mut().zip(&self.region) {
-            *of_cell *= usize::from(*inside);
+            if !*inside {
+                *of_cell = 0;
+            }
         }
+
         let with = |claim| volumes.iter().filter(move |volume| volume.claim == claim);
         for (volume, offer) in with(Claim::Enough).zip(pool.owners.len()..) {
             for &(_, cell) in &volume.candidate_cells {
                 choices.add_offer(cell, offer);
             }
         }
+
         for volume in with(Claim::All) {
             let side = |at: usize| {
                 let entrant = &input.entrants[at];
@@ -812,6 +863,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             };
             let stacks_with = |at: &usize| side(*at) == side(volume.entrant);
             let is_own = |place: &Placement| pool.owners.get(place.offer) == Some(&volume.entrant);
+
             for &cell in &volume.cells {
                 let Choice { standalone, places } = pool.choices.for_cell(cell);
                 let standalone = standalone.iter().copied().filter(stacks_with).collect();
@@ -819,6 +871,7 @@ impl<'v> BranchAndBound<'_, 'v> {
                 choices.set(cell, Choice { standalone, places });
             }
         }
+
         choices
     }
 
@@ -831,6 +884,7 @@ impl<'v> BranchAndBound<'_, 'v> {
     ) -> Plan {
         let state = self.pool.state;
         let choices = self.choices(input, volumes);
+
         // Dropping to a lower step can only reduce a volume discount, so only the units that currently get it
         // need to be recomputed.
         for volume in volumes {
@@ -844,9 +898,11 @@ impl<'v> BranchAndBound<'_, 'v> {
                 }
             }
         }
+
         let (mut offers, mut owners) = set_offers(state, input);
         let (mut kinds, mut members) = kinds(state, &choices, &plan.standalone, &offers);
         add_tokens(input, &owners, &mut kinds, &mut members);
+
         // To make the solver pick enough units, pair each picked unit with a free dummy unit that earns a
         // bonus. The bonus exceeds any discount that a better plan could give up.
         let bonus = (self.bound - self.best.value).max(0) + 1;
@@ -869,6 +925,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             kinds.insert(at, dummy);
             members.of_kind.insert(at, 0..0);
             bonuses += volume.needed() * bonus;
+
             let parts = [volume.reward(), Reward::Amount(bonus)];
             let parts = parts.map(|reward| Part { units: 1, reward }).into();
             offers.push(SetOffer {
@@ -882,6 +939,7 @@ impl<'v> BranchAndBound<'_, 'v> {
             });
             owners.push(volume.entrant);
         }
+
         plan.sets.retain(|set| !self.region[set.units[0].0]);
         let cutoff = self.best.value + bonuses - plan.total_discount(state, input);
         let chosen = solver::choose(kinds, &offers, SearchStrategy::Best, cutoff, &mut self.work);

@@ -52,6 +52,7 @@ impl<'b> RedemptionCounts<'b> {
                 self.book.limits_of(id)?.remaining_redemptions(&redeemed),
             ))
         };
+
         self.limited.iter().filter_map(of).collect()
     }
 

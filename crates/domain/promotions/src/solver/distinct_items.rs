@@ -28,10 +28,12 @@ pub(super) fn greedy_sets(
     let Shape::Different { tiers } = &*offers[offer].shape else {
         return ScoredSets::default();
     };
+
     let mut titles: BTreeMap<u32, Vec<usize>> = BTreeMap::new();
     for &kind in eligible.iter().filter(|kind| left[**kind] > 0) {
         titles.entry(kinds[kind].title).or_default().push(kind);
     }
+
     // Also try the size that spreads all units evenly over the sets, with one set for each unit of the most
     // common item.
     let copies = titles.values().map(|kinds| units_of(kinds, left));
@@ -43,6 +45,7 @@ pub(super) fn greedy_sets(
     sizes.retain(|size| *size <= titles.len() && tier_of(tiers, *size).is_some());
     sizes.sort_unstable();
     sizes.dedup();
+
     let mut best = ScoredSets::default();
     for size in sizes {
         let mut sets: Vec<(i64, ChosenSet)> = Vec::new();
@@ -56,6 +59,7 @@ pub(super) fn greedy_sets(
             set.units.iter().for_each(|(kind, _)| left[*kind] -= 1);
             sets.push((gain, set));
         }
+
         if let Some(max) = offers[offer].sets_max {
             sets.sort_by_key(|(gain, _)| Reverse(*gain));
             sets.truncate(max as usize);
@@ -65,6 +69,7 @@ pub(super) fn greedy_sets(
             best = (gain, sets.into_iter().map(|(_, set)| set).collect());
         }
     }
+
     best
 }
 
@@ -80,6 +85,7 @@ pub(super) fn is_optimal_up_to_rounding(
     let Shape::Different { tiers } = &*offer.shape else {
         return false;
     };
+
     let titles: BTreeSet<u32> = eligible.iter().map(|kind| kinds[*kind].title).collect();
     let share = |titles: usize| match tier_of(tiers, titles) {
         Some((_, Reward::Percent(rate))) => Some(rate),
@@ -88,6 +94,7 @@ pub(super) fn is_optimal_up_to_rounding(
     let Some(highest) = share(titles.len()) else {
         return false;
     };
+
     let is_percent = |(_, reward): &(u32, Reward)| matches!(reward, Reward::Percent(_));
     let rises = tiers.is_sorted_by_key(|(titles, _)| share(*titles as usize));
     let held: usize = sets.iter().map(|set| set.units.len()).sum();
@@ -120,6 +127,7 @@ fn next_set(
     });
     let mut open: Vec<(Reverse<u32>, usize)> = open.collect();
     open.sort_unstable();
+
     let size = (1..=size.min(open.len()))
         .rev()
         .find(|size| tier_of(tiers, *size).is_some())?;

@@ -7,7 +7,8 @@
 use super::set_packing::CandidateSets;
 use super::{
     OfferComponent, Placement, Reward, SetOffer, Shape, UnitKind, WorkBudget,
-    distinct_set_discount, has_title, has_unit_left, percent_of, title_discount_bound,
+    distinct_set_discount, fixed_discount, has_title, has_unit_left, percent_of,
+    title_discount_bound,
 };
 
 const SETS_MAX: usize = 2_000;
@@ -29,6 +30,12 @@ pub(super) fn sets(component: OfferComponent<'_>, work: &mut WorkBudget) -> Opti
         bounds,
         members,
     } = component;
+
+    debug_assert!(
+        members.is_sorted(),
+        "a component's offers are in ascending order"
+    );
+
     let of_these = |place: &Placement| members.binary_search(&place.offer).is_ok();
     let there = kinds
         .iter()
@@ -37,6 +44,7 @@ pub(super) fn sets(component: OfferComponent<'_>, work: &mut WorkBudget) -> Opti
     if units > UNITS_MAX || members.iter().any(|at| offers[*at].cap.is_some()) {
         return None;
     }
+
     let mut enumerator = Enumerator {
         kinds,
         sets: CandidateSets::new(kinds),
@@ -44,6 +52,7 @@ pub(super) fn sets(component: OfferComponent<'_>, work: &mut WorkBudget) -> Opti
         steps: 0,
         steps_max: STEPS_MAX.min(work.remaining()),
     };
+
     let mut all = members.iter();
     let whole = all.all(|&at| enumerator.enumerate_offer(&offers[at], at, &bounds.eligible[at]));
     work.spend(enumerator.steps);
@@ -87,14 +96,11 @@ impl Enumerator<'_> {
             self.sets.add_minimum(at, least);
             return true;
         }
+
         self.units.clear();
         match &*offer.shape {
             Shape::Parts { parts, whole } => {
-                let start = match whole {
-                    Reward::Price(price) => -price,
-                    Reward::Amount(off) => *off,
-                    Reward::Nothing | Reward::Percent(_) => 0,
-                };
+                let start = fixed_discount(*whole);
                 let slots = parts.iter().enumerate().flat_map(|(part, wanted)| {
                     let gains = move |kind: &UnitKind| match whole {
                         Reward::Price(_) => kind.value - kind.standalone,
@@ -168,6 +174,7 @@ impl Enumerator<'_> {
             }
             return self.sets.len() <= SETS_MAX;
         };
+
         let before = self.units.last().filter(|(_, part)| *part == slot.part);
         let least = before.map_or(0, |(kind, _)| *kind);
         let rest = later.first().map_or(0, |later| later.rest);
@@ -179,6 +186,7 @@ impl Enumerator<'_> {
             if self.steps > self.steps_max {
                 return false;
             }
+
             self.units.push((kind, slot.part));
             let whole = self.fill_next_slot(offer, later, gain + gains);
             self.units.pop();
@@ -186,6 +194,7 @@ impl Enumerator<'_> {
                 return false;
             }
         }
+
         true
     }
 
@@ -201,10 +210,12 @@ impl Enumerator<'_> {
         if gain > 0 {
             self.sets.add(offer, &self.units, gain);
         }
+
         let upper_bound: i64 = gains.iter().map(|(_, gains)| (*gains).max(0)).sum();
         if so_far + upper_bound <= 0 {
             return true;
         }
+
         for (at, &(kind, more)) in gains.iter().enumerate() {
             self.steps += 1;
             let own = &self.kinds[kind];
@@ -214,6 +225,7 @@ impl Enumerator<'_> {
             if self.steps > self.steps_max || self.sets.len() > SETS_MAX {
                 return false;
             }
+
             let sums = (value + own.value, alone + own.standalone, so_far + more);
             self.units.push((kind, 0));
             let whole = self.extend_distinct_set(offer, tiers, &gains[at + 1..], sums);
@@ -222,6 +234,7 @@ impl Enumerator<'_> {
                 return false;
             }
         }
+
         true
     }
 

@@ -87,6 +87,7 @@ pub(super) fn solve(
             &every
         }
     };
+
     let mut instance = Instance::new(kinds, counts, offers, members, among);
     let mut labels = Labels::default();
     if instance.work_from(0) <= DIRECT_SEARCH_WORK_MAX {
@@ -98,37 +99,45 @@ pub(super) fn solve(
             );
         }
     }
+
     // Start with a greedy solution. Its gain helps to find good dual prices, which guide the search and often
     // prove optimality right away.
     let (mut incumbent, mut sets) = greedy(component, greedy_work);
     incumbent = incumbent.max(cutoff);
+
     if members.len() < ENUMERATION_OFFERS_MIN
         && let Some(found) = lagrangian::solve(component, counts, incumbent, work)
     {
         if let Some((gain, better)) = found.better {
-            (incumbent, sets) = (gain, better);
+            incumbent = gain;
+            sets = better;
         }
         if found.proven {
             return (sets, true);
         }
     }
+
     work.spend(instance.optimize_duals(i128::from(incumbent) * SCALE, INITIAL_DUAL_WORK_MAX));
     let packed = instance.pack_sets(offers, incumbent, work);
     if let Some((gain, better)) = packed.better {
-        (incumbent, sets) = (gain, better);
+        incumbent = gain;
+        sets = better;
     }
     if packed.proven || packed.intractable && instance.work_from(0) > FALLBACK_SEARCH_WORK_MAX {
         return (sets, packed.proven);
     }
+
     if instance.work_from(0) <= INITIAL_BEAM_WORK_MAX {
         let found = beam_search(&instance, INITIAL_BEAM_WIDTH, work, incumbent, &mut labels);
         if found.gain > incumbent {
-            (incumbent, sets) = (found.gain, instance.reconstruct_sets(&found.choices));
+            incumbent = found.gain;
+            sets = instance.reconstruct_sets(&found.choices);
         }
         if !found.truncated {
             return (sets, instance.is_complete());
         }
     }
+
     iterative_widening(&instance, component, incumbent, sets, work)
 }
 
@@ -151,6 +160,7 @@ fn iterative_widening(
     {
         kind.placements = Placements::default();
     }
+
     for width in BEAM_WIDTHS {
         instance.fix_by_reduced_cost(i128::from(incumbent) * SCALE, &mut left);
         let (found, is_optimal) = improve(left.clone(), component.offers, incumbent, width, work);
@@ -162,6 +172,7 @@ fn iterative_widening(
             return (sets, is_optimal && instance.is_complete());
         }
     }
+
     (sets, false)
 }
 
@@ -188,6 +199,7 @@ fn reduce_instances(
                 .map(|kind| PLACEMENT_WORK * kind.placements.len() as u64)
                 .sum(),
         );
+
         for at in 0..instances.len() {
             let incumbent = wanted - bound_excluding(&instances, at);
             work.spend(instances[at].optimize_duals(incumbent, DUAL_WORK_MAX));
@@ -200,6 +212,7 @@ fn reduce_instances(
         {
             return None;
         }
+
         let mut fewer = false;
         for at in 0..instances.len() {
             let incumbent = wanted - bound_excluding(&instances, at);
@@ -224,10 +237,12 @@ fn improve(
     if PLACEMENT_WORK * places as u64 > work.remaining() {
         return (None, false);
     }
+
     let wanted = i128::from(incumbent) * SCALE;
     let Some(mut instances) = reduce_instances(kinds, offers, wanted, work) else {
         return (None, true);
     };
+
     // Solve the smallest instance first, because its exact gain tightens the target for the others.
     instances.sort_by_key(|instance| instance.work_from(0));
     if instances
@@ -238,6 +253,7 @@ fn improve(
     {
         return (None, false);
     }
+
     let mut sets = Vec::new();
     let mut gained = 0;
     let mut is_optimal = true;
@@ -254,6 +270,7 @@ fn improve(
                 !found.truncated && instances.iter().all(Instance::is_complete),
             );
         }
+
         if !found.truncated {
             bounds[at] = i128::from(found.gain) * SCALE;
         }
@@ -261,6 +278,7 @@ fn improve(
         gained += found.gain;
         sets.extend(instance.reconstruct_sets(&found.choices));
     }
+
     let sums: i128 = bounds.iter().sum();
     let is_optimal = is_optimal
         || sums < i128::from(gained + 1) * SCALE && instances.iter().all(Instance::is_complete);
@@ -293,19 +311,25 @@ pub(super) fn greedy(
         bounds,
         members,
     } = component;
+
     let mut left: Vec<u32> = kinds.iter().map(|kind| kind.count).collect();
     let mut upper_bounds: BTreeSet<(Reverse<i64>, usize)> = members
         .iter()
         .map(|&offer| (Reverse(bounds.gain_max[offer]), offer))
         .collect();
-    let mut taken: (i64, Vec<ChosenSet>) = (0, Vec::new());
+
+    let mut gained = 0;
+    let mut taken: Vec<ChosenSet> = Vec::new();
     let mut tries = 0;
     let mut labels = Labels::default();
     while let Some((Reverse(upper_bound), offer)) = upper_bounds.pop_first() {
         if upper_bound <= 0 || tries >= GREEDY_TRIES_MAX || work.remaining() == 0 {
             break;
         }
-        tries += usize::from(!taken.1.is_empty());
+        if !taken.is_empty() {
+            tries += 1;
+        }
+
         let next = upper_bounds
             .first()
             .map_or(0, |(Reverse(upper_bound), _)| *upper_bound);
@@ -314,17 +338,20 @@ pub(super) fn greedy(
         let found = single_offer::best(supply, offer, &offers[offer], eligible, work);
         let (gain, sets) = found
             .unwrap_or_else(|| search_single_offer(component, &left, offer, work, &mut labels));
+
         if gain < next {
             upper_bounds.insert((Reverse(gain), offer));
             continue;
         }
+
         for (kind, _) in sets.iter().flat_map(|set: &ChosenSet| &set.units) {
             left[*kind] -= 1;
         }
-        taken.0 += gain;
-        taken.1.extend(sets);
+        gained += gain;
+        taken.extend(sets);
     }
-    taken
+
+    (gained, taken)
 }
 
 /// Searches for the best sets that one offer can form from the units in `left`. Returns the sets and their
@@ -350,6 +377,7 @@ fn search_single_offer(
         work.spend(INSTANCE_WORK);
         return heuristic;
     }
+
     let instance = Instance::new(kinds, left, offers, &[offer], eligible);
     let mut own = work.sub_budget(SINGLE_OFFER_WORK_MAX);
     let found = beam_search(
@@ -360,6 +388,7 @@ fn search_single_offer(
         labels,
     );
     work.spend(own.spent() + INSTANCE_WORK);
+
     if found.gain > heuristic.0 {
         (found.gain, instance.reconstruct_sets(&found.choices))
     } else {
@@ -417,17 +446,20 @@ fn beam_search(
         choices: Vec::new(),
         truncated: false,
     };
+
     // History for backtracking: the labels from every step, and the offset at which each step starts.
     let mut history: Vec<(u32, Choice)> = Vec::with_capacity(4 * instance.steps().len());
     let mut begins: Vec<usize> = Vec::with_capacity(instance.steps().len());
     let (mut states, start) = instance.initial_state();
     let mut heads = vec![(0_i64, start)];
+
     for step in 0..instance.steps().len() {
         extend_labels(instance, step, &states, &heads, incumbent, next);
         work.spend(next.generated.len() as u64 * instance.label_work());
         let affordable = work.remaining() / instance.work_from(step + 1).max(1);
         let affordable = usize::try_from(affordable).unwrap_or(width);
         found.truncated |= prune_labels(next, size, width.min(affordable).max(1));
+
         states.clear();
         heads.clear();
         begins.push(history.len());
@@ -439,6 +471,7 @@ fn beam_search(
             history.push((label.parent, label.choice));
         }
     }
+
     let mut last = None;
     for (at, (gain, digest)) in heads.iter().enumerate() {
         let state = &states[at * size..(at + 1) * size];
@@ -449,6 +482,7 @@ fn beam_search(
             last = Some(at);
         }
     }
+
     if let Some(mut at) = last {
         for begin in begins.iter().rev() {
             let (parent, choice) = history[begin + at];
@@ -456,7 +490,13 @@ fn beam_search(
             at = parent as usize;
         }
         found.choices.reverse();
+        debug_assert_eq!(
+            found.choices.len(),
+            instance.steps().len(),
+            "a solution has one choice for each step"
+        );
     }
+
     found
 }
 
@@ -477,15 +517,18 @@ fn extend_labels(
         choices,
         ..
     } = next;
+
     next_states.clear();
     generated.clear();
     before.resize(size, 0);
+
     for (parent, (gain, before_it)) in heads.iter().enumerate() {
         before.copy_from_slice(&states[parent * size..(parent + 1) * size]);
         let mut begun = *before_it;
         instance.begin_step(step, before, &mut begun);
         choices.clear();
         instance.collect_choices(step, before, choices);
+
         for &choice in choices.iter() {
             let from = next_states.len();
             next_states.extend_from_slice(before);
@@ -497,6 +540,7 @@ fn extend_labels(
                 next_states.truncate(from);
                 continue;
             }
+
             generated.push(Label {
                 digest,
                 gain,
@@ -521,10 +565,12 @@ fn prune_labels(labels: &mut Labels, size: usize, width: usize) -> bool {
         ..
     } = labels;
     let state = |at: u32| &states[at as usize * size..(at as usize + 1) * size];
+
     let mask = (2 * generated.len()).next_power_of_two() - 1;
     table.clear();
     table.resize(mask + 1, EMPTY_SLOT);
     kept.clear();
+
     for (label, at) in generated.iter().zip(0..) {
         let hash = label.digest.hash;
         let is_same =
@@ -533,6 +579,7 @@ fn prune_labels(labels: &mut Labels, size: usize, width: usize) -> bool {
         while table[slot] != EMPTY_SLOT && !is_same(kept[table[slot] as usize].1) {
             slot = (slot + 1) & mask;
         }
+
         if table[slot] == EMPTY_SLOT {
             table[slot] = kept.len() as u32;
             kept.push((-label.upper_bound, at));
@@ -543,6 +590,7 @@ fn prune_labels(labels: &mut Labels, size: usize, width: usize) -> bool {
             *same = (-label.upper_bound, at);
         }
     }
+
     let truncated = kept.len() > width;
     if truncated {
         let final_gain = |at: u32| generated[at as usize].final_gain.unwrap_or(i64::MIN);
@@ -556,6 +604,7 @@ fn prune_labels(labels: &mut Labels, size: usize, width: usize) -> bool {
             *last = safest;
         }
     }
+
     kept.sort_unstable();
     truncated
 }
@@ -626,10 +675,16 @@ mod tests {
         let mut kinds: Vec<UnitKind> = (0..1 + rng.next_below(6))
             .map(|_| {
                 let value = 1 + rng.next_below(100) as i64;
-                let places = all.iter().copied();
+                let mut places = Vec::new();
+                for place in &all {
+                    if rng.next_below(3) > 0 {
+                        places.push(*place);
+                    }
+                }
+
                 UnitKind {
                     value,
-                    placements: places.filter(|_| rng.next_below(3) > 0).collect(),
+                    placements: places.into(),
                     standalone: [0, rng.next_below(value as usize / 2) as i64][rng.next_below(2)],
                     count: 1 + rng.next_below(4) as u32,
                     title: 0,

@@ -63,6 +63,7 @@ pub(super) fn solve(
     if kinds.iter().any(|kind| kind.value > VALUE_MAX) {
         return None;
     }
+
     let offers = Offers {
         kinds,
         counts,
@@ -74,6 +75,7 @@ pub(super) fn solve(
         better: None,
         proven: false,
     };
+
     let mut prices = vec![0; kinds.len()];
     let mut bound = i64::MAX;
     let mut step = FULL_STEP;
@@ -86,17 +88,22 @@ pub(super) fn solve(
             incumbent = gain;
             found.better = Some((gain, sets));
         }
+
         if relaxation.bound < bound {
-            (bound, waited) = (relaxation.bound, 0);
+            bound = relaxation.bound;
+            waited = 0;
         } else if waited == PATIENCE {
-            (step, waited) = (step / 2, 0);
+            step /= 2;
+            waited = 0;
         } else {
             waited += 1;
         }
+
         if bound < (incumbent + 1) * SCALE {
             found.proven = true;
             break;
         }
+
         let mut surplus = relaxation.surplus;
         for (surplus, price) in surplus.iter_mut().zip(&prices) {
             // Prices must not become negative.
@@ -108,11 +115,13 @@ pub(super) fn solve(
         if norm == 0 || step == 0 || work.remaining() == 0 {
             break;
         }
+
         let step_size = (relaxation.bound - incumbent * SCALE) / FULL_STEP * step / norm;
         for (price, surplus) in prices.iter_mut().zip(&surplus) {
             *price = (*price - step_size * surplus).max(0);
         }
     }
+
     Some(found)
 }
 
@@ -134,12 +143,18 @@ impl Offers<'_> {
     }
 
     fn relaxation(&self, prices: &[i64], work: &mut WorkBudget) -> Option<Relaxation> {
+        debug_assert!(
+            prices.iter().all(|price| *price >= 0),
+            "only nonnegative prices give an upper bound"
+        );
+
         let worth = self.counts.iter().zip(prices);
         let mut relaxation = Relaxation {
             bound: worth.map(|(count, price)| i64::from(*count) * price).sum(),
             sets: Vec::with_capacity(self.component.len()),
             surplus: self.counts.iter().map(|count| i64::from(*count)).collect(),
         };
+
         for &offer in self.component {
             let (gain, sets) = self.best_sets_for(offer, self.counts, prices, work)?;
             relaxation.bound += gain;
@@ -147,6 +162,7 @@ impl Offers<'_> {
             units.for_each(|(kind, _)| relaxation.surplus[*kind] -= 1);
             relaxation.sets.push((gain, sets));
         }
+
         Some(relaxation)
     }
 
@@ -160,6 +176,7 @@ impl Offers<'_> {
     ) -> Option<ScoredSets> {
         let mut order: Vec<usize> = (0..self.component.len()).collect();
         order.sort_by_key(|at| (-relaxation.sets[*at].0, *at));
+
         let mut left = self.counts.to_vec();
         let fits = relaxation.surplus.iter().all(|surplus| *surplus >= 0);
         let mut gain = 0;
@@ -177,6 +194,7 @@ impl Offers<'_> {
             }
             chosen.extend(sets);
         }
+
         Some((gain, chosen))
     }
 }

@@ -140,6 +140,7 @@ fn components(units: &[UnitGroup], offer: impl Fn(usize) -> Option<SetOffer>) ->
             members.entry(*set).or_default().push(at);
         }
     }
+
     let mut offers: BTreeMap<usize, SetOffer> = BTreeMap::new();
     for (promotion, members) in &mut members {
         members.sort_by_key(|at| (-units[*at].net, *at));
@@ -149,6 +150,7 @@ fn components(units: &[UnitGroup], offer: impl Fn(usize) -> Option<SetOffer>) ->
                 .map(|offer| (*promotion, offer)),
         );
     }
+
     drop_dominated(units.len(), &members, &mut offers);
     groups_of(units, &offers)
         .into_iter()
@@ -168,6 +170,7 @@ fn drop_dominated(
         let same_size = by_size.entry(offer.units).or_default();
         same_size.push((offer.price, *promotion));
     }
+
     for same_size in by_size.values_mut() {
         same_size.sort_unstable();
         let mut kept: Vec<BitSet> = Vec::new();
@@ -205,6 +208,7 @@ fn groups_of(units: &[UnitGroup], offers: &BTreeMap<usize, SetOffer>) -> Vec<Vec
         let Some(first) = here.next() else {
             continue;
         };
+
         let others: Vec<usize> = here.filter(|group| *group != first).collect();
         if !others.is_empty() {
             for group in group_of.values_mut().filter(|g| others.contains(g)) {
@@ -212,6 +216,7 @@ fn groups_of(units: &[UnitGroup], offers: &BTreeMap<usize, SetOffer>) -> Vec<Vec
             }
         }
     }
+
     let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     for (promotion, group) in group_of {
         groups.entry(group).or_default().push(promotion);
@@ -231,6 +236,7 @@ impl Component {
             if !allowed.contains(&true) {
                 continue;
             }
+
             let kind = kinds.entry((-unit.net, allowed)).or_insert_with(|| Kind {
                 net: unit.net,
                 count: 0,
@@ -239,6 +245,7 @@ impl Component {
             kind.count = kind.count.saturating_add(unit.count);
             kind.members.push(at);
         }
+
         let allowed = |place| {
             kinds
                 .keys()
@@ -268,12 +275,15 @@ impl Component {
                 taken: Vec::new(),
             })
             .collect();
+
         for (place, kind) in self.kinds.iter().enumerate() {
             let mut left = kind.members.iter().map(|at| (*at, units[*at].count));
             let mut open = left.next();
             for (choice, by_kind) in choices.iter_mut().zip(&taken.by_promotion) {
                 let mut wanted = by_kind[place];
-                while let Some((at, count)) = open.filter(|_| wanted > 0) {
+                while let Some((at, count)) = open
+                    && wanted > 0
+                {
                     let part = wanted.min(count);
                     wanted -= part;
                     choice.taken.push((at, part));
@@ -284,6 +294,7 @@ impl Component {
                 }
             }
         }
+
         choices.retain(|choice| {
             let worth = choice.taken.iter();
             let worth: i128 = worth
@@ -291,6 +302,7 @@ impl Component {
                 .sum();
             worth > i128::from(choice.price)
         });
+
         choices
     }
 }
@@ -370,6 +382,7 @@ impl<'c> State<'c> {
                 self.gain -= i128::from(self.component.offers[by].price);
             }
         }
+
         self.moves.push(change);
     }
 
@@ -390,7 +403,8 @@ impl<'c> State<'c> {
                 Move::Close { by } => {
                     self.sets[by] -= 1;
                     if self.sets[by] == 0 {
-                        self.holders.pop();
+                        let last = self.holders.pop();
+                        debug_assert_eq!(last, Some(by), "moves are undone in reverse order");
                     }
                     self.gain += i128::from(self.component.offers[by].price);
                 }
@@ -438,14 +452,17 @@ impl<'c> Search<'c> {
             reached: Vec::new(),
             transfers: vec![None; promotions],
         };
+
         for promotion in (0..promotions).rev() {
             let alone = search.marginal_gain(promotion);
             search.gain_from[promotion] = search.gain_from[promotion + 1] + alone;
         }
+
         search.greedy();
         if search.best.gain < search.gain_from[0] {
             search.branch(0);
         }
+
         let proven = !search.is_out_of_budget();
         work.spend(search.steps);
         (search.best, proven)
@@ -471,18 +488,21 @@ impl<'c> Search<'c> {
             && gain_bounds[promotion] > 0
             && !self.is_out_of_budget()
         {
-            let before = (self.state.moves.len(), self.state.gain);
+            let moves_before = self.state.moves.len();
+            let gain_before = self.state.gain;
             gain_bounds[promotion] = 0;
             if self.make_gaining_set(promotion) {
-                let gain = self.state.gain - before.1;
+                let gain = self.state.gain - gain_before;
                 gain_bounds[promotion] = gain;
                 if gain_bounds.iter().any(|gain_bound| *gain_bound > gain) {
-                    self.state.undo_to(before.0);
+                    self.state.undo_to(moves_before);
                 }
             }
         }
+
         self.update_incumbent();
         self.state.undo_to(0);
+        debug_assert_eq!(self.state.gain, 0, "undoing every move leaves no gain");
     }
 
     /// Tries each number of sets for `promotion` that could still improve on the best solution.
@@ -494,6 +514,7 @@ impl<'c> Search<'c> {
         let rest = promotion + 1;
         let promotions = self.component.offers.len();
         let mut rest_adds_max = self.gain_from[rest];
+
         loop {
             self.update_incumbent();
             if self.state.gain + rest_adds_max > self.best.gain {
@@ -507,31 +528,34 @@ impl<'c> Search<'c> {
                 break;
             }
         }
+
         self.state.undo_to(before);
     }
 
     /// Returns the gain from adding only this promotion's sets to the current assignment.
     fn marginal_gain(&mut self, promotion: usize) -> i128 {
-        let before = (self.state.moves.len(), self.state.gain);
+        let moves_before = self.state.moves.len();
+        let gain_before = self.state.gain;
         while !self.is_out_of_budget() && self.make_gaining_set(promotion) {}
         self.update_incumbent();
-        let gain = self.state.gain - before.1;
-        self.state.undo_to(before.0);
+        let gain = self.state.gain - gain_before;
+        self.state.undo_to(moves_before);
         gain
     }
 
     /// Builds one more set for a promotion from the best available units. Changes nothing and returns false
     /// if there are too few units or the set has no gain.
     fn make_gaining_set(&mut self, promotion: usize) -> bool {
-        let before = (self.state.moves.len(), self.state.gain);
+        let moves_before = self.state.moves.len();
+        let gain_before = self.state.gain;
         let units = self.component.offers[promotion].units;
         let complete = (0..units).all(|_| self.add_unit(promotion));
         if complete {
             self.state.apply(Move::Close { by: promotion });
         }
-        let gains = complete && self.state.gain > before.1;
+        let gains = complete && self.state.gain > gain_before;
         if !gains {
-            self.state.undo_to(before.0);
+            self.state.undo_to(moves_before);
         }
         gains
     }
@@ -541,6 +565,7 @@ impl<'c> Search<'c> {
     fn add_unit(&mut self, promotion: usize) -> bool {
         self.find_augmenting_paths(promotion);
         self.steps += self.reached.len() as u64;
+
         let allowed = &self.component.allowed;
         let free = &self.state.free;
         let entries = self.reached.iter();
@@ -550,6 +575,7 @@ impl<'c> Search<'c> {
         else {
             return false;
         };
+
         self.state.apply(Move::Take { by, kind });
         let mut from = by;
         while let Some((to, kind)) = self.transfers[from] {
@@ -565,6 +591,7 @@ impl<'c> Search<'c> {
         self.transfers.fill(None);
         self.reached.clear();
         self.reached.push(promotion);
+
         let mut next = 0;
         while let Some(&to) = self.reached.get(next) {
             next += 1;

@@ -107,6 +107,15 @@ fn part_discount(value: i64, reward: Reward, whole: Reward) -> i64 {
     }
 }
 
+/// Returns the part of a set's discount that does not depend on its units. See `part_discount`.
+fn fixed_discount(whole: Reward) -> i64 {
+    match whole {
+        Reward::Price(price) => -price,
+        Reward::Amount(off) => off,
+        Reward::Nothing | Reward::Percent(_) => 0,
+    }
+}
+
 /// The structure of a set and its reward.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Shape {
@@ -200,9 +209,7 @@ impl SetOffer {
             }
         }
     }
-}
 
-impl SetOffer {
     /// Returns the total discount on a set whose units have these prices and parts.
     pub fn total_discount(&self, units: &[(i64, usize)]) -> i64 {
         if let Shape::Parts { parts, whole } = &*self.shape {
@@ -217,10 +224,8 @@ impl SetOffer {
                 reward => reward.discount_on(values.sum()),
             };
         }
-        match self.discount(units) {
-            Discount::PerUnit(offs) => offs.iter().sum(),
-            Discount::Whole(off) => off,
-        }
+
+        self.discount(units).total()
     }
 }
 
@@ -238,6 +243,15 @@ fn gain_of(set: &ChosenSet, kinds: &[UnitKind], offers: &[SetOffer]) -> i64 {
 pub(crate) enum Discount {
     PerUnit(Vec<i64>),
     Whole(i64),
+}
+
+impl Discount {
+    pub fn total(&self) -> i64 {
+        match self {
+            Discount::PerUnit(offs) => offs.iter().sum(),
+            Discount::Whole(off) => *off,
+        }
+    }
 }
 
 /// Returns the tier for a set of `titles` different items, or `None` if there is none. A percentage tier
@@ -344,10 +358,20 @@ pub(crate) fn choose(
     cutoff: i64,
     work: &mut WorkBudget,
 ) -> Selection {
+    debug_assert!(
+        kinds.is_sorted_by(|a, b| a.value >= b.value),
+        "kinds are sorted most expensive first"
+    );
+    debug_assert!(
+        kinds.iter().all(|kind| kind.standalone <= kind.value),
+        "a standalone discount never exceeds the price"
+    );
+
     let mut chosen = Selection {
         sets: Vec::new(),
         proven: true,
     };
+
     let best = presolve::reduce(&mut kinds, offers);
     // After presolve, most units are in no offer. Leave those out of the search.
     let original_index =
@@ -355,6 +379,7 @@ pub(crate) fn choose(
     if original_index.is_empty() {
         return chosen;
     }
+
     kinds.retain(|kind| !kind.placements.is_empty());
     let kinds = kinds.as_slice();
     let bounds = OfferBounds::new(kinds, offers, &best);
@@ -362,9 +387,11 @@ pub(crate) fn choose(
     // Solve the smallest components first, so that a hard component cannot use up the budget before the
     // others are solved.
     components.sort_by_cached_key(|component| (component.len(), component[0]));
+
     // Reserve part of the budget so that every component gets at least a greedy solution.
     let mut greedy_work = work.sub_budget(work.remaining() / GREEDY_BUDGET_DIVISOR);
     let mut exact = work.sub_budget(work.remaining() - greedy_work.remaining());
+
     let last = components.len().saturating_sub(1);
     for (place, members) in components.iter().enumerate() {
         let gained = || {
@@ -376,6 +403,7 @@ pub(crate) fn choose(
         } else {
             0
         };
+
         let component = OfferComponent {
             kinds,
             offers,
@@ -395,9 +423,11 @@ pub(crate) fn choose(
             }
             .run(),
         };
+
         chosen.sets.extend(sets);
         chosen.proven &= proven;
     }
+
     work.spend(exact.spent() + greedy_work.spent());
     for (kind, _) in chosen.sets.iter_mut().flat_map(|set| &mut set.units) {
         *kind = original_index[*kind];
@@ -406,16 +436,19 @@ pub(crate) fn choose(
     chosen
 }
 
+/// Returns the root of an element in a union-find forest, and shortens the path to it.
+pub(crate) fn find_root(parents: &mut [usize], mut at: usize) -> usize {
+    while parents[at] != at {
+        parents[at] = parents[parents[at]];
+        at = parents[at];
+    }
+    at
+}
+
 /// Returns the groups of offers that share units, either directly or through other offers.
 fn components(kinds: &[UnitKind], offers: usize) -> Vec<Vec<usize>> {
     let mut parents: Vec<usize> = (0..offers).collect();
-    fn find(parents: &mut [usize], mut at: usize) -> usize {
-        while parents[at] != at {
-            parents[at] = parents[parents[at]];
-            at = parents[at];
-        }
-        at
-    }
+
     let mut touched = vec![false; offers];
     for kind in kinds {
         let Some(first) = kind.placements.first() else {
@@ -423,15 +456,16 @@ fn components(kinds: &[UnitKind], offers: usize) -> Vec<Vec<usize>> {
         };
         for place in kind.placements.iter() {
             touched[place.offer] = true;
-            let a = find(&mut parents, first.offer);
-            let b = find(&mut parents, place.offer);
+            let a = find_root(&mut parents, first.offer);
+            let b = find_root(&mut parents, place.offer);
             parents[a.max(b)] = a.min(b);
         }
     }
+
     let mut groups: BTreeMap<usize, Vec<usize>> = BTreeMap::new();
     for offer in (0..offers).filter(|offer| touched[*offer]) {
         groups
-            .entry(find(&mut parents, offer))
+            .entry(find_root(&mut parents, offer))
             .or_default()
             .push(offer);
     }
@@ -479,6 +513,7 @@ fn solve_n_for_price(
         })
         .collect();
     let chosen = matroid::choose_sets(&units, work, |at| as_n_for_price(&offers[at]));
+
     let mut sets = Vec::new();
     for choice in chosen.choices {
         let size =
@@ -491,10 +526,16 @@ fn solve_n_for_price(
             .iter()
             .flat_map(|&(at, count)| (0..count).map(move |_| (at, 0)))
             .collect();
+        debug_assert!(
+            units.len().is_multiple_of(size),
+            "every chosen set is complete"
+        );
+
         sets.extend(units.chunks(size).map(|units| ChosenSet {
             offer: choice.promotion,
             units: units.to_vec(),
         }));
     }
+
     (sets, chosen.proven)
 }

@@ -8,7 +8,8 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use super::{
-    Part, Placements, Reward, SetOffer, Shape, UnitKind, part_discount, title_discount_bound,
+    Part, Placements, Reward, SetOffer, Shape, UnitKind, fixed_discount, part_discount,
+    title_discount_bound,
 };
 
 /// The maximum number of offers to compare with each other. Only offers with the same set structure are
@@ -34,7 +35,8 @@ fn ones(row: &[u64]) -> impl Iterator<Item = usize> {
     let mut word = 0_u64;
     std::iter::from_fn(move || {
         while word == 0 {
-            (word, words) = (*row.get(words)?, words + 1);
+            word = *row.get(words)?;
+            words += 1;
         }
         let at = (words - 1) * 64 + word.trailing_zeros() as usize;
         word &= word - 1;
@@ -57,6 +59,7 @@ impl IncidenceMatrix {
             };
         }
         first.push(rows);
+
         let width = lists.len().div_ceil(64).max(1);
         let mut bits = vec![0; rows * width];
         for (at, places) in lists.enumerate() {
@@ -64,6 +67,7 @@ impl IncidenceMatrix {
                 bits[(first[place.offer] + place.part) * width + at / 64] |= 1 << (at % 64);
             }
         }
+
         IncidenceMatrix { bits, width, first }
     }
 
@@ -96,6 +100,7 @@ impl IncidenceMatrix {
             }
         }
         signatures.sort_unstable();
+
         let mut kept = Vec::new();
         for alike in signatures.chunk_by(|one, other| one.0 == other.0) {
             kept.clear();
@@ -104,10 +109,10 @@ impl IncidenceMatrix {
                     let mut words = self.rows(at).iter().zip(self.rows(*better));
                     words.all(|(own, other)| own & !other == 0)
                 };
-                match kept.iter().any(covers) {
-                    true => self.rows_mut(at).fill(0),
-                    false if kept.len() < COMPARED_MAX => kept.push(at),
-                    false => {}
+                if kept.iter().any(covers) {
+                    self.rows_mut(at).fill(0);
+                } else if kept.len() < COMPARED_MAX {
+                    kept.push(at);
                 }
             }
         }
@@ -127,6 +132,7 @@ impl IncidenceMatrix {
                 left[kept] = *place;
                 kept += (self.bits[row * self.width + at / 64] >> (at % 64) & 1) as usize;
             }
+
             if kept < places.len() {
                 if *last != left[..kept] {
                     last = left[..kept].into();
@@ -154,11 +160,13 @@ pub(super) fn reduce(kinds: &mut [UnitKind], offers: &[SetOffer]) -> Vec<i64> {
         units: Vec::with_capacity(2 * kinds.len()),
         table: Vec::new(),
     };
+
     let mut best = vec![0; offers.len()];
     for (at, offer) in offers.iter().enumerate() {
         if offer.sets_min.is_some() {
             continue;
         }
+
         let is_possible = matrix.has_every_part(at);
         let rows = matrix.rows_mut(at);
         if is_possible {
@@ -168,6 +176,7 @@ pub(super) fn reduce(kinds: &mut [UnitKind], offers: &[SetOffer]) -> Vec<i64> {
             rows.fill(0);
         }
     }
+
     matrix.drop_dominated(offers);
     matrix.write_back(kinds.iter_mut().map(|kind| &mut kind.placements));
     best
@@ -189,6 +198,7 @@ impl OfferBounds {
             gain_max: vec![0; offers.len()],
             eligible: vec![Vec::new(); offers.len()],
         };
+
         for at in (0..offers.len()).filter(|at| matrix.has_every_part(*at)) {
             let rows = matrix.rows(at).chunks_exact(matrix.width);
             let units = |row| ones(row).map(|at| i64::from(kinds[at].count)).sum();
@@ -198,6 +208,7 @@ impl OfferBounds {
                 (0..matrix.width).map(|word| rows.clone().fold(0, |any, row| any | row[word]));
             bounds.eligible[at] = ones(&Vec::from_iter(any)).collect();
         }
+
         bounds
     }
 }
@@ -221,8 +232,11 @@ fn max_sets(offer: &SetOffer, units: impl Iterator<Item = i64>) -> i64 {
 pub(crate) type Signature = u64;
 
 fn pack_signature(mut parts: impl ExactSizeIterator<Item = (u32, u8)>) -> Option<Signature> {
-    let start = (parts.len() <= 4).then_some(0)?;
-    parts.try_fold(start, |signature: Signature, (units, tag)| {
+    if parts.len() > 4 {
+        return None;
+    }
+
+    parts.try_fold(0, |signature: Signature, (units, tag)| {
         (units < 1 << 11)
             .then(|| signature << 16 | Signature::from(units) << 5 | Signature::from(tag))
     })
@@ -234,6 +248,7 @@ pub(crate) fn signature(offer: &SetOffer) -> Option<(Signature, i64)> {
     if offer.sets_min.or(offer.sets_max).is_some() || offer.cap.is_some() {
         return None;
     }
+
     match &*offer.shape {
         Shape::Parts {
             parts,
@@ -305,11 +320,8 @@ impl GainFilter<'_> {
     /// Handles an offer with parts. The best set fills each part with its best units. For any other unit, the
     /// best set that contains it is found by swapping it with the worst unit in the same part.
     fn filter_parts(&mut self, parts: &[Part], whole: Reward, rows: &mut [u64]) -> Option<i64> {
-        let mut gain = match whole {
-            Reward::Price(price) => -price,
-            Reward::Amount(off) => off,
-            Reward::Nothing | Reward::Percent(_) => 0,
-        };
+        let mut gain = fixed_discount(whole);
+
         self.units.clear();
         for (part, row) in parts.iter().zip(rows.chunks_exact(self.width)) {
             let from = self.units.len();
@@ -328,6 +340,7 @@ impl GainFilter<'_> {
                     best[place..after].fill(adds);
                 }
             }
+
             let weakest = best.last().copied().filter(|adds| *adds != INFEASIBLE)?;
             gain = best
                 .iter()
@@ -336,13 +349,19 @@ impl GainFilter<'_> {
                 *adds = adds.saturating_sub(weakest);
             }
         }
-        let mut units = self.units.iter().take_while(|_| gain > 0);
+
+        if gain <= 0 {
+            return Some(gain);
+        }
+
+        let mut units = self.units.iter();
         for row in rows.chunks_exact_mut(self.width) {
             let count: u32 = row.iter().map(|word| word.count_ones()).sum();
             for (at, more) in units.by_ref().take(count as usize) {
                 row[at / 64] &= !(u64::from(*more <= -gain) << (at % 64));
             }
         }
+
         Some(gain)
     }
 
@@ -365,8 +384,13 @@ impl GainFilter<'_> {
                 self.units.push((at, kind.value));
             }
         }
+
+        if self.units.len() < of {
+            return None;
+        }
+
         // No set gets a larger discount than the set of the most expensive units.
-        let (_, most_expensive) = *self.units.get(of - 1).and(self.units.get(of - free))?;
+        let (_, most_expensive) = *self.units.get(of - free)?;
         let most = reward
             .discount_on(most_expensive)
             .saturating_mul(free as i64)
@@ -376,6 +400,7 @@ impl GainFilter<'_> {
         if most <= 0 || count * of > TABLE_MAX {
             return Some(most);
         }
+
         self.units
             .iter_mut()
             .for_each(|(_, value)| *value = reward.discount_on(*value));
@@ -383,6 +408,7 @@ impl GainFilter<'_> {
             let off = if taken + free >= of { off } else { 0 };
             off - self.kinds[at].standalone
         };
+
         // The table holds the best gain from completing the set. It is indexed by unit and by the number of
         // units already taken.
         let ends = &mut self.table;
@@ -396,10 +422,12 @@ impl GainFilter<'_> {
                 own[taken] = next[taken].max(next[taken + 1].saturating_add(adds(*unit, taken)));
             }
         }
+
         let best = ends[0];
         if best <= 0 {
             return None;
         }
+
         let mut begun = vec![INFEASIBLE; states];
         begun[0] = 0;
         row.fill(0);
@@ -412,6 +440,7 @@ impl GainFilter<'_> {
             }
             row[unit.0 / 64] |= u64::from(gains) << (unit.0 % 64);
         }
+
         Some(best)
     }
 }

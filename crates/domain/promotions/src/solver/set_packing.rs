@@ -54,6 +54,7 @@ fn choose(sets: &CandidateSets, cutoff: i64, work: &mut WorkBudget) -> Option<Se
     {
         return None;
     }
+
     let mut tableau = Tableau::new(&sets.gains, &constraints);
     let mut search = PackingSearch {
         sets,
@@ -64,6 +65,7 @@ fn choose(sets: &CandidateSets, cutoff: i64, work: &mut WorkBudget) -> Option<Se
         steps: WorkBudget::new(STEPS_MAX.min(work.remaining().saturating_mul(STEPS_PER_WORK))),
         proven: true,
     };
+
     search.steps.spend(tableau.size() / COPIED_PER_STEP);
     while search.steps.remaining() > 0
         && let Some(steps) = tableau.primal_step()
@@ -72,6 +74,7 @@ fn choose(sets: &CandidateSets, cutoff: i64, work: &mut WorkBudget) -> Option<Se
     }
     search.explore(tableau, ROOT_CUTS_MAX);
     work.spend(search.steps.spent() / STEPS_PER_WORK);
+
     search.chosen.sort_unstable();
     Some(Selection {
         sets: search
@@ -119,9 +122,11 @@ impl PackingSearch<'_> {
         if bound.total < i128::from(self.needed * SCALE) {
             return;
         }
+
         let mut solution = Vec::from_iter(tableau.solution());
         solution.sort_unstable();
         self.round(&tableau, &solution);
+
         let surplus = bound.total - i128::from(self.needed * SCALE);
         if surplus >= 0 && cuts_max > 0 && self.steps.remaining() > 0 {
             tableau.remove_sets(|set| surplus + bound.excess[set] < 0);
@@ -131,16 +136,22 @@ impl PackingSearch<'_> {
                 return;
             }
         }
+
         let branching = self.branching(&solution);
         for is_up in [true, false] {
             let surplus = bound.total - i128::from(self.needed * SCALE);
             if surplus < 0 {
                 return;
             }
-            let Some(branching) = branching.as_ref().filter(|_| self.steps.remaining() > 0) else {
+            if self.steps.remaining() == 0 {
+                self.proven = false;
+                return;
+            }
+            let Some(branching) = &branching else {
                 self.proven = false;
                 return;
             };
+
             tableau.remove_sets(|set| surplus + bound.excess[set] < 0);
             let (weight, capacity) = if is_up {
                 (-1, -branching.at_least)
@@ -186,6 +197,7 @@ impl PackingSearch<'_> {
                 weights[set] = weights[set].checked_add(multiplier.checked_mul(weight)?)?;
             }
         }
+
         let terms = weights
             .iter()
             .map(|weight| weight.div_euclid(ONE))
@@ -208,6 +220,7 @@ impl PackingSearch<'_> {
                 excess[set] -= price * i128::from(weight);
             }
         }
+
         let beyond = |set: usize| excess[set].max(0) * i128::from(self.copies_max[set]);
         let total = bound + tableau.sets().map(beyond).sum::<i128>();
         DualBound { total, excess }
@@ -222,12 +235,12 @@ impl PackingSearch<'_> {
         for &(set, value) in solution {
             let copies = std::iter::repeat_n(set, ((value + EPSILON) / ONE) as usize);
             chosen.extend(copies.take_while(|set| sets.take(*set, &mut left)));
-            fractions.extend(is_fractional(value).then_some((
-                Reverse((value + EPSILON / 2) % ONE / EPSILON),
-                -sets.gains[set],
-                set,
-            )));
+            if is_fractional(value) {
+                let fraction = (value + EPSILON / 2) % ONE / EPSILON;
+                fractions.push((Reverse(fraction), -sets.gains[set], set));
+            }
         }
+
         fractions.sort_unstable();
         let rounded_up = fractions.iter().map(|(.., set)| *set);
         chosen.extend(rounded_up.filter(|set| sets.take(*set, &mut left)));
@@ -240,14 +253,17 @@ impl PackingSearch<'_> {
             others.sort_unstable_by_key(|set| (-sets.gains[*set], *set));
             chosen.extend(others.into_iter().filter(|set| sets.take(*set, &mut left)));
         }
+
         for (range, least) in &sets.minimums {
             if chosen.iter().filter(|set| range.contains(set)).count() < *least as usize {
                 chosen.retain(|set| !range.contains(set));
             }
         }
+
         let gain: i64 = chosen.iter().map(|set| sets.gains[*set]).sum();
         if gain >= self.needed {
-            (self.chosen, self.needed) = (chosen, gain + 1);
+            self.chosen = chosen;
+            self.needed = gain + 1;
         }
     }
 
@@ -267,6 +283,7 @@ impl PackingSearch<'_> {
             at_least: value / ONE + 1,
             at_most: value / ONE,
         };
+
         let by_offer = solution.chunk_by(|a, b| sets.offers[a.0] == sets.offers[b.0]);
         if let Some(some) = by_offer.filter(is_split).max_by_key(score) {
             return Some(split(sets.of_offer(sets.offers[some[0].0]), total(some)));
@@ -274,6 +291,7 @@ impl PackingSearch<'_> {
         if let Some(&[(set, value)]) = solution.chunks(1).filter(is_split).max_by_key(score) {
             return Some(split(set..set + 1, value));
         }
+
         sets.minimums.iter().find_map(|(range, least)| {
             let own = solution.iter().filter(|(set, _)| range.contains(set));
             let copies: i64 = own.map(|(_, value)| (value + EPSILON) / ONE).sum();

@@ -9,7 +9,9 @@
 //! dynamic program visits the units in price order and decides whether to take each one. Its state is the
 //! number of units in the unfinished set.
 
-use super::{ChosenSet, Part, Reward, SetOffer, Shape, UnitKind, WorkBudget, part_discount};
+use super::{
+    ChosenSet, Part, Reward, SetOffer, Shape, UnitKind, WorkBudget, fixed_discount, part_discount,
+};
 
 /// The maximum number of parts in a set.
 const PARTS_MAX: usize = 8;
@@ -73,6 +75,7 @@ pub(super) fn best(
         .collect();
     let count = available.iter().map(|at| left[*at] as usize).sum::<usize>();
     let sets_max = offer.sets_max.map(|max| max as usize);
+
     match &*offer.shape {
         _ if offer.cap.is_some() => None,
         Shape::Parts { parts, whole } if parts.len() <= PARTS_MAX => {
@@ -80,6 +83,7 @@ pub(super) fn best(
             if visits > VISITS_MAX {
                 return None;
             }
+
             let offer = (place, &parts[..], *whole);
             let supply = (supply, &available[..]);
             let sets_max = sets_max.unwrap_or(usize::MAX);
@@ -100,6 +104,7 @@ pub(super) fn best(
                 return None;
             }
             work.spend((visits / VISITS_PER_WORK) as u64);
+
             let order = available.iter();
             let order = order.flat_map(|at| std::iter::repeat_n(*at, left[*at] as usize));
             let gain = |at: usize, taken: usize| {
@@ -114,6 +119,7 @@ pub(super) fn best(
                     },
                 )
             };
+
             let (gain, taken) =
                 solve_cheapest_free(&order.collect::<Vec<_>>(), of, taken_max, gain);
             let sets = taken.chunks_exact(of).map(|units| ChosenSet {
@@ -142,14 +148,18 @@ fn solve_cheapest_free(
     // Records whether each unit was taken on the way to each state. Used for backtracking.
     let mut is_taken = vec![false; order.len() * states];
     let mut before = best.clone();
+
     for (unit, at) in order.iter().enumerate() {
         before.copy_from_slice(&best);
         for (taken, known) in before.iter().copied().enumerate() {
             let after = (taken + 1) % states;
-            let is_full = taken_max == Some(taken);
-            let Some(known) = known.filter(|_| !is_full) else {
+            if taken_max == Some(taken) {
+                continue;
+            }
+            let Some(known) = known else {
                 continue;
             };
+
             let with = known + gain(*at, taken);
             if best[after].is_none_or(|best| with > best) {
                 best[after] = Some(with);
@@ -157,9 +167,11 @@ fn solve_cheapest_free(
             }
         }
     }
+
     let whole = (0..states).step_by(of);
     let ends = whole.filter_map(|taken| Some((best[taken]?, std::cmp::Reverse(taken))));
     let (gain, std::cmp::Reverse(mut taken)) = ends.max().unwrap_or((0, std::cmp::Reverse(0)));
+
     let mut units = Vec::new();
     for (unit, at) in order.iter().enumerate().rev() {
         if is_taken[unit * states + taken] {
@@ -167,7 +179,12 @@ fn solve_cheapest_free(
             taken = (taken + states - 1) % states;
         }
     }
+
     units.reverse();
+    debug_assert!(
+        units.len().is_multiple_of(of),
+        "the units taken form complete sets"
+    );
     (gain, units)
 }
 
@@ -196,11 +213,7 @@ impl<const N: usize> Assignment<N> {
         work: &mut WorkBudget,
     ) -> Option<ScoredSets> {
         let mut assignment = Self::new(place, supply, parts, whole);
-        let each = match whole {
-            Reward::Nothing | Reward::Percent(_) => 0,
-            Reward::Amount(off) => off,
-            Reward::Price(price) => -price,
-        };
+        let each = fixed_discount(whole);
         let gain = assignment.fill(parts, each * supply.0.scale(), sets_max, work);
         Some((gain, assignment.build_sets(place, parts, whole)?))
     }
@@ -212,6 +225,11 @@ impl<const N: usize> Assignment<N> {
         whole: Reward,
     ) -> Self {
         let outside = parts.len();
+        debug_assert!(
+            outside < N,
+            "a row has a position for the units that are in no set"
+        );
+
         let rows = available.iter().map(|&at| {
             let kind = &supply.kinds[at];
             let mut row = Row {
@@ -224,9 +242,12 @@ impl<const N: usize> Assignment<N> {
                 let off = part_discount(kind.value, parts[place.part].reward, whole);
                 row.gains[place.part] = Some(supply.net_gain(at, off));
             }
-            (row.gains[outside], row.available[outside]) = (Some(0), supply.left[at]);
+
+            row.gains[outside] = Some(0);
+            row.available[outside] = supply.left[at];
             row
         });
+
         Assignment {
             rows: rows.collect(),
             outside,
@@ -251,6 +272,7 @@ impl<const N: usize> Assignment<N> {
                 }
             }
         }
+
         gained
     }
 
@@ -259,6 +281,7 @@ impl<const N: usize> Assignment<N> {
     fn augment(&mut self, part: usize, work: &mut WorkBudget) -> Option<i64> {
         let places = if N <= 3 { N } else { self.outside + 1 };
         work.spend((self.rows.len() * places * places / VISITS_PER_WORK) as u64 + 1);
+
         // For each pair of positions, find the unit that gains most by moving from one to the other.
         let mut moves = [[None::<(i64, usize)>; N]; N];
         for (at, row) in self.rows.iter().enumerate() {
@@ -273,6 +296,7 @@ impl<const N: usize> Assignment<N> {
                 }
             }
         }
+
         // Use Bellman-Ford to find the best path to each position, starting from the unassigned units.
         let mut paths = [None::<(i64, usize)>; N];
         paths[self.outside] = Some((0, self.outside));
@@ -288,6 +312,7 @@ impl<const N: usize> Assignment<N> {
                 }
             }
         }
+
         let (adds, _) = paths[part]?;
         let mut to = part;
         while to != self.outside {
@@ -297,6 +322,7 @@ impl<const N: usize> Assignment<N> {
             self.rows[row].available[to] += 1;
             to = from;
         }
+
         Some(adds)
     }
 
@@ -318,6 +344,7 @@ impl<const N: usize> Assignment<N> {
                 sets[set].1.units.push((kind, part));
             }
         }
+
         let is_worth = |worth: i64| !matches!(whole, Reward::Amount(off) if worth < off);
         let sets = sets.into_iter();
         sets.map(|(worth, set)| is_worth(worth).then_some(set))

@@ -53,10 +53,12 @@ impl ComponentSearch<'_> {
             members,
             ..
         } = self.component;
+
         // Only set packing can enforce a minimum.
         if members.iter().any(|at| offers[*at].sets_min.is_some()) {
             return self.pack().unwrap_or_default();
         }
+
         let counts = Vec::from_iter(kinds.iter().map(|kind| kind.count));
         let found = STRATEGIES
             .iter()
@@ -72,6 +74,7 @@ impl ComponentSearch<'_> {
             bounds,
             members,
         } = self.component;
+
         let (sets, proven) = match (strategy, members) {
             (Strategy::Matroid, _)
                 if members.iter().all(|at| is_plain_n_for_price(&offers[*at])) =>
@@ -92,6 +95,7 @@ impl ComponentSearch<'_> {
                 ) {
                     return None;
                 }
+
                 let mut little = self.work.sub_budget(ROUNDING_WORK_MAX);
                 let found = label_setting::solve(
                     self.component,
@@ -123,6 +127,7 @@ impl ComponentSearch<'_> {
             ),
             _ => return None,
         };
+
         Some(Selection { sets, proven })
     }
 

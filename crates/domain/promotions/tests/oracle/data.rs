@@ -68,7 +68,9 @@ fn real(dir: &Path) -> Option<(Vec<Product>, Vec<Vec<BasketLine>>)> {
     let mut baskets: BTreeMap<String, Vec<BasketLine>> = BTreeMap::new();
     for row in rows(&dir.join("baskets-week20.csv.gz"))? {
         let pieces: i64 = row[5].parse().unwrap_or(0);
-        if let Some(product) = by_id.get(&row[4]).filter(|_| (1..=50).contains(&pieces)) {
+        if let Some(product) = by_id.get(&row[4])
+            && (1..=50).contains(&pieces)
+        {
             let basket = baskets.entry(row[0].to_owned()).or_default();
             basket.push(workload::line_of(product, pieces));
         }
@@ -119,7 +121,8 @@ fn competing(popular: &[&Product], number: usize, rng: &mut SplitMix) -> String 
     let category = item.select_category();
     let rate = 5 + rng.next_below(35);
     let units = 2 + rng.next_below(3) as i64;
-    let for_price = price((item.price_minor * units * (70 + rng.next_below(25) as i64) / 100).max(1));
+    let for_price =
+        price((item.price_minor * units * (70 + rng.next_below(25) as i64) / 100).max(1));
     match number % 12 {
         0 => format!("percent_off = {rate}\n{}", list(rng, 4)),
         1 => format!("percent_off = {rate}\n{category}"),

@@ -11,8 +11,8 @@ use std::collections::BTreeSet;
 use money::Rate;
 
 use crate::solver::{
-    ChosenSet, Placement, Reward, SetOffer, Shape, UnitKind, distinct_set_discount, part_discount,
-    tier_of,
+    ChosenSet, Placement, Reward, SetOffer, Shape, UnitKind, distinct_set_discount, fixed_discount,
+    part_discount, tier_of,
 };
 
 use reconstruct::SetBuilder;
@@ -155,6 +155,8 @@ impl Instance {
         component: &[usize],
         among: &[usize],
     ) -> Instance {
+        debug_assert!(among.is_sorted(), "kinds are listed in ascending order");
+
         let (units, members) = instance_units(kinds, counts, among, offers, component);
         let mut eligible: Vec<Vec<usize>> = vec![Vec::new(); component.len()];
         for (at, unit) in units.iter().enumerate() {
@@ -164,6 +166,7 @@ impl Instance {
                 }
             }
         }
+
         let mut instance = Instance {
             eligible,
             step_dependent: Vec::new(),
@@ -179,11 +182,13 @@ impl Instance {
             state_size: 0,
             is_complete: true,
         };
+
         for &index in component {
             let place = instance.offers.len();
             let rules = instance.build_offer_model(index, &offers[index], place);
             instance.offers.push(rules);
         }
+
         let turns = instance.offers.iter().enumerate();
         for (place, rules) in turns {
             match rules.kind {
@@ -195,6 +200,7 @@ impl Instance {
                 }
             }
         }
+
         instance.compute_discounts();
         for (at, kind) in instance.kinds.iter().enumerate() {
             let count: u32 = instance
@@ -208,6 +214,7 @@ impl Instance {
                 .steps
                 .extend(std::iter::repeat_n(at, room.min(count as usize)));
         }
+
         instance.compute_remaining_bound();
         instance.compute_work_from();
         instance.compute_remaining_titles();
@@ -292,6 +299,7 @@ impl Instance {
                 let most = usize::try_from(OPEN_UNITS_MAX / units.max(1)).unwrap_or(0);
                 let most = most.clamp(4, OPEN_MAX);
                 self.is_complete &= open <= most;
+
                 let titles: BTreeSet<i64> = self
                     .kinds
                     .iter()
@@ -305,6 +313,7 @@ impl Instance {
                     Some((most, Reward::Price(_))) => titles.len().min(*most as usize),
                     _ => titles.len(),
                 };
+
                 OfferKind::Different {
                     tiers,
                     open: open.min(most),
@@ -316,6 +325,7 @@ impl Instance {
                 }
             }
         };
+
         let prices = self.initial_prices(place, &offer_kind);
         let words = match &offer_kind {
             OfferKind::Parts { parts, .. } => parts.len(),
@@ -323,11 +333,16 @@ impl Instance {
             OfferKind::Different { open, .. } => open * OPEN_WORDS,
         };
         let at = self.allocate_words(words);
-        let counted = !matches!(offer_kind, OfferKind::Different { .. });
-        let sets = offer.sets_max.filter(|_| counted);
-        let sets = sets.map(|max| (self.allocate_words(1), i64::from(max)));
-        let cap = offer.cap.filter(|_| counted);
-        let cap = cap.map(|cap| (self.allocate_words(1), cap));
+
+        let mut sets = None;
+        let mut cap = None;
+        if !matches!(offer_kind, OfferKind::Different { .. }) {
+            sets = offer
+                .sets_max
+                .map(|max| (self.allocate_words(1), i64::from(max)));
+            cap = offer.cap.map(|cap| (self.allocate_words(1), cap));
+        }
+
         OfferModel {
             index,
             kind: offer_kind,
@@ -353,17 +368,14 @@ impl Instance {
     }
 
     fn parts(&self, place: usize, parts: &[crate::solver::Part], whole: Reward) -> OfferKind {
-        let cost = match whole {
-            Reward::Price(price) => price,
-            Reward::Amount(off) => -off,
-            Reward::Nothing | Reward::Percent(_) => 0,
-        };
+        let cost = -fixed_discount(whole);
         let parts: Vec<(i64, Reward)> = parts
             .iter()
             .map(|part| (i64::from(part.units), part.reward))
             .collect();
         let sets = (0..parts.len()).map(|part| self.units_for(place, part) / parts[part].0);
         let sets_max = sets.min().unwrap_or(0);
+
         OfferKind::Parts {
             parts,
             whole,
@@ -433,9 +445,11 @@ impl Instance {
         };
         let place = kind.placements[number];
         let rules = &self.offers[place.offer];
+
         if let Some(gain) = rules.try_add_fast(kind, place.part, state, digest) {
             return gain;
         }
+
         let before = rules.digest(state);
         let gain = match open {
             None => self.place(kind, place, state),
@@ -455,6 +469,7 @@ impl Instance {
                 off
             }
         };
+
         match &rules.kind {
             OfferKind::Parts {
                 parts, whole, cost, ..
@@ -465,6 +480,7 @@ impl Instance {
                     _ => capped(off, state),
                 };
                 let mut gain = off - kind.standalone;
+
                 let filled = &mut state[rules.at..rules.at + parts.len()];
                 filled[place.part] += 1;
                 if filled
@@ -477,8 +493,11 @@ impl Instance {
                         .zip(parts)
                         .for_each(|(count_so_far, (units, _))| *count_so_far -= units);
                     gain -= cost;
-                    rules.sets.inspect(|(word, _)| state[*word] += 1);
+                    if let Some((word, _)) = rules.sets {
+                        state[word] += 1;
+                    }
                 }
+
                 gain
             }
             OfferKind::Cheapest { of, units, reward } => {
@@ -490,7 +509,9 @@ impl Instance {
                 };
                 state[rules.at] = (count_so_far + 1) % of;
                 if count_so_far + 1 == *of {
-                    rules.sets.inspect(|(word, _)| state[*word] += 1);
+                    if let Some((word, _)) = rules.sets {
+                        state[word] += 1;
+                    }
                 }
                 off - kind.standalone
             }
@@ -512,6 +533,7 @@ impl Instance {
             if !sets.chunks_exact(OPEN_WORDS).any(forgets) {
                 continue;
             }
+
             let before = rules.digest(state);
             let sets = &mut state[rules.at..rules.end];
             for set in sets.chunks_exact_mut(OPEN_WORDS) {
@@ -545,6 +567,7 @@ impl Instance {
         if digest.incomplete > 0 {
             return None;
         }
+
         let mut more = 0;
         for place in &self.different {
             let rules = &self.offers[*place];
@@ -558,6 +581,7 @@ impl Instance {
                 }
             }
         }
+
         Some(more)
     }
 
@@ -570,12 +594,14 @@ impl Instance {
             for builder in &mut builders {
                 builder.forget_last_title(kind);
             }
+
             let (number, open) = match *choice {
                 Choice::Skip => continue,
                 Choice::Place(number) => (number, None),
                 Choice::Join { place, open } => (place, Some(usize::from(open))),
             };
             let place = kind.placements[usize::from(number)];
+
             let mut members = left[kind.members.clone()].iter_mut();
             let Some((member, count)) = members.find(|(_, count)| *count > 0) else {
                 continue;
@@ -583,6 +609,7 @@ impl Instance {
             *count -= 1;
             builders[place.offer].add((*member, place.part), kind, open);
         }
+
         builders.into_iter().flat_map(SetBuilder::finish).collect()
     }
 }
@@ -616,6 +643,7 @@ fn join(kind: &Unit, rules: &OfferModel, open: usize, state: &mut [i64]) -> i64 
     state[at + VALUE_WORD] += kind.value;
     state[at + LAST_TITLE_WORD] = kind.title + 1;
     state[at + TITLE_MASK_WORD] |= kind.bit;
+
     let mut gain = -kind.standalone;
     if let OfferKind::Different { tiers, all, .. } = &rules.kind {
         if state[at + TITLES_WORD] == *all as i64 {
@@ -646,6 +674,7 @@ impl OfferModel {
         let OfferKind::Parts { parts, whole, .. } = &self.kind else {
             return None;
         };
+
         let filled = &mut state[self.at..self.at + parts.len()];
         let count_so_far = filled[part];
         let mut others = filled.iter().zip(parts).enumerate();
@@ -655,12 +684,14 @@ impl OfferModel {
         if completes || self.cap.is_some() {
             return None;
         }
+
         digest.incomplete += u32::from(filled.iter().all(|count_so_far| *count_so_far == 0));
         digest.open_set_bound -= self.prices[part];
         let word = self.at + part;
         digest.hash = (digest.hash.wrapping_add(hash_word(word, count_so_far + 1)))
             .wrapping_sub(hash_word(word, count_so_far));
         filled[part] += 1;
+
         Some(part_discount(kind.value, parts[part].1, *whole) - kind.standalone)
     }
 
@@ -672,6 +703,7 @@ impl OfferModel {
             OfferKind::Cheapest { .. } => (1, 0),
             OfferKind::Different { .. } => (0, 0),
         };
+
         let hashes = words
             .iter()
             .zip(self.at..)
@@ -707,6 +739,7 @@ impl OfferModel {
                 if count_so_far == 0 || price == 0 {
                     return 0;
                 }
+
                 let times = if count_so_far <= of - units {
                     count_so_far * units
                 } else {
@@ -768,6 +801,7 @@ fn distinct_set_bound(tiers: impl Iterator<Item = (u32, Reward)>, units: i64, wo
             Reward::Nothing | Reward::Amount(_) => {}
         }
     }
+
     match left {
         Some(left) if rate == Rate::ZERO => left,
         left => percent_upper_bound(worth, rate).max(left.unwrap_or(0)),
@@ -776,14 +810,8 @@ fn distinct_set_bound(tiers: impl Iterator<Item = (u32, Reward)>, units: i64, wo
 
 /// Sorts the open sets, fullest first, so that equivalent states compare equal.
 fn sort_open(sets: &mut [i64]) {
-    let mut open: Vec<[i64; OPEN_WORDS]> = sets
-        .chunks_exact(OPEN_WORDS)
-        .map(|set| [set[0], set[1], set[2], set[3]])
-        .collect();
+    let (open, _) = sets.as_chunks_mut::<OPEN_WORDS>();
     open.sort_unstable_by(|a, b| b.cmp(a));
-    for (set, sorted) in sets.chunks_exact_mut(OPEN_WORDS).zip(open) {
-        set.copy_from_slice(&sorted);
-    }
 }
 
 /// Adds a choice for each unfinished set that does not yet contain the unit's item, and a choice for starting

@@ -52,6 +52,11 @@ impl CandidateSets {
         units: &[(usize, usize)],
         gain: i64,
     ) {
+        debug_assert!(
+            self.offers.last().is_none_or(|last| *last <= offer),
+            "sets are added in ascending order of offer"
+        );
+
         let from = self.uses.len();
         self.uses.extend_from_slice(units);
         self.uses[from..].sort_unstable();
@@ -96,11 +101,13 @@ impl CandidateSets {
                         capacity: i64::from(*count),
                     }),
             );
+
         for set in 0..self.len() {
             for same in self.uses(set).chunk_by(|a, b| a.0 == b.0) {
                 all[same[0].0].terms.push((set, same.len() as i64));
             }
         }
+
         all.retain(|constraint| !constraint.terms.is_empty());
         all
     }

@@ -76,6 +76,7 @@ impl Tableau {
         for (column, gain) in entries.chunks_exact_mut(height).zip(gains) {
             column[height - 1] = -gain * SCALE;
         }
+
         Tableau {
             entries,
             basic: (0..constraints.len()).map(Variable::Slack).collect(),
@@ -158,6 +159,7 @@ impl Tableau {
             self.costs()
                 .map(|cost| (1 << 16) / (cost.max(0) / SCALE + 3)),
         );
+
         let fractional = self
             .values()
             .enumerate()
@@ -169,6 +171,7 @@ impl Tableau {
                 .sum();
             (fraction(value) << 24) / ease.max(1)
         })?;
+
         let entries = self.nonbasic.iter().zip(self.row(row).map(fraction));
         let multipliers = entries.filter_map(|(variable, entry)| match variable {
             Variable::Slack(constraint) if entry > EPSILON => Some((*constraint, entry)),
@@ -195,6 +198,8 @@ impl Tableau {
     /// Returns a copy with one more constraint, whose terms must be sorted.
     pub fn with_constraint(&self, constraint: &Constraint) -> Tableau {
         let Constraint { terms, capacity } = constraint;
+        debug_assert!(terms.is_sorted(), "a constraint's terms are sorted by set");
+
         let weight = |variable: &Variable| match variable {
             Variable::Set(set) => terms
                 .binary_search_by_key(set, |term| term.0)
@@ -203,6 +208,7 @@ impl Tableau {
         };
         let weights = self.basic.iter().map(weight).enumerate();
         let weights = Vec::from_iter(weights.filter(|(_, weight)| *weight != 0));
+
         let rows = self.basic.len();
         let mut entries = Vec::with_capacity((rows + 2) * (self.nonbasic.len() + 1));
         let own = self.nonbasic.iter().map(weight).chain([*capacity]);
@@ -216,6 +222,7 @@ impl Tableau {
                 column[rows],
             ]);
         }
+
         Tableau {
             entries,
             basic: [&self.basic[..], &[Variable::Slack(rows)]].concat(),
@@ -240,6 +247,7 @@ impl Tableau {
         if let Some(column) = ratio_test(self.costs().zip(pivots)) {
             return Some(self.pivot(row, column));
         }
+
         // No solution is feasible. Move the prices along this row until their bound is negative.
         let height = self.height();
         let value = self.values().nth(row)?;
@@ -258,6 +266,7 @@ impl Tableau {
         let height = self.height();
         let own = &mut self.entries[at * height..][..height];
         let inverse = (i128::from(ONE) * i128::from(ONE) / i128::from(own[row])) as i64;
+
         // This loop is branchless, because it is unpredictable which entries are zero.
         let mut count = 0;
         for (other, entry) in own[..height - 1].iter().enumerate() {
@@ -266,6 +275,7 @@ impl Tableau {
         }
         self.nonzero[count] = (height - 1, own[height - 1]);
         let nonzero = &self.nonzero[..=count];
+
         own.fill(0);
         own[row] = ONE;
         let mut visited = 4 * (height + self.nonbasic.len());
@@ -279,6 +289,7 @@ impl Tableau {
                 visited += nonzero.len();
             }
         }
+
         std::mem::swap(&mut self.basic[row], &mut self.nonbasic[at]);
         visited as u64
     }

@@ -37,6 +37,7 @@ impl Instance {
                     distinct_set_bound(tiers.iter().copied(), 1, unit.value)
                 }
             };
+
             unit.discounts_offset = self.discounts.len();
             self.discounts.extend(unit.placements.iter().map(off));
         }
@@ -50,6 +51,7 @@ impl Instance {
         let off = self.discounts[unit.discounts_offset + number];
         let rules = &self.offers[place.offer];
         let alone = i128::from(unit.standalone) * SCALE;
+
         match &rules.kind {
             OfferKind::Parts { .. } => (off - alone - rules.prices[place.part], 1),
             OfferKind::Cheapest { of, units, .. } => {
@@ -149,6 +151,7 @@ impl Instance {
         let prices: usize = self.offers.iter().map(|rules| rules.prices.len()).sum();
         let each = (places + 2 * prices) as u64;
         let rounds = ITERATIONS_MAX.min(most / each.max(1));
+
         let counts = self.counts();
         let mut paid = PriceUsage::new(&self.offers);
         let mut best = self.evaluate_dual(&counts, &mut paid);
@@ -157,22 +160,28 @@ impl Instance {
         let mut step = FULL_STEP;
         let mut waited = 0;
         let mut done = 0;
+
         while done < rounds && step > 0 && best >= incumbent + SCALE {
             done += 1;
             self.subgradient_step(&paid, step * (bound - incumbent), &mut checkpoint);
             bound = self.evaluate_dual(&counts, &mut paid);
             if bound < best {
-                (best, waited) = (bound, 0);
+                best = bound;
+                waited = 0;
                 checkpoint.commit(&paid);
                 continue;
             }
+
             waited += 1;
             if waited > PATIENCE {
-                (bound, step, waited) = (best, step / 2, 0);
+                bound = best;
+                step /= 2;
+                waited = 0;
                 checkpoint.restore(&mut self.offers);
                 paid.copy_from(&checkpoint.paid);
             }
         }
+
         checkpoint.restore(&mut self.offers);
         self.compute_remaining_bound();
         done * each
@@ -200,10 +209,12 @@ impl Instance {
                 rules.subgradient(paid.of(at), &mut directions);
             }
         }
+
         let norm: i128 = directions.iter().map(|d| d * d).sum();
         if norm == 0 {
             return;
         }
+
         let mut directions = directions.into_iter();
         for at in turned {
             let rules = &mut self.offers[at];
@@ -230,6 +241,7 @@ impl Instance {
                     best = (net_gain, pays, Some(*place));
                 }
             }
+
             bound += best.0 * count;
             if let (_, pays, Some(place)) = best {
                 let at = match self.offers[place.offer].kind {
@@ -240,6 +252,7 @@ impl Instance {
                 paid.add(place.offer, at, i128::from(pays) * count);
             }
         }
+
         bound
     }
 
@@ -262,6 +275,7 @@ impl Instance {
             if gone.is_empty() {
                 continue;
             }
+
             any = true;
             for (member, _) in self.members_of(unit) {
                 let places = kinds[*member].placements.iter().copied();
@@ -269,6 +283,7 @@ impl Instance {
                 kinds[*member].placements = left.into();
             }
         }
+
         any
     }
 }
@@ -392,6 +407,7 @@ fn initial_part_prices(
     let sums = parts.iter().zip(best);
     let sums = sums.map(|((units, _), best)| i128::from(*units) * i128::from(*best));
     let surplus = sums.sum::<i128>() - i128::from(cost);
+
     let price = |part: usize| {
         let own = i128::from(best[part]) * SCALE;
         if scarcest == Some(part) {
@@ -455,6 +471,7 @@ impl OfferModel {
                     self.limit_price = more;
                     return;
                 }
+
                 let each = div_ceil(more, units.sum());
                 self.prices.iter_mut().for_each(|price| *price -= each);
             }
@@ -475,6 +492,7 @@ fn make_non_increasing(prices: &mut [i128]) {
         }
         pools.push(pool);
     }
+
     let mut at = 0;
     for (sum, count) in pools {
         for price in &mut prices[at..at + count as usize] {
@@ -482,4 +500,8 @@ fn make_non_increasing(prices: &mut [i128]) {
         }
         at += count as usize;
     }
+    debug_assert!(
+        prices.is_sorted_by(|a, b| a >= b),
+        "the projected prices never increase"
+    );
 }

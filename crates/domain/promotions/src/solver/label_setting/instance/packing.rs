@@ -78,19 +78,25 @@ impl Instance {
             proven: false,
             intractable: false,
         };
+
         let bound = self.total_gain_bound();
         let capped = self
             .offers
             .iter()
             .any(|rules| offers[rules.index].cap.is_some());
-        let Some(mut search) = Search::new(self, bound).filter(|_| !capped) else {
+        if capped {
+            return packed;
+        }
+        let Some(mut search) = Search::new(self, bound) else {
             return packed;
         };
+
         let mut allowed = search.allowed_loss(incumbent);
         if allowed < 0 {
             packed.proven = self.is_complete();
             return packed;
         }
+
         let listed = search.enumerate(offers, allowed, work);
         for width in [INITIAL_BEAM_WIDTH, FINAL_BEAM_WIDTH] {
             let found = search.choose(allowed, width, work);
@@ -100,6 +106,7 @@ impl Instance {
                 allowed = search.allowed_loss(gain);
                 packed.better = Some((gain, sets));
             }
+
             if !found.truncated || allowed < 0 {
                 packed.proven = self.is_complete() && listed >= allowed;
                 break;
@@ -109,6 +116,7 @@ impl Instance {
                 break;
             }
         }
+
         packed
     }
 }
@@ -143,6 +151,7 @@ impl<'g> Search<'g> {
         if bound > i128::from(i64::MAX / 4) {
             return None;
         }
+
         let kinds = 0..instance.kinds.len();
         let mut dual_prices: Vec<i64> = kinds
             .map(|kind| i64::try_from(instance.max_net_gain(kind)).ok())
@@ -151,6 +160,7 @@ impl<'g> Search<'g> {
         let mut counts: Vec<u16> = (instance.kinds.iter())
             .map(|unit| u16::try_from(count(instance.members_of(unit))).ok())
             .collect::<Option<_>>()?;
+
         let mut limit = Vec::with_capacity(instance.offers.len());
         for rules in &instance.offers {
             limit.push(rules.sets.map(|_| counts.len()));
@@ -159,6 +169,7 @@ impl<'g> Search<'g> {
                 counts.push(max.clamp(0, i64::from(u16::MAX)) as u16);
             }
         }
+
         Some(Search {
             instance,
             bound,
@@ -198,16 +209,18 @@ impl<'g> Search<'g> {
                 steps: 0,
                 steps_max: ENUMERATION_STEPS_MAX.min(work.remaining()),
             };
-            let whole = (0..offer_count(enumerator.search))
+            let whole = (0..enumerator.search.instance.offers.len())
                 .all(|place| enumerator.enumerate_offer(offers, place));
             work.spend(enumerator.steps);
             let sets = enumerator.sets;
+
             if whole || round + 1 == ENUMERATION_ATTEMPTS_MAX || work.remaining() == 0 {
                 self.sort(sets);
                 return if whole { most } else { -1 };
             }
             most /= 4;
         }
+
         -1
     }
 
@@ -242,12 +255,14 @@ impl<'g> Search<'g> {
         let each = size as u64 / 4 + 8;
         self.chosen.clear();
         self.chosen.push((0, 0));
+
         let mut truncated = false;
         let mut left = self.counts.clone();
         let mut partials = vec![PartialSolution::default()];
         let mut next_left = Vec::new();
         let mut next_partials = Vec::new();
         let mut state = Vec::with_capacity(size);
+
         for kind in 0..self.instance.kinds.len() {
             next_left.clear();
             next_partials.clear();
@@ -261,6 +276,7 @@ impl<'g> Search<'g> {
                 tries_left: share.max(1),
                 truncated: false,
             };
+
             for (at, partial) in partials.iter().enumerate() {
                 state.clear();
                 state.extend_from_slice(&left[at * size..(at + 1) * size]);
@@ -273,9 +289,11 @@ impl<'g> Search<'g> {
                     &mut next,
                 );
             }
+
             truncated |= next.truncated;
             let tries = share.max(1) - next.tries_left;
             work.spend(tries * TRY_WORK + next_partials.len() as u64 * each);
+
             let kept = best_partials(&next_left, &next_partials, size);
             truncated |= kept.len() > width;
             left.clear();
@@ -285,6 +303,7 @@ impl<'g> Search<'g> {
                 partials.push(next_partials[at]);
             }
         }
+
         // The unused capacity of limited offers also counts as a loss.
         let total = |at: usize, partial: &PartialSolution| {
             let kinds = self.instance.kinds.len();
@@ -318,6 +337,7 @@ impl<'g> Search<'g> {
             next.truncated = true;
             return;
         }
+
         let available = state[kind];
         let left_out = partial
             .loss
@@ -333,9 +353,11 @@ impl<'g> Search<'g> {
                 ..partial
             });
         }
+
         if available == 0 {
             return;
         }
+
         for at in from..self.from[kind + 1] {
             let loss = partial.loss + self.sets[at].loss;
             if loss > allowed {
@@ -345,10 +367,12 @@ impl<'g> Search<'g> {
                 next.truncated = true;
                 return;
             }
+
             next.tries_left -= 1;
             let Some(hash) = self.consume(at, state, partial.hash) else {
                 continue;
             };
+
             self.chosen.push((at as u32, partial.chosen));
             let chosen = self.chosen.len() as u32 - 1;
             self.extend(
@@ -359,6 +383,7 @@ impl<'g> Search<'g> {
                 allowed,
                 next,
             );
+
             let set = &self.sets[at];
             self.resources(set).for_each(|used| state[used] += 1);
         }
@@ -398,10 +423,12 @@ impl<'g> Search<'g> {
                     units.push((*member, part));
                 }
             }
+
             let offer = self.instance.offers[set.offer].index;
             sets.push(ChosenSet { offer, units });
             chosen = before;
         }
+
         sets.sort_by(|a, b| (a.offer, &a.units).cmp(&(b.offer, &b.units)));
         sets
     }
@@ -416,10 +443,6 @@ struct Frontier<'n> {
     truncated: bool,
     /// The number of sets that may still be tried.
     tries_left: u64,
-}
-
-fn offer_count(search: &Search<'_>) -> usize {
-    search.instance.offers.len()
 }
 
 fn hash_count(at: usize, left: u16) -> u64 {
@@ -477,7 +500,8 @@ impl Enumerator<'_, '_> {
             }
             OfferKind::Different { .. } => return self.enumerate_distinct(offer, place),
         };
-        self.fill_slots(offer, place, &slots, 0)
+
+        self.fill_part_slots(offer, place, &vec![0; slots.len()], &slots, 0)
     }
 
     fn enumerate_bundles(&mut self, offer: &SetOffer, place: usize, parts: &[usize]) -> bool {
@@ -503,6 +527,7 @@ impl Enumerator<'_, '_> {
             let Ok(number) = unit.placements.binary_search(&wanted) else {
                 continue;
             };
+
             let worth = match free {
                 None => instance.net_gain(kind, number).0,
                 Some(free) => instance.net_gain_in_role(kind, number, free),
@@ -514,10 +539,11 @@ impl Enumerator<'_, '_> {
                 slacks.push((kind, slack));
             }
         }
+
         slacks
     }
 
-    /// Fills the slots of a bundle recursively. Units are added to a part in ascending index order, so that
+    /// Fills the slots of a set recursively. Units are added to a part in ascending index order, so that
     /// each set is generated only once.
     fn fill_part_slots(
         &mut self,
@@ -531,6 +557,7 @@ impl Enumerator<'_, '_> {
         let Some(slot) = slots.get(at) else {
             return self.record_set(offer, place);
         };
+
         let before = at
             .checked_sub(1)
             .filter(|before| parts[*before] == parts[at]);
@@ -542,6 +569,7 @@ impl Enumerator<'_, '_> {
             if self.step_exceeds_budget() {
                 return false;
             }
+
             self.units.push((kind, parts[at]));
             let whole = self.fill_part_slots(offer, place, parts, slots, lost + slack);
             self.units.pop();
@@ -549,30 +577,7 @@ impl Enumerator<'_, '_> {
                 return false;
             }
         }
-        true
-    }
 
-    /// Fills slots that all accept the same units, most expensive first.
-    fn fill_slots(&mut self, offer: &SetOffer, place: usize, slots: &[Slot], lost: i64) -> bool {
-        let at = self.units.len();
-        let Some(slot) = slots.get(at) else {
-            return self.record_set(offer, place);
-        };
-        let least = self.units.last().map_or(0, |(kind, _)| *kind);
-        for &(kind, slack) in slot.iter().filter(|(kind, _)| *kind >= least) {
-            if lost + slack > self.most || !self.has_spare_unit(kind) {
-                continue;
-            }
-            if self.step_exceeds_budget() {
-                return false;
-            }
-            self.units.push((kind, 0));
-            let whole = self.fill_slots(offer, place, slots, lost + slack);
-            self.units.pop();
-            if !whole {
-                return false;
-            }
-        }
         true
     }
 
@@ -593,6 +598,7 @@ impl Enumerator<'_, '_> {
         if !self.units.is_empty() && !self.record_set(offer, place) {
             return false;
         }
+
         for (at, &(kind, slack)) in slacks.iter().enumerate() {
             let title = |kind: usize| self.search.instance.kinds[kind].title;
             if lost + slack > self.most || has_title(&self.units, kind, title) {
@@ -601,6 +607,7 @@ impl Enumerator<'_, '_> {
             if self.step_exceeds_budget() {
                 return false;
             }
+
             self.units.push((kind, 0));
             let whole = self.extend_distinct_set(offer, place, &slacks[at + 1..], lost + slack);
             self.units.pop();
@@ -608,6 +615,7 @@ impl Enumerator<'_, '_> {
                 return false;
             }
         }
+
         true
     }
 
@@ -630,6 +638,7 @@ impl Enumerator<'_, '_> {
         let priced = priced.map(|&(kind, part)| (instance.kinds[kind].value, part));
         self.priced.extend(priced);
         let off = offer.total_discount(&self.priced);
+
         let kinds = || self.units.iter().map(|(kind, _)| *kind);
         let alone: i64 = kinds().map(|kind| instance.kinds[kind].standalone).sum();
         let worth = kinds().chain(self.search.limit[place]);
@@ -643,6 +652,7 @@ impl Enumerator<'_, '_> {
         if loss > self.most || off <= alone {
             return true;
         }
+
         let mut units = self.units.clone();
         units.sort_unstable();
         self.sets.push(CandidateSet {

@@ -54,6 +54,7 @@ impl<'g> SetBuilder<'g> {
                 words[LAST_TITLE_WORD] = kind.title + 1;
                 words[TITLE_MASK_WORD] |= kind.bit;
                 units.push(unit);
+
                 if words[TITLES_WORD] == *all as i64 {
                     *words = [0; OPEN_WORDS];
                     self.done.push(ChosenSet {
@@ -82,6 +83,7 @@ impl<'g> SetBuilder<'g> {
         {
             return;
         }
+
         let mut units = Vec::new();
         for (part, needed) in needed.iter().enumerate() {
             units.extend(
@@ -90,6 +92,7 @@ impl<'g> SetBuilder<'g> {
                     .map(|member| (member, part)),
             );
         }
+
         self.done.push(ChosenSet {
             offer: self.rules.index,
             units,

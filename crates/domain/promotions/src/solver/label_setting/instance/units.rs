@@ -47,6 +47,7 @@ pub(super) fn instance_units(
         .any(|at| matches!(*offers[*at].shape, Shape::Different { .. }));
     let first = component.first().copied().unwrap_or(0);
     let last = component.last().copied().unwrap_or(0);
+
     let mut units: Vec<Unit> = Vec::with_capacity(among.len());
     let mut placements: Vec<Placement> = Vec::new();
     for &at in among.iter().filter(|at| counts[**at] > 0) {
@@ -62,6 +63,7 @@ pub(super) fn instance_units(
         if placements.is_empty() {
             continue;
         }
+
         let before = units.last().map(|unit| &unit.placements);
         let shared = before.filter(|before| before[..] == placements[..]);
         let own: Placements = shared.map_or_else(|| placements.as_slice().into(), Rc::clone);
@@ -76,6 +78,7 @@ pub(super) fn instance_units(
             members: at..at + 1,
         });
     }
+
     let (mut units, members) = merged(units, counts);
     if titles_matter {
         assign_title_bits(&mut units);
@@ -86,6 +89,7 @@ pub(super) fn instance_units(
 /// Sorts the units, most expensive first, and merges the interchangeable ones.
 fn merged(mut units: Vec<Unit>, counts: &[u32]) -> (Vec<Unit>, Vec<(usize, u32)>) {
     units.sort_by(|a, b| a.key().cmp(&b.key()));
+
     let mut members: Vec<(usize, u32)> = Vec::with_capacity(units.len());
     let mut merged: Vec<Unit> = Vec::with_capacity(units.len());
     for mut unit in units {
@@ -100,6 +104,7 @@ fn merged(mut units: Vec<Unit>, counts: &[u32]) -> (Vec<Unit>, Vec<(usize, u32)>
             }
         }
     }
+
     (merged, members)
 }
 
@@ -109,6 +114,7 @@ fn assign_title_bits(units: &mut [Unit]) {
     for unit in units.iter() {
         *kinds_of.entry(unit.title).or_default() += 1;
     }
+
     let several = kinds_of.into_iter().filter(|(_, kinds)| *kinds > 1);
     // If there are more items than bits, the extra items share the last bit. They are then treated as the
     // same item, which rules out some valid sets.
@@ -116,6 +122,7 @@ fn assign_title_bits(units: &mut [Unit]) {
         .zip(0..)
         .map(|((title, _), bit): ((i64, u32), u32)| (title, 1 << bit.min(62)))
         .collect();
+
     for unit in units {
         unit.bit = bits.get(&unit.title).copied().unwrap_or(0);
     }
