@@ -22,6 +22,7 @@ mod matching;
 mod offline_policy;
 mod people;
 mod photo;
+pub mod pricing;
 mod promotion_text;
 mod record;
 mod restrictions;

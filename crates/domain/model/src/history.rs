@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use catalog::ItemId;
-use promotions::MonthlyTotals;
+use catalog::pricing::MonthlyTotals;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -53,6 +53,9 @@ pub use card::{
     CardApproval, CardOperation, CardPayment, CardRequest, CardResponse, CardState, CardTenderRef,
     CardTransaction, DEFERRED_CARDS_MAX, OfflineCardPayment, PendingCardRequest,
 };
+pub use catalog::pricing::{
+    Explanation, Hint, PriorRedemptions, PromotionId, PromotionVerdict, Shortfall,
+};
 pub use command::{
     CartCommand, CustomerCommand, DrawerCommand, ItemCommand, LineCommand, PricingCommand,
     ReturnCommand, SessionCommand, StockCommand, TenderCommand,
@@ -87,9 +90,6 @@ pub use posting::{
 pub use price::{
     LineTotal, PointsTotal, PriceCheck, PromotionTotal, TaxDetail, TaxPartTotal, TaxRules,
     TaxTotal, Totals,
-};
-pub use promotions::{
-    Explanation, Hint, PriorRedemptions, PromotionId, PromotionVerdict, Shortfall,
 };
 pub use receipt::{Receipt, ReceiptDetail};
 pub use receipt_code::{BASE32_ALPHABET, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket};

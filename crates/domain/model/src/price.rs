@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use catalog::pricing::{Hint, PricedUnits};
 use catalog::{BookVersion, ItemId, Settings, TaxId, TaxRounding};
 use money::{Money, Quantity, Rate, Rounding};
-use promotions::{Hint, PricedUnits};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -281,7 +281,7 @@ impl LineTotal {
         let funded = self
             .promotions
             .iter()
-            .filter(|off| off.funded_by.as_deref() == Some(promotions::MANUFACTURER));
+            .filter(|off| off.funded_by.as_deref() == Some(catalog::pricing::MANUFACTURER));
         funded.fold(Money::zero(self.extended.currency()), |sum, off| {
             sum + off.amount
         })

@@ -1,8 +1,8 @@
 //! The self-contained record of a paid sale.
 
+use catalog::pricing::TrackedPromotions;
 use catalog::{BookVersion, CustomerId, EmployeeId};
 use money::Money;
-use promotions::TrackedPromotions;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use catalog::pricing::{PriorRedemptions, SaleLocation};
 use catalog::{
-    Customer, EmployeeId, Item, ItemFilter, ItemId, PartialReturns, Purchases, Reference, Role,
-    Settings,
+    EmployeeId, Item, ItemFilter, ItemId, PartialReturns, Purchases, Reference, Role, Settings,
 };
 use money::{Money, Rate};
-use promotions::{PriorRedemptions, SaleLocation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -232,30 +231,6 @@ pub struct CustomerSnapshot {
     /// The tax exemption certificate.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub exemption: Option<String>,
-}
-
-impl CustomerSnapshot {
-    pub fn from_customer(
-        customer: &Customer,
-        history: PurchaseHistory,
-        bought: BTreeMap<ItemId, u32>,
-        book: &promotions::CompiledBook,
-        now: LocalTime,
-    ) -> CustomerSnapshot {
-        let detail = &customer.detail;
-        CustomerSnapshot {
-            groups: detail.groups.clone(),
-            employee: detail.employee,
-            contracts: detail.contracts.clone(),
-            birthday_within_days: (detail.birthday)
-                .and_then(|birthday| book.birthday_window(birthday, now.into())),
-            history,
-            bought,
-            exemption: detail
-                .exemption_valid_on(&now.business_day().to_string())
-                .cloned(),
-        }
-    }
 }
 
 /// A coupon that the customer presented.

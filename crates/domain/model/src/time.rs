@@ -96,9 +96,9 @@ impl fmt::Display for LocalTime {
     }
 }
 
-impl From<LocalTime> for promotions::Instant {
-    fn from(time: LocalTime) -> promotions::Instant {
-        promotions::Instant {
+impl From<LocalTime> for catalog::pricing::Instant {
+    fn from(time: LocalTime) -> catalog::pricing::Instant {
+        catalog::pricing::Instant {
             unix_ms: time.unix_ms,
             offset_minutes: time.offset_minutes,
         }

@@ -1,33 +1,12 @@
 //! The engine's input (basket, customer, location and time) and its output (`Pricing`).
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 
 use catalog::{Attributes, CustomerId, DepartmentId, Gtin, ItemId, Purchases, Role, Tier};
 use money::{Currency, Money, Quantity, Rate, Rounding, UnitPrice};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{MonthlyTotals, PricingPhase};
-
-/// A promotion's short code, such as `fruit-friday`.
-#[derive(
-    Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(transparent)]
-pub struct PromotionId(pub String);
-
-impl fmt::Display for PromotionId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&self.0)
-    }
-}
-
-impl From<&str> for PromotionId {
-    fn from(text: &str) -> Self {
-        PromotionId(text.to_owned())
-    }
-}
+use crate::{MonthlyTotals, PricedUnits, PricingPhase, PromotionId, SaleLocation};
 
 /// A line of a basket. The caller leaves out voided lines and returns.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -156,17 +135,6 @@ impl Basket {
     }
 }
 
-/// Where a sale takes place: its store, channel and lane.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SaleLocation {
-    pub store: Option<String>,
-    pub store_groups: BTreeSet<String>,
-    /// The sales channel, such as `store`, `phone` or `web`.
-    pub channel: Option<String>,
-    pub lane: Option<u32>,
-    pub self_checkout: bool,
-}
-
 /// A manual discount.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ManualDiscount {
@@ -215,15 +183,6 @@ pub struct Shopper {
     pub months: BTreeMap<String, MonthlyTotals>,
 }
 
-/// The store's local time, given by the caller.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Instant {
-    /// Milliseconds since 1970-01-01 00:00 UTC.
-    pub unix_ms: u64,
-    /// The offset of the store's local time from UTC, in minutes.
-    pub offset_minutes: i32,
-}
-
 /// The discount that one promotion gives on a basket.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AppliedPromotion {
@@ -239,18 +198,6 @@ pub struct AppliedPromotion {
     pub times: u32,
     /// Whether a cap or an item's floor price reduced the discount.
     pub capped: bool,
-}
-
-/// A group of units on one line that all cost the same after discounts.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PricedUnits {
-    pub line: u32,
-    /// The number of units. A weighed line counts as 1.
-    pub count: u32,
-    /// The price of one unit before any discount.
-    pub list: Money,
-    /// The price of one unit after all discounts.
-    pub paid: Money,
 }
 
 /// Loyalty points awarded by a promotion.

@@ -6,7 +6,7 @@ use money::Unit;
 
 use crate::book::{CompiledAudience, CompiledMeasure, CompiledPromotion, CompiledRequirement};
 use crate::state::State;
-use crate::{Basket, Instant, LocationFilter, Shopper};
+use crate::{Basket, Day, Instant, LocationFilter, Shopper};
 
 /// The reason that a promotion does not apply.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -150,13 +150,11 @@ fn is_birthday(customer: &Shopper, days: u16, at: Instant) -> bool {
 }
 
 pub(crate) fn is_within((month, day): (u8, u8), days: u16, at: Instant) -> bool {
-    let today = at.local_day();
+    let today = Day::local(at);
     let year = today.to_date().year();
     let near = (year - 1..=year + 1).filter_map(|year| {
         let on = |day: u8| Date::new(year, month.cast_signed(), day.cast_signed()).ok();
-        on(day)
-            .or_else(|| on(day.checked_sub(1)?))
-            .map(crate::Day::from)
+        on(day).or_else(|| on(day.checked_sub(1)?)).map(Day::from)
     });
     near.map(|birthday| birthday.days_until(today).abs())
         .any(|distance| distance <= i64::from(days))

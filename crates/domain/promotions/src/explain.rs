@@ -6,8 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use money::{Money, Quantity, Unit};
-use schemars::JsonSchema;
+use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::book::{ActionKind, CompiledBook, CompiledSelector, PromotionScope};
@@ -16,44 +15,17 @@ use crate::evaluate::{Outcome, filter_by_conditions, price_with_candidates};
 use crate::manual_discounts::RefusedManualDiscount;
 use crate::solver::{SetOffer, Shape};
 use crate::state::State;
-use crate::{Basket, Instant, Pricing, PromotionId, Shopper};
+use crate::{
+    Basket, Explanation, Hint, Instant, Pricing, PromotionId, PromotionVerdict, Shopper, Shortfall,
+};
 
 /// The maximum number of rejected promotions to reprice individually, to show how much less each would have
 /// saved.
 const REPRICED_MAX: usize = 1_000;
-const LISTED_LINES_MAX: usize = 3;
 
 const HINTS_MAX: usize = 3;
 /// A hint is shown only if at most this many units are missing.
 const HINT_UNITS_MAX: i64 = 3;
-
-/// A promotion that the customer would get by buying a little more.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Hint {
-    pub promotion: PromotionId,
-    pub name: String,
-    pub shortfall: Shortfall,
-}
-
-/// The additional purchase needed to qualify for a promotion.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "missing", rename_all = "kebab-case")]
-pub enum Shortfall {
-    Units { units: i64 },
-    Different { items: i64 },
-    Amount { amount: Money },
-}
-
-impl std::fmt::Display for Hint {
-    /// Formats the hint like `Add 1 more: 3 yogurts for 2.50`.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self.shortfall {
-            Shortfall::Units { units } => write!(f, "Add {units} more: {}", self.name),
-            Shortfall::Different { items } => write!(f, "Add {items} different: {}", self.name),
-            Shortfall::Amount { amount } => write!(f, "Spend {amount} more: {}", self.name),
-        }
-    }
-}
 
 /// Returns up to three promotions that the basket almost qualifies for. Those missing the fewest units come
 /// first, followed by those missing the smallest spend. `is_applied` identifies the promotions that the
@@ -128,156 +100,6 @@ pub struct ExplainedPricing {
     pub verdicts: Vec<PromotionVerdict>,
     /// The manual discounts that exceed the role's limit.
     pub refused_manual_discounts: Vec<RefusedManualDiscount>,
-}
-
-/// The outcome for one promotion.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PromotionVerdict {
-    pub promotion: PromotionId,
-    pub name: String,
-    pub why: Explanation,
-}
-
-/// The units of a line that a promotion discounted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct DiscountedLine {
-    pub line: u32,
-    /// The number of units. A weighed line counts as 1.
-    pub units: i64,
-    /// The total discount on these units.
-    pub off: Money,
-}
-
-/// The reason that a promotion was or was not applied.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "verdict", rename_all = "kebab-case")]
-pub enum Explanation {
-    /// The promotion discounted these units, awarded points or issued a coupon.
-    Applied {
-        amount: Money,
-        points: i64,
-        to: Vec<DiscountedLine>,
-        /// The part of the discount lost to a cap or a floor price.
-        withheld: Option<Money>,
-    },
-    /// The promotion is not active now. `until` is the store-local time at which it next starts, or `None` if
-    /// it does not start within about two years.
-    Inactive {
-        until: Option<String>,
-    },
-    NotForThisCustomer,
-    WrongLocation,
-    /// The required coupon was not presented.
-    NeedsCoupon {
-        coupon: String,
-    },
-    /// The sale must be paid with this tender.
-    NeedsTender {
-        tender: String,
-    },
-    /// The promotion has reached its limit.
-    LimitReached,
-    /// This many more units are needed.
-    ShortOfUnits {
-        units: i64,
-    },
-    /// This many more different items are needed.
-    ShortOfDistinctItems {
-        items: i64,
-    },
-    ShortOfGrams {
-        grams: i64,
-    },
-    ShortOfPounds {
-        thousandths: i64,
-    },
-    /// The customer must spend this much more.
-    ShortOfAmount {
-        amount: Money,
-    },
-    /// The promotion is blocked by an exclusive promotion, or by one that comes earlier in the same group.
-    Blocked {
-        by: PromotionId,
-    },
-    /// Other promotions save `gain` more on the same units.
-    Beaten {
-        by: Vec<PromotionId>,
-        gain: Money,
-    },
-    /// The promotion would give no discount.
-    NothingToGain,
-    /// The promotion was not chosen. Its discount was not computed, because there were too many rejected
-    /// promotions to reprice.
-    NotChosen,
-}
-
-impl PromotionVerdict {
-    pub fn is_applied(&self) -> bool {
-        matches!(self.why, Explanation::Applied { .. })
-    }
-}
-
-impl std::fmt::Display for PromotionVerdict {
-    /// Formats the verdict like `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} ({}): {}", self.name, self.promotion, self.why)
-    }
-}
-
-impl std::fmt::Display for Explanation {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Explanation::Applied {
-                amount,
-                points,
-                to,
-                withheld,
-            } => {
-                write!(f, "applied, {amount} off")?;
-                match to.len() {
-                    0 => {}
-                    1..=LISTED_LINES_MAX => {
-                        let one = |to: &DiscountedLine| format!("{} of line {}", to.units, to.line);
-                        let all: Vec<String> = to.iter().map(one).collect();
-                        write!(f, " {}", all.join(", "))?;
-                    }
-                    lines => write!(f, " {lines} lines")?,
-                }
-
-                if *points > 0 {
-                    write!(f, ", {points} points")?;
-                }
-                match withheld {
-                    Some(more) => write!(f, ", {more} more withheld by a cap or a floor price"),
-                    None => Ok(()),
-                }
-            }
-            Explanation::Inactive { until: Some(until) } => write!(f, "not active until {until}"),
-            Explanation::Inactive { until: None } => f.write_str("over"),
-            Explanation::NotForThisCustomer => f.write_str("not for this customer"),
-            Explanation::WrongLocation => f.write_str("not valid at this location"),
-            Explanation::NeedsCoupon { coupon } => write!(f, "needs the coupon {coupon}"),
-            Explanation::NeedsTender { tender } => write!(f, "must be paid with {tender}"),
-            Explanation::LimitReached => f.write_str("limit reached"),
-            Explanation::ShortOfUnits { units } => write!(f, "add {units} more to get it"),
-            Explanation::ShortOfDistinctItems { items } => {
-                write!(f, "add {items} more different items to get it")
-            }
-            Explanation::ShortOfGrams { grams } => write!(f, "add {grams} g more to get it"),
-            Explanation::ShortOfPounds { thousandths } => {
-                let weight = Quantity::from_milli(*thousandths, Unit::Pound);
-                write!(f, "add {weight} more to get it")
-            }
-            Explanation::ShortOfAmount { amount } => write!(f, "spend {amount} more to get it"),
-            Explanation::Blocked { by } => write!(f, "blocked by {by}"),
-            Explanation::Beaten { by, gain } => {
-                let by: Vec<String> = by.iter().map(ToString::to_string).collect();
-                write!(f, "{} is better by {gain}", by.join(", "))
-            }
-            Explanation::NothingToGain => f.write_str("would give no discount"),
-            Explanation::NotChosen => f.write_str("other promotions were chosen"),
-        }
-    }
 }
 
 /// Prices a basket like `evaluate`, and explains every promotion that may apply to its lines.

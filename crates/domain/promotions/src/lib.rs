@@ -35,27 +35,28 @@ mod tree;
 pub mod workload;
 
 pub use basket::{
-    AppliedPromotion, Basket, BasketLine, Instant, ManualDiscount, ManualDiscountValue, NextCoupon,
-    Points, PricedUnits, Pricing, PromotionId, SaleLocation, Shopper,
+    AppliedPromotion, Basket, BasketLine, ManualDiscount, ManualDiscountValue, NextCoupon, Points,
+    Pricing, Shopper,
 };
 pub use book::CompiledBook;
+pub use catalog::pricing::{
+    DiscountedLine, Explanation, Hint, Instant, MANUFACTURER, MonthlyTotals, PricedUnits,
+    PriorRedemptions, PromotionId, PromotionVerdict, SaleLocation, Shortfall, TrackedPromotions,
+};
 pub use check::{CheckItem, Finding, FindingKind, UnknownNames, check, likely_mistakes};
 pub use evaluate::{
     EVALUATION_WORK_MAX, changes_between, evaluate, evaluate_greedily, evaluate_with_work,
 };
-pub use explain::{
-    DiscountedLine, ExplainedPricing, Explanation, Hint, PromotionVerdict, Shortfall, explain,
-    hints, refused_manual_discounts,
-};
+pub use explain::{ExplainedPricing, explain, hints, refused_manual_discounts};
 pub use file::{PromotionFileProblem, json_schema};
-pub use limits::{PriorRedemptions, exhausted_promotions, limited_promotions};
-pub use loyalty::{MonthlyTotals, Period, TrackedPromotions, month_of, tracked_promotions};
+pub use limits::{exhausted_promotions, limited_promotions};
+pub use loyalty::{Period, month_of, tracked_promotions};
 pub use manual_discounts::RefusedManualDiscount;
 pub use model::{
     Audience, Benefit, BenefitKind, CrossGroupStacking, Exclusivity, FileAmount, Group,
-    GroupStacking, LocationFilter, MANUFACTURER, Matching, Measure, PointsBasis, PriceBasis,
-    PricingPhase, Promotion, PromotionFile, PromotionLimits, RemainderRule, Requirement,
-    RewardSpec, RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
+    GroupStacking, LocationFilter, Matching, Measure, PointsBasis, PriceBasis, PricingPhase,
+    Promotion, PromotionFile, PromotionLimits, RemainderRule, Requirement, RewardSpec,
+    RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
 };
 pub use refund::{ReturnPolicy, reprice};
 pub use replay::{BasketReplay, ReplayTotals, ReplayedPromotion};

@@ -4,17 +4,9 @@
 use crate::book::{CompiledPromotion, PromotionScope};
 use crate::conditions::{UnmetCondition, unmet_condition};
 use crate::state::State;
-use crate::{Basket, CompiledBook, Instant, PromotionId, PromotionLimits, Shopper};
-
-/// How many times a promotion has been redeemed, net of returns.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct PriorRedemptions {
-    pub store: u64,
-    /// Redemptions on this business day.
-    pub day: u64,
-    /// Redemptions by this customer on this business day.
-    pub customer_day: u64,
-}
+use crate::{
+    Basket, CompiledBook, Instant, PriorRedemptions, PromotionId, PromotionLimits, Shopper,
+};
 
 impl PromotionLimits {
     /// Whether a lane needs a reservation ([`Basket::reservations`]) to apply the promotion, because it has a

@@ -1,15 +1,10 @@
 //! Promotions that depend on a customer's earlier visits: stamp cards, allowances (caps on savings per
 //! period), and minimum spending within a period.
 
-use std::collections::{BTreeMap, BTreeSet};
-
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
 use crate::book::{CompiledPromotion, PromotionScope, action_selectors};
 use crate::conditions::{UnmetCondition, unmet_condition};
 use crate::state::{Cell, State};
-use crate::{Basket, CompiledBook, Instant, Shopper};
+use crate::{Basket, CompiledBook, Day, Instant, MonthlyTotals, Shopper, TrackedPromotions};
 
 /// A calendar month, quarter or year.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -36,28 +31,6 @@ impl Period {
             .filter_map(|month| customer.months.get(&month_name(month)));
         months.map(amount).fold(0, i64::saturating_add).max(0)
     }
-}
-
-/// A customer's totals for one month, net of returns, in minor units.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct MonthlyTotals {
-    pub spent_minor: i64,
-    /// The amount saved with each promotion, keyed by promotion id. Includes only promotions that cap a
-    /// customer's savings per period.
-    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
-    pub saved_minor: BTreeMap<String, i64>,
-}
-
-/// The stamp cards and savings allowances that a sale counts toward. This is stored with the sale, so that
-/// the ledger can update customer balances without the promotion file.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(default)]
-pub struct TrackedPromotions {
-    /// For each stamp card, the lines that earn one stamp per piece.
-    pub stamps: BTreeMap<String, BTreeSet<u32>>,
-    /// The ids of the promotions whose discounts count against the customer's savings allowance.
-    pub allowances: BTreeSet<String>,
 }
 
 /// Returns the stamp cards and allowances that a basket counts toward.
@@ -104,7 +77,7 @@ pub fn month_of(at: Instant) -> String {
 }
 
 fn month_number(at: Instant) -> i64 {
-    let date = at.local_day().to_date();
+    let date = Day::local(at).to_date();
     i64::from(date.year()) * 12 + i64::from(date.month()) - 1
 }
 

@@ -8,9 +8,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Period, PromotionId, Validity};
 
-/// The value of `funded_by` for a manufacturer's coupon.
-pub const MANUFACTURER: &str = "manufacturer";
-
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PromotionFile {
     /// The promotions in file order. Their ids are unique.

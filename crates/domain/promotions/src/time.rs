@@ -21,14 +21,6 @@ const DAYS_AHEAD_MAX: i64 = 800;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Day(i64);
 
-impl Instant {
-    /// Returns the date in the store's local time.
-    pub fn local_day(self) -> Day {
-        let seconds = (self.unix_ms / 1_000).cast_signed() + i64::from(self.offset_minutes) * 60;
-        Day(seconds.div_euclid(SECONDS_PER_DAY))
-    }
-}
-
 impl From<Date> for Day {
     fn from(date: Date) -> Day {
         Day(date.duration_since(EPOCH).as_secs() / SECONDS_PER_DAY)
@@ -36,6 +28,12 @@ impl From<Date> for Day {
 }
 
 impl Day {
+    /// Returns the date in the store's local time.
+    pub fn local(at: Instant) -> Day {
+        let seconds = (at.unix_ms / 1_000).cast_signed() + i64::from(at.offset_minutes) * 60;
+        Day(seconds.div_euclid(SECONDS_PER_DAY))
+    }
+
     /// Parses a date such as `2026-05-01`.
     pub fn parse(text: &str) -> Option<Day> {
         // The length check rules out the other ISO 8601 forms, such as a date with a time.

@@ -162,7 +162,7 @@ const PHASES: [(Phase, &str); 3] = [
 
 impl Phase {
     fn of(cx: &Cx, promotion: &Promotion) -> Phase {
-        let today = Instant::from(cx.site.now).local_day();
+        let today = Day::local(cx.site.now.into());
         match promotion.when.days() {
             (_, Some(last)) if last < today => Phase::Ended,
             (Some(first), _) if first > today => Phase::Scheduled,

@@ -39,7 +39,7 @@ impl<'b> RedemptionCounts<'b> {
     ) -> BTreeMap<PromotionId, u32> {
         let of = |id: &PromotionId| {
             let day = |household: Option<&String>| {
-                let key = (id.clone(), at.local_day(), household.cloned());
+                let key = (id.clone(), Day::local(at), household.cloned());
                 self.daily.get(&key).copied().unwrap_or(0)
             };
             let redeemed = PriorRedemptions {
@@ -62,7 +62,7 @@ impl<'b> RedemptionCounts<'b> {
             let times = u64::from(times);
             *self.total.entry(promotion.clone()).or_default() += times;
             let mut on_day = |household: Option<String>| {
-                let key = (promotion.clone(), at.local_day(), household);
+                let key = (promotion.clone(), Day::local(at), household);
                 *self.daily.entry(key).or_default() += times;
             };
             on_day(None);

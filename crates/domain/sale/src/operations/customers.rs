@@ -65,8 +65,21 @@ pub(crate) fn set_customer_event(
     // Prefetch points held by other stores, so that they are available when the customer pays.
     ctx.request_from_chain(LimitedResource::Points(found.id.clone()), false);
     let (history, bought) = crate::returns::history::look_up_history(&found.id, ctx.book, ctx);
-    let customer_snapshot =
-        CustomerSnapshot::from_customer(&found, history, bought, ctx.book, ctx.now);
+    let detail = &found.detail;
+    let customer_snapshot = CustomerSnapshot {
+        groups: detail.groups.clone(),
+        employee: detail.employee,
+        contracts: detail.contracts.clone(),
+        birthday_within_days: detail
+            .birthday
+            .and_then(|birthday| ctx.book.birthday_window(birthday, ctx.now.into())),
+        history,
+        bought,
+        exemption: detail
+            .exemption_valid_on(&ctx.now.business_day().to_string())
+            .cloned(),
+    };
+
     Ok(Event::Cart(CartEvent::CustomerSet {
         cart,
         customer: found.id,

@@ -1,0 +1,275 @@
+//! The plain records that the promotion engine shares with sales and receipts. They are defined here so that
+//! `model` does not depend on the engine.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use money::{Money, Quantity, Unit};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+/// The value of `funded_by` for a manufacturer's coupon.
+pub const MANUFACTURER: &str = "manufacturer";
+
+const LISTED_LINES_MAX: usize = 3;
+
+/// A promotion's short code, such as `fruit-friday`.
+#[derive(
+    Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(transparent)]
+pub struct PromotionId(pub String);
+
+impl fmt::Display for PromotionId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl From<&str> for PromotionId {
+    fn from(text: &str) -> Self {
+        PromotionId(text.to_owned())
+    }
+}
+
+/// Where a sale takes place: its store, channel and lane.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SaleLocation {
+    pub store: Option<String>,
+    pub store_groups: BTreeSet<String>,
+    /// The sales channel, such as `store`, `phone` or `web`.
+    pub channel: Option<String>,
+    pub lane: Option<u32>,
+    pub self_checkout: bool,
+}
+
+/// The store's local time, given by the caller.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Instant {
+    /// Milliseconds since 1970-01-01 00:00 UTC.
+    pub unix_ms: u64,
+    /// The offset of the store's local time from UTC, in minutes.
+    pub offset_minutes: i32,
+}
+
+/// A group of units on one line that all cost the same after discounts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PricedUnits {
+    pub line: u32,
+    /// The number of units. A weighed line counts as 1.
+    pub count: u32,
+    /// The price of one unit before any discount.
+    pub list: Money,
+    /// The price of one unit after all discounts.
+    pub paid: Money,
+}
+
+/// How many times a promotion has been redeemed, net of returns.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct PriorRedemptions {
+    pub store: u64,
+    /// Redemptions on this business day.
+    pub day: u64,
+    /// Redemptions by this customer on this business day.
+    pub customer_day: u64,
+}
+
+/// A customer's totals for one month, net of returns, in minor units.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct MonthlyTotals {
+    pub spent_minor: i64,
+    /// The amount saved with each promotion, keyed by promotion id. Includes only promotions that cap a
+    /// customer's savings per period.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub saved_minor: BTreeMap<String, i64>,
+}
+
+/// The stamp cards and savings allowances that a sale counts toward. This is stored with the sale, so that
+/// the ledger can update customer balances without the promotion file.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(default)]
+pub struct TrackedPromotions {
+    /// For each stamp card, the lines that earn one stamp per piece.
+    pub stamps: BTreeMap<String, BTreeSet<u32>>,
+    /// The ids of the promotions whose discounts count against the customer's savings allowance.
+    pub allowances: BTreeSet<String>,
+}
+
+/// A promotion that the customer would get by buying a little more.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct Hint {
+    pub promotion: PromotionId,
+    pub name: String,
+    pub shortfall: Shortfall,
+}
+
+/// The additional purchase needed to qualify for a promotion.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "missing", rename_all = "kebab-case")]
+pub enum Shortfall {
+    Units { units: i64 },
+    Different { items: i64 },
+    Amount { amount: Money },
+}
+
+impl fmt::Display for Hint {
+    /// Formats the hint like `Add 1 more: 3 yogurts for 2.50`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self.shortfall {
+            Shortfall::Units { units } => write!(f, "Add {units} more: {}", self.name),
+            Shortfall::Different { items } => write!(f, "Add {items} different: {}", self.name),
+            Shortfall::Amount { amount } => write!(f, "Spend {amount} more: {}", self.name),
+        }
+    }
+}
+
+/// The outcome for one promotion.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct PromotionVerdict {
+    pub promotion: PromotionId,
+    pub name: String,
+    pub why: Explanation,
+}
+
+/// The units of a line that a promotion discounted.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct DiscountedLine {
+    pub line: u32,
+    /// The number of units. A weighed line counts as 1.
+    pub units: i64,
+    /// The total discount on these units.
+    pub off: Money,
+}
+
+/// The reason that a promotion was or was not applied.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(tag = "verdict", rename_all = "kebab-case")]
+pub enum Explanation {
+    /// The promotion discounted these units, awarded points or issued a coupon.
+    Applied {
+        amount: Money,
+        points: i64,
+        to: Vec<DiscountedLine>,
+        /// The part of the discount lost to a cap or a floor price.
+        withheld: Option<Money>,
+    },
+    /// The promotion is not active now. `until` is the store-local time at which it next starts, or `None` if
+    /// it does not start within about two years.
+    Inactive {
+        until: Option<String>,
+    },
+    NotForThisCustomer,
+    WrongLocation,
+    /// The required coupon was not presented.
+    NeedsCoupon {
+        coupon: String,
+    },
+    /// The sale must be paid with this tender.
+    NeedsTender {
+        tender: String,
+    },
+    /// The promotion has reached its limit.
+    LimitReached,
+    /// This many more units are needed.
+    ShortOfUnits {
+        units: i64,
+    },
+    /// This many more different items are needed.
+    ShortOfDistinctItems {
+        items: i64,
+    },
+    ShortOfGrams {
+        grams: i64,
+    },
+    ShortOfPounds {
+        thousandths: i64,
+    },
+    /// The customer must spend this much more.
+    ShortOfAmount {
+        amount: Money,
+    },
+    /// The promotion is blocked by an exclusive promotion, or by one that comes earlier in the same group.
+    Blocked {
+        by: PromotionId,
+    },
+    /// Other promotions save `gain` more on the same units.
+    Beaten {
+        by: Vec<PromotionId>,
+        gain: Money,
+    },
+    /// The promotion would give no discount.
+    NothingToGain,
+    /// The promotion was not chosen. Its discount was not computed, because there were too many rejected
+    /// promotions to reprice.
+    NotChosen,
+}
+
+impl PromotionVerdict {
+    pub fn is_applied(&self) -> bool {
+        matches!(self.why, Explanation::Applied { .. })
+    }
+}
+
+impl fmt::Display for PromotionVerdict {
+    /// Formats the verdict like `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} ({}): {}", self.name, self.promotion, self.why)
+    }
+}
+
+impl fmt::Display for Explanation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Explanation::Applied {
+                amount,
+                points,
+                to,
+                withheld,
+            } => {
+                write!(f, "applied, {amount} off")?;
+                match to.len() {
+                    0 => {}
+                    1..=LISTED_LINES_MAX => {
+                        let one = |to: &DiscountedLine| format!("{} of line {}", to.units, to.line);
+                        let all: Vec<String> = to.iter().map(one).collect();
+                        write!(f, " {}", all.join(", "))?;
+                    }
+                    lines => write!(f, " {lines} lines")?,
+                }
+
+                if *points > 0 {
+                    write!(f, ", {points} points")?;
+                }
+                match withheld {
+                    Some(more) => write!(f, ", {more} more withheld by a cap or a floor price"),
+                    None => Ok(()),
+                }
+            }
+            Explanation::Inactive { until: Some(until) } => write!(f, "not active until {until}"),
+            Explanation::Inactive { until: None } => f.write_str("over"),
+            Explanation::NotForThisCustomer => f.write_str("not for this customer"),
+            Explanation::WrongLocation => f.write_str("not valid at this location"),
+            Explanation::NeedsCoupon { coupon } => write!(f, "needs the coupon {coupon}"),
+            Explanation::NeedsTender { tender } => write!(f, "must be paid with {tender}"),
+            Explanation::LimitReached => f.write_str("limit reached"),
+            Explanation::ShortOfUnits { units } => write!(f, "add {units} more to get it"),
+            Explanation::ShortOfDistinctItems { items } => {
+                write!(f, "add {items} more different items to get it")
+            }
+            Explanation::ShortOfGrams { grams } => write!(f, "add {grams} g more to get it"),
+            Explanation::ShortOfPounds { thousandths } => {
+                let weight = Quantity::from_milli(*thousandths, Unit::Pound);
+                write!(f, "add {weight} more to get it")
+            }
+            Explanation::ShortOfAmount { amount } => write!(f, "spend {amount} more to get it"),
+            Explanation::Blocked { by } => write!(f, "blocked by {by}"),
+            Explanation::Beaten { by, gain } => {
+                let by: Vec<String> = by.iter().map(ToString::to_string).collect();
+                write!(f, "{} is better by {gain}", by.join(", "))
+            }
+            Explanation::NothingToGain => f.write_str("would give no discount"),
+            Explanation::NotChosen => f.write_str("other promotions were chosen"),
+        }
+    }
+}
