@@ -198,8 +198,10 @@ impl StockDesk<'_> {
                 return Ok(Vec::new());
             };
             next = end.seq + 1;
-            let bodies = page.iter().filter_map(|entry| entry.body().ok());
-            for EntryBody { seq, hlc, fact, .. } in bodies.filter(|body| body.seq <= last) {
+            for entry in page.iter().filter(|entry| entry.seq <= last) {
+                let EntryBody { seq, hlc, fact, .. } = entry
+                    .body()
+                    .map_err(|error| OfficeFault::Failed(error.to_string()))?;
                 match fact {
                     Fact::Audit {
                         by,
@@ -314,7 +316,11 @@ impl StockDesk<'_> {
         }
         // The browser supplies the range, so a worksheet counts only if it directly follows these movements.
         let is_whole = undone.len() == count && last - first == count as Seq + 1;
-        let reopened = self.reopen(lane, last).filter(|_| is_whole);
+        let reopened = if is_whole {
+            self.reopen(lane, last)?
+        } else {
+            None
+        };
         undone.retain(|event| !matches!(event, StockEvent::StockMoved { milli: 0, .. }));
         let mut facts = Vec::from_iter(undone.into_iter().map(Event::Stock).map(event_fact));
         facts.extend(reopened);

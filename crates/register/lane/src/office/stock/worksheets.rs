@@ -141,7 +141,8 @@ impl StockDesk<'_> {
         let mut new = self.new_line(id, 0, line);
         if let Some(Event::Stock(StockEvent::StockCounted { lot, count, .. })) = events.pop() {
             let taken = Some((self.lane.identity().lane, self.now.unix_ms));
-            (new.lot, new.count) = (lot, ShelfCount { taken, ..count });
+            new.lot = lot;
+            new.count = ShelfCount { taken, ..count };
             new.count.is_clock_in_doubt |= self.lane.shared.core.is_time_unconfirmed();
         }
         let mut facts = Vec::new();
@@ -238,22 +239,23 @@ impl StockDesk<'_> {
     }
 
     /// If an entry posted a delivery, returns the fact that reopens its worksheet for corrections.
-    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Option<Fact> {
-        let entry = self
-            .lane
-            .journal()
-            .read(lane, seq, 1, BATCH_BYTES)
-            .ok()?
-            .pop()?;
-        match entry.body().ok()?.fact {
-            Fact::Worksheet(row) => match *row {
-                WorksheetRow::Sheet(sheet) if sheet.kind == WorksheetKind::Delivery => {
-                    Some(sheet_fact(sheet, WorksheetState::Open))
-                }
-                _ => None,
-            },
-            _ => None,
+    pub(super) fn reopen(&self, lane: LaneId, seq: Seq) -> Result<Option<Fact>, OfficeFault> {
+        let page = self.lane.journal().read(lane, seq, 1, BATCH_BYTES);
+        let page = page.map_err(|error| OfficeFault::Failed(error.to_string()))?;
+        let Some(entry) = page.first() else {
+            return Ok(None);
+        };
+
+        let body = entry
+            .body()
+            .map_err(|error| OfficeFault::Failed(error.to_string()))?;
+        if let Fact::Worksheet(row) = body.fact
+            && let WorksheetRow::Sheet(sheet) = *row
+            && sheet.kind == WorksheetKind::Delivery
+        {
+            return Ok(Some(sheet_fact(sheet, WorksheetState::Open)));
         }
+        Ok(None)
     }
 
     /// Returns a line of zero for each item or lot that a count covers, has stock, and was not counted.
