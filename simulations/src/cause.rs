@@ -219,7 +219,9 @@ fn fails_after(
     let is_decisive = is_same.clone();
     let mut intervene = Some(intervene);
     let observer = Box::new(move |store: &Store| {
-        if let Some(intervene) = intervene.take_if(|_| store.timeline.elapsed_ms() >= at_ms) {
+        if store.timeline.elapsed_ms() >= at_ms
+            && let Some(intervene) = intervene.take()
+        {
             intervene(store);
         }
         if store.timeline.violations().iter().any(&is_decisive) {

@@ -292,8 +292,7 @@ impl Executor {
         let is_pending = matches!(polled, Ok(Poll::Pending));
         let mut state = self.state();
         state.current = WORLD_PROCESS;
-        let kept = state.tasks.get_mut(id).filter(|_| is_pending);
-        if let Some(task) = kept {
+        if is_pending && let Some(task) = state.tasks.get_mut(id) {
             task.future = Some(future);
             return false;
         }

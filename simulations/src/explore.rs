@@ -214,9 +214,15 @@ fn explain(
 }
 
 fn measure_causes(only: &[String], seed: u64, json: bool) -> anyhow::Result<bool> {
-    let quick = QUICK_MUTANTS.into_iter().filter(|_| only.is_empty());
-    let names = only.iter().map(String::as_str).chain(quick);
-    let mut mutants = names.map(find_mutant).collect::<anyhow::Result<Vec<_>>>()?;
+    let mut names = Vec::from_iter(only.iter().map(String::as_str));
+    if names.is_empty() {
+        names.extend(QUICK_MUTANTS);
+    }
+
+    let mut mutants = names
+        .into_iter()
+        .map(find_mutant)
+        .collect::<anyhow::Result<Vec<_>>>()?;
     mutants.retain(|mutant| mutant.has_scenario());
     ensure!(
         !mutants.is_empty(),

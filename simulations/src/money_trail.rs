@@ -206,7 +206,8 @@ impl MoneyTrail {
             if !returns.any(|returned| returned.receipt == removed.id)
                 && let Err(simpler) = self.check_group(&fewer)
             {
-                (sales, fault) = (fewer, simpler);
+                sales = fewer;
+                fault = simpler;
             }
         }
         with_history(&fault, &sales)
@@ -281,8 +282,12 @@ impl MoneyTrail {
                 _ => None,
             }
         });
-        let voided = sale.returned.iter().filter(|_| sale.is_void);
-        let voided = voided.filter_map(|returned| {
+        let voided = if sale.is_void {
+            sale.returned.as_slice()
+        } else {
+            &[]
+        };
+        let voided = voided.iter().filter_map(|returned| {
             let sold = self.sales.iter().find(|sold| sold.id == returned.receipt)?;
             Some((sold.line(returned.line)?, -returned.minor))
         });
@@ -387,7 +392,8 @@ fn check_lines(sales: &[&TracedSale]) -> TrailVerdict {
             if sale.has_refund_risk {
                 *has_risk = true;
             } else {
-                (*milli, *minor) = (*milli + returned.milli, *minor + returned.minor);
+                *milli += returned.milli;
+                *minor += returned.minor;
             }
         }
     }

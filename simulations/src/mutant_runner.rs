@@ -86,12 +86,14 @@ fn idle_checks(outcomes: &[Value]) -> Vec<&'static str> {
 
 /// Returns the mutants that `--quick` and `--checks` select.
 pub fn preset_names(quick: bool, checks: bool) -> impl Iterator<Item = String> {
-    let witnesses = WITNESSES
-        .iter()
-        .map(|(_, name)| *name)
-        .filter(move |_| checks);
-    let quick = QUICK_MUTANTS.into_iter().filter(move |_| quick);
-    quick.chain(witnesses).map(str::to_owned)
+    let mut names = Vec::new();
+    if quick {
+        names.extend(QUICK_MUTANTS);
+    }
+    if checks {
+        names.extend(WITNESSES.iter().map(|(_, name)| *name));
+    }
+    names.into_iter().map(str::to_owned)
 }
 
 pub fn find_mutant(name: &str) -> anyhow::Result<&'static Mutant> {

@@ -52,7 +52,9 @@ async fn send(
 }
 
 pub async fn run_script(store: Arc<Store>, mut rng: SimRng) {
-    let (opened, store, scenario) = (Instant::now(), store.as_ref(), &store.scenario);
+    let opened = Instant::now();
+    let store = store.as_ref();
+    let scenario = &store.scenario;
     let specs = || scenario.customers.iter().map(toml::Spanned::get_ref);
     let homes: BTreeMap<_, _> = specs()
         .rev()

@@ -101,18 +101,20 @@ impl ShelfItem {
                 || others.any(|it| it.lane != count.observed.lane && count.is_close_to(it, skew))
         };
         let mut alternatives = vec![milli];
-        for (key, moved) in sales.iter().filter(|_| last.is_some()) {
-            let seen = self.sales.iter().find(|(of, _)| of == key);
-            // A single count during a sale must lead to a recount, but a second one confirms the first.
-            let is_waiting = seen.is_none_or(|(_, sale)| {
-                let latest = counts.iter().rev().take(2);
-                latest
-                    .filter(|it| it.is_close_to(sale, Duration::ZERO))
-                    .count()
-                    == 2
-            });
-            if is_waiting && *moved != 0 {
-                alternatives.extend(alternatives.clone().iter().map(|it| it - moved));
+        if last.is_some() {
+            for (key, moved) in sales.iter() {
+                let seen = self.sales.iter().find(|(of, _)| of == key);
+                // A single count during a sale must lead to a recount, but a second one confirms the first.
+                let is_waiting = seen.is_none_or(|(_, sale)| {
+                    let latest = counts.iter().rev().take(2);
+                    latest
+                        .filter(|it| it.is_close_to(sale, Duration::ZERO))
+                        .count()
+                        == 2
+                });
+                if is_waiting && *moved != 0 {
+                    alternatives.extend(alternatives.clone().iter().map(|it| it - moved));
+                }
             }
         }
         ExpectedStock {
@@ -181,7 +183,9 @@ impl Shelf {
         let item = items.entry(item.to_owned()).or_default();
         let mut all = item.delivery.iter_mut().chain(&mut item.counts);
         if let Some(work) = all.rfind(|it| it.request == request) {
-            (work.request, work.observed, work.is_answered) = (executed, observed, true);
+            work.request = executed;
+            work.observed = observed;
+            work.is_answered = true;
         }
     }
 

@@ -114,7 +114,12 @@ impl Household {
         let mut add = |case, count: u64| *cases.entry(case).or_default() += count;
         (self.cases.iter()).for_each(|(case, count)| add(*case, *count));
         for sale in &self.trail.sales {
-            let returns = || sale.returned.iter().filter(|_| !sale.is_void);
+            let returned = if sale.is_void {
+                &[]
+            } else {
+                sale.returned.as_slice()
+            };
+            let returns = || returned.iter();
             let refunds = |kind| (sale.tenders.iter()).any(|it| it.kind == kind && it.minor < 0);
             let is_several = returns().any(|it| it.receipt != sale.returned[0].receipt);
             let seen = [

@@ -81,7 +81,9 @@ pub fn shrink(
             let candidate = fixed.with_faults(fixed.lane_count_range().0, fewer.clone());
             match shrinker.reproduce(&candidate)? {
                 Some(failed) => {
-                    (specs, report, dropped_any) = (fewer, failed, true);
+                    specs = fewer;
+                    report = failed;
+                    dropped_any = true;
                     let left = specs.len();
                     (shrinker.progress)(&format!("faults left: {left}"));
                 }
@@ -118,7 +120,8 @@ impl Shrinker<'_> {
             if self.has_runs_left()
                 && let Some(failed) = self.reproduce(&fewer)?
             {
-                (*scenario, *report) = (fewer, failed);
+                *scenario = fewer;
+                *report = failed;
                 (self.progress)(&format!("errands left: {}", scenario.errands.len()));
             }
         }

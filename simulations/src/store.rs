@@ -721,14 +721,17 @@ impl Store {
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
         let observations = self.observations();
+        if all.is_empty() {
+            return None;
+        }
+
         let mut receipts = observations
             .receipts
             .iter()
             .filter(|sale| !observations.destroyed.contains(&sale.lane))
             .map(|sale| &sale.receipt)
             // A machine that is fenced signs nothing more, and leaves its print queue behind when it rejoins.
-            .filter(|receipt| !observations.contested.contains(receipt.id.as_str()))
-            .filter(|_| !all.is_empty());
+            .filter(|receipt| !observations.contested.contains(receipt.id.as_str()));
         let unfinished = receipts.find(|receipt| {
             let mut queues = observations.abandoned_queues.iter();
             let is_left_behind = queues.any(|queue| queue.contains(&receipt.barcode()));

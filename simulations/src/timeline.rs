@@ -404,7 +404,8 @@ impl Timeline {
                 .map(TimelineSale::to_event),
         );
         events.sort_by_key(|event| event.at_ms);
-        (cursor.events, cursor.sales) = (inner.events.len(), inner.marks.sales.len());
+        cursor.events = inner.events.len();
+        cursor.sales = inner.marks.sales.len();
         events
     }
 

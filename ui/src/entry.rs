@@ -91,7 +91,11 @@ fn split_quantity(text: &str) -> Option<(String, &str)> {
     let digits_end = text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | ','))?;
     let (quantity, rest) = text.split_at(digits_end);
     let signs = quantity.bytes().filter(|b| !b.is_ascii_digit()).count();
-    let quantity = i18n::parse_decimal(quantity).filter(|_| signs <= 1)?;
+    if signs > 1 {
+        return None;
+    }
+
+    let quantity = i18n::parse_decimal(quantity)?;
     let bare = rest.trim_start();
     if let Some(code) = bare.strip_prefix(['*', '×']) {
         return Some((quantity, code.trim_start()));

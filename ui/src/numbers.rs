@@ -23,12 +23,15 @@ pub fn format_total(money: Money, locale: Locale) -> String {
 /// The amounts are the next multiples of 5, 10, 20, 50 and 100 above `due`. These steps are scaled up for
 /// currencies with large denominations.
 pub fn suggested_cash_amounts(due: Money) -> Vec<Money> {
+    if due.minor() <= 0 {
+        return Vec::new();
+    }
+
     let unit = due.currency().approx_minor_for_usd(1);
     let mut amounts: Vec<i64> = [5, 10, 20, 50, 100]
         .into_iter()
         .map(|step| step * unit)
         .map(|step| due.minor().div_euclid(step).saturating_add(1) * step)
-        .filter(|_| due.minor() > 0)
         .collect();
     amounts.sort_unstable();
     amounts.dedup();

@@ -260,9 +260,11 @@ impl Model {
     /// Returns the amount in the input line.
     pub fn typed_amount(&self) -> Option<String> {
         let text = self.entry.text().trim();
-        self.locale()
-            .parse_amount(text)
-            .filter(|_| !is_barcode(text))
+        if is_barcode(text) {
+            None
+        } else {
+            self.locale().parse_amount(text)
+        }
     }
 
     /// Returns the amount that can be refunded with a tender of one of these kinds.

@@ -124,6 +124,10 @@ impl Model {
             self.screen_state(),
             ScreenState::Sale | ScreenState::ChangeDue
         );
-        offers.next().filter(|_| is_idle && is_selling)
+        if is_idle && is_selling {
+            offers.next()
+        } else {
+            None
+        }
     }
 }

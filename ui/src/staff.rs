@@ -74,7 +74,10 @@ pub struct StaffState {
 impl StaffState {
     /// Forgets who was chosen.
     pub fn reset_choice(&mut self) {
-        (self.chosen, self.refused, self.page, self.is_declining) = (None, None, 0, false);
+        self.chosen = None;
+        self.refused = None;
+        self.page = 0;
+        self.is_declining = false;
     }
 }
 
@@ -170,7 +173,11 @@ impl Model {
             .as_deref()
             .or(self.staff.refused.as_deref());
         let cashier = self.view.as_ref()?.register.cashier.as_ref();
-        let cashier = cashier.filter(|_| self.pin_prompt().is_none());
+        let cashier = if self.pin_prompt().is_none() {
+            cashier
+        } else {
+            None
+        };
         let only = || match self.eligible_employees()[..] {
             [only] => Some(only.id.0.as_str()),
             _ => None,

@@ -26,8 +26,10 @@ pub fn localize_with_args(
     args: &[(&'static str, &str)],
 ) -> String {
     let args = args.iter().map(|(name, value)| {
-        let number = value.parse::<f64>().ok().filter(|_| *name == COUNT_ARG);
-        let value = number.map_or_else(|| i18n::text(value), i18n::number);
+        let value = match value.parse::<f64>() {
+            Ok(number) if *name == COUNT_ARG => i18n::number(number),
+            _ => i18n::text(value),
+        };
         (*name, value)
     });
     TEXTS.format(locale, id, args)

@@ -55,12 +55,12 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     let is_input = !matches!(message, Message::Lane(_) | Message::Clock(_));
     handle_message(model, message);
     // Rate-limit tile requests, because a large import changes the items many times per second.
-    if let Some(book) = model
-        .tiles_version_to_load()
-        .filter(|_| model.clock_ms >= model.tiles_refresh_at_ms && !model.disconnected)
+    if model.clock_ms >= model.tiles_refresh_at_ms
+        && !model.disconnected
+        && let Some(book) = model.tiles_version_to_load()
     {
-        (model.tiles_version, model.tiles_refresh_at_ms) =
-            (Some(book), model.clock_ms + RETRY_DELAY_MS);
+        model.tiles_version = Some(book);
+        model.tiles_refresh_at_ms = model.clock_ms + RETRY_DELAY_MS;
         send_query(model, Query::Tiles);
     }
     sheets::settle(model);
@@ -180,7 +180,8 @@ fn run_queued_jobs(model: &mut Model) {
             Job::Answer(text) => enter::retry_with_input(model, Some(text)),
             Job::Press { action, typed } => run_queued_press(model, action, &typed),
         }
-        (model.insert_at, model.payment.is_balance_unseen) = (None, false);
+        model.insert_at = None;
+        model.payment.is_balance_unseen = false;
     }
 }
 
@@ -246,7 +247,9 @@ fn handle_lane_update(model: &mut Model, update: api::Update) {
     );
     let typing = sells.then(|| model.entry.clone());
     sheets::apply_update(model, update);
-    if let Some(typing) = typing.filter(|_| model.is_signed_in()) {
+    if model.is_signed_in()
+        && let Some(typing) = typing
+    {
         model.entry = typing;
     }
 }

@@ -326,10 +326,11 @@ impl CheckoutWindows {
         let viewport = ViewportBuilder::default()
             .with_title(model.localize("action-customer-display"))
             .with_active(false);
-        let viewport = match self
-            .customer_screen
-            .filter(|_| model.appearance.customer_display)
-        {
+        if !model.appearance.customer_display {
+            return Ok(());
+        }
+
+        let viewport = match self.customer_screen {
             None => return Ok(()),
             Some(CustomerScreen::Inset) => viewport
                 .with_position(INSET_POSITION)

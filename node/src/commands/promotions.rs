@@ -77,9 +77,11 @@ fn parse_time(text: Option<&str>, zone: &TimeZone) -> anyhow::Result<Instant> {
         None => zone.to_timestamp(wall)?,
     };
     // A `Z` suffix identifies the instant, but not the store's UTC offset.
-    let stated = pieces
-        .to_numeric_offset()
-        .filter(|_| !text.ends_with(['Z', 'z']));
+    let stated = if text.ends_with(['Z', 'z']) {
+        None
+    } else {
+        pieces.to_numeric_offset()
+    };
     instant(at, stated.unwrap_or(zone.to_offset(at)))
 }
 

@@ -25,12 +25,12 @@ impl HqConnector for HttpHqConnector {
 
     async fn enroll(&self, attempt: EnrollAttempt<'_>) -> Result<String, EnrollError> {
         let is_url = attempt.code.starts_with("http://") || attempt.code.starts_with("https://");
-        let (address, code) = match attempt.current.filter(|_| is_url) {
-            Some(current) => {
+        let (address, code) = match attempt.current {
+            Some(current) if is_url => {
                 let current: HqAddress = current.parse().map_err(invalid)?;
                 (current.moved_to(attempt.code).map_err(invalid)?, None)
             }
-            None => {
+            _ => {
                 let code: EnrollmentCode = attempt.code.parse().map_err(invalid)?;
                 (code.address().clone(), Some(code))
             }

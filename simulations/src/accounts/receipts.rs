@@ -82,10 +82,12 @@ pub fn spent_resources(receipt: &Receipt) -> Vec<TrackedResource> {
         .iter()
         .filter(|limit| redemptions(limit.promotion, receipt).1 > 0)
         .map(|limit| {
-            TrackedResource::Offer(
-                limit.promotion,
-                receipt.customer.clone().filter(|_| !limit.is_store_wide),
-            )
+            let customer = if limit.is_store_wide {
+                None
+            } else {
+                receipt.customer.clone()
+            };
+            TrackedResource::Offer(limit.promotion, customer)
         });
     spent
         .chain(coupons(receipt))
@@ -138,11 +140,11 @@ impl Inner {
                 };
                 // Date the payout from when the points were tendered, because that is when they are spent. A
                 // return after that moment may reverse points that are already gone.
-                let handed = self
-                    .points_tendered
-                    .get(&receipt.cart)
-                    .filter(|_| matches!(resource, TrackedResource::Points(_)) && units > 0)
-                    .cloned();
+                let handed = if matches!(resource, TrackedResource::Points(_)) && units > 0 {
+                    self.points_tendered.get(&receipt.cart).cloned()
+                } else {
+                    None
+                };
                 let response = response.map(|response| handed.unwrap_or_else(|| response.clone()));
                 self.add(resource, change, &receipt.id, response.as_ref());
             }
@@ -198,13 +200,18 @@ impl Inner {
             let mut parts = total.promotions.iter();
             let offer = (of.to_owned(), limit.promotion);
             let kept = self.history.offers.get_mut(&offer);
-            let kept = kept.filter(|_| parts.any(|part| part.promotion == limit.promotion));
-            if let Some((times, customer)) = kept {
+            if let Some((times, customer)) = kept
+                && parts.any(|part| part.promotion == limit.promotion)
+            {
                 // We don't know which units were discounted by the offer, so assume that the returned units
                 // were.
                 let back = (*times).min((units + 999) / 1000);
                 *times -= back;
-                let customer = customer.clone().filter(|_| !limit.is_store_wide);
+                let customer = if limit.is_store_wide {
+                    None
+                } else {
+                    customer.clone()
+                };
                 let resource = TrackedResource::Offer(limit.promotion, customer);
                 self.add(resource, Change::Added(back), &receipt.id, response);
             }
@@ -222,7 +229,7 @@ impl Inner {
             }
             let kept = (receipt.id.to_string(), limit.promotion);
             self.history.offers.insert(kept, (units, customer.clone()));
-            let customer = customer.filter(|_| !limit.is_store_wide);
+            let customer = if limit.is_store_wide { None } else { customer };
             let resource = TrackedResource::Offer(limit.promotion, customer);
             self.add(
                 resource,

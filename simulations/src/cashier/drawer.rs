@@ -231,9 +231,11 @@ impl SimCashier {
             .slot
             .process()
             .map(|process| process.lane.view().borrow().now);
-        let tomorrow = now
-            .filter(|_| self.cash.days % 2 == 1)
-            .map(|now| now.business_day().next());
+        let tomorrow = if self.cash.days % 2 == 1 {
+            now.map(|now| now.business_day().next())
+        } else {
+            None
+        };
         let day = tomorrow.map(|day| day.to_string());
         let open = Command::Drawer(DrawerCommand::OpenDay { day });
         let open = with_approval(fixtures::SUPERVISOR_ID, open);

@@ -502,8 +502,9 @@ impl SimCashier {
                     self.customer = None;
                 }
                 Event::Cart(CartEvent::CustomerSet { customer, .. }) => {
-                    self.new_since_ms
-                        .take_if(|_| fixtures::has_account(customer));
+                    if fixtures::has_account(customer) {
+                        self.new_since_ms = None;
+                    }
                     self.customer = Some(customer.clone())
                 }
                 Event::Sale(SaleEvent::Resumed { open, .. }) => {

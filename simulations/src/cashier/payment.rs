@@ -366,7 +366,12 @@ impl SimCashier {
                 let wrong = self.store.customers.check_credit_refusal(number, held);
                 // A lane with a corrupted disk may be unable to read the balance, so don't report its
                 // refusal.
-                self.report_if_some(Check::Credit, wrong.filter(|_| !self.slot.may_be_stopped()));
+                let wrong = if self.slot.may_be_stopped() {
+                    None
+                } else {
+                    wrong
+                };
+                self.report_if_some(Check::Credit, wrong);
                 true
             }
             _ => false,

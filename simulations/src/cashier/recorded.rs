@@ -108,7 +108,10 @@ impl SimCashier {
             number = Some(customer);
         }
         self.try_tender(cash_tender(None)).await;
-        let receipt = self.printed.take().filter(|_| kind == Refund);
+        let receipt = self.printed.take();
+        if kind != Refund {
+            return number;
+        }
         number.or(receipt.map(|receipt| receipt.id.to_string()))
     }
 

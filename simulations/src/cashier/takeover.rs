@@ -45,7 +45,10 @@ impl SimCashier {
             let raft = leader.lane.raft_status();
             raft.voters.len() >= 3 && !raft.is_changing
         });
-        let Some(_alone) = store.takeover_lock.try_lock().ok().filter(|_| has_voters) else {
+        if !has_voters {
+            return self.ring_up_sale().await;
+        }
+        let Ok(_alone) = store.takeover_lock.try_lock() else {
             return self.ring_up_sale().await;
         };
         let (free, helper) = oneshot::channel();
@@ -95,7 +98,9 @@ impl SimCashier {
             );
         }
         self.cash.reset_tendered_cash();
-        (self.has_cart, self.is_paying, self.customer) = (false, false, None);
+        self.has_cart = false;
+        self.is_paying = false;
+        self.customer = None;
     }
 
     /// Runs a sale up to a random step and returns the amount that the customer has paid, in cents.
@@ -116,7 +121,9 @@ impl SimCashier {
             credit.map(tender_command),
             has_terminal.then(|| card(Some("9.60"))),
         ] {
-            if let Some(tender) = tender.filter(|_| self.rng.chance_permille(500)) {
+            if let Some(tender) = tender
+                && self.rng.chance_permille(500)
+            {
                 self.try_tender(tender).await;
             }
         }

@@ -89,7 +89,7 @@ pub fn may_vote_twice(store: &Store) -> bool {
 pub fn check_fenced(
     clones: &[CloneStatus],
     fenced: &BTreeMap<LaneId, Vec<Incarnation>>,
-    reported: Vec<Option<LaneId>>,
+    mut reported: Vec<Option<LaneId>>,
 ) -> Option<String> {
     let named = fenced.iter();
     let named = named.flat_map(|(lane, runs)| runs.iter().map(|run| (*lane, *run)));
@@ -107,7 +107,7 @@ pub fn check_fenced(
             "{copy:?} was fenced, but the ledger does not record it"
         ));
     }
-    let mut reported = reported;
+
     let mut lanes = Vec::new();
     lanes.extend(named.iter().map(|(lane, _)| Some(*lane)));
     reported.sort();

@@ -89,21 +89,19 @@ pub fn check_exceptions(
     let wrong: Vec<&ExceptionRecord> = exceptions.iter().filter(is_wrong).collect();
     // The store may never learn about payouts that were recorded only on a lost or cloned disk.
     let hears_all = store.lost_lanes().is_empty() && store.clone_statuses().is_empty();
-    for resource in store
-        .accounts
-        .overdrawn_resources()
-        .into_iter()
-        .filter(|_| hears_all)
-    {
-        store.timeline.record_judged(Check::Reported, 1);
-        if !exceptions.iter().any(|raised| {
-            is_about(raised.kind, &resource) && resource.is_named_in(&raised.message.to_string())
-        }) {
-            store.timeline.record_violation(
-                Check::Reported,
-                "store",
-                format!("{resource} was overspent, but no exception was raised"),
-            );
+    if hears_all {
+        for resource in store.accounts.overdrawn_resources() {
+            store.timeline.record_judged(Check::Reported, 1);
+            if !exceptions.iter().any(|raised| {
+                is_about(raised.kind, &resource)
+                    && resource.is_named_in(&raised.message.to_string())
+            }) {
+                store.timeline.record_violation(
+                    Check::Reported,
+                    "store",
+                    format!("{resource} was overspent, but no exception was raised"),
+                );
+            }
         }
     }
     let judged = exceptions.iter().filter(|it| is_about_customers(it.kind));

@@ -219,9 +219,10 @@ pub fn check_receipts_only(
     check.check_receipts("hq", &at_hq);
     // The arithmetic of shoppers' receipts depends on EBT and on other stores' receipts. The money trail
     // checks their amounts instead.
-    for AcknowledgedSale { receipt, .. } in acknowledged.iter().filter(|_| !store.scenario.shoppers)
-    {
-        receipts::check_receipt(&store.timeline, receipt, &check.sold);
+    if !store.scenario.shoppers {
+        for AcknowledgedSale { receipt, .. } in acknowledged.iter() {
+            receipts::check_receipt(&store.timeline, receipt, &check.sold);
+        }
     }
     Ok(check.tally)
 }
@@ -554,7 +555,8 @@ impl FinalChecker<'_> {
         let mut sales = found.clone();
         sales.retain(|_, total| total.receipts > 0);
         for total in sales.values_mut() {
-            (total.tenders, total.prepaid) = (BTreeMap::new(), 0);
+            total.tenders = BTreeMap::new();
+            total.prepaid = 0;
         }
         self.require(Name::Totals, who, sales == expected, || {
             format!("its totals are {found:?}, but the receipts add up to {expected:?}")

@@ -86,7 +86,11 @@ impl LostLane {
     /// Captures the state of a lane that is about to lose its disk. Returns `None` if the lane is not running
     /// or its journal cannot be read.
     pub fn capture(store: &Store, slot: &LaneSlot) -> Option<LostLane> {
-        let process = slot.process().filter(|_| !slot.is_frozen())?;
+        if slot.is_frozen() {
+            return None;
+        }
+
+        let process = slot.process()?;
         let lane = process.lane.identity().lane;
         let entries = read_journal(&process.lane, lane).ok()?;
         let peers = store.running_lanes().into_iter();

@@ -95,7 +95,10 @@ impl CashFlows {
                 self.put_into_drawer(-paid);
             }
             Event::Sale(SaleEvent::CartOpened { .. })
-            | Event::Sale(SaleEvent::CartVoided { .. }) => (self.paid, self.prepaid) = (0, 0),
+            | Event::Sale(SaleEvent::CartVoided { .. }) => {
+                self.paid = 0;
+                self.prepaid = 0;
+            }
             Event::Sale(SaleEvent::Suspended { open, .. }) => {
                 self.paid = 0;
                 self.add_prepayments(open, 1, false);

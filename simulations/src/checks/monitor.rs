@@ -556,13 +556,16 @@ fn pending_work_at(
     if waiting > 0 {
         return Some(format!("{waiting} entries of {name} are not applied"));
     }
-    if slot.number() == store.slots()[0].number()
-        && let Some(message) = leaked_reservation(store, process)
-            .filter(|_| !has_halted_sale(store))
-            .or_else(|| store.unfinished_receipt())
-            .or_else(|| unreported_payment(store, process))
-    {
-        return Some(message);
+    if slot.number() == store.slots()[0].number() {
+        if let Some(message) = leaked_reservation(store, process)
+            && !has_halted_sale(store)
+        {
+            return Some(message);
+        }
+        let unfinished = store.unfinished_receipt();
+        if let Some(message) = unfinished.or_else(|| unreported_payment(store, process)) {
+            return Some(message);
+        }
     }
     if let Some(message) = super::sealed::pending_work(&process.lane) {
         return Some(format!("{message} ({name})"));

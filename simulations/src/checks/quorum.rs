@@ -164,10 +164,13 @@ impl QuorumModel {
             DEMOTED_AFTER
         };
         if calm_for >= needed {
-            (self.electorate, self.steady) = (group.clone(), group.clone());
+            self.electorate = group.clone();
+            self.steady = group.clone();
             self.lost.clear();
         }
-        (self.health, self.group, self.contacts) = (health, group, contacts);
+        self.health = health;
+        self.group = group;
+        self.contacts = contacts;
         &self.group
     }
 

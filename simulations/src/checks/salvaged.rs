@@ -101,12 +101,19 @@ fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
 /// Records the card payments on both branches of each forked journal.
 pub fn record_forked_payments(store: &Store, applied: &[(u64, Entry)]) {
     let clones = store.clone_statuses();
-    for (_, entry) in applied.iter().filter(|_| !clones.is_empty()) {
+    if clones.is_empty() {
+        return;
+    }
+
+    for (_, entry) in applied {
         let original = salvaged_entry(entry);
         let is_salvaged = original.is_some();
         let entry = original.unwrap_or_else(|| entry.clone());
         let is_forked = clones.iter().any(|clone| clone.lane == entry.lane);
-        let Some(receipt) = receipt_of(&entry).filter(|_| is_forked) else {
+        if !is_forked {
+            continue;
+        }
+        let Some(receipt) = receipt_of(&entry) else {
             continue;
         };
         for tender in &receipt.tenders {

@@ -97,7 +97,7 @@ impl FaultDriver {
         drop(self.joined.send(copy.clone()));
         let head = copy.process().map(|it| it.lane.journal().head(lane));
         // A copy that stopped at once may have written nothing of its own.
-        original.set_rival_start(head.filter(|_| !copy.shows_fork()));
+        original.set_rival_start(if copy.shows_fork() { None } else { head });
         let fork_seq = head.map_or(0, |head| head.next_seq - 1);
         Rivals {
             original,
@@ -278,8 +278,10 @@ impl FaultDriver {
             Some(Winner::Original) => {
                 self.join_as_new_lane(&spare, lane).await;
                 // A lane that claims a vote which the spare left at head office has to repeat that epoch.
-                for slot in self.store.slots().iter().filter(|_| is_only_voter) {
-                    self.store.allow_own_epoch(slot);
+                if is_only_voter {
+                    for slot in self.store.slots().iter() {
+                        self.store.allow_own_epoch(slot);
+                    }
                 }
             }
             Some(Winner::Copy) => self.replace_original(&rivals, !is_drained).await,

@@ -59,7 +59,7 @@ impl FaultDriver {
         // The image may already hold an entry that was being written.
         let is_behind = slot.process().is_some_and(|it| written(&it) > copied + 8);
         let is_offline = was_alone && store.slots().len() == 1 && self.rng.chance_permille(500);
-        let former = slot.process().filter(|_| is_offline);
+        let former = if is_offline { slot.process() } else { None };
         let former = former.and_then(|it| LostLane::from_rejoin(&slot, lane, &slot, &it));
         let before = slot.process().map(|it| it.lane.raft_status().voters);
         store.kill_lane(&slot, CrashKind::PowerCut);

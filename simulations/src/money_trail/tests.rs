@@ -32,7 +32,10 @@ fn parse_part(trail: &mut MoneyTrail, sale: &mut TracedSale, part: &str) {
         ["elsewhere"] => sale.store = "B".to_owned(),
         ["void"] => sale.is_void = true,
         ["override"] => sale.is_overridden = true,
-        ["risk"] => (sale.has_risk, sale.has_refund_risk) = (true, true),
+        ["risk"] => {
+            sale.has_risk = true;
+            sale.has_refund_risk = true;
+        }
         ["unreceipted", value] => sale.unreceipted_minor = cents(value),
         [verb @ ("return" | "gift"), line, ref value @ ..] => {
             let (receipt, line) = line.split_once('.').unwrap();

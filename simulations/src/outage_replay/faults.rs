@@ -201,8 +201,12 @@ impl OutageReplay<'_> {
 
     /// Guesses a cut for each brief loss of the quorum that no other fault explains.
     fn brief_cuts(&self, known: &[InferredFault]) -> Vec<InferredFault> {
+        if self.numbers.len() <= 1 {
+            return Vec::new();
+        }
+
         let mut faults = Vec::new();
-        for lane in self.lanes().filter(|_| self.numbers.len() > 1) {
+        for lane in self.lanes() {
             for partial in lane.running(&self.window, &|it| it.mode == ModeKind::Partial) {
                 let period = partial.start - QUORUM_LOSS_MS..partial.end - STATUS_LAG_MS;
                 let is_new = |fault: &InferredFault| {

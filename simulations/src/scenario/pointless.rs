@@ -57,11 +57,16 @@ fn line_offset(text: &str, key: &str, value: &str) -> usize {
 fn excessive_permille(value: &toml::Value) -> Option<(String, i64)> {
     match value {
         toml::Value::Array(list) => list.iter().find_map(excessive_permille),
-        toml::Value::Table(table) => table.iter().find_map(|(key, value)| {
-            let excess = value.as_integer().filter(|number| *number > 1000);
-            let excess = excess.filter(|_| key.ends_with("_permille"));
-            (excess.map(|number| (key.clone(), number))).or_else(|| excessive_permille(value))
-        }),
+        toml::Value::Table(table) => {
+            table
+                .iter()
+                .find_map(|(key, value)| match value.as_integer() {
+                    Some(number) if number > 1000 && key.ends_with("_permille") => {
+                        Some((key.clone(), number))
+                    }
+                    _ => excessive_permille(value),
+                })
+        }
         _ => None,
     }
 }

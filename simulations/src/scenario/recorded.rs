@@ -60,7 +60,8 @@ impl VisitSpec {
 
     /// Returns the code and price of an item: the one above, or the one that creates the resource beforehand.
     pub fn item(&self, creates_resource: bool) -> (String, i64) {
-        let (name, minor) = match self.spends.filter(|_| creates_resource) {
+        let created = if creates_resource { self.spends } else { None };
+        let (name, minor) = match created {
             Some(ResourceKind::StoredValue) => (fixtures::GIFT_CARD_ITEM, self.price_minor()),
             // A dollar earns one point.
             Some(ResourceKind::Points) => ("GOODS", self.price_minor() * 100 / Self::POINT_MINOR),

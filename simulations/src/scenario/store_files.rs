@@ -26,7 +26,9 @@ impl Scenario {
             self.name
         );
         let store = OwnStore::load(&paths)?;
-        if let Some((opens, minutes)) = store.hours.filter(|_| self.recorded.is_none()) {
+        if self.recorded.is_none()
+            && let Some((opens, minutes)) = store.hours
+        {
             let opens = format!("{}:{:02}", opens / 60, opens % 60);
             self.opening_time = Some(Spanned::new(0..0, opens));
             self.duration = Span(minutes * 60_000);

@@ -105,11 +105,16 @@ impl<C: SimCheckout> SimShopper<'_, C> {
                 number: self.pick_number(kind).unwrap_or_default(),
             },
             TracedKind::StoreCredit => PaymentMethod::StoreCredit {
-                number: (self.pick_number(kind).filter(|_| is_payment)).unwrap_or_default(),
+                number: match self.pick_number(kind) {
+                    Some(number) if is_payment => number,
+                    _ => String::new(),
+                },
             },
             TracedKind::Voucher => {
-                let used = self.pick_number(kind).filter(|_| self.chance(300));
-                let number = used.unwrap_or_else(|| self.household().new_number("V"));
+                let number = match self.pick_number(kind) {
+                    Some(used) if self.chance(300) => used,
+                    _ => self.household().new_number("V"),
+                };
                 PaymentMethod::Voucher { number }
             }
         };

@@ -215,7 +215,7 @@ impl Store {
         let slot = self.join_as(slot, inviter, code).await?;
         // If the disk is a clone, the lane's journal belongs to another machine.
         let is_known = machine.is_clone() || self.lost_lanes().iter().any(|gone| gone.lane == lane);
-        let gone = slot.process().filter(|_| !is_known);
+        let gone = if is_known { None } else { slot.process() };
         let gone = gone.and_then(|process| LostLane::from_rejoin(machine, lane, &slot, &process));
         self.slots_lock()
             .retain(|other| !Arc::ptr_eq(other, machine));

@@ -254,7 +254,8 @@ impl State {
     }
 
     fn switch_off(&mut self, lane: usize) {
-        (self.lanes[lane].phase, self.lanes[lane].has_share) = (Phase::Off, false);
+        self.lanes[lane].phase = Phase::Off;
+        self.lanes[lane].has_share = false;
     }
 }
 
@@ -411,9 +412,9 @@ impl Store {
                     record: closing_record(closing),
                     voter: 1,
                 });
-                kept = Some(closing)
-                    .filter(|_| record.index == closing.index)
-                    .or(kept);
+                if record.index == closing.index {
+                    kept = Some(closing);
+                }
             }
             Request::Claim(index, epoch) => {
                 if self.is(Bug::VoteClaimedTwice) && kept.is_some_and(|kept| kept.index == index) {
@@ -422,7 +423,10 @@ impl Store {
                 record.apply(WitnessRequest::Claim { index, epoch });
             }
         }
-        state.witness = (record.index, kept.filter(|_| record.closing.is_some()));
+        if record.closing.is_none() {
+            kept = None;
+        }
+        state.witness = (record.index, kept);
         record
     }
 
@@ -434,9 +438,11 @@ impl Store {
                 log.index + u64::from(promises.deposited.is_some()),
             )),
             Phase::Last => {
-                let replay = log
-                    .replay
-                    .filter(|_| !self.is(Bug::ReplayLeftOutOfClosingRecord));
+                let replay = if self.is(Bug::ReplayLeftOutOfClosingRecord) {
+                    None
+                } else {
+                    log.replay
+                };
                 let index = log.index;
                 let books = replay.unwrap_or(log.books);
                 if is_answered || !self.is(Bug::DepositRecordedAfterResponse) {
@@ -468,7 +474,8 @@ impl Store {
             // The witness's index never decreases, so this report could never have an effect.
             let is_void = matches!(request, Request::Report(index) if index <= state.witness.0);
             state.unanswered.push(request);
-            return take_one(&mut state.left.faults).filter(|()| !is_void);
+            take_one(&mut state.left.faults)?;
+            return if is_void { None } else { Some(()) };
         }
         // Without a deposit at head office or on its way, a progress report within an epoch has no consequence.
         // Leaving it out keeps the model small.
@@ -541,8 +548,9 @@ impl Store {
     fn begin_epoch(&self, lane: &mut Lane, at: usize, epoch: Epoch, replay: Option<Books>) {
         self.learn(lane, epoch);
         if lane.promises.newest == epoch {
-            (lane.log.index, lane.log.voters, lane.log.replay) =
-                (epoch.base(), [1 << at; 2], replay);
+            lane.log.index = epoch.base();
+            lane.log.voters = [1 << at; 2];
+            lane.log.replay = replay;
         }
     }
 
@@ -594,7 +602,10 @@ impl Store {
             }
             Step::ChangeVoters => self.change_voters(state, at)?,
             Step::Grant(to) => self.grant(state, at, to)?,
-            Step::Spend => (state.lanes[at].has_share, state.lanes[at].has_spent) = (false, true),
+            Step::Spend => {
+                state.lanes[at].has_share = false;
+                state.lanes[at].has_spent = true;
+            }
             Step::Ask { is_answered } => self.ask(state, at, is_answered)?,
             Step::AskPeers { is_answered } => self.ask_peers(state, at, is_answered)?,
             Step::BeginEpoch => {

@@ -130,7 +130,8 @@ fn main() -> Result<(), Box<dyn error::Error>> {
     for [width, height] in SIZES {
         for scheme in [ColorScheme::Light, ColorScheme::Dark, ColorScheme::Contrast] {
             for language in Language::ALL {
-                (variant.size, variant.language) = (vec2(width, height), language);
+                variant.size = vec2(width, height);
+                variant.language = language;
                 variant.appearance.scheme = scheme;
                 let folder = format!("{width}x{height}-{scheme:?}-{}", language.code());
                 render(&Path::new(dir).join(folder.to_lowercase()), variant, &names)?;

@@ -577,7 +577,8 @@ fn step_messages(model: &ui::state::Model, step: &str) -> Vec<ui::message::Messa
 
 fn step_to_event(step: &str) -> Event {
     let is_text = step.len() < 2 || step.starts_with(|c: char| c.is_ascii_digit());
-    match Key::from_name(step).filter(|_| !is_text) {
+    let key = if is_text { None } else { Key::from_name(step) };
+    match key {
         Some(key) => Event::Key {
             key,
             physical_key: None,

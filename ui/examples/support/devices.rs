@@ -23,7 +23,8 @@ pub fn handle(
             DeviceChange::Terminal(terminal) => setup.terminal = terminal,
             DeviceChange::Scale(scale) => setup.scale = scale,
             DeviceChange::Mail { server, password } => {
-                (setup.mail, setup.has_mail_password) = (server, !password.0.is_empty());
+                setup.mail = server;
+                setup.has_mail_password = !password.0.is_empty();
             }
         },
     }

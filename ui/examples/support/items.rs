@@ -29,10 +29,12 @@ impl FakeLaneState {
                 .cycle(),
         ) {
             let mut more = item(&("4011", "", department, "1.00", Unit::Each));
-            (more.id.0, more.description) = (format!("7{number:03}"), format!("Special {number}"));
+            more.id.0 = format!("7{number:03}");
+            more.description = format!("Special {number}");
             more.codes.clear();
             self.store.items.push(more.clone());
-            (more.id.0, more.department) = (format!("8{number:03}"), "produce".into());
+            more.id.0 = format!("8{number:03}");
+            more.department = "produce".into();
             more.description = format!("Seasonal fruit {number}");
             self.store.items.push(more);
         }

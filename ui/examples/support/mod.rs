@@ -462,7 +462,8 @@ impl FakeLaneState {
     pub fn wait_for_lane_2(&mut self) {
         let names = "Lane 2".to_owned();
         let warning = i18n::membership::SwitchOn { names }.localize(self.store.settings.language);
-        (self.waiting_for, self.warnings) = (vec![2], vec![warning]);
+        self.waiting_for = vec![2];
+        self.warnings = vec![warning];
         self.mode = Mode::Offline {
             unreplicated: 0,
             since: Some(NOW),
@@ -511,7 +512,9 @@ impl FakeLaneState {
         if known.ok_or(Refusal::WrongPin)?.role < needs {
             return Err(Refusal::NotAllowed { needs });
         }
-        (self.mode, self.waiting_for, self.warnings) = (Mode::Connected, Vec::new(), Vec::new());
+        self.mode = Mode::Connected;
+        self.waiting_for = Vec::new();
+        self.warnings = Vec::new();
         Ok(QueryReply::Continued)
     }
 

@@ -206,7 +206,7 @@ impl FakeLaneState {
         {
             self.peer_approval_requests
                 .retain(|request| request.id != id);
-        } else if let Some(open) = self.store.staff.request.as_ref().filter(|_| approves) {
+        } else if approves && let Some(open) = self.store.staff.request.as_ref() {
             let events = open.approve(&self.register, employee, pin, &self.context());
             self.apply(&events.map_err(refusal)?);
         } else {

@@ -94,9 +94,10 @@ impl Triangle {
             .iter()
             .all(|corner| corner.uv == corners[0].uv)
             .then(|| sample(texture, &a));
-        let flat = texel
-            .filter(|_| a == b && a == c)
-            .map(|texel| tinted(texel, &a));
+        let flat = match texel {
+            Some(texel) if a == b && a == c => Some(tinted(texel, &a)),
+            _ => None,
+        };
         for row in area.rows {
             let y = row as f32 + 0.5;
             let long = edge_x_at(top, bottom, y);

@@ -140,7 +140,7 @@ impl BackOfficeSheet {
             DECLINE => send(cx, BackOfficeRequest::Decline { code }),
             CONFIRM => {
                 let needs_pin = matches!(self.found, Some(BrowserRequest::Change { needs_pin, .. }) if needs_pin);
-                let new_pin = needs_pin.then(|| checked_new_pin(cx)).flatten();
+                let new_pin = if needs_pin { checked_new_pin(cx) } else { None };
                 if new_pin.is_some() == needs_pin {
                     send(cx, BackOfficeRequest::Confirm { code, new_pin });
                 }

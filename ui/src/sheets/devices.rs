@@ -135,10 +135,11 @@ impl DevicesSheet {
 
     fn state(&self, model: &Model, setup: &DeviceSetup, row: &DeviceRow) -> (String, Tone) {
         let text = |id, tone| (model.localize(id).to_owned(), tone);
-        let view = model
-            .view
-            .as_ref()
-            .filter(|_| row.kind == DeviceKind::Printer);
+        let view = if row.kind == DeviceKind::Printer {
+            model.view.as_ref()
+        } else {
+            None
+        };
         let fault = view.and_then(|view| printer_warning(view, view.status.printer.as_ref()?));
         let lacks_password = !setup.mail.user.is_empty() && !setup.has_mail_password;
         match (self.tests.get(&row.kind), fault, row.kind) {

@@ -113,7 +113,8 @@ impl ItemEditor {
             MIN_STOCK,
             cx.model.locale().format_decimal(min_stock(&item)),
         );
-        (self.item, self.is_loading) = (Some(item), false);
+        self.item = Some(item);
+        self.is_loading = false;
     }
 
     fn check_and_save(&mut self, cx: &mut SheetContext<'_>) {
@@ -127,9 +128,11 @@ impl ItemEditor {
         // A fraction of a cent needs the locale's own decimal separator, because the other one marks thousands.
         let locale = cx.model.locale();
         let text = cx.values().text(PRICE);
-        let typed = locale
-            .parse_amount(text)
-            .filter(|_| text.contains(locale.decimal_separator()));
+        let typed = if text.contains(locale.decimal_separator()) {
+            locale.parse_amount(text)
+        } else {
+            None
+        };
         let exact = typed.and_then(|text| UnitPrice::parse(&text, currency(cx.model)).ok());
         if let Some(price) = exact.filter(|price| price.is_fractional()) {
             return cx.request(SAVE, self.save_query(price, cx.values()));

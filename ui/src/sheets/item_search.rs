@@ -103,16 +103,20 @@ impl ItemFinder {
                 (!self.is_waiting).then(|| self.first_or(text))
             }
             SheetEvent::Reply(SEARCH, QueryReply::Items(found)) => {
-                (self.found, self.is_waiting) = (found.clone(), false);
+                self.found = found.clone();
+                self.is_waiting = false;
                 self.picks_first.then(|| self.first_or(text))
             }
             SheetEvent::Failed(SEARCH, _) => {
-                (self.is_waiting, self.picks_first) = (false, false);
+                self.is_waiting = false;
+                self.picks_first = false;
                 None
             }
             _ => None,
         }?;
-        (self.found, self.is_waiting, self.picks_first) = (Vec::new(), false, false);
+        self.found = Vec::new();
+        self.is_waiting = false;
+        self.picks_first = false;
         cx.set(SEARCH, "");
         Some(code)
     }

@@ -41,15 +41,18 @@ impl ReceiptsSheet {
         let locale = cx.model.locale();
         let mut search = ReceiptSearch::default();
         for word in cx.values().text(SEARCH).split_whitespace() {
-            let date = locale
-                .parse_date(word)
-                .filter(|_| word.contains(['.', '/', '-']));
+            let date = if word.contains(['.', '/', '-']) {
+                locale.parse_date(word)
+            } else {
+                None
+            };
             match date.and_then(|date| date.parse().ok()) {
                 Some(day) => search.day = Some(day),
                 None => search.text = format!("{} {word}", search.text),
             }
         }
-        (self.search, self.steps) = (search, 0);
+        self.search = search;
+        self.steps = 0;
         self.request_step(cx);
     }
 

@@ -54,10 +54,13 @@ impl RegistersSheet {
             let total = sale.due.map(|due| format_total(due, model.locale()));
             TableCell::with_detail(items, total.unwrap_or_default())
         });
-        let button = sale.filter(|_| !lane.reachable).map(|(_, at)| {
-            let button = SheetButton::new(take_over_id(at), model.localize("takeover-accept"));
-            TableCell::Button(button.enabled(model.cart().is_none()))
-        });
+        let button = match sale {
+            Some((_, at)) if !lane.reachable => {
+                let button = SheetButton::new(take_over_id(at), model.localize("takeover-accept"));
+                Some(TableCell::Button(button.enabled(model.cart().is_none())))
+            }
+            _ => None,
+        };
         TableRow::new()
             .cell(lane.number.to_string())
             .cell(lane.name.as_str())

@@ -110,8 +110,10 @@ impl ReportsSheet {
         let shown = self.sales.as_ref().map(|sales| sales.day);
         match id {
             PRINT => {
-                let day = shown.filter(|_| self.tab != ReportTab::Register);
-                let report = day.map_or(PrintableReport::X, PrintableReport::Store);
+                let report = match shown {
+                    Some(day) if self.tab != ReportTab::Register => PrintableReport::Store(day),
+                    _ => PrintableReport::X,
+                };
                 return cx.request(PRINT, Query::PrintReport { report });
             }
             PREVIOUS => self.day = shown.map(BusinessDay::previous),
@@ -150,7 +152,8 @@ impl Sheet for ReportsSheet {
             SheetEvent::Opened | SheetEvent::Timer => self.load(cx),
             SheetEvent::Pressed(id) => self.press(id, cx),
             SheetEvent::Picked(day) => {
-                (self.day, self.tab) = (day.parse().ok(), ReportTab::Overview);
+                self.day = day.parse().ok();
+                self.tab = ReportTab::Overview;
                 self.load(cx);
             }
             SheetEvent::Reply(PRINT, _) => announce_printing(cx),

@@ -100,10 +100,11 @@ impl RestoreSheet {
         let request = RestoreRequest {
             source,
             key: RecoveryCode(values.text(KEY).to_owned()),
-            hq_code: values
-                .optional(HQ_CODE)
-                .filter(|_| uses_code)
-                .map(RecoveryCode),
+            hq_code: if uses_code {
+                values.optional(HQ_CODE).map(RecoveryCode)
+            } else {
+                None
+            },
             without_hq,
             language: cx.model.language(),
         };

@@ -241,7 +241,9 @@ impl SetupSheet {
             QueryReply::MachineTimeZone(zone) => {
                 let local = zone.as_deref().and_then(Country::of_time_zone);
                 self.machine_time_zone = zone;
-                if let Some(local) = local.filter(|_| country(cx.values()).is_none()) {
+                if country(cx.values()).is_none()
+                    && let Some(local) = local
+                {
                     cx.set(COUNTRY, local.code);
                     self.apply_country(cx);
                 }
@@ -280,7 +282,8 @@ impl SetupSheet {
         cx.set(PIN, "");
         cx.set(PIN_AGAIN, "");
         cx.model.setup_locale = None;
-        (self.step, self.is_waiting) = (Step::Devices, false);
+        self.step = Step::Devices;
+        self.is_waiting = false;
         cx.submit(
             "sign-in",
             Command::Session(SessionCommand::SignIn { employee, pin }),

@@ -239,7 +239,9 @@ impl StockSheet {
         } else {
             Step::List
         };
-        (self.movement, self.step, self.list) = (*movement, step, None);
+        self.movement = *movement;
+        self.step = step;
+        self.list = None;
         self.drop_transfer();
         if let Some(list) = movement.list() {
             cx.query(LIST, Query::StockList { list });
@@ -283,7 +285,8 @@ impl StockSheet {
             };
             self.look_up(lookup, cx);
         }
-        (self.transfer, self.step) = (Some(chosen), Step::Items);
+        self.transfer = Some(chosen);
+        self.step = Step::Items;
     }
 
     fn add_recounts(&mut self, cx: &mut SheetContext<'_>) {
@@ -338,7 +341,8 @@ impl StockSheet {
     /// Adds one piece, or the quantity in the code, to the item's row, and moves that row to the top.
     fn add(&mut self, mut found: ItemDetails, lookup: Lookup, cx: &mut SheetContext<'_>) {
         if lookup.lot.is_some() {
-            (found.lot, found.stock_milli) = (lookup.lot, None);
+            found.lot = lookup.lot;
+            found.stock_milli = None;
         }
         let item = &found.item;
         let description = found.item.description.clone();
@@ -426,9 +430,11 @@ impl StockSheet {
             quantity,
             lot,
         } = row.to_line(sign, values);
-        let cost = values
-            .optional(&row.cost_id())
-            .filter(|_| self.movement == Movement::Receive);
+        let cost = if self.movement == Movement::Receive {
+            values.optional(&row.cost_id())
+        } else {
+            None
+        };
         let cost = cost.map(|text| i18n::parse_decimal(&text).unwrap_or(text));
         let command = StockCommand::Stock {
             code,

@@ -170,7 +170,8 @@ impl StoreDetailsSheet {
                 fields::show_fault(cx, fault);
             }
             QueryReply::SampleDataRemoved => {
-                (self.has_sample_data, self.is_confirming_removal) = (false, false);
+                self.has_sample_data = false;
+                self.is_confirming_removal = false;
                 cx.set_unsaved(self.is_edited);
                 cx.notify(NoticeKind::Info, cx.model.localize("sample-removed"), "");
             }

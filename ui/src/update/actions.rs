@@ -301,7 +301,11 @@ pub(super) fn take_argument(model: &mut Model) -> Option<String> {
 /// Takes the number typed before a key press. Any other text is left in the input line.
 pub(super) fn take_number(model: &mut Model) -> Option<String> {
     let text = model.entry.text().trim();
-    let number = i18n::parse_decimal(text).filter(|_| !is_barcode(text))?;
+    if is_barcode(text) {
+        return None;
+    }
+
+    let number = i18n::parse_decimal(text)?;
     model.entry.clear();
     Some(number)
 }
@@ -449,10 +453,8 @@ fn change_price(model: &mut Model) {
     let text = model.entry.text().trim().to_owned();
     let typed = match text.strip_suffix('%') {
         Some(percent) => i18n::parse_decimal(percent).map(|percent| format!("{percent}%")),
-        None => model
-            .locale()
-            .parse_amount(&text)
-            .filter(|_| !is_barcode(&text)),
+        None if is_barcode(&text) => None,
+        None => model.locale().parse_amount(&text),
     };
     open_form(
         model,

@@ -138,12 +138,14 @@ pub(super) fn close_own_panel(model: &mut Model) {
 pub(super) fn answer(model: &mut Model, employee: EmployeeId, pin: Pin) {
     let is_own = model.pin_prompt() == Some(&PinPrompt::OwnApproval);
     let own = model.pending_approval.clone();
-    if let Some(PendingApproval {
-        command,
-        reason,
-        request,
-        ..
-    }) = own.filter(|_| is_own && !model.staff.is_declining)
+    if is_own
+        && !model.staff.is_declining
+        && let Some(PendingApproval {
+            command,
+            reason,
+            request,
+            ..
+        }) = own
     {
         close_own_panel(model);
         let command = Box::new(command);
@@ -233,7 +235,10 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
         model.notice.take_if(|notice| notice.message == none);
     }
     let closed = view.closed_approval.as_ref();
-    let Some(closed) = closed.filter(|_| view.closed_approval != before.closed_approval) else {
+    if view.closed_approval == before.closed_approval {
+        return;
+    }
+    let Some(closed) = closed else {
         return;
     };
     match &closed.outcome {
@@ -310,7 +315,8 @@ pub(super) fn handle_reply(
         reply,
     ) {
         (Some(pending), Ok(QueryReply::ApprovalRequested(request))) => {
-            (pending.ticket, pending.request) = (None, Some(request.as_ref().clone()));
+            pending.ticket = None;
+            pending.request = Some(request.as_ref().clone());
         }
         // The cashier withdrew the request before its id was known.
         (None, Ok(QueryReply::ApprovalRequested(request))) => {

@@ -116,12 +116,10 @@ fn submit_to_prompt(model: &mut Model) {
         // Read the scale again.
         MissingInput::Weight(_) if text.is_empty() => retry_with_input(model, None),
         // If a barcode is entered instead of an amount, treat it as a scan of the next item.
-        MissingInput::Price | MissingInput::Weight(_) => {
-            match parse_answer(model, &text).filter(|_| !is_barcode(&text)) {
-                Some(number) => answer_with_number(model, number),
-                None => submit_item(model),
-            }
-        }
+        MissingInput::Price | MissingInput::Weight(_) => match parse_answer(model, &text) {
+            Some(number) if !is_barcode(&text) => answer_with_number(model, number),
+            _ => submit_item(model),
+        },
         _ if text.is_empty() => {}
         _ => retry_with_input(model, Some(text)),
     }
@@ -176,6 +174,9 @@ pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
             MissingInput::Weight(_) | MissingInput::Price
         )
     });
+    if !wants_number {
+        return;
+    }
     let Some(QueuedJob {
         job:
             Job::Send(Command::Item(ItemCommand::Scan {
@@ -183,11 +184,13 @@ pub(super) fn apply_typed_ahead_answer(model: &mut Model) {
                 quantity: None,
             })),
         ..
-    }) = model.outbox.front().filter(|_| wants_number)
+    }) = model.outbox.front()
     else {
         return;
     };
-    if let Some(number) = parse_answer(model, code).filter(|_| code.contains(['.', ','])) {
+    if code.contains(['.', ','])
+        && let Some(number) = parse_answer(model, code)
+    {
         model.outbox.pop_front();
         let typing = model.entry.take();
         answer_with_number(model, number);

@@ -71,10 +71,11 @@ fn sell_custom_amount(model: &mut Model) {
 
 /// Edits the typed code, the selected line, the last refused scan or the newest line, in that order.
 fn edit_item(model: &mut Model) {
-    let refused = model
-        .refused_scans()
-        .last()
-        .filter(|_| model.selected.is_none());
+    let refused = if model.selected.is_none() {
+        model.refused_scans().last()
+    } else {
+        None
+    };
     let refused = refused.map(|scan| scan.code.clone());
     let typed = take_argument(model).or(refused);
     let line = model

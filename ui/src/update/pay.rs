@@ -159,7 +159,8 @@ pub(super) fn proceed(
             return queue_at_front(model, attempt.into_command(), model.input_seq);
         }
         Some(PaymentMethod::Card { .. }) => {
-            (model.paying, model.payment.is_card_canceled) = (true, false)
+            model.paying = true;
+            model.payment.is_card_canceled = false;
         }
         _ => {}
     }

@@ -18,7 +18,8 @@ pub(super) fn show(model: &mut Model, panel: PaymentPanel) {
     open_panel(model, Panel::Payment(panel));
     model.entry.push(&typing);
     // The panel may replace another one, so a touch that was aimed at that one must not count.
-    (model.panel_shown_ms, model.field_shown_ms) = (model.clock_ms, model.clock_ms);
+    model.panel_shown_ms = model.clock_ms;
+    model.field_shown_ms = model.clock_ms;
 }
 
 pub(super) fn close(model: &mut Model) {

@@ -215,7 +215,9 @@ fn record_typing(model: &mut Model, target: Option<&SheetField>, text: &str) {
             run.text.push_str(text);
         }
         // The on-screen keys are not a scanner.
-        state.typed.take_if(|_| by_touch);
+        if by_touch {
+            state.typed = None;
+        }
     });
 }
 
@@ -321,7 +323,8 @@ fn handle_enter(model: &mut Model, page: &Page, typed: Option<TypedRun>) {
     let control = focused(model, page);
     let field = control.and_then(PageControl::field);
     let is_scanned = typed.as_ref().is_some_and(|run| is_code(&run.text));
-    let is_for_field = |run: &TypedRun| match field.filter(|_| run.undo.is_some()) {
+    let is_for_field = |run: &TypedRun| match field {
+        _ if run.undo.is_none() => false,
         Some(field) if is_badge(&run.text) => field.kind == SheetFieldKind::Pin,
         Some(field) => field.accepts_scans || !is_scanned,
         None => false,
@@ -379,12 +382,17 @@ fn leave_field(model: &mut Model, page: &Page, field: &SheetField, is_scanned: b
     let before = position(model);
     deliver_to_top(model, SheetEvent::Entered(&field.id));
     let is_unmoved = position(model) == before && field.kind != SheetFieldKind::Search;
-    let Some(page) = model.sheet_page().filter(|_| is_unmoved) else {
+    if !is_unmoved {
+        return;
+    }
+    let Some(page) = model.sheet_page() else {
         return;
     };
     let may_submit = !is_scanned || field.kind == SheetFieldKind::Pin;
-    let submits = field.submits.as_ref().filter(|_| may_submit);
-    if let Some(button) = submits.and_then(|id| page.find(id)) {
+    if may_submit
+        && let Some(id) = &field.submits
+        && let Some(button) = page.find(id)
+    {
         return activate(model, &page, button);
     }
     let next = page

@@ -81,7 +81,10 @@ fn deliver(model: &mut Model, serial: u64, event: SheetEvent<'_>) {
 /// Starts a new page with its default focus, unless the sheet has just moved the focus itself.
 fn reset_focus_on_new_page(model: &mut Model, serial: u64, requests: &[SheetRequest]) {
     let is_closing = requests.iter().any(SheetRequest::closes);
-    let Some(index) = position(model, serial).filter(|_| !is_closing) else {
+    if is_closing {
+        return;
+    }
+    let Some(index) = position(model, serial) else {
         return;
     };
     let page = model.sheets[index].page(model);
@@ -93,7 +96,8 @@ fn reset_focus_on_new_page(model: &mut Model, serial: u64, requests: &[SheetRequ
     if state.page_key != key {
         state.page_key = key;
         if !keeps_focus {
-            (state.focus, state.caret) = (None, None);
+            state.focus = None;
+            state.caret = None;
         }
         model.panel_shown_ms = model.clock_ms;
     }

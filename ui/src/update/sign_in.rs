@@ -49,7 +49,11 @@ fn submit(model: &mut Model) {
     if !is_badge && model.in_flight.iter().any(|sent| is_sign_in(&sent.command)) {
         return enter::submit_item(model);
     }
-    let expected = model.expected_employee().filter(|_| is_pin(model, &text));
+    let expected = if is_pin(model, &text) {
+        model.expected_employee()
+    } else {
+        None
+    };
     let expected = expected.map(EmployeeId::from);
     let is_scan = !is_badge && expected.is_none() && is_barcode(&text);
     if is_scan && !model.needs_sign_in() && model.sheet().is_none() {
@@ -177,7 +181,9 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
     if model.is_locked() && !before.locked {
         close_panels(model);
         model.staff.reset_choice();
-        (model.notice, model.confirm, model.pending_approval) = (None, None, None);
+        model.notice = None;
+        model.confirm = None;
+        model.pending_approval = None;
         model
             .outbox
             .retain(|queued| matches!(&queued.job, Job::Send(command) if is_scan(command)));
@@ -188,14 +194,20 @@ pub(super) fn handle_view(model: &mut Model, before: Option<&LaneView>) {
     }
     if !model.needs_sign_in() && (before.locked || before.cashier.is_none()) {
         model.staff.reset_choice();
-        model.panels.retain(|_| !before.locked);
+        if before.locked {
+            model.panels.clear();
+        }
     }
 }
 
 /// Requests the employees whenever a screen starts to show them, or they may have changed.
 pub(super) fn load_employees(model: &mut Model) {
     let version = model.view.as_ref().map(|view| view.status.book_version);
-    let version = version.filter(|_| model.is_asking_for_pin());
+    let version = if model.is_asking_for_pin() {
+        version
+    } else {
+        None
+    };
     if version.is_some() && model.clock_ms < model.staff.retry_at_ms {
         return;
     }
@@ -221,7 +233,8 @@ pub(super) fn handle_reply(
     match reply {
         Ok(QueryReply::Employees(all)) => model.staff.employees.clone_from(all),
         _ => {
-            (model.staff.version, model.staff.retry_at_ms) = (None, model.clock_ms + RETRY_DELAY_MS)
+            model.staff.version = None;
+            model.staff.retry_at_ms = model.clock_ms + RETRY_DELAY_MS;
         }
     }
     true

@@ -12,10 +12,11 @@ use crate::state::{Model, RETRY_DELAY_MS};
 /// Returns the inputs that determine the open sales of failed registers, or `None` if no offer can be made.
 fn query_key(model: &Model) -> Option<(Vec<u32>, u64)> {
     let is_idle = model.cart().is_none() && model.is_signed_in();
-    let view = model
-        .view
-        .as_ref()
-        .filter(|_| is_idle && !model.is_training() && !model.is_stopped())?;
+    if !is_idle || model.is_training() || model.is_stopped() {
+        return None;
+    }
+
+    let view = model.view.as_ref()?;
     let failed = model.failed_registers();
     (!failed.is_empty() && !model.disconnected).then_some((failed, view.status.applied_index))
 }

@@ -34,7 +34,7 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         return;
     };
     let is_paid = c.model.screen_state() == ScreenState::ChangeDue;
-    if let Some(offer) = c.model.takeover_offer().filter(|_| is_paid) {
+    if is_paid && let Some(offer) = c.model.takeover_offer() {
         return super::takeover::show_strip(c, layout.bar, &offer);
     }
     let state = if c.model.disconnected {

@@ -333,7 +333,9 @@ impl<'a> Canvas<'a> {
         let shortcut = button.key.as_ref();
         let shortcut = shortcut.map(|name| self.draw_shortcut_hint(rect, name, key));
         let mut inner = rect.shrink2(vec2(theme::SPACE_S, theme::SPACE_XS));
-        if let Some(shortcut) = shortcut.filter(|_| rect.height() < COMPACT_BUTTON_HEIGHT) {
+        if rect.height() < COMPACT_BUTTON_HEIGHT
+            && let Some(shortcut) = shortcut
+        {
             inner.max.x = shortcut.left() - theme::SPACE_XS;
         }
         let font = theme::bold_font(button.size);

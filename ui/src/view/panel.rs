@@ -84,10 +84,10 @@ pub(super) fn show_title(c: &mut Canvas<'_>, rect: Rect, title: &str) -> Rect {
 }
 
 fn show_menu(c: &mut Canvas<'_>, rect: Rect, menu: Menu) {
-    let line = c.model.current_line().filter(|_| menu == Menu::Line);
-    let words = line.map_or(c.localize(menu.title_id()), |line| {
-        line.description.as_str()
-    });
+    let words = match c.model.current_line() {
+        Some(line) if menu == Menu::Line => line.description.as_str(),
+        _ => c.localize(menu.title_id()),
+    };
     let body = show_title(c, rect, words);
     let rows: Vec<_> = menu.entries().collect();
     let columns = if rows.len() > 15 { 4 } else { 3 };

@@ -31,8 +31,16 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
         return show_refund_keys(c, layout, can_pay, typed);
     }
     let kind = |kind| if can_pay { kind } else { ButtonKind::Inactive };
-    let due = model.balance_due().filter(|_| !model.lines().is_empty());
-    let cash = typed.or(due.filter(|_| model.screen_state() == ScreenState::Paying));
+    let due = if model.lines().is_empty() {
+        None
+    } else {
+        model.balance_due()
+    };
+    let cash = if model.screen_state() == ScreenState::Paying {
+        typed.or(due)
+    } else {
+        typed
+    };
     let cells: Vec<Rect> = grid_cells(layout.cash, CASH_COLUMNS, 1).collect();
     let label = with_amount(c, "action-total", cash);
     show_key(
@@ -90,9 +98,11 @@ pub fn show(c: &mut Canvas<'_>, layout: &ScreenLayout) {
 /// Returns the amount that the payment keys would use in place of the balance.
 fn entered_amount(c: &Canvas<'_>) -> Option<Money> {
     let model = c.model;
-    let due = model
-        .balance_due()
-        .filter(|_| model.prompt.is_none() && model.is_entering_amount())?;
+    if model.prompt.is_some() || !model.is_entering_amount() {
+        return None;
+    }
+
+    let due = model.balance_due()?;
     let text = model.typed_amount().or(match model.payment_panel() {
         Some(PaymentPanel::Methods { amount, .. }) => amount.clone(),
         _ => None,
@@ -117,12 +127,12 @@ fn show_refund_keys(
         ),
     ];
     for (rect, action, id, kinds) in keys {
-        let (label, kind) = match c.model.refundable_with(kinds).filter(|_| can_pay) {
-            Some(amount) => (
+        let (label, kind) = match c.model.refundable_with(kinds) {
+            Some(amount) if can_pay => (
                 with_amount(c, id, typed.or(Some(amount))),
                 ButtonKind::Refund,
             ),
-            None => (
+            _ => (
                 c.localize(command_info(action).label_id).to_owned(),
                 ButtonKind::Inactive,
             ),

@@ -68,9 +68,9 @@ fn encode(model: &Model, receipt: &Receipt) -> Option<EncodedReceipt> {
     let mut runs: Vec<Rect> = Vec::new();
     for y in 0..code.size() {
         for x in (0..code.size()).filter(|x| code.get_module(*x, y)) {
-            match runs.last_mut().filter(|_| code.get_module(x - 1, y)) {
-                Some(run) => run.max.x += 1.0,
-                None => {
+            match runs.last_mut() {
+                Some(run) if code.get_module(x - 1, y) => run.max.x += 1.0,
+                _ => {
                     let at = pos2((x + QUIET_ZONE) as f32, (y + QUIET_ZONE) as f32);
                     runs.push(Rect::from_min_size(at, vec2(1.0, 1.0)));
                 }

@@ -248,7 +248,11 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
         let place = footer.with_max_x(right).with_min_x(right - width * scale);
         if scale < 1.0 {
             // The label needs the room more than the icon and the shortcut do.
-            let icon = button.icon.filter(|_| button.is_icon_only);
+            let icon = if button.is_icon_only {
+                button.icon
+            } else {
+                None
+            };
             let key = None;
             pen.button(
                 place,
@@ -268,7 +272,8 @@ fn show_footer(pen: &mut Pen<'_, '_>, rect: Rect, page: &Page) -> Rect {
     if is_confirming {
         pen.c
             .fill_rect(place, theme::CORNER_RADIUS, pen.c.palette.warn_bg);
-        (place, color) = (place.shrink2(vec2(SPACE_L, 0.0)), pen.c.palette.warn);
+        place = place.shrink2(vec2(SPACE_L, 0.0));
+        color = pen.c.palette.warn;
     }
     if !summary.is_empty() && place.width() > 150.0 {
         let place = place.shrink(SPACE_XS);

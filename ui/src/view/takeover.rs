@@ -110,7 +110,11 @@ fn show_buttons(c: &mut Canvas<'_>, rect: Rect, escape_dismisses: bool) {
         c.out.push(Message::AcceptTakeover);
     }
     let mut button = Button::new(c.localize("takeover-dismiss"));
-    button.key = key(Action::Back).filter(|_| escape_dismisses);
+    button.key = if escape_dismisses {
+        key(Action::Back)
+    } else {
+        None
+    };
     if c.button(dismiss, &button) {
         c.out.push(Message::DismissTakeover);
     }

@@ -115,8 +115,11 @@ fn paged_cells(
     let columns = fitting(rect.width(), TILE_WIDTH);
     let rows = fitting(rect.height(), TILE_HEIGHT);
     let mut cells = Vec::from_iter(grid_cells(rect, columns.max(2), rows));
-    let Some(pager) = (count > cells.len()).then(|| cells.pop()).flatten() else {
+    if count <= cells.len() {
         return (0..count).zip(cells).collect();
+    }
+    let Some(pager) = cells.pop() else {
+        return Vec::new();
     };
     let pages = count.div_ceil(cells.len());
     let page = page.min(pages - 1);

@@ -151,9 +151,10 @@ impl AttentionHost for ChainOffice {
                 .days
                 .last()
                 .and_then(|it| it.reasons.first());
-            let detail = reason
-                .filter(|_| incomplete.len() == 1)
-                .map_or_else(|| names(&incomplete), |it| finding_text(cx, it));
+            let detail = match reason {
+                Some(reason) if incomplete.len() == 1 => finding_text(cx, reason),
+                _ => names(&incomplete),
+            };
             items.push(item(
                 Icon::CalendarX,
                 t!(cx, "chain-incomplete", stores = subject),

@@ -365,10 +365,11 @@ pub(crate) fn withdraw(office: &ChainOffice, cx: &Cx, number: &str) -> OfficeRes
             .map(|it| office.wait(hq.publication(it)))
             .transpose()?;
         if reverted.is_some_and(|it| it.records == 0) {
-            (undone.id, undone.status) = (None, t!(cx, "publishing-superseded"));
+            undone.id = None;
+            undone.status = t!(cx, "publishing-superseded");
         } else if outcome.kept.count > 0 {
-            (undone.id, undone.status) =
-                (None, t!(cx, "publishing-kept", count = outcome.kept.count));
+            undone.id = None;
+            undone.status = t!(cx, "publishing-kept", count = outcome.kept.count);
         }
     }
     Ok(undone)

@@ -18,11 +18,10 @@ const VIEWS_PER_RECORD: usize = 500;
 
 /// The directory belongs to the whole chain, so a user who is limited to a region can only look things up.
 fn require_chain(cx: &Cx) -> OfficeResult<()> {
-    cx.viewer
-        .region
-        .is_none()
-        .then_some(())
-        .ok_or(OfficeError::Forbidden)
+    if cx.viewer.region.is_some() {
+        return Err(OfficeError::Forbidden);
+    }
+    Ok(())
 }
 
 /// Returns `None` if the accounts were never used.
@@ -98,9 +97,10 @@ impl CustomerHost for ChainOffice {
                 self.hq
                     .save_customer(id.clone(), is_new, fields, actor(cx), now_ms()),
             )?;
-        is_saved
-            .then_some(())
-            .ok_or_else(|| OfficeError::Invalid(t!(cx, "customers-number-taken")))
+        if !is_saved {
+            return Err(OfficeError::Invalid(t!(cx, "customers-number-taken")));
+        }
+        Ok(())
     }
 
     fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {

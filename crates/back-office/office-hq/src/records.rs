@@ -212,7 +212,8 @@ impl ChainOffice {
             };
             Arc::make_mut(&mut records.site).scheduled.push(change);
         }
-        (cached.version, cached.records) = (version, records.clone());
+        cached.version = version;
+        cached.records = records.clone();
         Ok(records)
     }
 

@@ -298,9 +298,11 @@ fn region_field(cx: &Cx, region: &str) -> Markup {
 
 /// Reads the optional field `region`.
 pub(crate) fn read_region(cx: &Cx) -> Option<String> {
-    cx.has("region")
-        .then(|| cx.read_text("region", NAME_CHARS_MAX))
-        .flatten()
+    if cx.has("region") {
+        cx.read_text("region", NAME_CHARS_MAX)
+    } else {
+        None
+    }
 }
 
 fn new_form(cx: &Cx) -> PageResult {

@@ -133,7 +133,7 @@ fn details(cx: &Cx) -> PageResult {
         .lanes(cx)?
         .into_iter()
         .find(|lane| lane.lane == record.lane);
-    let lane = lane.filter(|_| record.is_member());
+    let lane = if record.is_member() { lane } else { None };
     let retire = html! {
         p { (t!(cx, "lanes-retire-help")) }
         @if lane.as_ref().is_some_and(|lane| lane.is_serving) {
@@ -187,8 +187,10 @@ fn health(cx: &Cx, lane: &LaneOverview) -> OfficeResult<Markup> {
         (t!(cx, "lanes-clock"), state(LaneFault::Clock)),
     ];
     Ok(html! {
-        @for warning in view.status.warnings.iter().filter(|_| lane.is_serving) {
-            (notice(Tint::Warn, &i18n::without_details(warning)))
+        @if lane.is_serving {
+            @for warning in &view.status.warnings {
+                (notice(Tint::Warn, &i18n::without_details(warning)))
+            }
         }
         section.card.pad { (facts(&rows)) }
     })

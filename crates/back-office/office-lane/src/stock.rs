@@ -45,7 +45,7 @@ impl Cached {
             .items
             .entry(item)
             .or_default();
-        stock.milli = level.milli.filter(|_| level.is_stocked);
+        stock.milli = if level.is_stocked { level.milli } else { None };
         stock.daily_milli = level.daily_sales_milli(now.unix_ms);
         stock.cost = level.cost;
     }

@@ -87,7 +87,10 @@ impl Cx {
     }
 
     pub fn require(&self, permit: Permit) -> OfficeResult<()> {
-        self.may(permit).then_some(()).ok_or(OfficeError::Forbidden)
+        if !self.may(permit) {
+            return Err(OfficeError::Forbidden);
+        }
+        Ok(())
     }
 
     pub fn records(&self) -> OfficeResult<Arc<SiteRecords>> {
@@ -155,7 +158,11 @@ impl Cx {
     /// Builds a link that stays in the current scope, unless `params` sets `scope`. Empty values are omitted.
     pub fn url(&self, path: &str, params: &[(&str, &str)]) -> String {
         let sets_scope = params.iter().any(|(name, _)| *name == "scope");
-        let scope = find(&self.query, "scope").filter(|_| !sets_scope);
+        let scope = if sets_scope {
+            None
+        } else {
+            find(&self.query, "scope")
+        };
         let all = params.iter().copied().chain(scope.map(|it| ("scope", it)));
         let query = form_urlencoded::Serializer::new(String::new())
             .extend_pairs(all.filter(|(_, value)| !value.is_empty()))

@@ -216,8 +216,10 @@ fn ends_with_security_code(digits: &[u32]) -> bool {
 fn starts_with_short_groups(text: &str) -> bool {
     let size = text.bytes().take_while(u8::is_ascii_digit).count();
     let separator = text[size..].chars().next();
-    let Some(separator @ (' ' | '-' | '.' | '/' | '\u{a0}')) = separator.filter(|_| size <= 3)
-    else {
+    if size > 3 {
+        return false;
+    }
+    let Some(separator @ (' ' | '-' | '.' | '/' | '\u{a0}')) = separator else {
         return false;
     };
     let mut digits = Vec::new();

@@ -127,8 +127,10 @@ impl Country {
 
     /// Returns the country that an IANA time zone lies in, or `None` for a zone such as `UTC`.
     pub fn of_time_zone(zone: &str) -> Option<Country> {
-        let mut all = Country::all().filter(|_| zone.contains('/'));
-        all.find(|country| country.time_zones().any(|known| known == zone))
+        if !zone.contains('/') {
+            return None;
+        }
+        Country::all().find(|country| country.time_zones().any(|known| known == zone))
     }
 
     pub fn name(&self, language: Language) -> &'static str {

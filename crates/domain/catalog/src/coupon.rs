@@ -78,9 +78,10 @@ impl Purchase {
         let digits = gtin.to_string();
         // Skip the indicator digit, which distinguishes a case from a single unit.
         let number = &digits[1..];
-        let after_zero = number.strip_prefix('0').filter(|_| self.company.len() == 6);
+        let after_zero = number.strip_prefix('0');
         number.starts_with(&self.company)
-            || after_zero.is_some_and(|number| number.starts_with(&self.company))
+            || (self.company.len() == 6
+                && after_zero.is_some_and(|number| number.starts_with(&self.company)))
     }
 }
 

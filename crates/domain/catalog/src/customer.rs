@@ -130,7 +130,7 @@ impl CustomerDetail {
             .exempt_until
             .as_ref()
             .is_none_or(|until| day <= until.as_str());
-        self.exemption.as_ref().filter(|_| holds)
+        if holds { self.exemption.as_ref() } else { None }
     }
 }
 

@@ -307,8 +307,10 @@ fn split(text: &str, before: &[Element], found: &mut Vec<Vec<Element>>, tries: &
     let rule = rule(ai);
     for length in rule.length_min..=rule.length_max {
         *tries += 1;
-        let Some((value, after)) = rest.split_at_checked(length).filter(|_| *tries < TRIES_MAX)
-        else {
+        if *tries >= TRIES_MAX {
+            return;
+        }
+        let Some((value, after)) = rest.split_at_checked(length) else {
             return;
         };
         let Ok(element) = validate_element(ai, value) else {

@@ -246,10 +246,10 @@ impl<R: Read> Import<R> {
         // Show example values only for item files, because a file of unknown kind may contain PINs.
         let is_item_file =
             kind == Some(ImportKind::Items) || header.column_index("price").is_some();
-        let first = rows
-            .peek()
-            .and_then(|row| row.as_ref().ok())
-            .filter(|_| is_item_file);
+        let first = match rows.peek() {
+            Some(Ok(row)) if is_item_file => Some(row),
+            _ => None,
+        };
         let example = |index: usize| {
             first
                 .and_then(|row| row.cells.get(index))

@@ -268,7 +268,8 @@ impl Item {
     }
 
     pub fn set_price(&mut self, price: UnitPrice) {
-        (self.price, self.price_excess) = (price.ceiling, price.excess);
+        self.price = price.ceiling;
+        self.price_excess = price.excess;
     }
 
     /// Returns whether the price is valid. A gift card or a deposit is money, so its price must be whole.

@@ -209,7 +209,7 @@ fn parse_book_or_magazine(text: &str) -> Result<Option<ScannedItem>, CodeError> 
     if let Some(found) = parse_isbn_10(&joined) {
         return gtin(found);
     }
-    if let Some(found) = hyphens.then(|| parse_issn(text)).flatten() {
+    if hyphens && let Some(found) = parse_issn(text) {
         return gtin(found);
     }
     if !joined.bytes().all(|b| b.is_ascii_digit()) {
@@ -321,10 +321,10 @@ fn from_elements(elements: &[Element], rules: &CodeRules<'_>) -> Result<ScannedC
         let count: i64 = count
             .parse()
             .map_err(|_| invalid("30", "it is not a number"))?;
-        item.count = Some(Quantity::each(count)).filter(|_| (1..=99_999).contains(&count));
-        if item.count.is_none() {
+        if !(1..=99_999).contains(&count) {
             return Err(invalid("30", "the count must be from 1 to 99999"));
         }
+        item.count = Some(Quantity::each(count));
     }
     let day = |ai: &str| -> Result<Option<String>, CodeError> {
         let Some(text) = value(elements, ai) else {

@@ -64,7 +64,10 @@ pub fn keyboard_layout_candidates(text: &str) -> Vec<String> {
 pub fn truncation_candidates(text: &str) -> Vec<String> {
     let text = gs1::strip_symbology(text);
     let is_number = (6..=20).contains(&text.len()) && text.bytes().all(|b| b.is_ascii_digit());
-    let Some(number) = text.parse::<u64>().ok().filter(|_| is_number) else {
+    if !is_number {
+        return Vec::new();
+    }
+    let Ok(number) = text.parse::<u64>() else {
         return Vec::new();
     };
     let mut codes = vec![

@@ -310,7 +310,12 @@ impl CardState {
         if is_open {
             self.last_response = Some(response.clone());
         }
-        match (response, self.in_flight.as_deref_mut().filter(|_| is_open)) {
+        let in_flight = if is_open {
+            self.in_flight.as_deref_mut()
+        } else {
+            None
+        };
+        match (response, in_flight) {
             (CardResponse::Unknown { reason }, Some(open)) => {
                 open.unknown_reason = Some(reason.clone())
             }

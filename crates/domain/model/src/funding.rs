@@ -104,7 +104,8 @@ impl Fund {
         let left = self.minor - minor;
         let part = self.part(self.minor, minor);
         let rest = self.part(left, left);
-        (self.origin, self.minor) = (rest.origin, left);
+        self.origin = rest.origin;
+        self.minor = left;
         part
     }
 

@@ -259,7 +259,10 @@ impl Line {
     pub fn serialized_items(&self) -> Vec<LimitedResource> {
         let marks = &self.detail.marks;
         let kit = &self.detail.serial_items;
-        let Some(serials) = marks.serial.as_ref().filter(|_| !self.is_non_merchandise()) else {
+        if self.is_non_merchandise() {
+            return Vec::new();
+        }
+        let Some(serials) = marks.serial.as_ref() else {
             return Vec::new();
         };
         let items = if kit.is_empty() {

@@ -215,7 +215,11 @@ impl Line {
         };
         let held_milli = detail.package_quantity.map_or(1000, Quantity::milli);
         let milli = i128::from(self.quantity.milli()) * i128::from(held_milli) / 1000 * sign;
-        let lot = detail.marks.lot.as_deref().filter(|_| detail.by_lot);
+        let lot = if detail.by_lot {
+            detail.marks.lot.as_deref()
+        } else {
+            None
+        };
         match detail.kit.as_slice() {
             [] => vec![StockMove {
                 item: &self.item,

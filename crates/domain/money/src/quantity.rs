@@ -152,11 +152,13 @@ impl Quantity {
         let stated_unit = units.find_map(|stated_unit| {
             Some((text.trim().strip_suffix(stated_unit.symbol())?, stated_unit))
         });
-        match stated_unit.filter(|_| unit.is_weight()) {
-            Some((number, stated_unit)) => Quantity::parse(number, stated_unit)?
-                .convert_to(unit)
-                .ok_or_else(|| QuantityError::OutOfRange(text.to_owned())),
-            None => Quantity::parse(text.strip_suffix(unit.symbol()).unwrap_or(text), unit),
+        match stated_unit {
+            Some((number, stated_unit)) if unit.is_weight() => {
+                Quantity::parse(number, stated_unit)?
+                    .convert_to(unit)
+                    .ok_or_else(|| QuantityError::OutOfRange(text.to_owned()))
+            }
+            _ => Quantity::parse(text.strip_suffix(unit.symbol()).unwrap_or(text), unit),
         }
     }
 

@@ -16,9 +16,11 @@ pub struct InvalidData(pub String);
 impl InvalidData {
     /// Fails with `reason` unless `is_valid`.
     pub fn unless(is_valid: bool, reason: &str) -> Result<(), InvalidData> {
-        is_valid
-            .then_some(())
-            .ok_or_else(|| InvalidData(reason.to_owned()))
+        if is_valid {
+            Ok(())
+        } else {
+            Err(InvalidData(reason.to_owned()))
+        }
     }
 }
 

@@ -122,8 +122,10 @@ impl VerifiedSignature {
     }
 
     pub(crate) fn verify_body(&self, body: &[u8]) -> Result<(), SignatureError> {
-        let is_intact = content_digest(body) == self.digest;
-        is_intact.then_some(()).ok_or(SignatureError::Invalid)
+        if content_digest(body) != self.digest {
+            return Err(SignatureError::Invalid);
+        }
+        Ok(())
     }
 }
 

@@ -259,7 +259,8 @@ impl<'a> Ingestion<'a> {
             let journal = self.journal(store, lane.lane);
             let name = shorten(&lane.name);
             journal.is_changed |= (journal.number, &journal.name) != (lane.number, &name);
-            (journal.number, journal.name) = (lane.number, name);
+            journal.number = lane.number;
+            journal.name = name;
         }
         Ok(())
     }
@@ -310,7 +311,8 @@ impl<'a> Ingestion<'a> {
     /// Adds a segment that ends with `run` to the main branch.
     fn extend_main(&mut self, store: StoreId, run: &Run, segment: &Segment) {
         let journal = self.journal(store, run.lane);
-        (journal.head, journal.is_changed) = (run.heads[run.heads.len() - 1], true);
+        journal.head = run.heads[run.heads.len() - 1];
+        journal.is_changed = true;
         let row = segment.row(journal.main);
         if !(run.entries.iter()).any(|_| failpoints::every(60, "hq-forgets-an-entry")) {
             self.unsaved_segments.push(row);

@@ -434,7 +434,7 @@ pub(crate) fn totals(
     let from = text(from).unwrap_or_default();
     let to = text(to).unwrap_or("~".to_owned());
     listing.collect(tx, limit, |store, is_at_cursor, limit| {
-        let after = cursor.filter(|_| is_at_cursor);
+        let after = if is_at_cursor { cursor } else { None };
         let after = after.map(|(day, lane)| (day.to_string(), lane.0.to_vec()));
         let (day, lane) = after.unwrap_or_default().max((from.clone(), Vec::new()));
         tx.query(
@@ -469,7 +469,10 @@ pub(crate) fn quarantined(
         .and_then(|hash| hex::decode(hash).ok());
     let hash = hash.unwrap_or_default();
     listing.collect(tx, limit, |store, is_at_cursor, limit| {
-        let lane = lane.filter(|_| is_at_cursor).map_or_else(Vec::new, |lane| lane.0.to_vec());
+        let lane = match lane {
+            Some(lane) if is_at_cursor => lane.0.to_vec(),
+            _ => Vec::new(),
+        };
         tx.query(
             "SELECT lane, seq, hash, reason, CAST(CASE WHEN bytes IS NULL THEN 1 ELSE 0 END AS BIGINT)
              FROM quarantine WHERE store = $1 AND (lane, seq, hash) > ($2, $3, $4)

@@ -235,7 +235,8 @@ impl Keyring {
             if is_retiring {
                 key.standing = standing;
             } else if key.standing == KeyStanding::Suspended && !is_disputed {
-                (key.standing, key.endorsed_by) = (standing, endorsed_by);
+                key.standing = standing;
+                key.endorsed_by = endorsed_by;
             }
         } else if has_room && !is_disputed {
             let number = self.0.last_key_value().map_or(1, |(last, _)| last + 1);

@@ -25,7 +25,11 @@ impl<T> Paged<T> {
     ) -> Paged<T> {
         let has_more = rows.len() > limit;
         rows.truncate(limit);
-        let next = rows.last().filter(|_| has_more).map(cursor);
+        let next = if has_more {
+            rows.last().map(cursor)
+        } else {
+            None
+        };
         Paged { items: rows, next }
     }
 }

@@ -468,8 +468,10 @@ impl HeadOffice {
             .await?;
         let codes = stores.iter().map(|store| store.currency.as_str());
         let codes = BTreeSet::from_iter(codes.filter(|code| !code.is_empty()));
-        let only = codes.first().filter(|_| codes.len() == 1);
-        Ok(only.and_then(|code| code.parse().ok()))
+        if codes.len() != 1 {
+            return Ok(None);
+        }
+        Ok(codes.first().and_then(|code| code.parse().ok()))
     }
 
     pub async fn publication(&self, number: u64) -> Result<PublicationSummary, HqError> {

@@ -229,12 +229,17 @@ fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>, HqError> {
     for (first_seq, next_seq, plain_bytes) in sizes {
         let entries = next_seq.saturating_sub(from) as usize;
         if count > 0 && first_seq == to && fits_segment(entries, bytes + plain_bytes) {
-            (to, bytes, count) = (next_seq, bytes + plain_bytes, count + 1);
+            to = next_seq;
+            bytes += plain_bytes;
+            count += 1;
         } else if count > 1 {
             is_full = true;
             break;
         } else {
-            (from, to, bytes, count) = (first_seq, next_seq, plain_bytes, 1);
+            from = first_seq;
+            to = next_seq;
+            bytes = plain_bytes;
+            count = 1;
         }
     }
     let is_large = is_full || to.saturating_sub(from) >= COMPACTED_ENTRIES_MIN;

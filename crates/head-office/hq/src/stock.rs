@@ -139,7 +139,8 @@ fn save_report(
     tx.execute_each(sql, days.collect())?;
     for copy in &report.transfers {
         // One unusable transfer must not hold up the store's other data.
-        if let Some(partner) = copy.partner_of(store).filter(|_| copy.validate().is_ok())
+        if copy.validate().is_ok()
+            && let Some(partner) = copy.partner_of(store)
             && region_of(tx, partner.store)?.is_some()
         {
             pass_on(tx, (store, partner.store), copy)?;

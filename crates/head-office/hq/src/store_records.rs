@@ -51,9 +51,11 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
         let has_promotions = match &body.fact {
             Fact::ChangeSet(set) => {
                 let mut records = set.changes.iter().map(|change| &change.record);
-                for record in records.clone().filter(|_| !set.is_scheduled()) {
-                    if let Record::Settings(new) = record {
-                        settings.push(params![store, at_ms, Cbor(new)]);
+                if !set.is_scheduled() {
+                    for record in records.clone() {
+                        if let Record::Settings(new) = record {
+                            settings.push(params![store, at_ms, Cbor(new)]);
+                        }
                     }
                 }
                 set.source == ChangeSource::Store

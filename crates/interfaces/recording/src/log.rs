@@ -218,7 +218,8 @@ impl FlightLog {
         match event {
             FlightEvent::Status(_) | FlightEvent::Policy(_) => {
                 let standing = &mut self.standing[budget_of(&event)];
-                (standing.event, standing.is_pending) = (Some(event), !is_written);
+                standing.event = Some(event);
+                standing.is_pending = !is_written;
             }
             FlightEvent::Closed | FlightEvent::Died => {
                 drop(self.files.write_from(PULSE_FILE, 0, &[]))
@@ -257,7 +258,8 @@ impl FlightLog {
             return;
         }
         let bytes = read_day(self.files.as_ref(), day);
-        (self.file_bytes, self.used_bytes) = (0, [0; 2]);
+        self.file_bytes = 0;
+        self.used_bytes = [0; 2];
         for (record, size) in decode(&bytes) {
             if record.at_ms / DAY_MS == day {
                 self.file_bytes = bytes.len() as u64;

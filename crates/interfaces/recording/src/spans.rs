@@ -83,7 +83,8 @@ impl LaneRecording {
             if !period.is_empty() {
                 states.push((period, state));
             }
-            (since_ms, state) = (at_ms, next);
+            since_ms = at_ms;
+            state = next;
         }
         states
     }

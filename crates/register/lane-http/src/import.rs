@@ -232,7 +232,9 @@ async fn import_rows(
         let before = report.imported;
         (rows, report) = read_group(lane, rows, report, &mut edit, progress).await?;
         let count = report.imported - before;
-        if let Some(start) = scheduled.take().filter(|_| count > 0) {
+        if let Some(start) = scheduled.take()
+            && count > 0
+        {
             report.scheduled += count;
             notes.push(format!("Rows that take effect on {start}: {count}."));
         }
@@ -246,7 +248,8 @@ async fn import_rows(
         let is_later = ms > first.starts_ms.unwrap_or(lane.providers().clock.wall_ms());
         edit = first.clone();
         if is_later {
-            (edit.starts_ms, scheduled) = (Some(ms), Some(start.replace('T', " ")));
+            edit.starts_ms = Some(ms);
+            scheduled = Some(start.replace('T', " "));
         }
     }
     report.summary = rows.summary();

@@ -36,8 +36,12 @@ pub fn hash(pin: &str, random: &dyn Random) -> String {
 
 /// Returns whether `pin` is the employee's PIN. This takes about 20 ms whether or not it matches.
 pub fn verify_pin(employee: &Employee, pin: &Pin) -> bool {
-    let hash = PasswordHash::new(&employee.pin_hash).ok();
-    let Some(hash) = hash.filter(|_| employee.has_supported_pin_hash()) else {
+    let hash = if employee.has_supported_pin_hash() {
+        PasswordHash::new(&employee.pin_hash).ok()
+    } else {
+        None
+    };
+    let Some(hash) = hash else {
         // An unknown employee has no stored hash. Hash the PIN anyway, so that the timing does not reveal
         // whether the employee exists.
         let mut unused = [0; 32];

@@ -133,7 +133,8 @@ impl State {
         let jump_ms = machine_ms - self.machine_ms - passed_ms;
         self.record_gain(jump_ms);
         self.floor_ms = self.now_ms();
-        (self.machine_ms, self.monotonic_ms) = (machine_ms, monotonic_ms);
+        self.machine_ms = machine_ms;
+        self.monotonic_ms = monotonic_ms;
         self.votes
             .retain(|_, vote| monotonic_ms - vote.received_ms <= VOTE_AGE_MS_MAX);
         if jump_ms.abs() > TOLERANCE_MS {

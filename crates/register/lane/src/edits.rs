@@ -199,7 +199,8 @@ pub async fn start_scheduled(register: RegisterHandle) {
                 .tentative
                 .read(|tables| StoreView::new(tables).scheduled_change_sets());
             if let Ok(Ok(scheduled)) = read {
-                (next, read_at) = (scheduled.first().copied(), applied);
+                next = scheduled.first().copied();
+                read_at = applied;
             }
         }
         let mut pause = SCHEDULE_POLL_INTERVAL;
@@ -208,7 +209,9 @@ pub async fn start_scheduled(register: RegisterHandle) {
             if !wait.is_zero() {
                 pause = pause.min(wait);
             } else if report_due(&register, Fact::ChangeSetDue { id }).await {
-                (read_at, reported, pause) = (None, Some(id), Duration::ZERO);
+                read_at = None;
+                reported = Some(id);
+                pause = Duration::ZERO;
             }
         }
         core.clock.sleep(pause).await;

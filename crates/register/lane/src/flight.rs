@@ -106,7 +106,8 @@ impl FlightRecorder {
                 status = None;
             }
             if is_due || is_late {
-                (pulsed_at, pulsed_ms) = (self.clock.monotonic_time(), self.clock.wall_ms());
+                pulsed_at = self.clock.monotonic_time();
+                pulsed_ms = self.clock.wall_ms();
                 drop(self.jobs.try_send(Job::Pulse(pulsed_ms)));
                 pulse = self.clock.sleep(PULSE_INTERVAL);
             }

@@ -40,7 +40,9 @@ pub fn start(
     let register = register.clone();
     // Do not keep the initial devices open after the manager has replaced them.
     let mut parts = parts.clone();
-    (parts.terminal, parts.printer, parts.scale) = (None, None, None);
+    parts.terminal = None;
+    parts.printer = None;
+    parts.scale = None;
     let mut session = tasks.subgroup();
     let mut follow = move || {
         let running = current.borrow().as_ref().map(|hq| hq.enrollment.clone());

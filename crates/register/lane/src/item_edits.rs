@@ -36,7 +36,7 @@ impl Lane {
     pub(crate) fn item_details(&self, code: &str) -> Result<QueryReply, LaneProblem> {
         self.try_with_context(|ctx| {
             let (item, quantity, lot) = sale::look_up_item(code, ctx)?;
-            let lot = lot.filter(|_| item.selling.by_lot);
+            let lot = if item.selling.by_lot { lot } else { None };
             let stock_milli = match &lot {
                 Some(lot) => ctx.queries.lot_milli(&item.id, lot),
                 None => ctx.queries.stock_milli(&item.id),

@@ -77,7 +77,8 @@ fn find(
         list.receipts
             .push(ListedReceipt::new(receipt, record.voided_by.is_some()));
     }
-    list.next
-        .take_if(|_| examined == receipts.len() && examined < limit);
+    if examined == receipts.len() && examined < limit {
+        list.next = None;
+    }
     Ok((list, customers))
 }

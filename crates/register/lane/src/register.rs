@@ -351,8 +351,10 @@ impl RegisterTask {
     /// Returns the reason that this process's startup or the outbox is not journaled yet, if it is not.
     fn backlog_reason(&self) -> Option<String> {
         let has_backlog = self.unwritten_start.is_some() || !self.outbox.facts.is_empty();
-        let failure = self.stopped.as_ref().filter(|_| has_backlog);
-        failure.map(|failure| failure.reason.clone())
+        if !has_backlog {
+            return None;
+        }
+        self.stopped.as_ref().map(|failure| failure.reason.clone())
     }
 
     fn snapshot(&self) -> RegisterState {
@@ -520,7 +522,11 @@ impl RegisterTask {
             DecideOutcome::Made(events, refused) => {
                 // Only executed commands are deduplicated. A refused command is decided again if it is
                 // resent.
-                let id = input.id().filter(|_| refused.is_none()).cloned();
+                let id = if refused.is_none() {
+                    input.id().cloned()
+                } else {
+                    None
+                };
                 let done = self.seal_events(&events, &id, &mut work.entries);
                 work.decided.push(PendingReply {
                     reply,

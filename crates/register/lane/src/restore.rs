@@ -130,11 +130,13 @@ fn check_generation(vault: &Vault, manifest: &BackupManifest) -> Result<(), Back
 /// Fails if the directory holds a lane, or data that an unfinished restore did not put there.
 pub fn check_restorable(disk: &SharedDisk) -> Result<(), RestoreError> {
     let is_unfinished = disk.read(RESTORING_FILE)?.is_some();
-    let data = ["journal.db.status"]
-        .iter()
-        .chain(&DATABASES)
-        .filter(|_| !is_unfinished);
-    for file in [LANE_FILE].iter().chain(data) {
+    let mut files = vec![LANE_FILE];
+    if !is_unfinished {
+        files.push("journal.db.status");
+        files.extend(DATABASES);
+    }
+
+    for file in files {
         if disk.read(file)?.is_some() {
             return Err(RestoreError::NotEmpty);
         }

@@ -35,7 +35,8 @@ pub(crate) fn adopt_edited_items(records: &mut [Record], store: &StoreView<'_>) 
             && is_sample(item)
             && let Some(mut stored) = store.item(&item.id)
         {
-            (stored.codes, stored.archived) = (item.codes.clone(), item.archived);
+            stored.codes = item.codes.clone();
+            stored.archived = item.archived;
             if stored != *item {
                 let others = item
                     .selling

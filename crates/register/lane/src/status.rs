@@ -515,7 +515,11 @@ impl ViewBuilder {
 /// for 0.4 to 0.6 s, returns `None`, because another lane may have been elected.
 fn current_leader(raft: &RaftStatus) -> Option<&Member> {
     let is_partitioned = raft.is_leader && !raft.has_quorum;
-    raft.leader.as_ref().filter(|_| !is_partitioned)
+    if is_partitioned {
+        None
+    } else {
+        raft.leader.as_ref()
+    }
 }
 
 /// Whether this lane is part of a quorum and its state is current.

@@ -65,7 +65,11 @@ impl StoreDay {
             report.iter().for_each(|report| sum.merge(report));
             lanes.push(LaneDayData {
                 state: store.lane_day(record.lane)?,
-                status: find_status(statuses, record.number).filter(|_| record.is_member()),
+                status: if record.is_member() {
+                    find_status(statuses, record.number)
+                } else {
+                    None
+                },
                 report,
                 late,
                 record,

@@ -28,7 +28,10 @@ fn classify(path: &Path, error: &io::Error) -> BackupError {
 }
 
 fn sync_parent(path: &Path) -> io::Result<()> {
-    let Some(parent) = path.parent().filter(|_| cfg!(unix)) else {
+    if !cfg!(unix) {
+        return Ok(());
+    }
+    let Some(parent) = path.parent() else {
         return Ok(());
     };
     match File::open(parent)?.sync_all() {

@@ -17,7 +17,8 @@ pub fn to_pages(contents: &[u8]) -> Vec<u8> {
 
 /// Reverses [`to_pages`]. Returns `None` if the file has damage that cannot be corrected.
 pub fn from_pages(file: &[u8]) -> Option<Vec<u8>> {
-    let (mut file, mut payload) = (file.to_vec(), Vec::with_capacity(file.len()));
+    let mut file = file.to_vec();
+    let mut payload = Vec::with_capacity(file.len());
     for (index, page) in (0..).zip(file.as_chunks_mut::<PAGE_BYTES>().0) {
         let check = page::verify(page);
         if check == ByteCheck::Damaged || page::tag(page) != index {

@@ -126,7 +126,9 @@ fn read_cell(pages: &Pages<'_>, page: &[u8], at: usize) -> Option<Vec<u8>> {
     let local = if local <= LOCAL_MAX { local } else { LOCAL_MIN };
     let mut payload = cell.split_off(..local)?.to_vec();
     let mut next = word(cell.get(..4)?, 0);
-    while let Some(overflow) = pages.get(&next).filter(|_| payload.len() < len) {
+    while payload.len() < len
+        && let Some(overflow) = pages.get(&next)
+    {
         payload.extend_from_slice(&overflow[4..TRAILER_AT]);
         next = word(overflow, 0);
     }

@@ -17,9 +17,9 @@ pub(crate) fn encode_code_128(text: &str) -> Option<Vec<u8>> {
     let mut runs: Vec<u8> = Vec::new();
     let mut is_bar = None;
     for module in code.encode() {
-        match runs.last_mut().filter(|_| is_bar == Some(module)) {
-            Some(run) => *run += 1,
-            None => runs.push(1),
+        match runs.last_mut() {
+            Some(run) if is_bar == Some(module) => *run += 1,
+            _ => runs.push(1),
         }
         is_bar = Some(module);
     }

@@ -283,10 +283,10 @@ impl Qr {
             let mut is_open = false;
             for x in 0..side {
                 let dark = self.0.get_module(x as i32, y as i32);
-                match runs.last_mut().filter(|_| dark && is_open) {
-                    Some(run) => run.2 += 1,
-                    None if dark => runs.push((x, y, 1)),
-                    None => {}
+                match runs.last_mut() {
+                    Some(run) if dark && is_open => run.2 += 1,
+                    _ if dark => runs.push((x, y, 1)),
+                    _ => {}
                 }
                 is_open = dark;
             }

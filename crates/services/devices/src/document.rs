@@ -328,10 +328,10 @@ fn two_column_rows(emphasis: Emphasis, left: &str, right: &str, columns: usize) 
             right: String::new(),
         })
         .collect();
-    match rows.last_mut().filter(|_| fits) {
-        Some(last) => last.right = right.to_owned(),
+    match rows.last_mut() {
+        Some(last) if fits => last.right = right.to_owned(),
         // An amount that is too wide to share a row with its text gets its own rows.
-        None => rows.extend(wrap_text(right, columns).into_iter().map(|right| TextRow {
+        _ => rows.extend(wrap_text(right, columns).into_iter().map(|right| TextRow {
             align: Align::Left,
             emphasis,
             left: String::new(),

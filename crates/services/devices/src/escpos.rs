@@ -201,11 +201,13 @@ fn print_barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
     let dots = 2 * (11 * (code.len() + 3) + 2);
     // The print head can be up to one column wider than a row of text.
     let max_dots = usize::from(COLUMN_DOTS) * (roll.columns + 1);
-    let Some(length) = u8::try_from(code.len() + 2)
-        .ok()
-        .filter(|_| is_encodable && dots <= max_dots)
-    else {
-        if let Some(qr) = Qr::encode(code).filter(|_| !has_qr) {
+    let length = if is_encodable && dots <= max_dots {
+        u8::try_from(code.len() + 2).ok()
+    } else {
+        None
+    };
+    let Some(length) = length else {
+        if !has_qr && let Some(qr) = Qr::encode(code) {
             print_centered_image(out, &qr.to_bitmap());
         }
         let row = TextRow {

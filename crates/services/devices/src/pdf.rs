@@ -157,7 +157,8 @@ fn pages(blocks: &[Block]) -> Vec<&[Block]> {
     for (index, block) in blocks.iter().enumerate() {
         if total_height + block_height(block) + 2.0 * MARGIN > PAGE_HEIGHT_MAX {
             pages.push(&blocks[from..index]);
-            (from, total_height) = (index, 0.0);
+            from = index;
+            total_height = 0.0;
         }
         total_height += block_height(block);
     }

@@ -85,7 +85,8 @@ fn flatten(path: impl Iterator<Item = PathElement>, mut edge: impl FnMut(Point, 
         match element {
             PathElement::MoveTo { x, y } => {
                 edge(at, begin);
-                (begin, at) = ((x, y), (x, y));
+                begin = (x, y);
+                at = (x, y);
             }
             PathElement::LineTo { x, y } => {
                 edge(at, (x, y));

@@ -202,7 +202,9 @@ impl ReceiptWriter {
             let label = format!("  {}", promotion.name);
             self.write_amount(Emphasis::Plain, &label, -promotion.amount);
         }
-        if let Some(deposit) = line.deposit.filter(|_| !total.deposit.is_zero()) {
+        if !total.deposit.is_zero()
+            && let Some(deposit) = line.deposit
+        {
             let each = localizer.format_money(deposit);
             let label = printout::DepositOf { quantity, each }.localize(localizer.0);
             self.write_amount(Emphasis::Plain, &format!("  {label}"), total.deposit);
@@ -336,8 +338,11 @@ impl ReceiptWriter {
             let earned = printout::PointsEarned { points }.localize(localizer.0);
             self.doc.push_text(Align::Center, Emphasis::Plain, &earned);
         }
-        let coupons = receipt.detail.coupons_printed.iter();
-        for coupon in coupons.filter(|_| !receipt.detail.training) {
+        if receipt.detail.training {
+            return;
+        }
+
+        for coupon in &receipt.detail.coupons_printed {
             let label = localizer.text(printout::NEXT_COUPON);
             self.doc.push(Block::Blank);
             self.doc.push_text(Align::Center, Emphasis::Bold, label);

@@ -264,7 +264,8 @@ impl Fonts {
             let Some(font) = self.font_for(c, han) else {
                 continue;
             };
-            (from, script) = (at, own);
+            from = at;
+            script = own;
             pieces.push(TextRun {
                 text: &text[at..at + c.len_utf8()],
                 font,

@@ -159,7 +159,8 @@ fn response(name: &[u8], address: Ipv4Addr, unicast: Option<Question<'_>>) -> Ve
     let mut cache_flush = 0x80;
     if let Some(question) = unicast {
         packet[..2].copy_from_slice(question.id);
-        (packet[5], cache_flush) = (1, 0);
+        packet[5] = 1;
+        cache_flush = 0;
         packet.extend([name, question.type_and_class].concat());
     }
     let only_type_a = [0xc0, HEADER_BYTES as u8, 0, 1, 0x40];

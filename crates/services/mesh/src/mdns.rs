@@ -162,7 +162,8 @@ impl Daemon {
     /// Stops the daemon's thread. If `goodbye` is true, first tells the other lanes that this lane is
     /// leaving.
     async fn stop(self, goodbye: bool) {
-        if let Some((name, _)) = self.announced.filter(|_| goodbye)
+        if goodbye
+            && let Some((name, _)) = self.announced
             && let Ok(done) = self.handle.unregister(&name)
         {
             // If the goodbye is late or lost, the other lanes notice eventually.

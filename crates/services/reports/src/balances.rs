@@ -22,7 +22,11 @@ pub struct BalanceMovement {
 
 /// Identifies an account by a hash, which keeps gift card numbers out of the tables.
 fn key(account: &Account, currency: Option<Currency>) -> Option<i64> {
-    let currency = currency.filter(|_| !matches!(account, Account::Points(_)));
+    let currency = if matches!(account, Account::Points(_)) {
+        None
+    } else {
+        currency
+    };
     let name = format!(
         "{}/{}",
         currency.as_ref().map_or("", |it| it.code()),
@@ -41,7 +45,11 @@ pub(crate) fn rows(origin: &Origin, event: &Event) -> Vec<Vec<SqlValue>> {
     };
     let debits = dated.postings.iter().flat_map(Posting::debits).enumerate();
     let rows = debits.filter_map(|(part, (account, debit))| {
-        let key = key(account, dated.currency).filter(|_| debit != 0)?;
+        if debit == 0 {
+            return None;
+        }
+
+        let key = key(account, dated.currency)?;
         Some(origin.row(params![
             part,
             key,

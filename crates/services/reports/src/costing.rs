@@ -106,7 +106,9 @@ impl Movement {
         let milli = self
             .counted
             .map_or(self.milli, |counted| counted.wrapping_sub(before));
-        (self.milli, self.on_hand, self.previous) = (milli, before.wrapping_add(milli), previous);
+        self.milli = milli;
+        self.on_hand = before.wrapping_add(milli);
+        self.previous = previous;
         self.average = match (previous, self.unit_cost, self.cause) {
             (_, Some(cost), Some(MovementCause::Import)) | (None, Some(cost), _) => Some(cost),
             // A store with another currency can send a transfer. A delivery is always in the store's own.
@@ -203,7 +205,8 @@ pub(crate) fn save(
             if *is_stored {
                 // A gap between two stored movements is the quantity of the lines that were pruned.
                 let pruned = movement.before().0.wrapping_sub(stored_on_hand);
-                (state.0, stored_on_hand) = (state.0.wrapping_add(pruned), movement.on_hand);
+                state.0 = state.0.wrapping_add(pruned);
+                stored_on_hand = movement.on_hand;
             }
             if !*is_stored || movement.before() != state {
                 // A new movement has no cost yet, so nothing is taken back.

@@ -22,7 +22,7 @@ pub fn first_kept_day(db: &dyn ReportDb, store: StoreId) -> Result<Option<Busine
     let key = params![store, Kind::Store as u8, last];
     let days: Vec<i64> = query_each(db, select, vec![key], |row| row.take())?;
     let old = days.len().saturating_sub(LINE_DAYS) / INTERVAL_DAYS * INTERVAL_DAYS;
-    let first = days.get(old).filter(|_| old > 0);
+    let first = if old > 0 { days.get(old) } else { None };
     Ok(first.and_then(|period| period_start(*period).to_string().parse().ok()))
 }
 

@@ -204,12 +204,16 @@ impl Track {
             let is_replaced = journal.head.next_seq <= self.local.next_seq
                 || (self.found.is_some() && !journal.contains(self.local)?);
             if is_replaced {
-                (self.found, self.index) = (None, Index::default());
+                self.found = None;
+                self.index = Index::default();
             }
-            (self.local, self.grew_at, self.position) = (journal.head, now, None);
+            self.local = journal.head;
+            self.grew_at = now;
+            self.position = None;
         }
         if *remote != self.remote {
-            (self.remote, self.position) = (remote.clone(), None);
+            self.remote = remote.clone();
+            self.position = None;
         }
         let position = match self.position {
             Some(position) => position,
@@ -274,7 +278,7 @@ impl Track {
     /// Returns the position unless the journal is being skipped.
     fn usable_position(&self, now: Duration) -> Option<Position> {
         let is_skipped = self.stuck.as_ref().is_some_and(|(_, until)| now < *until);
-        self.position.filter(|_| !is_skipped)
+        if is_skipped { None } else { self.position }
     }
 
     /// Returns the end of the entries that should be sent now.
@@ -513,10 +517,15 @@ impl Backlog {
             if let Some(head) = probed.get(lane) {
                 let at = at.unwrap_or_default();
                 let is_forked = at != *head;
-                (track.found, track.position) = (Some(Found { at, is_forked }), None);
-            } else if let Some(at) = at.filter(|_| sent.contains_key(lane) && track.is_forked()) {
+                track.found = Some(Found { at, is_forked });
+                track.position = None;
+            } else if sent.contains_key(lane)
+                && track.is_forked()
+                && let Some(at) = at
+            {
                 let is_forked = true;
-                (track.found, track.position) = (Some(Found { at, is_forked }), None);
+                track.found = Some(Found { at, is_forked });
+                track.position = None;
             }
         }
     }

@@ -527,26 +527,31 @@ impl Uploader {
             self.next_heartbeat = sent.at + HEARTBEAT_INTERVAL;
         }
         // Unexpected heads may mean that head office was restored from a backup.
-        let known_roster = self.roster.take().filter(|_| ack.journals.is_none());
+        let known_roster = self.roster.take();
+        let known_roster = if ack.journals.is_none() {
+            known_roster
+        } else {
+            None
+        };
         self.roster = sent.roster.or(known_roster);
         self.backlog.remote = ack.journals.unwrap_or(sent.expected);
         self.backlog
             .record_found(&sent.probed, &sent.first, &ack.found);
         self.backlog.refresh(self.deps.source.as_ref(), now);
         self.backlog.check_progress(&sent.first, now);
-        (self.heard_ms, self.next_report) = (Some(millis(now)), now);
+        self.heard_ms = Some(millis(now));
+        self.next_report = now;
         let contact = &mut self.contact;
-        (contact.is_up, contact.first_query, contact.idle_until) =
-            (true, None, now + IDLE_INTERVAL);
+        contact.is_up = true;
+        contact.first_query = None;
+        contact.idle_until = now + IDLE_INTERVAL;
         if !(sent.is_query && contact.has_lost_entries) {
             if contact.error.take().is_some() {
                 tracing::info!("head office is reachable again");
             }
-            (
-                contact.has_lost_entries,
-                contact.queries,
-                contact.not_before,
-            ) = (false, 0, now);
+            contact.has_lost_entries = false;
+            contact.queries = 0;
+            contact.not_before = now;
         }
         if !sent.is_query {
             contact.is_draining = sent.is_full;
@@ -574,7 +579,9 @@ impl Uploader {
             contact.not_before =
                 now + retry_delay(contact.queries + 1, self.deps.random.next_u64());
         }
-        (contact.is_up, contact.is_draining, contact.error) = (false, false, Some(error));
+        contact.is_up = false;
+        contact.is_draining = false;
+        contact.error = Some(error);
         self.roster = None;
         for flush in &mut self.flushes {
             flush.failures += u32::from(sent.at >= flush.since);
@@ -588,7 +595,8 @@ impl Uploader {
         } else {
             FLUSH_PATIENCE
         };
-        (self.contact.not_before, self.contact.queries) = (now, 0);
+        self.contact.not_before = now;
+        self.contact.queries = 0;
         self.flushes.push(Flush {
             reply,
             since: now,
@@ -600,7 +608,8 @@ impl Uploader {
     /// Updates the flushes after a response to a request that was sent at `sent_at`.
     fn advance_flushes(&mut self, sent_at: Duration, now: Duration) {
         for flush in &mut self.flushes {
-            (flush.give_up_at, flush.failures) = (now + FLUSH_PATIENCE, 0);
+            flush.give_up_at = now + FLUSH_PATIENCE;
+            flush.failures = 0;
         }
         if self.flushes.is_empty() || self.backlog.has_work(now, true) {
             return;
@@ -634,10 +643,15 @@ impl Uploader {
         let error = self.contact.error.clone().map(SyncProblem::Link);
         let problem = match syncing_lane {
             None => {
-                let journal = self.backlog.problem().filter(|_| self.heard_ms.is_some());
+                let journal = if self.heard_ms.is_some() {
+                    self.backlog.problem()
+                } else {
+                    None
+                };
                 error.or(journal).or(Some(SyncProblem::NotContacted))
             }
-            Some(_) => self.backlog.problem().or(error.filter(|_| self.is_helping)),
+            Some(_) if self.is_helping => self.backlog.problem().or(error),
+            Some(_) => self.backlog.problem(),
         };
         let status = UploadStatus {
             syncing_lane,

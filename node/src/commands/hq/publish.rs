@@ -76,7 +76,8 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
         return Ok(report(args, None, files));
     }
     let mut upload = PublicationUpload::new(&records)?;
-    (upload.author, upload.starts_at) = (args.author.clone(), args.at.clone());
+    upload.author = args.author.clone();
+    upload.starts_at = args.at.clone();
     let regions = args.region.iter().cloned().map(PublishScope::Region);
     let scopes = Vec::from_iter(regions.chain(args.store.iter().copied().map(PublishScope::Store)));
     if !scopes.is_empty() {

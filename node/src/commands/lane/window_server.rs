@@ -169,11 +169,11 @@ impl Host {
                 writer.send_update(&Update::View(now)).await?;
             }
             // Employees can also arrive through an import, as in the demo. Setup is then no longer needed.
-            let has_ended = first
-                .take_if(|_| first_run::required_step(Some(&lane)).is_none())
-                .is_some();
-            if has_ended && !self.setup_requested.load(Ordering::SeqCst) {
-                writer.send_update(&Update::FirstRunFinished).await?;
+            if first.is_some() && first_run::required_step(Some(&lane)).is_none() {
+                first = None;
+                if !self.setup_requested.load(Ordering::SeqCst) {
+                    writer.send_update(&Update::FirstRunFinished).await?;
+                }
             }
             if let Some(update) = update {
                 writer.send_update(&update).await?;

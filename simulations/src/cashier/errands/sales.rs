@@ -24,10 +24,8 @@ const TAKEOVER_PATIENCE: Duration = Duration::from_secs(4);
 impl SimCashier {
     /// Makes corrections and takes them back, so the receipt must have the ordinary prices.
     pub(super) async fn correct_sale(&mut self) {
-        let (reason, scan) = (
-            "damaged",
-            json!({ "code": UNKNOWN_CODE, "reason": "unknown" }),
-        );
+        let reason = "damaged";
+        let scan = json!({ "code": UNKNOWN_CODE, "reason": "unknown" });
         self.expect_all(vec![
             command("scan", json!({ "code": "MILK" })),
             approved(
@@ -279,7 +277,8 @@ impl SimCashier {
             self.pay_unless(None, is_gone).await;
         }
         self.cash.reset_tendered_cash();
-        (self.has_cart, self.is_paying) = (false, false);
+        self.has_cart = false;
+        self.is_paying = false;
     }
 
     /// Takes over a sale from a lane that may still be working on it.

@@ -164,9 +164,11 @@ fn show_box(pen: &mut Pen<'_, '_>, rect: Rect, field: &SheetField) {
         pen.c
             .draw_decorative_text(place, align, text, &font, p.text_muted, 1);
     }
-    let pointer = response
-        .interact_pointer_pos()
-        .filter(|_| response.clicked());
+    let pointer = if response.clicked() {
+        response.interact_pointer_pos()
+    } else {
+        None
+    };
     let caret = show_value(pen, inner, &value, align, is_focused && is_typed, pointer);
     match (caret, &field.kind) {
         (Some(caret), SheetFieldKind::Text) => {

@@ -176,7 +176,9 @@ impl<'a, 'c> Pen<'a, 'c> {
 
     pub fn button(&mut self, rect: Rect, button: &SheetButton) {
         let ink = self.button_frame(rect, button);
-        if let Some(icon) = button.icon.filter(|_| button.is_icon_only) {
+        if button.is_icon_only
+            && let Some(icon) = button.icon
+        {
             return self.c.draw_icon(rect, icon, ICON_SIZE, ink);
         }
         let mut inner = rect.shrink2(vec2(SPACE_M, 0.0));

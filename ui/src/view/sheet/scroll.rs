@@ -61,9 +61,9 @@ pub fn show_column(
     pen.c.ui.set_clip_rect(clip);
 
     let reveal = (state.focus_moves, viewport.height() as u32);
-    if let Some(focus) = pen
-        .focus_rect
-        .filter(|_| state.focus.is_some() && position.revealed != reveal)
+    if state.focus.is_some()
+        && position.revealed != reveal
+        && let Some(focus) = pen.focus_rect
     {
         let focus = focus.expand(SPACE_L);
         let down = (focus.bottom() - viewport.bottom()).max(0.0);

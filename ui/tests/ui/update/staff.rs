@@ -230,7 +230,8 @@ fn a_manager_adds_an_employee_at_a_cashiers_register() {
 fn a_managers_sheet_does_not_reappear_after_the_register_locks() {
     let mut checkout = cashier_after(&format!("!Employees {MANAGER_PIN}"));
     on_lane(&mut checkout, |lane| {
-        (lane.register.locked, lane.register.manager) = (true, None)
+        lane.register.locked = true;
+        lane.register.manager = None;
     });
     checkout.run_script("1234 <Enter>");
     assert!(!checkout.model.is_locked() && checkout.model.sheet().is_none());

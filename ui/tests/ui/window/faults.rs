@@ -21,7 +21,11 @@ impl TestWindow {
     #[track_caller]
     pub(super) fn play(&mut self, steps: &str) {
         for step in steps.split(", ") {
-            let key = egui::Key::from_name(step).filter(|_| step.len() > 1);
+            let key = if step.len() > 1 {
+                egui::Key::from_name(step)
+            } else {
+                None
+            };
             match (step.split_at(1), key) {
                 (("+", text), _) => self.assert_shows(&[text]),
                 (("-", text), _) => {

@@ -99,7 +99,10 @@ fn the_offer_ends_when_it_is_dismissed_taken_or_outdated() {
 #[test]
 fn a_register_that_is_down_has_a_dot_however_many_there_are() {
     let mut window = TestWindow::signed_in_at(size_in_points([1024.0, 600.0]), Language::German);
-    window.set(|state| (state.lane_count, state.down_lanes) = (24, vec![9, 23]));
+    window.set(|state| {
+        state.lane_count = 24;
+        state.down_lanes = vec![9, 23];
+    });
     window.assert_shows(&["2 Kassen sind ausgefallen."]);
     let checkout = &window.screen.state().checkout;
     assert!(checkout.truncated_texts().is_empty());

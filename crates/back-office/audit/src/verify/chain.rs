@@ -118,7 +118,8 @@ impl Chain {
 
     /// Continues after a segment that is not available.
     pub fn skip_segment(&mut self, end: Head) {
-        (self.head, self.linked) = (end, true);
+        self.head = end;
+        self.linked = true;
     }
 
     /// Whether the chain ends at the given head.

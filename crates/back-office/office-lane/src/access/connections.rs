@@ -114,11 +114,13 @@ impl Server {
         stream.set_nodelay(true)?;
         let mut first = [0];
         stream.peek(&mut first).await?;
-        let Some(tls) = self.tls.as_ref().filter(|_| first == [TLS_HANDSHAKE]) else {
-            return Ok((Box::new(stream), false));
-        };
-        self.pace(address).await;
-        Ok((Box::new(Box::pin(tls.accept(stream)).await?), true))
+        if first == [TLS_HANDSHAKE]
+            && let Some(tls) = &self.tls
+        {
+            self.pace(address).await;
+            return Ok((Box::new(Box::pin(tls.accept(stream)).await?), true));
+        }
+        Ok((Box::new(stream), false))
     }
 
     async fn serve(self: Arc<Self>, stream: TcpStream, address: IpAddr) -> io::Result<()> {

@@ -230,8 +230,10 @@ fn devices(cx: &Cx) -> PageResult {
     } else {
         (Tint::Plain, t!(cx, "access-off"))
     };
-    let name = certificates(cx).ok().filter(|_| status.has_phone_access);
-    let name = name.map(|all| format!("https://{}:{STORE_PORT}", all.name));
+    let name = match certificates(cx) {
+        Ok(all) if status.has_phone_access => Some(format!("https://{}:{STORE_PORT}", all.name)),
+        _ => None,
+    };
     let access = html! { .pad.stack {
         p { (t!(cx, "access-how")) }
         @if let Some(name) = &name { p { (t!(cx, "access-bookmark")) " " b { (name) } } }

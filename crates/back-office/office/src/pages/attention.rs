@@ -203,10 +203,11 @@ fn cost_increases(cx: &Cx, stock: &SiteStock, reviewed_ms: u64) -> Option<Attent
             .iter()
             .filter(|(_, it)| it.at_ms > reviewed_ms)
     };
-    let latest_ms = new()
-        .map(|(_, it)| it.at_ms)
-        .max()
-        .filter(|_| cx.may(Permit::Costs))?;
+    if !cx.may(Permit::Costs) {
+        return None;
+    }
+
+    let latest_ms = new().map(|(_, it)| it.at_ms).max()?;
     let losses = new().map(|(item, increase)| {
         let milli = stock.of(item).daily_milli.saturating_mul(30);
         increase
@@ -246,7 +247,7 @@ pub fn list(cx: &Cx, items: &[AttentionItem]) -> Markup {
     html! {
         .list.brief {
             @for item in items {
-                @let link = item.link.as_ref().filter(|_| item.decisions.is_empty());
+                @let link = if item.decisions.is_empty() { item.link.as_ref() } else { None };
                 (widgets::list_row(link.unwrap_or(&inbox), mark(item), &item.title, &item.detail, html! {}))
             }
             @if items.is_empty() {
@@ -293,8 +294,10 @@ fn row(cx: &Cx, item: &AttentionItem) -> Markup {
                 }
                 p.soft { (item.detail) }
                 .row.wrap {
-                    @for (value, label) in item.decisions.iter().filter(|_| cx.may(Permit::Edit)) {
-                        (form::action(cx, &cx.url("/attention", &[("id", &item.id), ("decision", value)]), label))
+                    @if cx.may(Permit::Edit) {
+                        @for (value, label) in &item.decisions {
+                            (form::action(cx, &cx.url("/attention", &[("id", &item.id), ("decision", value)]), label))
+                        }
                     }
                     @if let Some(link) = &item.link { a href=(link) { (t!(cx, "attention-details")) } }
                 }

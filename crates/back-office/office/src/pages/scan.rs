@@ -196,9 +196,11 @@ fn stock_form(cx: &Cx, found: &FoundCode, action: &str) -> OfficeResult<Markup> 
 fn move_stock(cx: &Cx) -> PageResult {
     let item = find(cx, &cx.records()?).ok_or(OfficeError::NotFound)?.item;
     let needs_note = cx.has("note") || cx.param("reason") == "other";
-    let note = needs_note
-        .then(|| cx.read_text("note", NOTE_CHARS_MAX))
-        .flatten();
+    let note = if needs_note {
+        cx.read_text("note", NOTE_CHARS_MAX)
+    } else {
+        None
+    };
     let Some(mut line) = entry::read(cx, &item) else {
         return page(cx);
     };

@@ -188,7 +188,7 @@ fn access(cx: &Cx, one: &Employee) -> OfficeResult<Markup> {
     let rows = html! {
         .list.staff-access {
             (row(Icon::Hash, "staff-number", html! { b { (one.id) } }))
-            @if let Some(badges) = cx.host.badge_holders()?.filter(|_| !one.left) {
+            @if let (Some(badges), false) = (cx.host.badge_holders()?, one.left) {
                 (row(Icon::KeyRound, "staff-pin", action("/staff/edit", ("do", "pin"), "staff-set-pin")))
                 (row(Icon::IdCard, "staff-badge", html! {
                     @if badges.contains(&one.id) { (action("/staff/badge", ("revoke", "yes"), "staff-revoke")) }

@@ -89,8 +89,8 @@ impl ItemStock {
 
     /// Returns whether the item is at or below its minimum stock level.
     pub fn is_low(&self, item: &Item) -> bool {
-        let min = item.selling.min_stock_milli.filter(|_| !item.archived);
-        min.is_some_and(|min| self.milli.unwrap_or(0) <= min)
+        let min = item.selling.min_stock_milli;
+        !item.archived && min.is_some_and(|min| self.milli.unwrap_or(0) <= min)
     }
 
     fn value_minor(&self) -> Option<i64> {

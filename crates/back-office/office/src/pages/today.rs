@@ -179,7 +179,10 @@ fn best_sellers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
     let stock = cx.host.stock(cx)?;
     let rows = rows.iter().map(|row| {
         let item = records.items.get(&row.key.as_str().into());
-        let left = item.filter(|_| day == cx.site.today).and_then(|item| {
+        let left = item.and_then(|item| {
+            if day != cx.site.today {
+                return None;
+            }
             let level = stock.of(&item.id);
             let milli = level.milli.filter(|milli| *milli >= 0)?;
             Some((cx.quantity(Quantity::from_milli(milli, item.sold_by)), level.is_low(item)))

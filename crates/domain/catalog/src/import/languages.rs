@@ -164,7 +164,13 @@ const LOCATED: [(&str, &str); 2] = [
 pub(super) fn english_names(names: &[String]) -> Vec<String> {
     let is_square = names.iter().any(|name| name.eq_ignore_ascii_case("token"));
     let english = names.iter().map(|name| {
-        let located = || is_square.then(|| translate_located(name)).flatten();
+        let located = || {
+            if is_square {
+                translate_located(name)
+            } else {
+                None
+            }
+        };
         translate(name)
             .or_else(located)
             .unwrap_or_else(|| name.clone())

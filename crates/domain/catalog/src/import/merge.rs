@@ -173,8 +173,8 @@ impl Merger {
     /// that the store lacks, or that another row of the file sells, is skipped.
     fn archive(&mut self, patch: &RowPatch, old: Option<Record>) -> Vec<Record> {
         let key = ItemCode::Internal(patch.get("item_id").to_owned()).key();
-        match old.filter(|_| !self.seen.rows.contains_key(&super::hash(&key))) {
-            Some(Record::Item(old)) => {
+        match old {
+            Some(Record::Item(old)) if !self.seen.rows.contains_key(&super::hash(&key)) => {
                 let new = Record::Item(Item {
                     archived: true,
                     ..old.clone()
@@ -351,7 +351,9 @@ impl Merger {
                 .into());
         }
         self.fill_defaults(patch)?;
-        self.note_lookalike(patch, store.filter(|_| old.is_none()));
+        if old.is_none() {
+            self.note_lookalike(patch, store);
+        }
         let stock = self.stock_milli(patch);
         let changed_taxes = match store {
             Some(_) => self.resolve_tax(patch, old)?,
@@ -408,11 +410,10 @@ impl Merger {
     /// Warns if a new item looks like a duplicate of an item that was imported earlier under the row's
     /// `other_id`.
     fn note_lookalike(&mut self, patch: &RowPatch, store: Store<'_>) {
-        let lookalike = store
-            .filter(|_| patch.has_field("other_id"))
-            .and_then(|store| store.item(&patch.get("other_id").into()));
-        if let Some(lookalike) =
-            lookalike.filter(|lookalike| lookalike.description == patch.get("description"))
+        if patch.has_field("other_id")
+            && let Some(store) = store
+            && let Some(lookalike) = store.item(&patch.get("other_id").into())
+            && lookalike.description == patch.get("description")
         {
             let old = lookalike.id;
             let new = patch.get("item_id");

@@ -293,9 +293,11 @@ impl Translator {
         if patch.has_field("row_type") && has_own_name {
             patch.cells.remove("option");
         }
-        if let Some(product) = product.filter(|_| is_variation) {
+        if is_variation && let Some(product) = product {
             for field in INHERITED_FIELDS {
-                if let Some(text) = product.get(field).filter(|_| patch.get(field).is_empty()) {
+                if patch.get(field).is_empty()
+                    && let Some(text) = product.get(field)
+                {
                     patch.set(field, text);
                 }
             }
@@ -328,10 +330,12 @@ fn normalize_start(patch: &mut RowPatch) -> Result<(), ImportProblem> {
         _ => patch.get(RowPatch::VALID_FROM).to_owned(),
     };
     // The parser would ignore an offset, so allow no text that is long enough to have one.
-    let time = text.parse::<jiff::civil::DateTime>().ok();
-    let Some(time) = time.filter(|_| text.len() <= "2027-03-01T00:00:00".len()) else {
-        let hint = "write a local date such as 2027-03-01, or a time such as 2027-03-01T06:00";
-        return Err(patch.field_problem(RowPatch::VALID_FROM, hint));
+    let time = match text.parse::<jiff::civil::DateTime>() {
+        Ok(time) if text.len() <= "2027-03-01T00:00:00".len() => time,
+        _ => {
+            let hint = "write a local date such as 2027-03-01, or a time such as 2027-03-01T06:00";
+            return Err(patch.field_problem(RowPatch::VALID_FROM, hint));
+        }
     };
     let text = format!("{}T{:02}:{:02}", time.date(), time.hour(), time.minute());
     patch.set(RowPatch::VALID_FROM, text);

@@ -395,12 +395,11 @@ pub(super) fn recall(
             .into());
     }
     let text = cells.get(field);
-    let before = seen
-        .recalls
-        .get(id)
-        .cloned()
-        .or(existing)
-        .filter(|_| !text.is_empty());
+    let before = if text.is_empty() {
+        None
+    } else {
+        seen.recalls.get(id).cloned().or(existing)
+    };
     let (mut all_lots, mut lots) = before
         .map(|old| (old.all_lots, old.lots))
         .unwrap_or_default();

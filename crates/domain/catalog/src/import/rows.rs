@@ -168,9 +168,11 @@ impl<R: Read> Rows<R> {
                 }
                 Err(QuoteError::Open) => {}
             }
-            let next = (taken.len() + 1 < ROW_LINES_MAX && text.len() < LINE_BYTES_MAX)
-                .then(|| self.next_line())
-                .flatten();
+            let next = if taken.len() + 1 < ROW_LINES_MAX && text.len() < LINE_BYTES_MAX {
+                self.next_line()
+            } else {
+                None
+            };
             let Some(next) = next else {
                 break "a quote is opened in this row and not closed";
             };

@@ -166,7 +166,11 @@ pub(super) fn normalize_price(text: String, currency: Currency, comma_is_decimal
     };
     let fraction = || {
         let is_fraction = separator.is_some_and(|it| text.contains(it)) && !text.ends_with('0');
-        normalize_number(&text).filter(|_| is_fraction)
+        if is_fraction {
+            normalize_number(&text)
+        } else {
+            None
+        }
     };
     let price = normalize_amount(&text, currency, comma_is_decimal).or_else(fraction);
     price.map_or(text, unambiguous_price)

@@ -28,7 +28,11 @@ const UNITS: [(Unit, &str); 6] = [
 /// units.
 pub(super) fn parse_unit(text: &str) -> Option<Unit> {
     let name = slugify(text);
-    let word = name.split('-').next().filter(|_| !text.contains('/'))?;
+    if text.contains('/') {
+        return None;
+    }
+
+    let word = name.split('-').next()?;
     let is_match = |name: &str| word == name || word.strip_suffix('s') == Some(name);
     let (unit, _) = UNITS
         .iter()

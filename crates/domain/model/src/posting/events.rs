@@ -44,8 +44,11 @@ impl Postings {
                 self.add(Account::PointsIssued, account, *points);
             }
             Tender::Card { amount, card } => {
-                let tip = card.tip().filter(|_| !failpoints::is("tip-not-posted"));
-                let tip = tip.map(|tip| if amount.is_negative() { -tip } else { tip });
+                let tip = match card.tip() {
+                    Some(_) if failpoints::is("tip-not-posted") => None,
+                    Some(tip) if amount.is_negative() => Some(-tip),
+                    tip => tip,
+                };
                 for (from, extra) in [
                     (Account::Tips, tip),
                     (Account::Surcharges, tender.surcharge()),
@@ -313,7 +316,10 @@ impl Event {
                 let clearing = Account::CardClearing(payment.card.terminal.clone());
                 let lost = posted.minor().saturating_sub(charged);
                 all.add(clearing, Account::WriteOffs, lost);
-                (Some(posted.currency()), Some(all).filter(|_| lost != 0)?)
+                if lost == 0 {
+                    return None;
+                }
+                (Some(posted.currency()), all)
             }
             _ => return None,
         };

@@ -70,7 +70,11 @@ impl DeliveryNoteScans {
     /// Returns the shipment, or `None` if a code is missing or was misread.
     pub fn transfer(&self) -> Option<StockTransfer> {
         let data = String::from_iter(self.parts.values().map(String::as_str));
-        let bytes = from_text(&data).filter(|_| checksum(&data) == self.note.1)?;
+        if checksum(&data) != self.note.1 {
+            return None;
+        }
+
+        let bytes = from_text(&data)?;
         let transfer = Reader(&bytes).transfer()?;
         transfer.validate().is_ok().then_some(transfer)
     }
@@ -211,7 +215,7 @@ impl<'a> Reader<'a> {
                 item,
                 lot: Some(lot).filter(|lot| !lot.is_empty()),
                 quantity,
-                cost: cost.filter(|_| scaled >= 0),
+                cost: if scaled >= 0 { cost } else { None },
             })
         });
         let lines = lines.collect::<Option<_>>()?;
@@ -236,7 +240,11 @@ mod tests {
             item: ItemId(format!("é{number}")),
             lot: (number % 2 == 0).then(|| "L7".to_owned()),
             quantity: Quantity::from_grams(number * 250),
-            cost: UnitCost::parse("1.2345", Currency::EUR).filter(|_| number % 3 > 0),
+            cost: if number % 3 > 0 {
+                UnitCost::parse("1.2345", Currency::EUR)
+            } else {
+                None
+            },
         });
         let mut transfer = StockTransfer::new("T-1".to_owned(), store(1, "Köln"), store(2, "Bonn"));
         transfer.shipped = Some(StockTransferStep {

@@ -202,7 +202,11 @@ pub(super) async fn start_session(
         OperatorPassword::matches(stored.as_ref(), &password)
     })
     .await?;
-    let credentials = credentials.filter(|_| matches).ok_or_else(refused)?;
+    if !matches {
+        return Err(refused());
+    }
+
+    let credentials = credentials.ok_or_else(refused)?;
     let step = totp::verify(&credentials.totp_secret, &code, now_ms()).ok_or_else(refused)?;
     let hq = &state.hq;
     let session = hq.finish_sign_in(name, credentials, step, random_bytes()?, now_ms());

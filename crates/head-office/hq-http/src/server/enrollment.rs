@@ -126,7 +126,11 @@ async fn issue(
     };
     caller.require_region(&offer.region)?;
     let url = request.url.as_deref().unwrap_or(state.address.url());
-    let fingerprint = state.address.fingerprint().filter(|_| !request.no_pin);
+    let fingerprint = if request.no_pin {
+        None
+    } else {
+        state.address.fingerprint()
+    };
     let address = HqAddress::new(url, fingerprint);
     let address = address.map_err(|error| Problem::bad_request(error.to_string()))?;
     let secret = random_bytes()?;

@@ -85,12 +85,14 @@ impl HqServices {
 pub(super) fn fallback(state: &AppState, pages: Option<HqPages>, unknown: Problem) -> MethodRouter {
     let pages = pages.map(|build| build(HqServices(state.clone())));
     any(|request: Request| async move {
-        match pages.filter(|_| !request.uri().path().starts_with("/v1/")) {
-            Some(pages) => TowerToHyperService::new(pages)
-                .call(request)
-                .await
-                .into_response(),
-            None => unknown.into_response(),
+        match pages {
+            Some(pages) if !request.uri().path().starts_with("/v1/") => {
+                TowerToHyperService::new(pages)
+                    .call(request)
+                    .await
+                    .into_response()
+            }
+            _ => unknown.into_response(),
         }
     })
 }

@@ -303,8 +303,10 @@ async fn a_quiet_store_is_told_apart_from_a_silent_or_closed_one() {
     chain.report(&mut store, |it| it.unsent_sales = 1).await;
     assert_eq!(chain.health().await.activity, StoreCondition::Selling);
     assert_eq!(chain.health().await.unsent_sales, 0);
-    let fall_behind =
-        |it: &mut HqHeartbeat| (it.unsent_sales, it.lanes[0].1) = (1, running(9, &[]));
+    let fall_behind = |it: &mut HqHeartbeat| {
+        it.unsent_sales = 1;
+        it.lanes[0].1 = running(9, &[]);
+    };
     chain.report(&mut store, fall_behind).await;
     assert_eq!(chain.health().await.unsent_sales, 1);
     chain.now_ms += HOUR;
@@ -550,7 +552,8 @@ async fn lasting_faults_raise_alerts_and_a_forged_heartbeat_is_bounded() {
     let mut messages = Vec::new();
     for _ in 0..4 {
         let forge = |it: &mut HqHeartbeat| {
-            (it.time_zone, it.day_starts_at_hour) = ("Nowhere".to_owned(), 200);
+            it.time_zone = "Nowhere".to_owned();
+            it.day_starts_at_hour = 200;
             it.lanes[0].1 = LanePresence::Running(LaneVitals {
                 release: "\u{1b}x".repeat(1_000),
                 next_seq: 2,

@@ -380,7 +380,8 @@ async fn a_preview_lists_stores_and_likely_mistakes_without_publishing() {
     .await;
     let changed = "a,A,1.30,vat,X\nb,B,0.69,vat,\nc,C,1.00,vat,X\nd,D,1.00,,X";
     let mut upload = PublicationUpload::new(&rows(&format!("{header}{changed}"))).unwrap();
-    (upload.scopes, upload.dry_run) = (vec![PublishScope::Region("North".to_owned())], true);
+    upload.scopes = vec![PublishScope::Region("North".to_owned())];
+    upload.dry_run = true;
     let PublishResponse {
         number, preview, ..
     } = send(&office, &upload).await.unwrap();

@@ -129,13 +129,15 @@ impl PublishedCustomers {
             };
             *count += 1;
             rows.push(result);
-            for field in changed.iter().filter(|_| old.is_some()) {
-                let counts = if row.fields[field].is_empty() {
-                    &mut preview.cleared
-                } else {
-                    &mut preview.changes
-                };
-                *counts.entry(field.name().to_owned()).or_default() += 1;
+            if old.is_some() {
+                for field in changed.iter() {
+                    let counts = if row.fields[field].is_empty() {
+                        &mut preview.cleared
+                    } else {
+                        &mut preview.changes
+                    };
+                    *counts.entry(field.name().to_owned()).or_default() += 1;
+                }
             }
             if let Some(directory) = &mut directory {
                 if !changed.is_empty() {

@@ -241,15 +241,14 @@ impl StoreFacts {
     /// so it uses the time of the first sale a week earlier.
     pub fn overdue_since(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<u64>, HqError> {
         let from = self.last_seen_ms;
-        let to = now_ms;
         let last_week = |ms: u64| self.day_at(ms.saturating_sub(7 * DAY_MS));
         let openings: Vec<u64> = tx.query(
             "SELECT min(first_ms) FROM lane_day
              WHERE store = $1 AND day >= $2 AND day <= $3 AND receipts > 0 GROUP BY day",
-            params![self.store, last_week(from), last_week(to)],
+            params![self.store, last_week(from), last_week(now_ms)],
             |row| row.get(0),
         )?;
         let expected = openings.into_iter().map(|ms| ms + 7 * DAY_MS);
-        Ok(expected.filter(|ms| (from..=to).contains(ms)).min())
+        Ok(expected.filter(|ms| (from..=now_ms).contains(ms)).min())
     }
 }

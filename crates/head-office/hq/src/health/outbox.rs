@@ -142,7 +142,8 @@ impl Destination {
         body: NoticeBody,
         at_ms: u64,
     ) -> Result<(), HqError> {
-        (self.last_number, self.queued) = (self.last_number + 1, self.queued + 1);
+        self.last_number += 1;
+        self.queued += 1;
         tx.execute(
             "INSERT INTO outbox (destination, number, notice) VALUES ($1, $2, $3)",
             params![name, self.last_number, Cbor(AlertNotice { at_ms, body })],
@@ -186,7 +187,8 @@ impl Destination {
             self.announced.extend(grown);
             self.queue(tx, name, NoticeBody::FeedsGrown { feeds }, now_ms)?;
         }
-        (self.leases, self.due_ms) = (self.leases + 1, now_ms + LEASE_MS);
+        self.leases += 1;
+        self.due_ms = now_ms + LEASE_MS;
         self.save(tx, name)?;
         let (number, Cbor::<AlertNotice>(notice)) = tx.query_one(
             "SELECT number, notice FROM outbox WHERE destination = $1 ORDER BY number LIMIT 1",
@@ -364,7 +366,8 @@ impl HeadOffice {
                 let deleted = tx.execute(delete, params![delivery.name, delivery.number])?;
                 it.queued -= deleted;
                 it.dropped += deleted * u64::from(error.is_some());
-                (it.failures, it.due_ms) = (0, 0);
+                it.failures = 0;
+                it.due_ms = 0;
             } else {
                 it.due_ms = now_ms + (RETRY_MS_MIN << it.failures.min(16)).min(RETRY_MS_MAX);
                 it.failures += 1;

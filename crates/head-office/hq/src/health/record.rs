@@ -78,7 +78,8 @@ impl Recorder<'_, '_> {
                 let activity = self.touch(receipt.day, mark);
                 activity.receipts += 1;
                 activity.sum = add_to_sum(activity.sum, receipt.totals.total.minor());
-                (activity.last_sale_ms, activity.is_open) = (mark.at_ms, true);
+                activity.last_sale_ms = mark.at_ms;
+                activity.is_open = true;
             }
             Event::Drawer(DrawerEvent::DayOpened { day, .. }) => {
                 self.touch(*day, mark).is_open = true;

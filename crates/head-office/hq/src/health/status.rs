@@ -118,9 +118,11 @@ impl StoreFacts {
             activity,
             last_seen: (self.last_seen_ms > 0).then(|| self.local_time(self.last_seen_ms)),
             reported: heartbeat.map(|it| self.local_time(it.at_ms)),
-            unsent_sales: heartbeat
-                .filter(|_| !has_all)
-                .map_or(0, |it| it.unsent_sales),
+            unsent_sales: if has_all {
+                0
+            } else {
+                heartbeat.map_or(0, |it| it.unsent_sales)
+            },
             open_exceptions: heartbeat.map_or(0, |it| it.open_exceptions),
             lanes: Vec::from_iter(self.members().map(|lane| self.lane_health(lane, now_ms))),
         })

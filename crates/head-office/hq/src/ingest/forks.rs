@@ -222,7 +222,8 @@ impl Journal {
             "UPDATE lane SET compacted_seq = 1 WHERE store = $1 AND lane = $2",
             params![main.store, main.lane],
         )?;
-        (self.head, self.is_changed) = (base, true);
+        self.head = base;
+        self.is_changed = true;
         Ok(days)
     }
 }

@@ -301,7 +301,8 @@ fn store_chunks(
         let is_full = bytes >= CHUNK_BYTES_MAX || records.len() == HQ_CHUNK_RECORDS_MAX;
         if (high < 32 && low == 0) || is_full || place == count {
             chunks.push(HqChunk::pack(&records).map_err(HqError::Unpackable)?);
-            (records, bytes) = (Vec::new(), 0);
+            records = Vec::new();
+            bytes = 0;
         }
     }
     if chunks.iter().map(|chunk| chunk.0.len()).sum::<usize>() <= INLINE_BYTES_MAX {

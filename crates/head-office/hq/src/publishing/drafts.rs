@@ -181,8 +181,9 @@ fn withdraw_part(
             RecordSection::Promotions => !old.agrees_with(now, field),
             _ => now.is_none_or(|now| !now.fields.contains_key(field)),
         };
-        let lost = old.select(is_lost).filter(|_| reverted.contains_key(&key));
-        restored.extend(lost.map(|lost| (key, lost)));
+        if reverted.contains_key(&key) {
+            restored.extend(old.select(is_lost).map(|lost| (key, lost)));
+        }
     }
     if !restored.is_empty() {
         outcome.kept.count = outcome.kept.count.saturating_sub(restored.len() as u64);
@@ -211,7 +212,8 @@ impl HeadOffice {
         // The old prices may be a store's own, which the request's preview does not know.
         let large_changes = super::preview::large_changes(&main.records, &main.replaced)?;
         self.write(move |tx| {
-            let (mut draft, now_ms) = (draft.clone(), draft.submitted_ms);
+            let now_ms = draft.submitted_ms;
+            let mut draft = draft.clone();
             PublicationLock::acquire(tx)?;
             if let Some(earlier) = find(tx, &draft.id)? {
                 return Ok(earlier);

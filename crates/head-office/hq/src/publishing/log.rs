@@ -128,7 +128,8 @@ impl<'a> PublicationLock<'a> {
         let number = self.issued.max(self.reserved) + 1;
         self.issued = number;
         self.reserve(number)?;
-        (summary.number, summary.records) = (number, changes.len() as u64);
+        summary.number = number;
+        summary.records = changes.len() as u64;
         for patch in changes.values_mut() {
             patch.order.0 = number;
         }

@@ -129,9 +129,12 @@ impl FieldPatch {
     /// Returns the field that names an item, if it has no `item_id`.
     pub fn item_name_field(&self) -> Option<&'static str> {
         let is_item = matches!(self.format, Some((ImportKind::Items, ..)));
-        let names = ITEM_NAMES.into_iter();
-        let mut names = names.filter(|_| is_item && self.get("item_id").is_empty());
-        names.find(|field| !self.get(field).is_empty())
+        if !is_item || !self.get("item_id").is_empty() {
+            return None;
+        }
+        ITEM_NAMES
+            .into_iter()
+            .find(|field| !self.get(field).is_empty())
     }
 
     /// Returns whether a store needs this field to find the record.

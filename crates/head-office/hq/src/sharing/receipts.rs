@@ -170,7 +170,10 @@ impl Sold {
     /// Returns the entry as `store` may see it. Receipt numbers are easy to guess, so another store gets no
     /// gift card numbers or coupons. It does get the barcode's secret, which it needs to check a scan.
     fn entry_for(&self, store: StoreId) -> Entry {
-        let Some(mut body) = self.entry.body().ok().filter(|_| store != self.by) else {
+        if store == self.by {
+            return self.entry.clone();
+        }
+        let Ok(mut body) = self.entry.body() else {
             return self.entry.clone();
         };
         let mut receipt = self.receipt.clone().masked();
@@ -222,7 +225,7 @@ fn position(
     let sql = "SELECT store, lane, seq FROM receipt WHERE store = $1 AND id = $2";
     let keys = stores.iter().map(|store| params![store, code.id]).collect();
     let mut found = tx.query_each(sql, keys, |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?;
-    Ok(found.pop().filter(|_| found.is_empty()))
+    Ok(if found.len() == 1 { found.pop() } else { None })
 }
 
 /// Returns the store that issued the receipt with this full code.

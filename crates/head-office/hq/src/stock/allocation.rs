@@ -203,10 +203,12 @@ fn plan(
                 warehouse.store.mark(),
                 known + transfers.len() + 1
             );
-            let at_ms = now_ms;
-            let lines = lines.to_vec();
+
             transfers.push(StockTransfer {
-                requested: Some(StockTransferStep { at_ms, lines }),
+                requested: Some(StockTransferStep {
+                    at_ms: now_ms,
+                    lines: lines.to_vec(),
+                }),
                 ..StockTransfer::new(number, warehouse.clone(), stores[&store].clone())
             });
         }
@@ -230,7 +232,10 @@ impl HeadOffice {
         let is_dry_run = request.dry_run;
         // Planning reads every level of the warehouse, which must not hold up uploads.
         let transfers = self.read(move |tx| plan(tx, &request, now_ms)).await?;
-        let Some(first) = transfers.first().filter(|_| !is_dry_run) else {
+        if is_dry_run {
+            return Ok(transfers);
+        }
+        let Some(first) = transfers.first() else {
             return Ok(transfers);
         };
         let detail = format!("{} transfers from {}", transfers.len(), first.from.name);

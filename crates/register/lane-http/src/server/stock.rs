@@ -91,7 +91,11 @@ impl StockRow {
             min_stock_milli: item.as_ref().and_then(|item| item.selling.min_stock_milli),
             description: item.map_or(String::new(), |item| item.description),
             stock_milli: level.as_ref().and_then(|level| level.milli),
-            cost: level.and_then(|level| level.cost).filter(|_| with_cost),
+            cost: if with_cost {
+                level.and_then(|level| level.cost)
+            } else {
+                None
+            },
             lots: BTreeMap::new(),
             latest_count: None,
         }

@@ -87,11 +87,11 @@ pub(super) async fn exchange(core: Core) {
 async fn read_own(core: &Core, address: [u8; 32]) -> Option<Vec<u8>> {
     let records = core.backups.records();
     let hq = core.hq.enrollment();
-    let media = core
-        .backups
-        .media
-        .clone()
-        .filter(|_| !records.targets().is_empty())?;
+    if records.targets().is_empty() {
+        return None;
+    }
+
+    let media = core.backups.media.clone()?;
     let work = async move {
         Ok(records.keys().find_map(|key| {
             records.targets().iter().find_map(|target| {

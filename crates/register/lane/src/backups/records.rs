@@ -238,8 +238,8 @@ impl BackupRecords {
         let trouble = match result {
             Ok(written) => {
                 tracing::info!(?destination, ?written, "backed up the store");
-                (target.last, target.bytes_written) =
-                    (Some(occasion.clone()), written.bytes_written);
+                target.last = Some(occasion.clone());
+                target.bytes_written = written.bytes_written;
                 (written.segments_missing > 0).then_some(Trouble::Incomplete)
             }
             Err(trouble) => Some(trouble),

@@ -174,9 +174,10 @@ impl Scheduler {
                 .await;
             // Looking for a drive is cheap, so a backup starts soon after it is plugged in.
             let is_absent = result == Err(Trouble::Absent);
-            let delay = retry
-                .filter(|_| !is_absent)
-                .map_or(RETRY_DELAY_MIN, |it| (it.delay * 2).min(RETRY_DELAY_MAX));
+            let delay = match retry {
+                Some(retry) if !is_absent => (retry.delay * 2).min(RETRY_DELAY_MAX),
+                _ => RETRY_DELAY_MIN,
+            };
             let is_complete = result.as_ref().is_ok_and(|it| it.segments_missing == 0);
             saved =
                 saved.and(update(core, |records| records.record(destination, &now, result)).await);

@@ -303,7 +303,10 @@ impl Custodian {
             let has_others = raft.members.len() > 1 || core.custody.promises().deposited.is_some();
             if is_due && has_others && hq.is_some() && self.fault.borrow().is_none() {
                 match self.consult_once(&raft, rounds_without_quorum).await {
-                    Ok(true) => (reported, reported_at) = (group, now),
+                    Ok(true) => {
+                        reported = group;
+                        reported_at = now;
+                    }
                     Ok(false) => {}
                     Err(error) => tracing::warn!(%error, "failed to take over the store's vote"),
                 }
@@ -346,7 +349,7 @@ impl Custodian {
         let is_freshest =
             (lock(&core.custody.peers).values()).all(|(applied, _)| *applied <= index);
         let may_claim = rounds > if is_freshest { 1 } else { 2 };
-        if let Some(closing) = record.unclaimed().filter(|_| may_claim) {
+        if may_claim && let Some(closing) = record.unclaimed() {
             self.claim(closing, latest.next(me)).await?;
         } else if let Some(closing) = record.claimed_for(latest)
             && latest == Epoch::of(closing.index).next(me)
@@ -459,7 +462,8 @@ impl Custodian {
             }
             core.custody.status.send_if_modified(|status| {
                 let before = status.clone();
-                (status.is_vote_unconfirmed, status.waiting_for) = (is_unconfirmed, waiting_for);
+                status.is_vote_unconfirmed = is_unconfirmed;
+                status.waiting_for = waiting_for;
                 *status != before
             });
             let pause = if raft.has_quorum {

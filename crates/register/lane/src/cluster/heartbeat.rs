@@ -181,7 +181,10 @@ impl Heartbeat {
                     .incarnations
                     .accepts(response.lane, response.incarnation)
                 && !self.core.address_book.has_left(peer);
-            Some((peer.clone(), response.state.filter(|_| is_trusted)?))
+            if !is_trusted {
+                return None;
+            }
+            Some((peer.clone(), response.state?))
         });
         self.digests.send_replace(digests.collect());
     }
@@ -219,9 +222,11 @@ impl Heartbeat {
             _ => None,
         };
         // A lane that has left the store has no say in its epoch and forwards nothing.
-        let member = response
-            .as_ref()
-            .filter(|_| !self.core.address_book.has_left(peer));
+        let member = if self.core.address_book.has_left(peer) {
+            None
+        } else {
+            response.as_ref()
+        };
         if let Some(member) = member {
             self.core.consensus.observe_epoch(member.cluster.epoch);
         }

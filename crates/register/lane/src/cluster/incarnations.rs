@@ -163,7 +163,9 @@ impl LaneIncarnations {
                 alive_ticket: None,
             });
         }
-        if let Some(contender) = self.contender.as_mut().filter(|_| presented > after) {
+        if presented > after
+            && let Some(contender) = self.contender.as_mut()
+        {
             contender.alive_ticket.get_or_insert(answered_with);
         }
     }
@@ -332,7 +334,10 @@ impl IncarnationRegistry {
         uptime_ms: u64,
     ) {
         let is_known = self.accepts(lane, incarnation) || self.is_forked(lane, incarnation);
-        let Some(started) = started.filter(|_| !is_known) else {
+        if is_known {
+            return;
+        }
+        let Some(started) = started else {
             return;
         };
         let has_forked = (self.fork_check)(lane, started);
@@ -456,7 +461,9 @@ impl IncarnationRegistry {
         let now = self.clock.monotonic_time();
         let lanes = lock(&self.lanes);
         let known = lanes.get(&lane)?;
-        if let Some(active) = known.active.as_ref().filter(|_| known.has_live_active(now)) {
+        if known.has_live_active(now)
+            && let Some(active) = known.active.as_ref()
+        {
             return Some(SeenIncarnation {
                 incarnation: active.incarnation,
                 active: true,

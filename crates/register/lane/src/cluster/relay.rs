@@ -53,8 +53,11 @@ impl Links {
             let hops = *link.detours.as_ref()?.get(&to.0).unwrap_or(&Some(1));
             Some((hops?.saturating_add(1), peer))
         });
-        let shortest = routes.filter(|(hops, _)| *hops <= HOPS_MAX).min();
-        shortest.filter(|_| !failpoints::is("requests-not-relayed"))
+        let shortest = routes.filter(|(hops, _)| *hops <= HOPS_MAX).min()?;
+        if failpoints::is("requests-not-relayed") {
+            return None;
+        }
+        Some(shortest)
     }
 
     /// Returns the neighbor through which to reach `to`, or `None` if the request should be sent directly.
@@ -117,7 +120,8 @@ impl Router {
     pub fn record_relayed_request(&self, peer: &PeerId) {
         let now = self.clock.monotonic_time();
         self.update(peer, |link| {
-            (link.failures, link.relayed_at) = (FAILURES_MAX, Some(now));
+            link.failures = FAILURES_MAX;
+            link.relayed_at = Some(now);
         });
     }
 
@@ -212,7 +216,7 @@ impl Router {
         let to = PeerId(relayed.to.clone());
         let may_detour = relayed.path.len() + 1 < usize::from(HOPS_MAX);
         let next = self.links.borrow().next_hop(&to, &relayed.path);
-        let next = next.filter(|_| may_detour).unwrap_or(to);
+        let next = if may_detour { next.unwrap_or(to) } else { to };
         relayed.path.push(self.me.0.0.clone());
         let limit = Duration::from_millis(relayed.timeout_ms.into()).min(FORWARD_TIMEOUT_MAX);
         let request = LaneRequest::Relay(relayed);

@@ -87,10 +87,14 @@ fn fit_page<T: Serialize>(items: &mut Vec<T>) -> bool {
 impl Exchange {
     /// Sends one request and stores the response. Returns whether more is waiting in either direction.
     async fn step(&mut self) -> Result<bool, String> {
-        let (request, reported, has_more_totals) = self.request().map_err(|it| it.to_string())?;
-        let mut request = request;
+        let (mut request, reported, has_more_totals) =
+            self.request().map_err(|it| it.to_string())?;
         let has_more_records = fit_page(&mut request.records);
-        let last = request.records.last().filter(|_| has_more_records).cloned();
+        let last = if has_more_records {
+            request.records.last().cloned()
+        } else {
+            None
+        };
         let sent = self.link.sync_customers(self.core.identity.store, request);
         let page = timeout(self.core.clock.as_ref(), EXCHANGE_TIMEOUT, sent).await;
         let page = page.unwrap_or(Err(HqLinkError::timed_out(EXCHANGE_TIMEOUT)));
@@ -182,7 +186,10 @@ impl Core {
         let is_local = db
             .get(&id.0)
             .is_ok_and(|it| it.is_some_and(|it| it.is_number_taken));
-        let Some(link) = self.hq.link().filter(|_| !is_local) else {
+        if is_local {
+            return Ok(Vec::new());
+        }
+        let Some(link) = self.hq.link() else {
             return Ok(Vec::new());
         };
         let mut numbers = vec![id.clone()];

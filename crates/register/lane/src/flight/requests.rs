@@ -222,7 +222,7 @@ impl FlightRecorder {
         let request = Some(key);
         let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
         let retry = *refused == request;
-        *refused = request.filter(|_| outcome.is_refusal());
+        *refused = if outcome.is_refusal() { request } else { None };
         let minor = u32::try_from(minor.max(0)).unwrap_or(u32::MAX);
         self.record(FlightEvent::Request(FlightRequest {
             kind,

@@ -104,7 +104,10 @@ impl HqReceiptCache {
 
     /// Requests receipts from head office by their full codes, and waits briefly for the responses.
     pub async fn fetch(self: &Arc<Self>, codes: Vec<String>) {
-        let Some(link) = self.hq.link().filter(|_| !codes.is_empty()) else {
+        if codes.is_empty() {
+            return;
+        }
+        let Some(link) = self.hq.link() else {
             return;
         };
         let limit = if codes.iter().any(|code| self.is_from_other_store(code)) {

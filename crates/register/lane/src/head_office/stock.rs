@@ -127,7 +127,8 @@ impl Reporter {
         let stores = BTreeMap::new();
         journal(&self.register, StockNews { stores, transfers }).await?;
         if !is_first && !accepted.contains(&response.previous_token) {
-            (self.reported, self.tokens[0]) = (Reported::default(), 0);
+            self.reported = Reported::default();
+            self.tokens[0] = 0;
             return None;
         }
         self.tokens[0] = report.token;
@@ -279,7 +280,10 @@ pub async fn run(
                     pause += PAUSE_AFTER_CHANGES + PAUSE_PER_PAGE * pages
                 }
                 Some(pages) => pause += PAUSE_PER_PAGE * pages,
-                None => (reporter.reported.state, pause) = (None, POLL_INTERVAL),
+                None => {
+                    reporter.reported.state = None;
+                    pause = POLL_INTERVAL;
+                }
             }
         }
         core.clock.sleep(pause).await;

@@ -207,7 +207,9 @@ fn receipt_image_error(settings: &Settings) -> Option<String> {
     if logo.len() > LOGO_CHARS_MAX {
         return Some("receipt_logo is too large for a receipt: import it as a file".to_owned());
     }
-    if let Some(error) = Bitmap::from_base64(logo).err().filter(|_| !logo.is_empty()) {
+    if !logo.is_empty()
+        && let Err(error) = Bitmap::from_base64(logo)
+    {
         return Some(format!("receipt_logo is not a valid image: {error}"));
     }
     // Leave room for the receipt number, which is at most a few characters longer than its placeholder.

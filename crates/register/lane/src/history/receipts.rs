@@ -163,7 +163,11 @@ impl Core {
             self.read_sealed(|store| store.next_sealed_part(until.as_ref(), previous.as_ref()))?
         {
             let time = |receipt: &Receipt| (receipt.day, receipt.priced_at.unix_ms);
-            let last = page.last().filter(|_| page.len() == limit);
+            let last = if page.len() == limit {
+                page.last()
+            } else {
+                None
+            };
             if day.is_some_and(|day| day != part.day)
                 || last.is_some_and(|last| time(last) > (part.day, part.newest_ms))
             {

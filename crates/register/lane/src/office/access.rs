@@ -400,7 +400,8 @@ impl Lane {
             && kiosk.secret == blake3::hash(token.as_bytes())
         {
             token = self.new_office_secret();
-            (kiosk.secret, kiosk.is_redeemed) = (blake3::hash(token.as_bytes()), true);
+            kiosk.secret = blake3::hash(token.as_bytes());
+            kiosk.is_redeemed = true;
         }
         let is_kiosk = self.kiosk_with(&token).is_some();
         Ok(match self.office_user(&token)? {

@@ -93,7 +93,8 @@ impl Watched {
             // The news of a clean shutdown can arrive just after the connection is lost.
             let is_late_news = is_switched_off(&change.condition) && lasted < CONFIRMATION_PERIOD;
             if self.condition.is_outage() && !is_late_news {
-                (change.outages, change.outage_ms) = (1, to_ms(lasted));
+                change.outages = 1;
+                change.outage_ms = to_ms(lasted);
             }
         }
         let before = std::mem::replace(&mut self.condition, change.condition.clone());

@@ -265,7 +265,11 @@ impl CardTerminalActor {
             let request = address_to_original_terminal(request, delivery, self.terminal.name());
             let is_new_for_sale =
                 delivery == DeliveryState::NotSent && register.cards.in_flight.is_some();
-            let cart = register.cart.as_ref().filter(|_| is_new_for_sale);
+            let cart = if is_new_for_sale {
+                register.cart.as_ref()
+            } else {
+                None
+            };
             let terminal = self.terminal.clone();
             let style = self.preferences();
             let taken_over_by = self.wait_until_sendable(seq, cart.map(Cart::takeover_id));

@@ -256,13 +256,10 @@ impl Lane {
             .find_receipt(receipt)
             .await
             .map_err(|error| self.problem_from_print_error(&error))?;
-        let queue = self
-            .shared
-            .peripherals
-            .mail
-            .as_ref()
-            .filter(|_| !settings.mail.server.is_empty());
-        let queue = queue.ok_or_else(|| self.localized_problem(i18n::mail::NO_SERVER))?;
+        let queue = match &self.shared.peripherals.mail {
+            Some(queue) if !settings.mail.server.is_empty() => queue,
+            _ => return Err(self.localized_problem(i18n::mail::NO_SERVER)),
+        };
         let to = match (to.trim(), &sold.receipt.customer) {
             ("", Some(customer)) => {
                 let customer = self

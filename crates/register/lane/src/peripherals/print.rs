@@ -372,7 +372,9 @@ impl PrintSpooler {
         let seq = self.register.borrow().seq;
         self.queue
             .change_printer(self.printer.is_some().then_some(seq));
-        (self.fault, self.drawer_fault, self.character_warning) = (None, None, None);
+        self.fault = None;
+        self.drawer_fault = None;
+        self.character_warning = None;
         self.retry_at = Duration::ZERO;
         self.publish_status();
     }
@@ -584,7 +586,8 @@ impl PrintSpooler {
         match printed {
             Ok(warning) => {
                 self.queue.remove(number);
-                (self.fault, self.drawer_fault) = (None, None);
+                self.fault = None;
+                self.drawer_fault = None;
                 self.character_warning = warning.or(self.character_warning.take());
             }
             Err(PrintFailure { why, progress }) => {

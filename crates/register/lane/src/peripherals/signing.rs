@@ -193,7 +193,7 @@ impl FiscalSigner {
     fn set_fault(&self, fault: Option<String>) {
         self.fault.send_if_modified(|current| {
             let is_new = *current != fault;
-            if let Some(why) = fault.as_ref().filter(|_| is_new) {
+            if is_new && let Some(why) = fault.as_ref() {
                 tracing::warn!(why, "receipts are not signed");
             }
             *current = fault;

@@ -320,7 +320,9 @@ impl Lane {
             OpenApprovalRequest::new(register, id, command, reason, context)
         });
         let open = open.map_err(unavailable)?.map_err(|refusal| {
-            if let Some(limit) = limit.filter(|_| crate::guesses::is_miss(&refusal)) {
+            if crate::guesses::is_miss(&refusal)
+                && let Some(limit) = limit
+            {
                 limit.record_miss(now);
             }
             self.refusal_problem(refusal)
@@ -417,7 +419,11 @@ impl Lane {
         let was_open = approvals
             .close_in_turn(id, ApprovalOutcome::Withdrawn)
             .await;
-        was_open.then_some(()).ok_or_else(|| self.approval_gone())
+        if was_open {
+            Ok(())
+        } else {
+            Err(self.approval_gone())
+        }
     }
 
     /// Sends an approver's answer to the requesting lane, and waits for that lane to act on it.

@@ -267,10 +267,12 @@ fn unless_outdated(refusal: Refusal, queries: &LaneQueries<'_>, settings: &Setti
     {
         return Refusal::CustomersNotSynced;
     }
-    let missing = missing_resource(&refusal).filter(|_| queries.is_behind());
-    missing.map_or(refusal, |what| Refusal::NotConfirmed {
-        what: what.display_name().localize(settings.locale()),
-    })
+    match missing_resource(&refusal) {
+        Some(what) if queries.is_behind() => Refusal::NotConfirmed {
+            what: what.display_name().localize(settings.locale()),
+        },
+        _ => refusal,
+    }
 }
 
 /// Returns the resource that a refusal reports as missing, if any.

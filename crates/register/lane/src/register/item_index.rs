@@ -161,11 +161,9 @@ impl ItemIndex {
         matches: Matcher,
         limit: usize,
     ) -> Vec<ItemId> {
-        let Some(first) = words
-            .first()
-            .filter(|_| rows.iter().any(|group| *group != 0))
-        else {
-            return Vec::new();
+        let first = match words.first() {
+            Some(first) if rows.iter().any(|group| *group != 0) => first,
+            _ => return Vec::new(),
         };
         let listed_in = |vocabulary: &Vocabulary, fits: Matcher| {
             let mut rows = vec![0; self.archived.len()];

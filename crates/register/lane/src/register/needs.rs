@@ -91,7 +91,11 @@ impl NeedSources {
     }
 
     async fn weight(&self, is_needed: bool) -> Option<Quantity> {
-        let scale = self.devices.scale.borrow().clone().filter(|_| is_needed)?;
+        if !is_needed {
+            return None;
+        }
+
+        let scale = self.devices.scale.borrow().clone()?;
         let weighed = scale.weigh().await;
         weighed
             .inspect_err(|why| tracing::info!(%why, "the scale has no weight"))

@@ -313,7 +313,7 @@ impl ReservationClient {
             }
             Ok::<_, TableError>((
                 taken_over_by.flatten().is_some(),
-                stray.filter(|_| is_applied),
+                if is_applied { stray } else { None },
                 wallet.shares_to_return(&store, lane, self.now_ms())?,
                 wallet.start_top_ups(&store, self.now_ms())?,
             ))
@@ -327,7 +327,9 @@ impl ReservationClient {
             // If this fails, the next review retries it.
             drop(register.submit(Input::Surrender).await);
         }
-        if let Some(stray) = stray.filter(|_| !failpoints::is("stray-charge-kept")) {
+        if let Some(stray) = stray
+            && !failpoints::is("stray-charge-kept")
+        {
             failpoints::sometimes!("a stray charge is reversed");
             drop(register.submit(Input::StrayCharge(Box::new(stray))).await);
         }

@@ -60,10 +60,12 @@ impl ItemSearch {
 
     async fn index(&self, state: &TentativeReader) -> Result<Arc<ItemIndex>, LaneError> {
         let cached = self.cached.lock().await.clone();
-        match cached.filter(|_| self.building.try_lock().is_err()) {
-            Some(cached) => Ok(cached),
-            None => self.refresh_index(state).await,
+        if let Some(cached) = cached
+            && self.building.try_lock().is_err()
+        {
+            return Ok(cached);
         }
+        self.refresh_index(state).await
     }
 
     /// Returns an up-to-date index, rebuilding it if necessary.

@@ -64,7 +64,8 @@ impl Comparison {
 
     fn update(&mut self, core: &Core, latest: StateDigest) -> Result<(), LaneError> {
         if latest != self.digest && (!self.is_pending || latest.index < self.digest.index) {
-            (self.digest, self.is_pending) = (latest, true);
+            self.digest = latest;
+            self.is_pending = true;
         }
         if !self.is_pending {
             return Ok(());

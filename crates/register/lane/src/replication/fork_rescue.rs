@@ -205,7 +205,8 @@ fn find_applied(
                 return Ok(Some((global, head)));
             }
         }
-        (until, size) = (start, size.saturating_mul(2));
+        until = start;
+        size = size.saturating_mul(2);
     }
     Ok(None)
 }

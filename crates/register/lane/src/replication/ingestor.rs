@@ -172,7 +172,8 @@ impl Ingestor {
                     {
                         break;
                     }
-                    (check, expected) = (core.clock.sleep(REPLICA_CHECK_INTERVAL), end);
+                    check = core.clock.sleep(REPLICA_CHECK_INTERVAL);
+                    expected = end;
                 }
                 Ok(()) = commits.changed() => end = core.journal.head(core.identity.lane).next_seq,
             }

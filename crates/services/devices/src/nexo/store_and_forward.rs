@@ -48,8 +48,11 @@ impl Terminal {
     /// If the request reverses a charge made on another terminal, returns a client for that terminal. The
     /// client uses this lane's sale id.
     pub(super) fn charging_terminal(&self, request: &model::CardRequest) -> Option<Terminal> {
-        let is_reversal = matches!(request.operation, model::CardOperation::Reverse { .. });
-        let mut remote = self.with_route(request.route.as_deref().filter(|_| is_reversal)?)?;
+        if !matches!(request.operation, model::CardOperation::Reverse { .. }) {
+            return None;
+        }
+
+        let mut remote = self.with_route(request.route.as_deref()?)?;
         remote.settings.sale_id.clone_from(&self.settings.sale_id);
         (remote.route() != self.route()).then_some(remote)
     }

@@ -76,13 +76,15 @@ pub fn write_liabilities(
         );
         add(total, figures);
     }
-    for (currency, mut in_transit, mut total) in chain.into_values().filter(|_| is_chain) {
-        let first = stores.iter().find(|store| store.currency == currency);
-        in_transit[POINTS + 1] =
-            first.map_or(0, |store| points_value_minor(in_transit[POINTS], store));
-        add(&mut total, in_transit);
-        rows.push(row("", "In transit", currency, in_transit));
-        rows.push(row("", "All stores", currency, total));
+    if is_chain {
+        for (currency, mut in_transit, mut total) in chain.into_values() {
+            let first = stores.iter().find(|store| store.currency == currency);
+            in_transit[POINTS + 1] =
+                first.map_or(0, |store| points_value_minor(in_transit[POINTS], store));
+            add(&mut total, in_transit);
+            rows.push(row("", "In transit", currency, in_transit));
+            rows.push(row("", "All stores", currency, total));
+        }
     }
     write_csv(out, HEADER, &rows)
 }

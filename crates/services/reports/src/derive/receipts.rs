@@ -62,9 +62,11 @@ fn line_measures(line: &Line, total: &LineTotal) -> Measures {
         .map_or(1000, |held| held.milli());
     let milli = line.quantity.milli().saturating_mul(each) / 1000;
     if line.detail.returned.is_none() {
-        (sum.quantity, sum.discounts) = (milli, total.discount.minor());
+        sum.quantity = milli;
+        sum.discounts = total.discount.minor();
     } else if !line.is_bottle_return() {
-        (sum.quantity, sum.returned) = (-milli, price.saturating_neg());
+        sum.quantity = -milli;
+        sum.returned = price.saturating_neg();
     }
     sum
 }
@@ -158,7 +160,8 @@ impl Derived {
             self.add_total(receipt, Kind::Department, "", rest);
             self.add_total(receipt, Kind::Item, "", rest);
         }
-        (sum.receipts, sum.total) = (1, tally.receipts.amount);
+        sum.receipts = 1;
+        sum.total = tally.receipts.amount;
         for (kind, id) in receipt_groups(origin, &receipt.id) {
             self.add_total(receipt, kind, &id, sum);
         }
@@ -200,12 +203,12 @@ impl Derived {
         let mut sum = Measures::default();
         let mut seen = BTreeSet::new();
         for line in &receipt.lines {
-            let Some(total) = totals
-                .get(&line.number)
-                .filter(|_| line.balance_posting().is_none())
-            else {
-                self.add_sold_stock(origin, receipt, line, None);
-                continue;
+            let total = match totals.get(&line.number) {
+                Some(total) if line.balance_posting().is_none() => total,
+                _ => {
+                    self.add_sold_stock(origin, receipt, line, None);
+                    continue;
+                }
             };
             let more = line_measures(line, total);
             sum.add(&more);

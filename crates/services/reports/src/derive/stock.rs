@@ -34,7 +34,7 @@ impl Derived {
             // This row lets a search find the receipt. A return that is not restocked recovers no cost.
             let is_written_off = is_return && moves.is_empty() && !line.detail.fee;
             self.movements.push(Movement {
-                sale: net.filter(|_| is_written_off).map(sold),
+                sale: if is_written_off { net.map(sold) } else { None },
                 ..Movement::new(origin, &line.item.0, None, &receipt.id)
             });
         }

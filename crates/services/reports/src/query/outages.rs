@@ -100,8 +100,8 @@ pub fn outages(
             key(next) == key(kept) && (are_open || next.outage.from_ms <= kept.known_until_ms);
         // The lane with the latest news decides whether the outage has ended.
         if overlaps && next.known_until_ms > kept.known_until_ms {
-            (kept.known_until_ms, kept.outage.until_ms) =
-                (next.known_until_ms, next.outage.until_ms);
+            kept.known_until_ms = next.known_until_ms;
+            kept.outage.until_ms = next.outage.until_ms;
         }
         overlaps
     });

@@ -279,7 +279,13 @@ fn searches_find_receipts_and_their_entries() {
     check(|by| by.tender = Some("car".into()), "");
     check(|by| by.last_four = Some("0119".into()), "52");
     check(|by| by.class = Some(ReceiptClass::Refund), "5");
-    check(|by| (by.lane, by.hour) = (Some(3), Some(5)), "7654321");
+    check(
+        |by| {
+            by.lane = Some(3);
+            by.hour = Some(5);
+        },
+        "7654321",
+    );
     check(|by| by.hour = Some(6), "");
     let hit = check(|by| by.number = Some("3-000003".into()), "3").remove(0);
     assert_eq!(

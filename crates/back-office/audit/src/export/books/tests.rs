@@ -49,7 +49,8 @@ fn books(settings: &str) -> StoreBooks {
         settings: BookSettings::default(),
     }));
     all.push(sales("Dairy", 400));
-    (first.receipts, first.changes) = (3, changes(&all));
+    first.receipts = 3;
+    first.changes = changes(&all);
     first.add_stock(&model::StockDayTotals {
         cost_of_sales: 250,
         shrinkage: 30,
@@ -120,7 +121,8 @@ fn exports_a_closed_day_and_a_supplement_in_each_format() {
 #[test]
 fn a_copy_that_lacks_receipts_exports_no_supplement() {
     let mut behind = books("");
-    (behind.days[0].receipts, behind.days[0].changes) = (0, AccountChanges::default());
+    behind.days[0].receipts = 0;
+    behind.days[0].changes = AccountChanges::default();
     let kinds = entries(&behind, false, &mut Vec::new())
         .into_iter()
         .map(|entry| entry.kind);

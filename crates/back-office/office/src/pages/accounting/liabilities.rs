@@ -35,7 +35,11 @@ fn cells(cx: &Cx, store: &StoreLiabilities) -> ([DataCell; 5], DataCell) {
 }
 
 pub(super) fn page(cx: &Cx) -> PageResult {
-    let day = cx.has("day").then(|| cx.read_day("day")).flatten();
+    let day = if cx.has("day") {
+        cx.read_day("day")
+    } else {
+        None
+    };
     let shown = day.unwrap_or(cx.site.today);
     let (offset, limit) = cx.paging();
     let stores = cx.host.liabilities(cx, day, RowRange { offset, limit })?;

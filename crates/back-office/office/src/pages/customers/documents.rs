@@ -24,10 +24,11 @@ pub(super) fn statement(cx: &Cx) -> PageResult {
     let file = requested(cx, "id")?;
     let today = cx.site.today;
     let day = |name: &str, default: BusinessDay| {
-        cx.has(name)
-            .then(|| cx.read_day(name))
-            .flatten()
-            .unwrap_or(default)
+        if cx.has(name) {
+            cx.read_day(name).unwrap_or(default)
+        } else {
+            default
+        }
     };
     let first = day(
         "from",

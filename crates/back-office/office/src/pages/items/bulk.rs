@@ -165,7 +165,9 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     items.retain(|row| ids.is_empty() || ids.contains(&*row.item.id.0));
     let starts = price::read_start(cx);
     let mut preview = html! {};
-    if let Some(change) = BulkChange::read(cx, &records).filter(|_| !cx.has_errors()) {
+    if let Some(change) = BulkChange::read(cx, &records)
+        && !cx.has_errors()
+    {
         let mut changed = Vec::from_iter(
             items
                 .iter()

@@ -237,14 +237,15 @@ fn read_codes(cx: &Cx, records: &SiteRecords, item: &Item) -> Vec<ItemCode> {
             continue;
         }
         let scanned = find::parse_scan(cx, text, item.sold_by.is_weight()).map(|it| it.code);
-        let code = scanned
-            .or_else(|| ItemCode::parse(text).ok())
-            .filter(|_| codes.len() < CODES_MAX);
         let is_badge = model::Pin(text.to_owned()).is_badge();
-        let Some(code) = code.filter(|_| !is_badge && !catalog::code_contains_card_data(text))
-        else {
-            cx.reject("codes", t!(cx, "items-bad-code", line = codes.len() + 1));
-            break;
+        let is_allowed =
+            codes.len() < CODES_MAX && !is_badge && !catalog::code_contains_card_data(text);
+        let code = match scanned.or_else(|| ItemCode::parse(text).ok()) {
+            Some(code) if is_allowed => code,
+            _ => {
+                cx.reject("codes", t!(cx, "items-bad-code", line = codes.len() + 1));
+                break;
+            }
         };
         let holder = find::holder(records, &code)
             .cloned()
@@ -338,18 +339,18 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         cx.may(Permit::Costs) && cx.has("cost") && cx.param("cost") != cx.param("original-cost");
     let parse_cost = |text: &str| UnitCost::parse(&price::plain_amount(cx, text)?, cx.currency());
     let bad_cost = t!(cx, "form-bad-amount", example = cx.number("0.85"));
-    let cost = has_new_cost
-        .then(|| cx.read("cost", bad_cost, parse_cost))
-        .flatten();
-    let Some(item) =
-        read_item(cx, &records, &choices, current.clone()).filter(|_| !cx.has_errors())
-    else {
-        return page(cx);
+    let cost = if has_new_cost {
+        cx.read("cost", bad_cost, parse_cost)
+    } else {
+        None
+    };
+    let item = match read_item(cx, &records, &choices, current.clone()) {
+        Some(item) if !cx.has_errors() => item,
+        _ => return page(cx),
     };
     let mut edited = Record::Item(item.clone());
-    if let Some(original) = serde_json::from_str(cx.param("original"))
-        .ok()
-        .filter(|_| !is_new(cx))
+    if !is_new(cx)
+        && let Ok(original) = serde_json::from_str(cx.param("original"))
     {
         let fields = Record::Item(original).compare_fields(&edited);
         let current = Record::Item(current);
@@ -372,7 +373,11 @@ pub(super) fn save(cx: &Cx) -> PageResult {
             milli: None,
             cost,
         }),
-        super::tiles::with_new_item(&records, &item).filter(|_| is_new(cx)),
+        if is_new(cx) {
+            super::tiles::with_new_item(&records, &item)
+        } else {
+            None
+        },
     ];
     let Some(saved) = super::submit(cx, changes.into_iter().flatten().collect(), None)? else {
         return page(cx);

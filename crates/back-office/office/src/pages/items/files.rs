@@ -176,7 +176,11 @@ pub(super) fn import(cx: &Cx) -> PageResult {
         });
         let plan = ImportPlan::read(&file.bytes, &map.collect(), &records, &stock);
         let is_confirmed = cx.has("confirm") && plan.obstacle(cx).is_none();
-        let starts = is_confirmed.then(|| price::read_start(cx)).flatten();
+        let starts = if is_confirmed {
+            price::read_start(cx)
+        } else {
+            None
+        };
         if starts.is_some() && plan.summary.unchanged > 0 {
             let changed =
                 std::collections::BTreeSet::from_iter(plan.records.iter().filter_map(|record| {

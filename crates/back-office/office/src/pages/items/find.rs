@@ -210,7 +210,7 @@ pub fn picked(cx: &Cx, records: &Arc<SiteRecords>, text: &str) -> Option<Arc<Ite
     if found.len() > 1 {
         found.retain(|item| fold_text(&item.description) == fold_text(text));
     }
-    found.pop().filter(|_| found.is_empty())
+    if found.len() == 1 { found.pop() } else { None }
 }
 
 pub(super) fn suggest(cx: &Cx) -> PageResult {

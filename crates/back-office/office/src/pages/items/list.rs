@@ -437,10 +437,11 @@ fn price_input(cx: &Cx, item: &Item) -> Markup {
 
 /// Describes a recent increase in an item's cost.
 pub(super) fn cost_increase(cx: &Cx, stock: ItemStock) -> Option<String> {
-    let (old, new) = stock
-        .previous_cost
-        .zip(stock.cost)
-        .filter(|_| cx.may(Permit::Costs))?;
+    if !cx.may(Permit::Costs) {
+        return None;
+    }
+
+    let (old, new) = stock.previous_cost.zip(stock.cost)?;
     Some(t!(
         cx,
         "items-cost-rose",
@@ -483,12 +484,8 @@ pub(super) fn typed_price_effect(cx: &Cx) -> PageResult {
     let step = price::net_of_hundred(&records, &new) - price::net_of_hundred(&records, &old);
     let gain = step.saturating_mul(sales.get(&old.id).map_or(0, |days| sum(days))) / 100_000;
     let amount = cx.money(Money::from_minor(gain.abs(), old.price.currency()));
-    let cost = cx
-        .host
-        .stock(cx)?
-        .of(&old.id)
-        .cost
-        .filter(|_| cx.may(Permit::Costs));
+    let cost = cx.host.stock(cx)?.of(&old.id).cost;
+    let cost = if cx.may(Permit::Costs) { cost } else { None };
     let margins = UnitMargin::of(&records, &old, cost).zip(UnitMargin::of(&records, &new, cost));
     Ok(PageReply::html(html! {
         @if gain != 0 {

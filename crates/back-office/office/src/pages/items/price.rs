@@ -247,8 +247,9 @@ pub(super) fn check_pending(
 /// Saves the posted price and returns its confirmation, or `None` if the form has errors.
 pub(super) fn submit(cx: &Cx, item: &Item) -> OfficeResult<Option<(String, SavedChange)>> {
     let starts = read_start(cx);
-    let Some(changed) = read_price(cx, item).filter(|_| !cx.has_errors()) else {
-        return Ok(None);
+    let changed = match read_price(cx, item) {
+        Some(changed) if !cx.has_errors() => changed,
+        _ => return Ok(None),
     };
     // Only differences are written, so this would not end a temporary price that has yet to start.
     if starts.is_some() && changed == *item {

@@ -164,7 +164,8 @@ impl Draft {
                 reward,
                 ..
             } if *reward == RewardSpec::Percent(Rate::from_percent(100)) => {
-                (draft.units, draft.free) = (of.checked_sub(*units)?.into(), (*units).into());
+                draft.units = of.checked_sub(*units)?.into();
+                draft.free = (*units).into();
                 draft.set(Kind::Free, selector, reward);
             }
             BenefitKind::Total { steps, .. } => {
@@ -185,10 +186,8 @@ impl Draft {
                 draft.set(kind, &Selector::default(), reward);
             }
             BenefitKind::Prices(prices) => {
-                (draft.kind, draft.code) = (
-                    Kind::Contract,
-                    promotion.audience.contracts.first()?.clone(),
-                );
+                draft.kind = Kind::Contract;
+                draft.code = promotion.audience.contracts.first()?.clone();
                 for (item, steps) in prices {
                     draft
                         .items
@@ -263,10 +262,11 @@ impl Draft {
                 .unwrap_or_default()
         };
         let day = |name| {
-            cx.has(name)
-                .then(|| cx.read_day(name))
-                .flatten()
-                .map(|it| it.to_string())
+            if cx.has(name) {
+                cx.read_day(name).map(|it| it.to_string())
+            } else {
+                None
+            }
         };
         draft.is_percent = cx.param("unit") == "percent";
         match kind {
@@ -308,10 +308,8 @@ impl Draft {
         if !kind.is_for_total() && draft.items.is_empty() && draft.department.is_empty() {
             cx.reject("find", t!(cx, "promotions-no-items"));
         }
-        (draft.from, draft.until) = (
-            day("from").unwrap_or_default(),
-            day("until").unwrap_or_default(),
-        );
+        draft.from = day("from").unwrap_or_default();
+        draft.until = day("until").unwrap_or_default();
         if !draft.until.is_empty() && draft.until < draft.from {
             cx.reject("until", t!(cx, "promotions-bad-until"));
         }

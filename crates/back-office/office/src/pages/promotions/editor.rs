@@ -91,9 +91,9 @@ fn show(cx: &Cx, estimate: Markup) -> PageResult {
     if cx.has("id") && known.is_none() && !cx.is_post {
         return Err(OfficeError::NotFound);
     }
-    let draft = match known.zip(text.as_ref()).filter(|_| !cx.has("kind")) {
-        Some((promotion, text)) => Draft::exact(promotion, text),
-        None => chosen_kind(cx).map(|kind| Draft::blank(cx, kind)),
+    let draft = match known.zip(text.as_ref()) {
+        Some((promotion, text)) if !cx.has("kind") => Draft::exact(promotion, text),
+        _ => chosen_kind(cx).map(|kind| Draft::blank(cx, kind)),
     };
     let about = KINDS
         .iter()
@@ -248,7 +248,11 @@ fn schedule_fields(cx: &Cx, draft: &Draft) -> Markup {
 }
 
 fn default_name(cx: &Cx, records: &SiteRecords, draft: &Draft) -> String {
-    let only = draft.items.keys().next().filter(|_| draft.items.len() == 1);
+    let only = if draft.items.len() == 1 {
+        draft.items.keys().next()
+    } else {
+        None
+    };
     let item = only.and_then(|id| Some(&records.items.get(&id.as_str().into())?.description));
     let department = records.departments.get(&draft.department.as_str().into());
     let subject = department
@@ -342,10 +346,10 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         None => read_text(cx, &records)?,
     };
     let file = replaced(cx, &records, &id, Some(&text))?;
-    let Some(checked) = (!cx.has_errors())
-        .then(|| check(cx, &file, text.trim()))
-        .flatten()
-    else {
+    if cx.has_errors() {
+        return edit(cx);
+    }
+    let Some(checked) = check(cx, &file, text.trim()) else {
         return edit(cx);
     };
     if cx.has("try") {

@@ -84,11 +84,14 @@ pub(super) fn card(cx: &Cx, mut with: PromotionFile, id: &str) -> OfficeResult<M
 fn open_to_the_past(promotion: &mut Promotion) -> bool {
     let when = &mut promotion.when;
     let audience = &mut promotion.audience;
-    (when.from, when.until) = (None, None);
+    when.from = None;
+    when.until = None;
     let is_restricted = promotion.coupon.is_some()
         || !(audience.tiers.is_empty() && audience.contracts.is_empty() && when.windows.is_empty())
         || when.every_days.is_some();
-    (promotion.coupon, promotion.printed_only, when.every_days) = (None, false, None);
+    promotion.coupon = None;
+    promotion.printed_only = false;
+    when.every_days = None;
     when.windows.clear();
     audience.tiers.clear();
     audience.contracts.clear();

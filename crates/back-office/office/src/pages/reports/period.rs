@@ -210,8 +210,10 @@ pub(crate) fn date_field(
     label: String,
     default: Option<BusinessDay>,
 ) -> Markup {
-    let default = default.filter(|_| !cx.has(name));
-    let value = default.map_or_else(|| cx.param(name).to_owned(), |day| day.to_string());
+    let value = match default {
+        Some(day) if !cx.has(name) => day.to_string(),
+        _ => cx.param(name).to_owned(),
+    };
     html! { (field(cx, name, label).kind("date").value(value)) }
 }
 

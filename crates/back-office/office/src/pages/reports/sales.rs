@@ -200,8 +200,11 @@ fn summary(
     let Selection { cx, span, .. } = *selection;
     let legend = [span.describe(cx), span.comparable().describe(cx)];
     // A period that is not over would always seem to be behind.
-    let past = past.iter().filter(|_| span.last < cx.site.today);
-    let past = selection.sum(past.map(|row| row.net)).minor();
+    let past = if span.last < cx.site.today {
+        selection.sum(past.iter().map(|row| row.net)).minor()
+    } else {
+        0
+    };
     let trend = trend(
         cx,
         total.net.minor(),
@@ -237,11 +240,11 @@ impl<'a> SalesTable<'a> {
         ranked: &[SalesRow],
     ) -> Self {
         let cx = selection.cx;
-        let largest = ranked
-            .iter()
-            .map(|row| row.net.minor())
-            .max()
-            .filter(|_| !cx.has("csv"));
+        let largest = if cx.has("csv") {
+            None
+        } else {
+            ranked.iter().map(|row| row.net.minor()).max()
+        };
         let mut table = DataTable::new(cx, &selection.file_name(name), t!(cx, "reports-sales"))
             .paged()
             .when_empty(t!(cx, "reports-no-sales"))
@@ -249,8 +252,10 @@ impl<'a> SalesTable<'a> {
             .numeric(t!(cx, titles[1]));
         let mut before = vec!["reports-gross", "reports-discounts", "reports-returns"];
         before.extend((!total.tax_included.is_zero()).then_some("reports-tax-included"));
-        for id in before.into_iter().filter(|_| largest.is_none()) {
-            table = table.numeric(t!(cx, id)).optional();
+        if largest.is_none() {
+            for id in before {
+                table = table.numeric(t!(cx, id)).optional();
+            }
         }
         table = table.numeric(t!(cx, "reports-net"));
         table = table
@@ -358,7 +363,11 @@ pub(super) fn by_period(selection: &Selection<'_>) -> OfficeResult<Markup> {
     let past_parts = span.comparable().split(unit);
     let bars = parts.iter().enumerate().map(|(index, part)| {
         // The months of the earlier period do not line up with these.
-        let earlier = past_parts.get(index).filter(|_| group != SalesGroup::Month);
+        let earlier = if group == SalesGroup::Month {
+            None
+        } else {
+            past_parts.get(index)
+        };
         let past = earlier.map_or(0, |part| net_of(&past, &key(part)));
         ChartBar {
             is_partial: part.last >= cx.site.today,

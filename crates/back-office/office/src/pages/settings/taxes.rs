@@ -91,7 +91,9 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
         };
         if let Some(mut saved) = cx.attempt("", cx.host.submit(cx, change))? {
             // A tax cannot be deleted, but has no effect until an item uses it.
-            saved.id.take_if(|_| old.is_none());
+            if old.is_none() {
+                saved.id = None;
+            }
             return cx.saved(&back, &t!(cx, "settings-saved"), &saved);
         }
     }

@@ -166,7 +166,11 @@ pub(super) fn save(cx: &Cx) -> PageResult {
     for role in ROLES {
         for (label, minor) in amounts(settings.role_limits.entry(role).or_default()) {
             let name = format!("{label}-{}", role_key(role));
-            let amount = cx.has(&name).then(|| cx.read_money(&name)).flatten();
+            let amount = if cx.has(&name) {
+                cx.read_money(&name)
+            } else {
+                None
+            };
             *minor = amount.map(|it| it.minor().try_into().unwrap_or(u32::MAX));
         }
     }

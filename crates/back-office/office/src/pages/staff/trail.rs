@@ -72,7 +72,8 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     if matches!(cx.param("subject"), "" | "item")
         && let Some(item) = picked(cx, &records, cx.param("q"))
     {
-        (criteria.subject, criteria.text) = (Some(format!("item {}", item.id)), None);
+        criteria.subject = Some(format!("item {}", item.id));
+        criteria.text = None;
     }
     let select = |name, label: &str, mut options: Vec<(String, String)>| {
         options.insert(0, (String::new(), t!(cx, "items-tab-all")));

@@ -45,12 +45,8 @@ pub(crate) fn fields(
     } else {
         field(cx, "quantity", label).integer()
     };
-    let cost = cx
-        .host
-        .stock(cx)?
-        .of(&item.id)
-        .cost
-        .filter(|_| cx.may(Permit::Costs));
+    let cost = cx.host.stock(cx)?.of(&item.id).cost;
+    let cost = if cx.may(Permit::Costs) { cost } else { None };
     let hint = cost.map_or_else(
         || t!(cx, "stock-optional"),
         |cost| t!(cx, "stock-cost-hint", cost = cost_text(cx, cost)),

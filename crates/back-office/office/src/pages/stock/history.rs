@@ -33,7 +33,13 @@ const CAUSES: [(MovementCause, &str, &str); 8] = [
 
 /// Returns the selected days, and the fields that select them.
 fn period(cx: &Cx) -> (BusinessDay, BusinessDay, Markup) {
-    let read = |name| cx.has(name).then(|| cx.read_day(name)).flatten();
+    let read = |name| {
+        if cx.has(name) {
+            cx.read_day(name)
+        } else {
+            None
+        }
+    };
     let last = read("to").unwrap_or(cx.site.today);
     let first = read("from")
         .unwrap_or_else(|| days_before(last, RECENT_DAYS))
@@ -131,7 +137,11 @@ fn movement_table<'a>(
         };
         let employee = records.employees.get(&row.source.by.as_str().into());
         let by = employee.map_or(&row.source.by_name, |it| &it.name);
-        let store = stores.get(&row.source.store).filter(|_| has_stores);
+        let store = if has_stores {
+            stores.get(&row.source.store)
+        } else {
+            None
+        };
         let mut cells = vec![
             DataCell::new(name, item_name(records, item)),
             DataCell::time(cx, at_ms),

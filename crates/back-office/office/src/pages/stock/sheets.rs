@@ -95,8 +95,11 @@ pub(super) fn page(cx: &Cx) -> PageResult {
 
 /// People may always check the costs that they typed themselves.
 fn visible_cost(cx: &Cx, line: &WorksheetLine) -> Option<money::UnitCost> {
-    line.cost
-        .filter(|_| cx.may(Permit::Costs) || line.by.0 == cx.viewer.id)
+    if cx.may(Permit::Costs) || line.by.0 == cx.viewer.id {
+        line.cost
+    } else {
+        None
+    }
 }
 
 fn line_form(

@@ -16,12 +16,15 @@ impl Merger {
             .map(|field| patch.get(field))
             .into_iter()
             .filter(|id| patch.is_foreign && id.len() >= 12 && Gtin::parse(id).is_ok());
-        let own = own.filter(|_| {
-            patch.has_field("gtin")
-                || store
-                    .and_then(|store| store.item(&patch.get("item_id").into()))
-                    .is_none()
-        });
+        let is_new = || {
+            store
+                .and_then(|store| store.item(&patch.get("item_id").into()))
+                .is_none()
+        };
+        let own = match own {
+            Some(id) if patch.has_field("gtin") || is_new() => Some(id),
+            _ => None,
+        };
         let texts = written.iter().map(String::as_str).chain(own);
         let system_id = patch.get("other_id");
         let sequence_number = system_id
@@ -104,11 +107,10 @@ impl Merger {
     }
 
     fn normalize_barcode(&mut self, text: &str, line: u64) -> String {
-        let digits = text
-            .parse::<u64>()
-            .ok()
-            .filter(|_| (9..=14).contains(&text.len()));
-        let padded = digits.map_or(text.to_owned(), |digits| format!("{digits:013}"));
+        let padded = match text.parse::<u64>() {
+            Ok(digits) if (9..=14).contains(&text.len()) => format!("{digits:013}"),
+            _ => text.to_owned(),
+        };
         // A number with at most eleven significant digits may be a UPC without its check digit, either
         // unpadded or padded to thirteen digits. Compute the complete UPC.
         let completed = digits
@@ -257,7 +259,11 @@ fn barcodes_in(cell: &str) -> Vec<String> {
 /// often record a weighed item's barcode as a scale label with a price or weight of zero. `code` is the
 /// normalized form of `text`.
 fn parse_scale_label(text: &str, code: &str, store: Store<'_>) -> Option<(u32, EmbeddedValueKind)> {
-    let settings = store.filter(|_| (9..14).contains(&text.len()))?.settings();
+    if !(9..14).contains(&text.len()) {
+        return None;
+    }
+
+    let settings = store?.settings();
     text.parse::<u64>().ok()?;
     // In North America, a twelve-digit code is a complete UPC, even if its check digit is zero.
     let whole = if text.len() == 12 && matches!(settings.currency.code(), "USD" | "CAD") {

@@ -66,8 +66,11 @@ impl Merger {
         let pieces = split_taxes(text);
         let taxes = pieces.iter().map(|piece| {
             let named = || {
-                self.find_by_name(&slugify(piece))
-                    .filter(|_| pieces.len() > 1)
+                if pieces.len() > 1 {
+                    self.find_by_name(&slugify(piece))
+                } else {
+                    None
+                }
             };
             parse_tax(piece)
                 .map(|part| vec![part])
@@ -196,7 +199,11 @@ impl Merger {
     }
 
     fn assume_tax(&mut self, patch: &mut RowPatch) {
-        let usual = self.default_tax.clone().filter(|_| patch.is_foreign);
+        let usual = if patch.is_foreign {
+            self.default_tax.clone()
+        } else {
+            None
+        };
         let note = usual.as_ref().map_or(
             "No tax is given: new items are sold without tax".to_owned(),
             |id| format!("No tax is given: new items get the tax {id}"),
@@ -247,7 +254,10 @@ pub(super) fn inclusion_from_name(name: &str) -> Option<bool> {
 /// Returns the store's standard tax, or its only tax.
 pub(super) fn default_tax(taxes: &[TaxCategory]) -> Option<String> {
     let mut levied = taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
-    let only = levied.next().filter(|_| levied.next().is_none());
+    let only = match (levied.next(), levied.next()) {
+        (Some(only), None) => Some(only),
+        _ => None,
+    };
     let standard = taxes.iter().find(|tax| tax.id.0 == STANDARD);
     standard.or(only).map(|tax| tax.id.0.clone())
 }
@@ -279,7 +289,10 @@ pub(super) fn rename_after_rate(patch: &mut RowPatch, old: &TaxCategory) {
     let new = Rate::parse_percent(patch.get("rate"))
         .ok()
         .filter(|rate| *rate != old.rate);
-    if let Some(rate) = new.filter(|_| is_only_rate && !patch.has_field("name")) {
+    if is_only_rate
+        && !patch.has_field("name")
+        && let Some(rate) = new
+    {
         patch.set("name", rate.to_string());
     }
 }

@@ -50,7 +50,11 @@ impl Lane {
         Ok(BackOfficeStatus {
             has_phone_access,
             local_url: state.local_url.clone(),
-            phone_url: state.phone_url.clone().filter(|_| has_phone_access),
+            phone_url: if has_phone_access {
+                state.phone_url.clone()
+            } else {
+                None
+            },
         })
     }
 

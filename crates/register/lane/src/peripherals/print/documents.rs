@@ -32,9 +32,11 @@ impl Layout {
         match event {
             Event::Training(TrainingEvent::Training { event }) => self.documents_for(seq, event),
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                let signed = Signatures::is_pending(receipt)
-                    .then(|| self.signatures.signed_receipt(seq, receipt))
-                    .flatten();
+                let signed = if Signatures::is_pending(receipt) {
+                    self.signatures.signed_receipt(seq, receipt)
+                } else {
+                    None
+                };
                 let receipt = signed.as_ref().unwrap_or(receipt);
                 let settings = self.settings();
                 // A void receipt is always printed, because it must be signed.

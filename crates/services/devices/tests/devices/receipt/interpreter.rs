@@ -70,8 +70,11 @@ impl Printer {
     fn execute<'b>(&mut self, bytes: &'b [u8]) -> &'b [u8] {
         match bytes {
             [0x1B, b'@', rest @ ..] => {
-                (self.is_kanji_mode, self.code_table) = (true, 0);
-                (self.is_centered, self.is_bold, self.height_scale) = (false, false, 1);
+                self.is_kanji_mode = true;
+                self.code_table = 0;
+                self.is_centered = false;
+                self.is_bold = false;
+                self.height_scale = 1;
                 rest
             }
             [0x1C, b'.', rest @ ..] => {
