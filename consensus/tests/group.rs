@@ -84,7 +84,7 @@ async fn leader(nodes: &[Node]) -> &Node {
     let led = async {
         loop {
             for node in nodes {
-                let status = node.consensus.watch_status().borrow().clone();
+                let status = node.status();
                 if status.is_leader && status.has_quorum {
                     return node;
                 }
@@ -94,9 +94,7 @@ async fn leader(nodes: &[Node]) -> &Node {
     };
     let found = tokio::time::timeout(DEADLINE, led).await;
     found.unwrap_or_else(|_| {
-        let statuses = nodes
-            .iter()
-            .map(|node| node.consensus.watch_status().borrow().clone());
+        let statuses = nodes.iter().map(Node::status);
         panic!("no leader was elected; {:#?}", statuses.collect::<Vec<_>>())
     })
 }
@@ -135,15 +133,28 @@ async fn wait_until_applied(node: &Node, index: u64) {
     waited.await.expect("never applied").unwrap();
 }
 
-/// Starts nodes 1 to `count` and has node 1 create a group for them. Waits for the autopilot to choose the
-/// voters.
-async fn start_group(store: &Store, count: u64) -> Vec<Node> {
+/// Waits until `node` has applied the entry at `index`, and checks the value of `key`.
+async fn assert_applies(node: &Node, index: u64, key: &str, value: &str) {
+    wait_until_applied(node, index).await;
+    assert_eq!(node.value(key).as_deref(), Some(value), "{key}");
+}
+
+/// Starts nodes 1 to `count` and has node 1 create a group that contains only itself.
+async fn start_nodes(count: u64, configure: fn(&mut ConsensusConfig)) -> (Store, Vec<Node>) {
+    let store = Store::new(configure);
     let mut nodes = Vec::new();
     for id in 1..=count {
         nodes.push(store.start(id).await.unwrap());
     }
     nodes[0].consensus.create_group(member(1)).await.unwrap();
     wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
+    (store, nodes)
+}
+
+/// Starts a group of nodes 1 to `count`, and waits for the autopilot to choose the voters. Dropping the store
+/// deletes the nodes' files.
+async fn start_group(count: u64, configure: fn(&mut ConsensusConfig)) -> (Store, Vec<Node>) {
+    let (store, nodes) = start_nodes(count, configure).await;
     for id in 2..=count {
         add(&nodes, id).await;
         add(&nodes, id).await;
@@ -162,7 +173,7 @@ async fn start_group(store: &Store, count: u64) -> Vec<Node> {
         })
         .await;
     }
-    nodes
+    (store, nodes)
 }
 
 fn take(nodes: &mut Vec<Node>, id: NodeId) -> Node {
@@ -190,24 +201,17 @@ async fn close(nodes: &mut Vec<Node>, id: NodeId, closed: &[NodeId]) -> VoteRele
         }
     };
     let released = tokio::time::timeout(DEADLINE, released).await;
-    let node = take(nodes, id);
-    node.consensus.shutdown().await;
-    node.kill();
+    take(nodes, id).stop().await;
     released.expect("never released")
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_lanes_commit_and_a_follower_redirects_to_the_leader() {
-    let folder = tempfile::tempdir().unwrap();
-    let nodes = start_group(&Store::new(folder.path(), stable_leader), 3).await;
+    let (_store, nodes) = start_group(3, stable_leader).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
-        wait_until_applied(node, index).await;
-        assert_eq!(node.value("milk").as_deref(), Some("129"));
-        assert_eq!(
-            node.consensus.watch_status().borrow().voters,
-            set(&[1, 2, 3])
-        );
+        assert_applies(node, index, "milk", "129").await;
+        assert_eq!(node.status().voters, set(&[1, 2, 3]));
     }
     let leads = leader(&nodes).await.id;
     let follower = nodes.iter().find(|node| node.id != leads).unwrap();
@@ -220,8 +224,7 @@ async fn three_lanes_commit_and_a_follower_redirects_to_the_leader() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_proposals_each_get_one_response() {
-    let folder = tempfile::tempdir().unwrap();
-    let nodes = start_group(&Store::new(folder.path(), stable_leader), 3).await;
+    let (_store, nodes) = start_group(3, stable_leader).await;
     let leader = leader(&nodes).await;
     let proposals = (0..500).map(|i| leader.consensus.propose(format!("{i}={i}").into_bytes()));
     let answers = futures::future::join_all(proposals).await;
@@ -232,17 +235,14 @@ async fn concurrent_proposals_each_get_one_response() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_killed_leader_is_replaced_and_catches_up_after_a_restart() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = start_group(&store, 3).await;
+    let (store, mut nodes) = start_group(3, fast_timing).await;
     let before = commit(&nodes, "milk=129").await;
     let killed = leader(&nodes).await.id;
     take(&mut nodes, killed).kill();
     let index = commit(&nodes, "milk=135").await;
     assert!(index > before);
     let back = store.start(killed).await.unwrap();
-    wait_until_applied(&back, index).await;
-    assert_eq!(back.value("milk").as_deref(), Some("135"));
+    assert_applies(&back, index, "milk", "135").await;
     wait_until(&back.consensus, "it follows", |status| {
         status.has_quorum && status.leader.is_some()
     })
@@ -251,14 +251,11 @@ async fn a_killed_leader_is_replaced_and_catches_up_after_a_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn committed_entries_survive_a_restart_of_all_nodes() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), fast_timing);
-    let nodes = start_group(&store, 3).await;
+    let (store, nodes) = start_group(3, fast_timing).await;
     let index = commit(&nodes, "milk=129").await;
-    let term = nodes[0].consensus.watch_status().borrow().term;
+    let term = nodes[0].status().term;
     for node in nodes {
-        node.consensus.shutdown().await;
-        node.kill();
+        node.stop().await;
     }
     let mut nodes = Vec::new();
     for id in 1..=3 {
@@ -266,18 +263,15 @@ async fn committed_entries_survive_a_restart_of_all_nodes() {
     }
     let next = commit(&nodes, "bread=249").await;
     assert!(next > index);
-    assert!(leader(&nodes).await.consensus.watch_status().borrow().term > term);
+    assert!(leader(&nodes).await.status().term > term);
     for node in &nodes {
-        wait_until_applied(node, next).await;
-        assert_eq!(node.value("milk").as_deref(), Some("129"));
+        assert_applies(node, next, "milk", "129").await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = start_group(&store, 3).await;
+    let (store, mut nodes) = start_group(3, fast_timing).await;
     let cut = leader(&nodes).await.id;
     store.links.isolate(&[cut]);
     let alone = take(&mut nodes, cut);
@@ -297,8 +291,7 @@ async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
     .await;
     let index = commit(&nodes, "milk=129").await;
     store.links.isolate(&[]);
-    wait_until_applied(&alone, index).await;
-    assert_eq!(alone.value("milk").as_deref(), Some("129"));
+    assert_applies(&alone, index, "milk", "129").await;
     wait_until(&alone.consensus, "it follows", |status| {
         status.has_quorum && !status.is_leader
     })
@@ -307,12 +300,8 @@ async fn a_partitioned_leader_commits_nothing_and_rejoins_as_a_follower() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), frequent_snapshots);
-    let mut nodes = start_group(&store, 3).await;
-    let away = nodes
-        .iter()
-        .find(|node| !node.consensus.watch_status().borrow().is_leader);
+    let (store, mut nodes) = start_group(3, frequent_snapshots).await;
+    let away = nodes.iter().find(|node| !node.status().is_leader);
     let away = away.unwrap().id;
     take(&mut nodes, away).kill();
     // Each value is large, so that the snapshot takes several chunks.
@@ -343,16 +332,12 @@ async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), frequent_snapshots);
-    let mut nodes = start_group(&store, 1).await;
+    let (store, mut nodes) = start_group(1, frequent_snapshots).await;
     for i in 0..170 {
         commit(&nodes, &format!("{i}=1")).await;
     }
     let index = commit(&nodes, "last=1").await;
-    let node = take(&mut nodes, 1);
-    node.consensus.shutdown().await;
-    node.kill();
+    take(&mut nodes, 1).stop().await;
     for file in ["store.db", "store.db-wal", "store.db-shm"] {
         let _ = fs::remove_file(store.data_dir(1).join(file));
     }
@@ -374,37 +359,25 @@ async fn a_node_that_lost_its_log_does_not_lead_or_forget_the_loss() {
             fs::remove_file(folder.join("raft.db.status")).unwrap();
         },
     ] {
-        let folder = tempfile::tempdir().unwrap();
-        let store = Store::new(folder.path(), fast_timing);
-        let mut nodes = start_group(&store, 1).await;
+        let (store, mut nodes) = start_group(1, fast_timing).await;
         commit(&nodes, "milk=129").await;
-        let node = take(&mut nodes, 1);
-        node.consensus.shutdown().await;
-        node.kill();
+        take(&mut nodes, 1).stop().await;
         drop(store.start(1).await.map(Node::kill));
         damage(&store.data_dir(1));
         for _ in 0..2 {
             let node = store.start(1).await.unwrap();
             assert!(node.consensus.has_lost_log());
             tokio::time::sleep(3 * consensus::Timing::default().election_max).await;
-            assert!(!node.consensus.watch_status().borrow().is_leader);
-            node.consensus.shutdown().await;
-            node.kill();
+            assert!(!node.status().is_leader);
+            node.stop().await;
         }
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_dead_voter_is_replaced() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), fast_timing);
-    let mut nodes = start_group(&store, 4).await;
-    let status = leader(&nodes)
-        .await
-        .consensus
-        .watch_status()
-        .borrow()
-        .clone();
+    let (_store, mut nodes) = start_group(4, fast_timing).await;
+    let status = leader(&nodes).await.status();
     let spare = *status.learners.first().unwrap();
     let leads = leader(&nodes).await.id;
     let mut others = status.voters.iter().copied().filter(|node| *node != leads);
@@ -422,8 +395,7 @@ async fn a_dead_voter_is_replaced() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lanes_leave_until_one_is_left() {
-    let folder = tempfile::tempdir().unwrap();
-    let nodes = start_group(&Store::new(folder.path(), fast_timing), 3).await;
+    let (_store, nodes) = start_group(3, fast_timing).await;
     let leads = leader(&nodes).await;
     let others: Vec<NodeId> = (1..=3).filter(|node| *node != leads.id).collect();
     leads.consensus.remove_lane(others[0]).await.unwrap();
@@ -464,20 +436,17 @@ impl XorShift {
     }
 }
 
+/// A configuration in which a new lane is promoted to a voter almost immediately.
+fn fast_promotion(config: &mut ConsensusConfig) {
+    fast_timing(config);
+    config.timing.stable_for = Duration::from_millis(1);
+    config.timing.autopilot_interval = Duration::from_millis(5);
+}
+
 /// Starts a group of three lanes. The first is the leader, and the other two are about to be promoted to
 /// voters.
-async fn growing_group(folder: &std::path::Path) -> (Store, Vec<Node>) {
-    let store = Store::new(folder, |config| {
-        fast_timing(config);
-        config.timing.stable_for = Duration::from_millis(1);
-        config.timing.autopilot_interval = Duration::from_millis(5);
-    });
-    let mut nodes = Vec::new();
-    for id in 1..=3 {
-        nodes.push(store.start(id).await.unwrap());
-    }
-    nodes[0].consensus.create_group(member(1)).await.unwrap();
-    wait_until(&nodes[0].consensus, "node 1 is the leader", |s| s.is_leader).await;
+async fn growing_group() -> (Store, Vec<Node>) {
+    let (store, nodes) = start_nodes(3, fast_promotion).await;
     for id in 2..=3 {
         add(&nodes, id).await;
     }
@@ -494,8 +463,7 @@ async fn the_group_keeps_its_quorum_when_the_leader_closes_during_a_promotion() 
     println!("seed {seed}");
     let mut rng = XorShift(seed);
     for _ in 0..TRIALS {
-        let folder = tempfile::tempdir().unwrap();
-        let (_store, mut nodes) = growing_group(folder.path()).await;
+        let (_store, mut nodes) = growing_group().await;
         commit(&nodes, "milk=129").await;
         tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
         assert_eq!(close(&mut nodes, 1, &[1]).await, VoteRelease::Released);
@@ -510,8 +478,7 @@ async fn a_promotion_interrupted_at_any_point_is_completed() {
     println!("seed {seed}");
     let mut rng = XorShift(seed);
     for _ in 0..TRIALS {
-        let folder = tempfile::tempdir().unwrap();
-        let (store, mut nodes) = growing_group(folder.path()).await;
+        let (store, mut nodes) = growing_group().await;
         let before = commit(&nodes, "milk=129").await;
         tokio::time::sleep(Duration::from_micros(rng.below(GROWN_WITHIN_US))).await;
         take(&mut nodes, 1).kill();
@@ -532,18 +499,12 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
     let seed = std::process::id().into();
     println!("seed {seed}");
     let mut rng = XorShift(seed);
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), |config| {
+    let (_store, mut nodes) = start_group(6, |config| {
         fast_timing(config);
         config.timing.dead_after = Duration::from_millis(400);
-    });
-    let mut nodes = start_group(&store, 6).await;
-    let status = leader(&nodes)
-        .await
-        .consensus
-        .watch_status()
-        .borrow()
-        .clone();
+    })
+    .await;
+    let status = leader(&nodes).await.status();
     let leads = leader(&nodes).await.id;
     let dead = *status.voters.iter().find(|node| **node != leads).unwrap();
     let learner = *status.learners.first().unwrap();
@@ -565,8 +526,7 @@ async fn the_next_leader_completes_an_interrupted_voter_replacement() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn leadership_is_handed_over_before_a_lane_closes() {
-    let folder = tempfile::tempdir().unwrap();
-    let mut nodes = start_group(&Store::new(folder.path(), no_elections), 4).await;
+    let (_store, mut nodes) = start_group(4, no_elections).await;
     let closing = nodes[0].consensus.clone();
     let term = closing.watch_status().borrow().term;
     assert_eq!(closing.release_vote(1).await, VoteRelease::Pending);
@@ -588,9 +548,7 @@ async fn leadership_is_handed_over_before_a_lane_closes() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lanes_close_down_to_one_voter_and_open_again() {
     for order in [[1, 2, 3], [3, 2, 1]] {
-        let folder = tempfile::tempdir().unwrap();
-        let store = Store::new(folder.path(), stable_voters);
-        let mut nodes = start_group(&store, 3).await;
+        let (store, mut nodes) = start_group(3, stable_voters).await;
         for count in 1..=2 {
             let released = close(&mut nodes, order[count - 1], &order[..count]).await;
             assert_eq!(released, VoteRelease::Released);
@@ -606,8 +564,7 @@ async fn lanes_close_down_to_one_voter_and_open_again() {
             nodes.push(store.start(*id).await.unwrap());
         }
         for node in &nodes {
-            wait_until_applied(node, index).await;
-            assert_eq!(node.value("closed").as_deref(), Some("2"));
+            assert_applies(node, index, "closed", "2").await;
             wait_until(&node.consensus, "all vote", |s| s.voters.len() == 3).await;
         }
     }
@@ -640,20 +597,18 @@ async fn assert_all_join(nodes: &[Node], epoch: Epoch, milk: &str) {
 }
 
 /// Starts a group in which every node has applied `milk=129`.
-async fn group_with_milk(store: &Store, count: u64) -> Vec<Node> {
-    let nodes = start_group(store, count).await;
+async fn group_with_milk(count: u64) -> (Store, Vec<Node>) {
+    let (store, nodes) = start_group(count, stable_voters).await;
     let index = commit(&nodes, "milk=129").await;
     for node in &nodes {
         wait_until_applied(node, index).await;
     }
-    nodes
+    (store, nodes)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_new_epoch_replaces_the_state_of_a_running_quorum() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), stable_voters);
-    let mut nodes = group_with_milk(&store, 3).await;
+    let (store, mut nodes) = group_with_milk(3).await;
     store.links.isolate(&[3]);
     let founder = take(&mut nodes, 3);
     let epoch = begin_epoch(&founder).await;
@@ -677,9 +632,7 @@ async fn a_new_epoch_replaces_the_state_of_a_running_quorum() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_higher_of_two_concurrent_epochs_wins() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), stable_voters);
-    let nodes = group_with_milk(&store, 3).await;
+    let (store, nodes) = group_with_milk(3).await;
     store.links.isolate(&[1, 2, 3]);
     let (lower, higher) = tokio::join!(begin_epoch(&nodes[0]), begin_epoch(&nodes[1]));
     commit(&nodes[1..2], "milk=2").await;
@@ -696,13 +649,11 @@ async fn the_higher_of_two_concurrent_epochs_wins() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_only_voter_from_an_earlier_epoch_never_deposes_the_founder() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), stable_voters);
-    let mut nodes = group_with_milk(&store, 2).await;
+    let (store, mut nodes) = group_with_milk(2).await;
     store.links.isolate(&[1]);
     let epoch = begin_epoch(&nodes[1]).await;
     commit(&nodes[..1], "milk=1").await;
-    let term = nodes[1].consensus.watch_status().borrow().term;
+    let term = nodes[1].status().term;
     // Head office tells the old voter about the epoch.
     nodes[0].consensus.observe_epoch(epoch);
     let refused = nodes[0].consensus.propose(b"milk=2".to_vec()).await;
@@ -723,7 +674,7 @@ async fn an_only_voter_from_an_earlier_epoch_never_deposes_the_founder() {
     store.links.drop_snapshots(false);
     assert_all_join(&nodes, epoch, "129").await;
     for node in &nodes {
-        assert_eq!(node.consensus.watch_status().borrow().term, term);
+        assert_eq!(node.status().term, term);
     }
 }
 
@@ -733,9 +684,8 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
     let seed = std::process::id().into();
     println!("seed {seed}");
     let mut rng = XorShift(seed);
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), stable_voters);
-    let mut node = group_with_milk(&store, 1).await.remove(0);
+    let (store, mut nodes) = group_with_milk(1).await;
+    let mut node = nodes.remove(0);
     let began = std::time::Instant::now();
     let mut epoch = begin_epoch(&node).await;
     let killed_within_us = began.elapsed().as_micros() as u64;
@@ -757,8 +707,7 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_malformed_request_is_rejected_and_changes_nothing() {
-    let folder = tempfile::tempdir().unwrap();
-    let nodes = start_group(&Store::new(folder.path(), fast_timing), 1).await;
+    let (_store, nodes) = start_group(1, fast_timing).await;
     let node = &nodes[0].consensus;
     wait_until(node, "no entries are in flight", |status| {
         status.applied == status.last_log && status.committed == status.last_log
@@ -784,9 +733,7 @@ async fn a_malformed_request_is_rejected_and_changes_nothing() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_node_catches_up_over_a_link_that_is_too_slow_for_a_full_batch() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), stable_leader);
-    let nodes = start_group(&store, 2).await;
+    let (store, nodes) = start_group(2, stable_leader).await;
     store.links.isolate(&[2]);
     let mut last = 0;
     for number in 0..40 {
@@ -800,9 +747,7 @@ async fn a_node_catches_up_over_a_link_that_is_too_slow_for_a_full_batch() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_leader_resends_at_most_one_known_entry_per_request() {
-    let folder = tempfile::tempdir().unwrap();
-    let store = Store::new(folder.path(), stable_voters);
-    let mut nodes = start_group(&store, 3).await;
+    let (store, mut nodes) = start_group(3, stable_voters).await;
     for number in 0..30 {
         commit(&nodes, &format!("{number}={number:0600}")).await;
     }

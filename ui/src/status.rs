@@ -149,15 +149,6 @@ fn move_remedy_to_front(fault: &str) -> String {
     }
 }
 
-/// Returns a one-line summary of an approval request.
-pub fn approval_summary(request: &ApprovalRequest, locale: catalog::Locale) -> String {
-    let subject = approval_subject(request, locale);
-    format!(
-        "{} · {} · {subject}",
-        request.lane_name, request.cashier_name
-    )
-}
-
 /// Returns a request's action, its item or the number of items, and its amount.
 pub fn approval_subject(request: &ApprovalRequest, locale: catalog::Locale) -> String {
     let summary = &request.summary;

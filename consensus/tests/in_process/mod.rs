@@ -1,7 +1,7 @@
 //! Runs a Raft group in one process, with real databases and a network that can be partitioned.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
@@ -9,7 +9,8 @@ use std::time::{Duration, Instant};
 use async_trait::async_trait;
 use bytes::Bytes;
 use consensus::{
-    Applier, Consensus, ConsensusConfig, ConsensusError, Member, NodeId, Transport, TransportError,
+    Applier, Consensus, ConsensusConfig, ConsensusError, Member, NodeId, RaftStatus, Transport,
+    TransportError,
 };
 use futures::FutureExt;
 use futures::future::BoxFuture;
@@ -169,7 +170,7 @@ pub fn member(node: NodeId) -> Member {
 /// A store's data directories and the configuration its nodes start with.
 pub struct Store {
     pub links: Links,
-    folder: PathBuf,
+    folder: tempfile::TempDir,
     configure: fn(&mut ConsensusConfig),
 }
 
@@ -183,16 +184,16 @@ pub struct Node {
 }
 
 impl Store {
-    pub fn new(folder: &Path, configure: fn(&mut ConsensusConfig)) -> Store {
+    pub fn new(configure: fn(&mut ConsensusConfig)) -> Store {
         Store {
             links: Links::default(),
-            folder: folder.to_owned(),
+            folder: tempfile::tempdir().unwrap(),
             configure,
         }
     }
 
     pub fn data_dir(&self, node: NodeId) -> PathBuf {
-        self.folder.join(format!("lane-{node}"))
+        self.folder.path().join(format!("lane-{node}"))
     }
 
     /// Starts a node. If another node was using its data directory, waits for the directory to be released
@@ -244,6 +245,16 @@ impl Store {
 }
 
 impl Node {
+    pub fn status(&self) -> RaftStatus {
+        self.consensus.watch_status().borrow().clone()
+    }
+
+    /// Stops the node cleanly.
+    pub async fn stop(self) {
+        self.consensus.shutdown().await;
+        self.kill();
+    }
+
     /// Stops the node abruptly, without transferring leadership or notifying other nodes.
     pub fn kill(self) {
         self.links

@@ -161,10 +161,6 @@ impl SimDevice {
         self.lock().file_names()
     }
 
-    pub fn used_bytes(&self) -> usize {
-        used_bytes(&self.lock())
-    }
-
     pub fn counters(&self) -> DeviceCounters {
         self.lock().counters
     }

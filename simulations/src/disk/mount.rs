@@ -94,10 +94,6 @@ impl Mount {
         &self.path
     }
 
-    pub fn device(&self) -> &Arc<Mutex<Device>> {
-        &self.device
-    }
-
     /// Marks the process as dead, so that none of its further operations reach the device.
     pub fn mark_dead(&self) {
         self.dead.store(true, Ordering::Relaxed);

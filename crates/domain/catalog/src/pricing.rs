@@ -205,12 +205,6 @@ pub enum Explanation {
     NotChosen,
 }
 
-impl PromotionVerdict {
-    pub fn is_applied(&self) -> bool {
-        matches!(self.why, Explanation::Applied { .. })
-    }
-}
-
 impl fmt::Display for PromotionVerdict {
     /// Formats the verdict like `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -22,8 +22,6 @@ const NO_BREAK_SPACE: char = '\u{a0}';
 pub struct CountryCode([u8; 2]);
 
 impl CountryCode {
-    pub const US: CountryCode = CountryCode(*b"US");
-
     pub fn as_str(&self) -> &str {
         std::str::from_utf8(&self.0).unwrap_or_default()
     }

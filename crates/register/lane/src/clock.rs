@@ -422,27 +422,12 @@ pub fn last_event_time_ms(journal: &Journal, lane: LaneId) -> Result<Option<u64>
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::{AtomicU64, Ordering};
-
     use super::*;
+    use crate::manual_clock::ManualClock;
 
     const NOW: u64 = 1_795_773_600_000;
     const DAY: u64 = 86_400_000;
     const IN_2020: u64 = 1_577_836_800_000;
-
-    struct Machine(AtomicU64);
-
-    impl Clock for Machine {
-        fn wall_ms(&self) -> u64 {
-            self.0.load(Ordering::Relaxed)
-        }
-        fn monotonic_time(&self) -> Duration {
-            Duration::ZERO
-        }
-        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
-            unreachable!()
-        }
-    }
 
     fn report_of(unix_ms: u64) -> Option<wire::TimeReport> {
         Some(wire::TimeReport {
@@ -455,10 +440,10 @@ mod tests {
     /// then delivers the witnesses' reports.
     #[track_caller]
     fn check(times: &[u64], reported: &[u64], expected: Option<u64>) -> Arc<LaneClock> {
-        let machine = Arc::new(Machine(times[0].into()));
+        let machine = ManualClock::at(times[0]);
         let clock = LaneClock::new(machine.clone(), Some(NOW - DAY));
         for time in times {
-            machine.0.store(*time, Ordering::Relaxed);
+            machine.set_wall_ms(*time);
             assert!(clock.wall_ms() >= NOW - DAY);
         }
         let witnesses = [Witness::HeadOffice, Witness::Peer(LaneId([1; 16]))];

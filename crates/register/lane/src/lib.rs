@@ -20,6 +20,8 @@ mod history;
 mod identity;
 mod idle_lock;
 mod item_edits;
+#[cfg(test)]
+mod manual_clock;
 pub mod messages;
 mod metrics;
 pub mod office;

@@ -481,34 +481,19 @@ mod tests {
     use std::collections::BTreeMap;
 
     use futures::executor::block_on;
-    use futures::future::BoxFuture;
     use ledger::{
         CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, Proposal, StoreId, StoreView, apply,
     };
     use model::{Event, LocalTime, StockOperation};
-    use providers::Clock;
     use storage::{FileDisk, StateDb};
     use tempfile::TempDir;
 
     use super::*;
+    use crate::manual_clock::ManualClock;
 
     const STORE: StoreId = StoreId([1; 16]);
     const OWN: LaneId = LaneId([2; 16]);
     const PEER: LaneId = LaneId([3; 16]);
-
-    struct FrozenClock;
-
-    impl Clock for FrozenClock {
-        fn wall_ms(&self) -> u64 {
-            0
-        }
-        fn monotonic_time(&self) -> Duration {
-            Duration::ZERO
-        }
-        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
-            Box::pin(std::future::pending())
-        }
-    }
 
     /// A lane whose committed state the test advances manually.
     struct Fixture {
@@ -533,7 +518,7 @@ mod tests {
             let disk: SharedDisk = Arc::new(FileDisk::new(folder.path().join("lane")).unwrap());
             let (journal, _) = Journal::open(disk.clone(), STORE).unwrap();
             let (state, _) = StateDb::open(disk.clone()).unwrap();
-            let clock = Arc::new(FrozenClock);
+            let clock = ManualClock::at(0);
             let sources = (
                 journal.clone(),
                 state.reader(),

@@ -201,11 +201,6 @@ impl LossCounts {
     pub fn voids(&self) -> u64 {
         self.voided_lines + self.voided_sales + self.voided_receipts
     }
-
-    /// Converts one of the counts to a rate per 1,000 receipts. Returns `None` if there are no receipts.
-    pub fn per_thousand(&self, count: u64) -> Option<u64> {
-        count.saturating_mul(1000).checked_div(self.receipts)
-    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

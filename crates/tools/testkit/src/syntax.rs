@@ -410,6 +410,12 @@ fn owned(text: &str) -> String {
     text.to_owned()
 }
 
+/// Returns the word that follows `name`.
+fn option<'a>(words: &[&'a str], name: &str) -> Option<&'a str> {
+    let place = words.iter().position(|word| *word == name)?;
+    words.get(place + 1).copied()
+}
+
 fn line(text: &str) -> u32 {
     text.parse().unwrap()
 }
@@ -447,10 +453,7 @@ fn receipted_return(receipt: &str, line: &str, quantity: Option<String>) -> Comm
 
 /// Parses the options `x 2`, `code 777`, `in wine`, `tax food` and `age 21`, in any order.
 fn custom_amount(price: &str, rest: &[&str]) -> Command {
-    let of = |word: &str| {
-        let place = rest.iter().position(|found| *found == word)?;
-        rest.get(place + 1).copied()
-    };
+    let of = |word| option(rest, word);
     Command::Item(ItemCommand::CustomAmount {
         price: price.to_owned(),
         quantity: of("x").map(str::to_owned),
@@ -463,10 +466,7 @@ fn custom_amount(price: &str, rest: &[&str]) -> Command {
 
 /// Parses the options `x 2`, `at 4.50`, `no SN-1`, `lot L7` and `of yogurt,wine`, in any order.
 fn sell(code: &str, rest: &[&str]) -> Command {
-    let of = |word: &str| {
-        let place = rest.iter().position(|found| *found == word)?;
-        rest.get(place + 1).map(|text| (*text).to_owned())
-    };
+    let of = |word| option(rest, word).map(owned);
     Command::Item(ItemCommand::Sell {
         code: code.to_owned(),
         quantity: of("x"),
@@ -481,10 +481,7 @@ fn sell(code: &str, rest: &[&str]) -> Command {
 
 /// Parses the options `x 2`, `at 4.50`, `no SN-1`, `by DOCUMENT`, `damaged` and `why REASON`, in any order.
 fn unreceipted_return(code: &str, rest: &[&str]) -> Command {
-    let of = |word: &str| {
-        let place = rest.iter().position(|found| *found == word)?;
-        rest.get(place + 1).map(|text| (*text).to_owned())
-    };
+    let of = |word| option(rest, word).map(owned);
     Command::Return(ReturnCommand::ReturnUnreceipted {
         code: code.to_owned(),
         quantity: of("x"),
@@ -544,11 +541,9 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
     let number = rest
         .first()
         .map_or(String::new(), |text| (*text).to_owned());
-    let tip = rest.iter().position(|word| *word == "tip");
-    let tip = tip.and_then(|place| rest.get(place + 1));
     let (with, amount) = match kind {
         "card" => {
-            let tip = tip.map(|text| (*text).to_owned());
+            let tip = option(rest, "tip").map(owned);
             let amount = rest.first().filter(|text| **text != "tip");
             (PaymentMethod::Card { tip }, amount)
         }
@@ -571,6 +566,13 @@ fn pay(kind: &str, rest: &[&str]) -> Command {
         amount: amount.map(|text| (*text).to_owned()),
         expect: None,
     })
+}
+
+/// Formats an optional detail such as ` lot L7`, with its leading space.
+fn labeled(label: &str, value: &Option<impl std::fmt::Display>) -> String {
+    value
+        .as_ref()
+        .map_or(String::new(), |value| format!(" {label} {value}"))
 }
 
 pub fn format_event(event: &Event) -> String {
@@ -664,8 +666,7 @@ fn format_cart_event(event: &Event) -> String {
         },
         Event::Sale(SaleEvent::Suspended { ticket, open, .. }) => {
             let document = open.document.as_ref().map(|document| {
-                let until = document.until.as_ref();
-                let until = until.map_or(String::new(), |day| format!(" until {day}"));
+                let until = labeled("until", &document.until);
                 format!(" as {:?}{until}, {} due", document.kind, document.due)
             });
             let document = document.unwrap_or_default();
@@ -900,10 +901,8 @@ fn format_record_event(event: &Event) -> String {
                 StockOperation::Count => "counted".to_owned(),
                 StockOperation::Adjust { reason } => format!("put right: {reason}"),
             };
-            let lot = lot
-                .as_ref()
-                .map_or(String::new(), |lot| format!(" lot {lot}"));
-            let cost = cost.map_or(String::new(), |cost| format!(" at {cost}"));
+            let lot = labeled("lot", lot);
+            let cost = labeled("at", cost);
             format!("{milli:+} of {item}{lot}{cost} by {by}, {why}")
         }
         Event::Stock(StockEvent::StockCounted {
@@ -914,9 +913,7 @@ fn format_record_event(event: &Event) -> String {
             by,
             ..
         }) => {
-            let lot = lot
-                .as_ref()
-                .map_or(String::new(), |lot| format!(" lot {lot}"));
+            let lot = labeled("lot", lot);
             let variance = count.milli - before_milli.unwrap_or(0);
             format!("{variance:+} of {item}{lot} by {by}, counted")
         }
@@ -971,7 +968,7 @@ fn format_staff_event(event: &Event) -> String {
         Event::Session(SessionEvent::Approved {
             by, command, lane, ..
         }) => {
-            let lane = lane.map_or(String::new(), |lane| format!(" at lane {lane}"));
+            let lane = labeled("at lane", lane);
             format!("{by} approved {command}{lane}")
         }
         Event::Session(SessionEvent::ApprovedRemotely {

@@ -59,21 +59,60 @@ impl TestCheckout {
     }
 
     pub fn with_cashier() -> TestCheckout {
-        let mut checkout = TestCheckout::new();
-        checkout.run_script("101 <Enter> 1234 <Enter>");
-        checkout
+        TestCheckout::new().after("101 <Enter> 1234 <Enter>")
     }
 
     pub fn with_supervisor() -> TestCheckout {
-        let mut checkout = TestCheckout::new();
-        checkout.run_script("201 <Enter> 2222 <Enter>");
-        checkout
+        TestCheckout::new().after("201 <Enter> 2222 <Enter>")
     }
 
     pub fn with_manager() -> TestCheckout {
-        let mut checkout = TestCheckout::new();
-        checkout.run_script("401 <Enter> 4444 <Enter>");
-        checkout
+        TestCheckout::new().after("401 <Enter> 4444 <Enter>")
+    }
+
+    /// Runs a script and returns the checkout.
+    pub fn after(mut self, script: &str) -> TestCheckout {
+        self.run_script(script);
+        self
+    }
+
+    #[track_caller]
+    pub fn assert_shows(&self, text: &str) {
+        self.assert_texts(&[text]);
+    }
+
+    /// Checks that the screen contains each text. A text that starts with `!` must be absent.
+    #[track_caller]
+    pub fn assert_texts(&self, texts: &[&str]) {
+        let screen = self.describe();
+        for text in texts {
+            match text.strip_prefix('!') {
+                Some(text) => assert!(!screen.contains(text), "'{text}' in:\n{screen}"),
+                None => assert!(screen.contains(text), "no '{text}' in:\n{screen}"),
+            }
+        }
+    }
+
+    /// Runs a script, then checks the screen as `assert_texts` does.
+    #[track_caller]
+    pub fn check_texts(&mut self, script: &str, texts: &[&str]) {
+        self.run_script(script);
+        self.assert_texts(texts);
+    }
+
+    /// Runs a script and checks that the screen contains `expected`.
+    #[track_caller]
+    pub fn then(&mut self, script: &str, expected: &str) -> &mut TestCheckout {
+        self.run_script(script);
+        let state = self.describe();
+        assert!(state.contains(expected), "after '{script}':\n{state}");
+        self
+    }
+
+    /// Returns how many requests with this name the lane has received.
+    pub fn count_received(&self, name: &str) -> usize {
+        let lane = self.handle.0.borrow();
+        lane.received.iter().filter(|sent| **sent == name).count()
     }
 
     pub fn dispatch(&mut self, message: Message) {
@@ -288,6 +327,21 @@ impl TestCheckout {
         }
         lines.join("\n") + "\n"
     }
+}
+
+/// Runs the script as a signed-in cashier.
+pub fn as_cashier(script: &str) -> TestCheckout {
+    TestCheckout::with_cashier().after(script)
+}
+
+/// Runs the script as a signed-in supervisor.
+pub fn as_supervisor(script: &str) -> TestCheckout {
+    TestCheckout::with_supervisor().after(script)
+}
+
+/// Runs the script as a signed-in manager.
+pub fn as_manager(script: &str) -> TestCheckout {
+    TestCheckout::with_manager().after(script)
 }
 
 /// Returns the codes that were sold, in order.

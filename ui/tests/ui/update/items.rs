@@ -3,20 +3,10 @@
 use expect_test::expect;
 use model::{Command, StockCommand};
 
-use super::harness::{TestCheckout, check, check_script_on, check_supervisor};
+use super::harness::{
+    TestCheckout, as_cashier, as_manager, as_supervisor, check, check_script_on, check_supervisor,
+};
 use crate::support::items::UNKNOWN_BARCODE;
-
-fn as_manager(script: &str) -> TestCheckout {
-    let mut checkout = TestCheckout::with_manager();
-    checkout.run_script(script);
-    checkout
-}
-
-#[track_caller]
-fn assert_shows(checkout: &TestCheckout, text: &str) {
-    let screen = checkout.describe();
-    assert!(screen.contains(text), "no '{text}' in:\n{screen}");
-}
 
 fn stock_commands(checkout: &TestCheckout) -> Vec<String> {
     let state = checkout.handle.0.borrow();
@@ -47,39 +37,36 @@ fn a_price_is_changed_with_two_keys_and_applies_to_the_open_sale() {
 
 #[test]
 fn a_manager_edits_an_item_at_a_cashiers_register() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> !EditItem");
-    assert_shows(&checkout, "PIN of a");
+    let mut checkout = as_cashier("{10001} <Enter> !EditItem");
+    checkout.assert_shows("PIN of a");
     checkout.run_script("401 <Enter> 4444 <Enter>");
-    assert_shows(&checkout, "Item name: <Whole wheat bread 500 g>");
+    checkout.assert_shows("Item name: <Whole wheat bread 500 g>");
 }
 
 #[test]
 fn an_implausible_price_is_not_saved_by_pressing_enter_twice() {
     let mut checkout = as_manager("777 <Enter> !AddItem Evrything <Enter> 1700 <Enter>");
-    assert_shows(&checkout, "Is $1700.00 correct?");
-    checkout.run_script("<Enter>");
-    assert_shows(&checkout, "Price: <1700>");
+    checkout.assert_shows("Is $1700.00 correct?");
+    checkout.then("<Enter>", "Price: <1700>");
     checkout.run_script("<Enter> [use-suggestion]");
     assert_eq!(checkout.model.lines()[0].unit_price.to_string(), "17.00");
     assert!(checkout.model.refused_scans().is_empty());
     checkout.run_script("!EditItem [name=Everything] [save] 777 <Enter>");
-    assert_shows(&checkout, "1 Everything");
+    checkout.assert_shows("1 Everything");
 }
 
 #[test]
 fn a_barcode_in_use_is_refused_and_the_input_is_kept() {
     let checkout = as_manager("!AddItem Cheap~wine <Enter> 0.50 [barcode={10007}] [save]");
-    assert_shows(&checkout, "already belongs to Red wine");
-    assert_shows(&checkout, "Item name: <Cheap wine>");
+    checkout.assert_shows("already belongs to Red wine");
+    checkout.assert_shows("Item name: <Cheap wine>");
 }
 
 #[test]
 fn an_archived_item_is_refused_until_it_is_restored() {
     let mut checkout = as_manager("!Items lemon <Enter> [archive] <Esc> 4053 <Enter>");
-    assert_shows(&checkout, "not sold: 4053");
-    checkout.run_script("!EditItem [Restore]");
-    assert_shows(&checkout, "1 Lemon");
+    checkout.assert_shows("not sold: 4053");
+    checkout.then("!EditItem [Restore]", "1 Lemon");
     assert!(checkout.model.refused_scans().is_empty());
 }
 
@@ -98,20 +85,17 @@ fn a_cashier_sells_an_unknown_barcode_as_a_custom_amount() {
 
 #[test]
 fn a_custom_amount_in_an_age_restricted_department_asks_for_the_age() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("9.00 !CustomAmount [department=wine] [sell]");
-    assert_shows(&checkout, "Age { years: 18");
-    checkout.run_script("1 <Enter>");
-    assert_shows(&checkout, "1 Wine");
+    let mut checkout = as_cashier("9.00 !CustomAmount [department=wine] [sell]");
+    checkout.assert_shows("Age { years: 18");
+    checkout.then("1 <Enter>", "1 Wine");
 }
 
 #[test]
 fn a_sold_barcode_is_named_later_with_its_price() {
     let mut checkout = as_manager(&format!("!Items [{UNKNOWN_BARCODE}]"));
-    assert_shows(&checkout, "Price: <4.50>");
-    assert_shows(&checkout, "Department: <Grocery>");
-    checkout.run_script("Honey [save]");
-    assert_shows(&checkout, "Saved: Honey, $4.50");
+    checkout.assert_shows("Price: <4.50>");
+    checkout.assert_shows("Department: <Grocery>");
+    checkout.then("Honey [save]", "Saved: Honey, $4.50");
     assert!(!checkout.describe().contains(UNKNOWN_BARCODE));
     assert!(checkout.model.cart().is_none());
 }
@@ -138,13 +122,13 @@ fn a_delivery_is_entered_as_a_list_and_reviewed() {
         stock_commands(&checkout),
         ["10002 1", "10001 2", "4011 2.5"]
     );
-    assert_shows(&checkout, "Stock was updated for 3 items.");
+    checkout.assert_shows("Stock was updated for 3 items.");
 }
 
 #[test]
 fn a_refused_row_stays_and_no_row_is_recorded_twice() {
-    let mut checkout = TestCheckout::with_supervisor();
-    checkout.run_script("!Stock [stock-count] {10001} <Enter> 0 <Enter> {10002} <Enter> 7 <Enter>");
+    let mut checkout =
+        as_supervisor("!Stock [stock-count] {10001} <Enter> 0 <Enter> {10002} <Enter> 7 <Enter>");
     checkout.run_script("{10004} <Enter> [review]");
     checkout
         .handle
@@ -169,8 +153,7 @@ fn a_refused_row_stays_and_no_row_is_recorded_twice() {
 
 #[test]
 fn an_adjustment_asks_for_the_manager_once() {
-    let mut checkout = TestCheckout::with_supervisor();
-    checkout.run_script("!Stock [stock-decrease] 401 <Enter> 4444 <Enter>");
+    let mut checkout = as_supervisor("!Stock [stock-decrease] 401 <Enter> 4444 <Enter>");
     checkout.run_script("{10001} <Enter> {10002} <Enter> [review] [note=Broken] [commit]");
     assert_eq!(stock_commands(&checkout), ["10001 -1", "10002 -1"]);
 }
@@ -201,7 +184,7 @@ fn every_item_prompt_finds_items_by_name() {
         ("!Stock [stock-count] milk <Enter>", "Milk 1 l | 24 | <1>"),
         ("!ReturnWithoutReceipt !Find lemon <Enter>", "<4053>"),
     ] {
-        assert_shows(&as_manager(script), expected);
+        as_manager(script).assert_shows(expected);
     }
 }
 
@@ -209,28 +192,24 @@ fn every_item_prompt_finds_items_by_name() {
 fn a_fraction_of_a_cent_is_saved_and_shown() {
     let mut checkout = as_manager("{10001} <Enter> !EditItem 0.035 <Enter>");
     assert_eq!(checkout.model.lines()[0].exact_price().to_string(), "0.035");
-    checkout.run_script("!EditItem");
-    assert_shows(&checkout, "0.035");
+    checkout.then("!EditItem", "0.035");
 }
 
 #[test]
 fn a_transfer_is_received_from_its_delivery_note_with_a_corrected_quantity() {
-    let mut checkout = TestCheckout::with_supervisor();
-    checkout.run_script("!Stock [stock-in]");
-    assert_shows(&checkout, "T-K7QF-1-0007");
+    let mut checkout = as_supervisor("!Stock [stock-in]");
+    checkout.assert_shows("T-K7QF-1-0007");
     let codes = crate::support::items::incoming_transfer().note_codes();
     for code in &codes {
         checkout.run_script(&format!("{code} <Enter>"));
     }
-    assert_shows(&checkout, "Milk 1 l | 24 | <12>");
-    checkout.run_script("[quantity-1=10] [review]");
-    assert_shows(&checkout, "Milk 1 l | 24 | +10 | 34");
-    checkout.run_script("[commit]");
-    assert_shows(&checkout, "The transfer was recorded.");
+    checkout.assert_shows("Milk 1 l | 24 | <12>");
+    checkout.then("[quantity-1=10] [review]", "Milk 1 l | 24 | +10 | 34");
+    checkout.then("[commit]", "The transfer was recorded.");
 }
 
 #[test]
 fn the_items_that_need_a_recount_are_listed_without_quantities() {
     let checkout = as_manager("!Stock [stock-count] [recount]");
-    assert_shows(&checkout, "Milk 1 l | 24 | <>");
+    checkout.assert_shows("Milk 1 l | 24 | <>");
 }

@@ -7,7 +7,7 @@ use ui::message::{Message, Sound};
 use ui::state::{ItemPrompt, Model, NoticeKind, OUTBOX_JOBS_MAX};
 use ui::update::update;
 
-use super::harness::{TestCheckout, sold_codes};
+use super::harness::{TestCheckout, as_cashier, sold_codes};
 use crate::support;
 
 #[test]
@@ -22,8 +22,7 @@ fn debug_output_never_contains_a_pin() {
     );
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> 2 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
+    let checkout = as_cashier("{10001} <Enter> 2 <F6> 1 <Enter> 201 <Enter> @hold 8642 <Enter>");
     let debug = format!("{:?}", checkout.model);
     assert!(!debug.contains("8642"), "{debug}");
 }
@@ -40,11 +39,7 @@ fn a_badge_signs_in_unlocks_and_approves() {
     checkout.run_script(&format!(
         "{cashier} <Enter> 2 <F6> 1 <Enter> {supervisor} <Enter>"
     ));
-    assert!(
-        checkout.describe().contains("due 2.05"),
-        "{}",
-        checkout.describe()
-    );
+    checkout.assert_shows("due 2.05");
 }
 
 #[test]
@@ -52,8 +47,7 @@ fn a_burst_arrives_in_order_and_complete() {
     let items = ["10001", "10002", "10003", "10004", "10012", "10014"];
     let burst: Vec<String> = (0..60).map(|i| items[i % items.len()].to_owned()).collect();
     let script: Vec<String> = burst.iter().map(|i| format!("{{{i}}} <Enter>")).collect();
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script(&format!("@hold {} @release", script.join(" ")));
+    let checkout = as_cashier(&format!("@hold {} @release", script.join(" ")));
     let expected: Vec<String> = burst.iter().map(|item| support::barcode(item)).collect();
     assert_eq!(sold_codes(&checkout.handle), expected);
     assert_eq!(checkout.model.lines().len(), 60);
@@ -64,8 +58,7 @@ fn a_prompt_may_appear_while_the_next_code_is_being_scanned() {
     let code = support::barcode("10001");
     let (first, rest) = code.split_at(6);
     for item in ["{10007}", "4131"] {
-        let mut checkout = TestCheckout::with_cashier();
-        checkout.run_script(&format!(
+        let checkout = as_cashier(&format!(
             "@hold {item} <Enter> {first} @release {rest} <Enter>"
         ));
         assert!(checkout.model.prompt.is_some(), "{}", checkout.describe());
@@ -143,8 +136,7 @@ fn a_lane_that_has_stopped_sells_nothing() {
 
 #[test]
 fn a_slow_response_is_reported() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("@hold {10001} <Enter>");
+    let mut checkout = as_cashier("@hold {10001} <Enter>");
     assert!(!checkout.model.is_lane_slow());
     checkout.dispatch(Message::Clock(1_000));
     assert!(checkout.model.is_lane_slow());
@@ -154,8 +146,7 @@ fn a_slow_response_is_reported() {
 
 #[test]
 fn a_response_with_an_unknown_ticket_is_ignored() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> <F2> milk");
+    let mut checkout = as_cashier("{10001} <Enter> <F2> milk");
     let before = checkout.describe();
     let message = "late".to_owned();
     checkout.dispatch(Message::Lane(Update::CommandResult {
@@ -197,8 +188,7 @@ fn input_is_ignored_before_the_first_view() {
 
 #[test]
 fn a_card_payment_completes_when_the_terminal_approves() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> <F11>");
+    let mut checkout = as_cashier("{10001} <Enter> <F11>");
     assert!(checkout.model.receipt.is_none());
     checkout
         .handle
@@ -215,8 +205,7 @@ fn a_card_payment_completes_when_the_terminal_approves() {
 
 #[test]
 fn each_outcome_plays_a_different_tone() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> 777 <Enter> {10007} <Enter>");
+    let checkout = as_cashier("{10001} <Enter> 777 <Enter> {10007} <Enter>");
     assert_eq!(
         checkout.sounds,
         [Sound::Sold, Sound::Refused, Sound::Prompt]

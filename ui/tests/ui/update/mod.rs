@@ -14,7 +14,7 @@ mod type_ahead;
 
 use expect_test::{Expect, expect};
 
-use harness::{TestCheckout, check, check_script_on, check_supervisor};
+use harness::{TestCheckout, as_supervisor, check, check_script_on, check_supervisor};
 
 /// Runs a script with nobody signed in.
 #[track_caller]
@@ -1000,8 +1000,7 @@ fn items_can_be_returned_with_a_receipt() {
     "#]],
     );
     // Enter returns the selection with the highlighted reason.
-    let mut checkout = TestCheckout::with_supervisor();
-    checkout.run_script(
+    let checkout = as_supervisor(
         "2*{10002} <Enter> <F12> <F12> !LastReceipt 1 <Enter> @hold <Right> <Right> <Enter>",
     );
     let sent = checkout.model.in_flight.as_ref();

@@ -4,26 +4,16 @@ use api::{PaymentTypes, Update};
 use ui::message::Message;
 use ui::state::NoticeKind;
 
-use super::harness::TestCheckout;
+use super::harness::{TestCheckout, as_cashier};
 
 /// Bread and coffee, for a total of 12.04.
 const SALE: &str = "{10001} <Enter> {10010} <Enter>";
 
 fn after(script: &str) -> TestCheckout {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script(&format!("{SALE} {script}"));
-    checkout
+    as_cashier(SALE).after(script)
 }
 
 impl TestCheckout {
-    #[track_caller]
-    fn then(&mut self, script: &str, expected: &str) -> &mut TestCheckout {
-        self.run_script(script);
-        let state = self.describe();
-        assert!(state.contains(expected), "after '{script}':\n{state}");
-        self
-    }
-
     fn has_sent_a_tender(&self) -> bool {
         let received = &self.handle.0.borrow().received;
         received.iter().any(|name| name.starts_with("tender"))

@@ -7,7 +7,7 @@ use api::Query;
 use model::Command;
 use ui::commands::COMMANDS;
 
-use super::harness::TestCheckout;
+use super::harness::{TestCheckout, as_cashier};
 
 /// The commands and queries that are available only through the API, each with the reason.
 const API_ONLY: &[(&str, &str)] = &[(
@@ -355,8 +355,7 @@ const KEYSTROKE_BUDGETS: &[(&str, &str, &str, usize)] = &[
 #[test]
 fn common_tasks_take_few_keystrokes() {
     for (before, steps, command, max_keystrokes) in KEYSTROKE_BUDGETS {
-        let mut checkout = TestCheckout::with_cashier();
-        checkout.run_script(before);
+        let mut checkout = as_cashier(before);
         checkout.keystrokes = 0;
         checkout.handle.0.borrow_mut().received.clear();
         checkout.run_script(steps);

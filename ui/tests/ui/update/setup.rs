@@ -5,24 +5,14 @@ use catalog::{Country, Language};
 use expect_test::expect;
 use ui::message::Message;
 
-use super::harness::{TestCheckout, check_script_on};
+use super::harness::{TestCheckout, as_manager, check_script_on};
 use crate::support::setup::{JOIN_CODE, UNSAVABLE_NAME};
 
 pub const CREATE_STORE: &str = "[new-store] [country=DE] [next] [name=Corner] [next] \
     [owner=Ada] [pin=2580] [pin-again=2580] [next] [next]";
 
 fn setup(script: &str) -> TestCheckout {
-    let mut checkout = TestCheckout::before_setup();
-    checkout.run_script(script);
-    checkout
-}
-
-#[track_caller]
-fn assert_shows(checkout: &TestCheckout, texts: &[&str]) {
-    let screen = checkout.describe();
-    for text in texts {
-        assert!(screen.contains(text), "no '{text}' in:\n{screen}");
-    }
+    TestCheckout::before_setup().after(script)
 }
 
 fn focused(checkout: &TestCheckout) -> String {
@@ -59,30 +49,23 @@ fn a_german_store_gets_its_rates_and_a_warning_about_the_tse() {
 #[test]
 fn the_machines_time_zone_suggests_the_country_and_unknown_rates_are_asked_for() {
     let mut checkout = setup("[new-store] [next]");
-    assert_shows(
-        &checkout,
-        &[
-            "<United States>",
-            "<America/Chicago>",
-            "Pounds",
-            "Enter your local tax rate",
-        ],
-    );
+    checkout.assert_texts(&[
+        "<United States>",
+        "<America/Chicago>",
+        "Pounds",
+        "Enter your local tax rate",
+    ]);
     assert_eq!(focused(&checkout), "rate-1");
-    checkout.run_script("825 [next]");
-    assert_shows(&checkout, &["<825> ! Enter a rate from 0 to 100."]);
+    checkout.check_texts("825 [next]", &["<825> ! Enter a rate from 0 to 100."]);
     checkout.run_script("[country=JP]");
-    assert_shows(
-        &checkout,
-        &["<Asia/Tokyo>", "JPY", "Kilograms", "Standard tax: <>"],
-    );
+    checkout.assert_texts(&["<Asia/Tokyo>", "JPY", "Kilograms", "Standard tax: <>"]);
     assert!(!checkout.describe().contains("requires"));
 }
 
 #[test]
 fn any_country_and_time_zone_can_be_found_by_typing() {
     let checkout = setup("[new-store] [country] cote <Enter> [time-zone] kolk <Enter>");
-    assert_shows(&checkout, &["<Côte d’Ivoire>", "XOF", "<Asia/Kolkata>"]);
+    checkout.assert_texts(&["<Côte d’Ivoire>", "XOF", "<Asia/Kolkata>"]);
 }
 
 #[test]
@@ -101,7 +84,7 @@ fn the_owners_pin_must_be_strong_and_repeated() {
     for pins in ["[pin=2580] [pin-again=2581]", "[pin=1234] [pin-again=1234]"] {
         let start = "[new-store] [country=DE] [next] [name=Corner] [next] [owner=Ada]";
         let checkout = setup(&format!("{start} {pins} [next]"));
-        assert_shows(&checkout, &["(Owner)", "<Ada>", "<> ! "]);
+        checkout.assert_texts(&["(Owner)", "<Ada>", "<> ! "]);
         assert_eq!(focused(&checkout), "pin");
     }
 }
@@ -113,12 +96,11 @@ fn a_store_can_be_set_up_by_keyboard() {
         "<Enter> <Enter> Germany <Enter> <Shift+Tab> <Enter> Corner <Enter> <Tab> <Tab> <Tab> <Enter> \
          Ada <Enter> 2580 <Enter> 2580 <Enter> <Shift+Tab> <Shift+Tab> <Enter> <Enter>",
     );
-    assert_shows(&checkout, &["(Devices)"]);
+    checkout.assert_texts(&["(Devices)"]);
     let new = submitted(&checkout).unwrap();
     assert_eq!((&*new.country, &*new.time_zone), ("DE", "Europe/Berlin"));
     assert!(new.with_sample_data && new.tax_included);
-    checkout.run_script("<Enter>");
-    assert_shows(&checkout, &["K7QF-2M9X-PD4T-8WZ1"]);
+    checkout.check_texts("<Enter>", &["K7QF-2M9X-PD4T-8WZ1"]);
     checkout.run_script("<Enter> {10001} <Enter>");
     assert_eq!(checkout.model.lines().len(), 1);
 }
@@ -126,11 +108,11 @@ fn a_store_can_be_set_up_by_keyboard() {
 #[test]
 fn setup_cannot_be_closed_and_keeps_its_input_after_a_failure() {
     let mut checkout = setup(&CREATE_STORE.replace("Corner", UNSAVABLE_NAME));
-    assert_shows(&checkout, &["(Items)", "Your input is kept"]);
+    checkout.assert_texts(&["(Items)", "Your input is kept"]);
     checkout.dispatch(Message::Lane(Update::FirstRun(FirstRun::NoEmployees)));
     checkout.run_script(&"<Esc> ".repeat(9));
     checkout.run_script("[new-store] [next] [name=Corner] [next] [next] [next]");
-    assert_shows(&checkout, &["(Devices)"]);
+    checkout.assert_texts(&["(Devices)"]);
     assert_eq!(submitted(&checkout).unwrap().owner_name, "Ada");
 }
 
@@ -138,27 +120,24 @@ fn setup_cannot_be_closed_and_keeps_its_input_after_a_failure() {
 fn a_card_number_is_refused_at_its_field() {
     let checkout =
         setup("[new-store] [country=DE] [next] [name=Corner] [address-1=4111111111111111] [next]");
-    assert_shows(&checkout, &["(Store)", "looks like a card number"]);
+    checkout.assert_texts(&["(Store)", "looks like a card number"]);
     assert_eq!(focused(&checkout), "address-1");
 }
 
 #[test]
 fn choosing_a_file_opens_the_import_after_setup() {
     let script = CREATE_STORE.replace("[next] [next]", "[next] [items-file] [next] [next] [next]");
-    assert_shows(&setup(&script), &["# Import items", "goods.csv"]);
+    setup(&script).assert_texts(&["# Import items", "goods.csv"]);
 }
 
 #[test]
 fn a_wrong_join_code_returns_to_the_code_and_says_where_to_get_one() {
     let mut checkout = setup("<Tab> <Tab> <Enter> 4F7K <Enter> Bakery <Enter>");
-    assert_shows(
-        &checkout,
-        &[
-            "<4F7K> ! This code is wrong",
-            "<Bakery>",
-            "More › Manager › Add a register",
-        ],
-    );
+    checkout.assert_texts(&[
+        "<4F7K> ! This code is wrong",
+        "<Bakery>",
+        "More › Manager › Add a register",
+    ]);
     assert_eq!(focused(&checkout), "code");
     checkout.run_script(&format!("{JOIN_CODE} [next]"));
     assert!(checkout.model.sheet().is_none() && checkout.model.setup_locale.is_none());
@@ -166,24 +145,17 @@ fn a_wrong_join_code_returns_to_the_code_and_says_where_to_get_one() {
 
 #[test]
 fn an_expired_join_code_is_no_longer_shown() {
-    let mut checkout = TestCheckout::with_manager();
-    checkout.run_script("!Invite");
-    assert_shows(&checkout, &[JOIN_CODE, "Join an existing store"]);
+    let mut checkout = as_manager("!Invite");
+    checkout.assert_texts(&[JOIN_CODE, "Join an existing store"]);
     checkout.dispatch(Message::Clock(11 * 60_000));
-    assert_shows(&checkout, &["The code has expired", "[New code]"]);
+    checkout.assert_texts(&["The code has expired", "[New code]"]);
     assert!(!checkout.describe().contains(JOIN_CODE));
 }
 
 #[test]
 fn an_import_waits_for_the_price_column() {
-    let mut checkout = TestCheckout::with_manager();
-    checkout.run_script("!ImportItems [file-1]");
-    assert_shows(
-        &checkout,
-        &["Shelf | 3.40 | <Do not import>", "(Import 0 items)"],
-    );
-    checkout.run_script("[column-3=price]");
-    assert_shows(&checkout, &["Rows skipped: 1", "1 note to review"]);
-    checkout.run_script("[import]");
-    assert_shows(&checkout, &["Sale", "12 items imported."]);
+    let mut checkout = as_manager("!ImportItems [file-1]");
+    checkout.assert_texts(&["Shelf | 3.40 | <Do not import>", "(Import 0 items)"]);
+    checkout.check_texts("[column-3=price]", &["Rows skipped: 1", "1 note to review"]);
+    checkout.check_texts("[import]", &["Sale", "12 items imported."]);
 }

@@ -5,25 +5,8 @@ use ui::commands::ScreenState;
 
 use super::harness::{TestCheckout, sold_codes};
 
-#[track_caller]
-fn assert_shows(checkout: &TestCheckout, text: &str) {
-    let screen = checkout.describe();
-    assert!(screen.contains(text), "no '{text}' in:\n{screen}");
-}
-
-fn run(mut checkout: TestCheckout, script: &str) -> TestCheckout {
-    checkout.run_script("!OpenDrawer 100 <Enter>");
-    checkout.run_script(script);
-    checkout
-}
-
-fn count_received(checkout: &TestCheckout, name: &str) -> usize {
-    let state = checkout.handle.0.borrow();
-    state
-        .received
-        .iter()
-        .filter(|received| **received == name)
-        .count()
+fn run(checkout: TestCheckout, script: &str) -> TestCheckout {
+    checkout.after("!OpenDrawer 100 <Enter>").after(script)
 }
 
 #[test]
@@ -44,11 +27,10 @@ fn a_sheet_is_filled_in_and_submitted_by_keyboard() {
 #[test]
 fn invalid_fields_are_marked_and_nothing_is_sent() {
     let mut checkout = run(TestCheckout::with_cashier(), "!PayIn [amount=abc] [submit]");
-    assert_shows(&checkout, "Amount: <abc> ! Enter a number.");
-    assert_shows(&checkout, "Reason: <> ! Choose an option.");
-    assert_eq!(count_received(&checkout, "pay-in"), 0);
-    checkout.run_script("5");
-    assert_shows(&checkout, "Amount: <5>\n");
+    checkout.assert_shows("Amount: <abc> ! Enter a number.");
+    checkout.assert_shows("Reason: <> ! Choose an option.");
+    assert_eq!(checkout.count_received("pay-in"), 0);
+    checkout.then("5", "Amount: <5>\n");
 }
 
 #[test]
@@ -57,14 +39,12 @@ fn a_scan_neither_becomes_an_amount_nor_presses_a_button() {
         TestCheckout::with_supervisor(),
         "!PayIn [reason=reason-making-change] [amount=5] <End>",
     );
-    checkout.run_script("{10001} <Enter> {10001} <Tab>");
-    assert_shows(&checkout, "Amount: <5>\n");
-    checkout.run_script("<Shift+Tab> {10001} <Enter>");
-    assert_shows(&checkout, "That code was not used");
-    assert_eq!(count_received(&checkout, "pay-in"), 0);
+    checkout.then("{10001} <Enter> {10001} <Tab>", "Amount: <5>\n");
+    checkout.then("<Shift+Tab> {10001} <Enter>", "That code was not used");
+    assert_eq!(checkout.count_received("pay-in"), 0);
     assert_eq!(sold_codes(&checkout.handle), [""; 0]);
     checkout.run_script("<Enter>");
-    assert_eq!(count_received(&checkout, "pay-in"), 1);
+    assert_eq!(checkout.count_received("pay-in"), 1);
 }
 
 #[test]
@@ -82,10 +62,8 @@ fn a_busy_sheet_is_not_submitted_twice() {
 fn escape_asks_before_discarding_input() {
     let mut checkout = run(TestCheckout::with_cashier(), "!PayIn <Esc>");
     assert!(checkout.model.sheets.is_empty());
-    checkout.run_script("!PayIn 5 <Esc>");
-    assert_shows(&checkout, "Discard what you entered?");
-    checkout.run_script("<Enter>");
-    assert_shows(&checkout, "Amount: <5>");
+    checkout.then("!PayIn 5 <Esc>", "Discard what you entered?");
+    checkout.then("<Enter>", "Amount: <5>");
     checkout.run_script("<Esc> [discard]");
     assert!(checkout.model.sheets.is_empty());
 }
@@ -96,8 +74,8 @@ fn a_refusal_keeps_the_input() {
         TestCheckout::with_supervisor(),
         "!PayIn [amount=0] [reason=reason-making-change] [submit]",
     );
-    assert_shows(&checkout, "Refused: ");
-    assert_shows(&checkout, "Reason: <Making change>");
+    checkout.assert_shows("Refused: ");
+    checkout.assert_shows("Reason: <Making change>");
     checkout.run_script("[amount=5] [submit]");
     assert!(checkout.model.sheets.is_empty());
 }
@@ -109,19 +87,17 @@ fn a_sheet_resumes_after_its_approval() {
         "!PayOut [amount=80] [reason=reason-bill] [submit]",
     );
     assert_ne!(checkout.model.screen_state(), ScreenState::Sheet);
-    checkout.run_script("<Esc>");
-    assert_shows(&checkout, "Amount: <80>");
+    checkout.then("<Esc>", "Amount: <80>");
     checkout.run_script("[submit] 201 <Enter> 2222 <Enter>");
     assert_eq!(checkout.model.screen_state(), ScreenState::Sale);
-    assert_shows(&checkout, "$80.00");
+    checkout.assert_shows("$80.00");
 }
 
 #[test]
 fn a_locked_register_shows_a_sheet_only_to_the_employee_who_opened_it() {
     let mut checkout = run(TestCheckout::with_cashier(), "!PayIn 5 !Lock");
     assert!(checkout.model.sheet().is_none());
-    checkout.run_script("1234 <Enter>");
-    assert_shows(&checkout, "Amount: <5>");
+    checkout.then("1234 <Enter>", "Amount: <5>");
     checkout.run_script("!Lock <Esc> 201 <Enter> 2222 <Enter>");
     assert_eq!(checkout.model.screen_state(), ScreenState::Sale);
     assert!(checkout.model.sheets.is_empty());
@@ -130,7 +106,7 @@ fn a_locked_register_shows_a_sheet_only_to_the_employee_who_opened_it() {
 #[test]
 fn field_values_stay_out_of_debug_output() {
     let checkout = run(TestCheckout::with_cashier(), "!PayIn 86427");
-    assert_shows(&checkout, "86427");
+    checkout.assert_shows("86427");
     assert!(!format!("{:?}", checkout.model).contains("86427"));
 }
 
@@ -170,22 +146,21 @@ fn receipts_are_listed_newest_first_and_found_by_number_amount_item_or_day() {
 fn a_listed_receipt_can_be_emailed_returned_and_voided() {
     let mut checkout = run(TestCheckout::with_supervisor(), TWO_SALES);
     checkout.run_script("[1-000001] [email] ada@example.com <Enter>");
-    assert_eq!(count_received(&checkout, "email"), 1);
-    checkout.run_script("[return]");
-    assert_shows(&checkout, "receipt 1-000001, back");
+    assert_eq!(checkout.count_received("email"), 1);
+    checkout.then("[return]", "receipt 1-000001, back");
     checkout.run_script("<Esc> !Receipts [void] [reason=reason-mistake] [submit]");
-    assert_eq!(count_received(&checkout, "void-receipt"), 1);
+    assert_eq!(checkout.count_received("void-receipt"), 1);
 }
 
 #[test]
 fn an_exception_is_shown_in_full_and_resolved() {
     let mut checkout = run(TestCheckout::with_manager(), "!Exceptions");
-    assert_shows(&checkout, "Gift card G-1 was overspent.");
+    checkout.assert_shows("Gift card G-1 was overspent.");
     checkout.run_script("[Resolve] [submit]");
-    assert_eq!(count_received(&checkout, "settle"), 0);
+    assert_eq!(checkout.count_received("settle"), 0);
     checkout.run_script("[decision=written-off] [submit]");
-    assert_eq!(count_received(&checkout, "settle"), 1);
-    assert_shows(&checkout, "Marked as resolved.");
+    assert_eq!(checkout.count_received("settle"), 1);
+    checkout.assert_shows("Marked as resolved.");
 }
 
 #[test]
@@ -194,7 +169,7 @@ fn editing_a_customer_sends_only_what_changed() {
         TestCheckout::with_supervisor(),
         "<F5> eva <Enter> !EditCustomer",
     );
-    assert_shows(&checkout, "Name: <Eva Lind>");
+    checkout.assert_shows("Name: <Eva Lind>");
     checkout.run_script("[phone=555~0199] @hold [submit]");
     let state = checkout.handle.0.borrow();
     let Some((_, Command::Customer(CustomerCommand::EditCustomer { fields, .. }))) =

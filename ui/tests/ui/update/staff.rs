@@ -2,21 +2,12 @@
 
 use ui::message::Message;
 
-use super::harness::TestCheckout;
+use super::harness::{TestCheckout, as_cashier, as_manager};
 use crate::support::FakeLaneState;
 
 const PAY_OUT: &str = "!OpenDrawer 200 <Enter> !PayOut [amount=80] [reason=reason-bill] [submit]";
 const OVERRIDE: &str = "{10001} <Enter> 2 <F6> 1 <Enter>";
 const MANAGER_PIN: &str = "401 <Enter> 4444 <Enter>";
-
-fn after(mut checkout: TestCheckout, script: &str) -> TestCheckout {
-    checkout.run_script(script);
-    checkout
-}
-
-fn cashier_after(script: &str) -> TestCheckout {
-    after(TestCheckout::with_cashier(), script)
-}
 
 /// Changes the lane's state, delivers the new view, and returns the result of the change.
 fn on_lane<T>(checkout: &mut TestCheckout, change: impl FnOnce(&mut FakeLaneState) -> T) -> T {
@@ -32,29 +23,9 @@ fn notice(checkout: &TestCheckout) -> String {
     })
 }
 
-fn count_received(checkout: &TestCheckout, name: &str) -> usize {
-    checkout
-        .handle
-        .0
-        .borrow()
-        .received
-        .iter()
-        .filter(|got| **got == name)
-        .count()
-}
-
 fn signed_in(checkout: &TestCheckout) -> String {
     let cashier = checkout.handle.0.borrow().register.cashier.clone();
     cashier.map(|cashier| cashier.name).unwrap_or_default()
-}
-
-#[track_caller]
-fn assert_shows(checkout: &TestCheckout, text: &str) {
-    assert!(
-        checkout.describe().contains(text),
-        "no '{text}' in:\n{}",
-        checkout.describe()
-    );
 }
 
 #[test]
@@ -74,17 +45,14 @@ fn employees_sign_in_by_name() {
     checkout.run_script("2223 <Enter> 2222 <Enter>");
     assert_eq!(signed_in(&checkout), "Sam Ortega");
     assert_eq!(
-        signed_in(&after(TestCheckout::new(), "<Down> <Down> 4444 <Enter>")),
+        signed_in(&TestCheckout::new().after("<Down> <Down> 4444 <Enter>")),
         "Mia Novak"
     );
 }
 
 #[test]
 fn whoever_unlocks_is_signed_in_and_keeps_the_sale() {
-    let mut checkout = after(
-        TestCheckout::with_manager(),
-        "{10001} <Enter> !Lock {10002} <Enter>",
-    );
+    let mut checkout = as_manager("{10001} <Enter> !Lock {10002} <Enter>");
     assert!(notice(&checkout).starts_with("This register is locked."));
     checkout.run_script("4444 <Enter>");
     assert!(!checkout.model.is_locked());
@@ -97,7 +65,7 @@ fn whoever_unlocks_is_signed_in_and_keeps_the_sale() {
 
 #[test]
 fn scans_wait_for_the_unlock_but_payments_are_dropped() {
-    let mut checkout = cashier_after("@hold {10001} <Enter> {10002} <Enter> <F11>");
+    let mut checkout = as_cashier("@hold {10001} <Enter> {10002} <Enter> <F11>");
     on_lane(&mut checkout, |lane| lane.register.locked = true);
     checkout.run_script("@release 9999 <Enter>");
     assert_eq!(checkout.model.queued_codes().len(), 2);
@@ -110,14 +78,14 @@ fn scans_wait_for_the_unlock_but_payments_are_dropped() {
 fn input_without_a_command_postpones_the_idle_lock() {
     let mut checkout = TestCheckout::with_cashier();
     checkout.dispatch(Message::Clock(120_000));
-    assert_eq!(count_received(&checkout, "activity"), 0);
+    assert_eq!(checkout.count_received("activity"), 0);
     checkout.run_script("1 2 3");
-    assert_eq!(count_received(&checkout, "activity"), 1);
+    assert_eq!(checkout.count_received("activity"), 1);
 }
 
 #[test]
 fn nobody_is_called_to_approve_what_would_fail_anyway() {
-    let checkout = cashier_after("!PayOut [amount=80] [reason=reason-bill] [submit]");
+    let checkout = as_cashier("!PayOut [amount=80] [reason=reason-bill] [submit]");
     assert!(notice(&checkout).starts_with("No drawer is in use"));
     assert!(checkout.model.approval_requests().is_empty() && checkout.model.panels.is_empty());
 }
@@ -133,7 +101,7 @@ fn escape_or_a_new_sale_withdraws_a_request() {
         ),
         ("!Training 1 <Enter>", "<F9>", "Start training mode"),
     ] {
-        let mut checkout = cashier_after(request);
+        let mut checkout = as_cashier(request);
         assert_eq!(
             checkout.model.approval_requests().len(),
             1,
@@ -153,19 +121,19 @@ fn escape_or_a_new_sale_withdraws_a_request() {
 #[test]
 fn the_cashier_is_told_what_was_approved_or_declined() {
     for (approves, verb) in [(true, "approved"), (false, "declined")] {
-        let mut checkout = cashier_after(OVERRIDE);
+        let mut checkout = as_cashier(OVERRIDE);
         assert!(on_lane(&mut checkout, |lane| lane.answer_remotely(approves)));
         let expected =
             format!("Sam Ortega {verb}. Price override · Whole wheat bread 500 g · −$0.80");
         assert_eq!(notice(&checkout), expected);
-        assert_shows(&checkout, if approves { "due 2.05" } else { "due 2.85" });
+        checkout.assert_shows(if approves { "due 2.05" } else { "due 2.85" });
         assert!(checkout.model.pending_approval.is_none() && checkout.model.panels.is_empty());
     }
 }
 
 #[test]
 fn a_request_for_the_sale_survives_further_scans_until_escape() {
-    let mut checkout = cashier_after(&format!("{OVERRIDE} {{10002}} <Enter>"));
+    let mut checkout = as_cashier(&format!("{OVERRIDE} {{10002}} <Enter>"));
     assert_eq!(checkout.model.approval_requests().len(), 1);
     checkout.run_script("<Esc>");
     assert_eq!(checkout.model.approval_requests().len(), 0);
@@ -174,7 +142,7 @@ fn a_request_for_the_sale_survives_further_scans_until_escape() {
 #[test]
 fn a_request_from_another_register_is_answered_even_while_locked() {
     for (keys, expected) in [("", "Approved for"), ("!DeclineApproval", "Declined for")] {
-        let mut checkout = cashier_after("!Lock");
+        let mut checkout = as_cashier("!Lock");
         on_lane(&mut checkout, |lane| lane.add_peer_request(2));
         checkout.run_script(&format!("!Approvals {keys} 101 <Enter> 1234 <Enter>"));
         assert!(
@@ -193,42 +161,41 @@ fn a_request_from_another_register_is_answered_even_while_locked() {
 
 #[test]
 fn a_notice_disappears_when_it_no_longer_applies() {
-    let mut checkout = cashier_after("!Approvals");
+    let mut checkout = as_cashier("!Approvals");
     assert_ne!(notice(&checkout), "");
     on_lane(&mut checkout, |lane| lane.add_peer_request(2));
     assert_eq!(notice(&checkout), "");
     for script in ["!Approvals <F9>", "<F3> <F2>", "500*{10001} <Enter> 4"] {
-        assert_eq!(notice(&cashier_after(script)), "", "{script}");
+        assert_eq!(notice(&as_cashier(script)), "", "{script}");
     }
-    let mut checkout = cashier_after("!Approvals");
+    let mut checkout = as_cashier("!Approvals");
     checkout.dispatch(Message::Clock(61_000));
     assert_eq!(notice(&checkout), "");
 }
 
 #[test]
 fn a_manager_adds_an_employee_at_a_cashiers_register() {
-    let mut checkout = cashier_after("!Employees 201 <Enter> 2222 <Enter>");
+    let mut checkout = as_cashier("!Employees 201 <Enter> 2222 <Enter>");
     assert!(checkout.model.sheet().is_none() && notice(&checkout).contains("needs a manager"));
     checkout.run_script(&format!(
         "{MANAGER_PIN} [add] [name=Lee~Park] [pin=0000] [pin-again=0000] [save]"
     ));
-    assert_shows(&checkout, "too easy to guess");
-    checkout.run_script("[pin=7391] [pin-again=7392] [save]");
-    assert_shows(&checkout, "do not match");
+    checkout.assert_shows("too easy to guess");
+    checkout.then("[pin=7391] [pin-again=7392] [save]", "do not match");
     checkout.run_script("[pin=7391] [pin-again=7391] [save]");
-    assert_shows(&checkout, "Lee Park | Cashier | 103 | Active");
+    checkout.assert_shows("Lee Park | Cashier | 103 | Active");
     checkout.run_script("<Esc> <Esc> <Esc>");
     assert_eq!(checkout.handle.0.borrow().register.manager, None);
     assert_eq!(signed_in(&checkout), "Ann Miller");
     assert_eq!(
-        signed_in(&after(checkout, "!Lock 103 <Enter> 7391 <Enter>")),
+        signed_in(&checkout.after("!Lock 103 <Enter> 7391 <Enter>")),
         "Lee Park"
     );
 }
 
 #[test]
 fn a_managers_sheet_does_not_reappear_after_the_register_locks() {
-    let mut checkout = cashier_after(&format!("!Employees {MANAGER_PIN}"));
+    let mut checkout = as_cashier(&format!("!Employees {MANAGER_PIN}"));
     on_lane(&mut checkout, |lane| {
         lane.register.locked = true;
         lane.register.manager = None;
@@ -239,12 +206,9 @@ fn a_managers_sheet_does_not_reappear_after_the_register_locks() {
 
 #[test]
 fn a_manager_resets_a_pin_and_deactivates_but_not_the_last_manager() {
-    let mut checkout = after(
-        TestCheckout::with_manager(),
-        "!Employees [employee-101] [pin=7391] [pin-again=7391] [save]",
-    );
+    let mut checkout = as_manager("!Employees [employee-101] [pin=7391] [pin-again=7391] [save]");
     checkout.run_script("[employee-201] [active] [save]");
-    assert_shows(&checkout, "Sam Ortega | Supervisor | 201 | Deactivated");
+    checkout.assert_shows("Sam Ortega | Supervisor | 201 | Deactivated");
     checkout.run_script("[employee-401] [role=cashier] [save]");
     assert!(
         notice(&checkout).contains("no other manager"),
@@ -262,21 +226,21 @@ fn a_manager_resets_a_pin_and_deactivates_but_not_the_last_manager() {
 #[test]
 fn the_recovery_code_replaces_a_forgotten_pin() {
     let script = "!ForgotPin [code=aaaa~bbbb~cccc~eeee] [pin=7391] [pin-again=7391] [recover]";
-    let mut checkout = after(TestCheckout::new(), script);
+    let mut checkout = TestCheckout::new().after(script);
     assert!(notice(&checkout).starts_with("That is not this store's recovery code."));
     checkout.run_script("[code=aaaa~bbbb~cccc~dddd] [recover]");
-    assert_shows(&checkout, "This code replaces the one you used.");
+    checkout.assert_shows("This code replaces the one you used.");
     assert_eq!(signed_in(&checkout), "Mia Novak");
     checkout.run_script("[done] !Employees [recovery] [create]");
-    assert_shows(&checkout, "The previous one no longer works.");
+    checkout.assert_shows("The previous one no longer works.");
 }
 
 #[test]
 fn a_back_office_change_is_shown_to_a_cashier_but_approved_by_a_manager() {
-    let checkout = cashier_after("!BackOffice [code=222222] [look-up]");
+    let checkout = as_cashier("!BackOffice [code=222222] [look-up]");
     let page = checkout.model.sheet_page().expect("the request");
     assert!(page.find("confirm").is_none());
-    let checkout = after(checkout, &format!("[as-manager] {MANAGER_PIN}"));
-    let checkout = after(checkout, "[pin=7391] [pin-again=7391] [confirm]");
+    let checkout = checkout.after(&format!("[as-manager] {MANAGER_PIN}"));
+    let checkout = checkout.after("[pin=7391] [pin-again=7391] [confirm]");
     assert!(notice(&checkout).starts_with("Approved."));
 }

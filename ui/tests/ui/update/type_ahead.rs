@@ -2,7 +2,7 @@
 
 use ui::message::{Message, VoidTarget};
 
-use super::harness::TestCheckout;
+use super::harness::{as_cashier, as_supervisor};
 
 /// Pairs of a script and the text that the resulting state must contain. Each script runs with a supervisor
 /// signed in.
@@ -22,8 +22,7 @@ const CASES: &[(&str, &str)] = &[
 #[test]
 fn keys_behave_the_same_regardless_of_timing() {
     for (script, expected) in CASES {
-        let mut checkout = TestCheckout::with_supervisor();
-        checkout.run_script(script);
+        let checkout = as_supervisor(script);
         assert!(
             checkout.describe().contains(expected),
             "{script}: {}",
@@ -34,15 +33,13 @@ fn keys_behave_the_same_regardless_of_timing() {
 
 #[test]
 fn a_card_payment_can_be_canceled_while_scans_are_queued() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> <F11> {10002} <Enter> <Esc>");
+    let checkout = as_cashier("{10001} <Enter> <F11> {10002} <Enter> <Esc>");
     assert!(checkout.handle.0.borrow().received.contains(&"cancel-card"));
 }
 
 #[test]
 fn voiding_another_line_does_not_restore_the_first() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> {10002} <Enter> <F4>");
+    let mut checkout = as_cashier("{10001} <Enter> {10002} <Enter> <F4>");
     checkout.dispatch(Message::SelectLine(1));
     checkout.run_script("<F4>");
     assert!(checkout.model.lines().is_empty(), "{}", checkout.describe());
@@ -50,26 +47,15 @@ fn voiding_another_line_does_not_restore_the_first() {
 
 #[test]
 fn a_touched_row_keeps_the_typed_quantity() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("3*cola");
+    let mut checkout = as_cashier("3*cola");
     checkout.dispatch(Message::Pick(0));
-    assert!(
-        checkout.describe().contains("> 3 Cola"),
-        "{}",
-        checkout.describe()
-    );
+    checkout.assert_shows("> 3 Cola");
 }
 
 #[test]
 fn a_double_tap_voids_only_one_tender() {
-    let mut checkout = TestCheckout::with_cashier();
-    checkout.run_script("{10001} <Enter> 1 <F12> 0.50 <F12> @hold");
+    let mut checkout = as_cashier("{10001} <Enter> 1 <F12> 0.50 <F12> @hold");
     checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
     checkout.dispatch(Message::Void(VoidTarget::Tender(1)));
-    checkout.run_script("@release");
-    assert!(
-        checkout.describe().contains("due 2.35"),
-        "{}",
-        checkout.describe()
-    );
+    checkout.then("@release", "due 2.35");
 }

@@ -18,32 +18,15 @@ use super::wording::{assert_plain, technical_detail};
 
 /// The situations from which the search starts, as scene steps. None of them has a panel or a sheet open, so
 /// the search must find its own way into those.
-const SITUATIONS: &[&[&str]] = &[
-    &[
-        "@euros",
-        "@points-and-ebt",
-        "@print-jobs",
-        "@waiting",
-        "@requests",
-        "F5",
-        "eva",
-        "Enter",
-    ],
-    &["@supervisor", "@print-jobs", "4225", "Enter", "F12", "F12"],
-    &["@supervisor", "!BottleReturn", "2000000100050", "Enter"],
-    &[
-        "@supervisor",
-        "4225",
-        "Enter",
-        "F12",
-        "F12",
-        "4225",
-        "Enter",
-    ],
-    &["1", "F12"],
-    &["F11"],
-    &["F11", "@in-doubt"],
-    &["@nobody"],
+const SITUATIONS: &[&str] = &[
+    "@euros, @points-and-ebt, @print-jobs, @waiting, @requests, F5, eva, Enter",
+    "@supervisor, @print-jobs, 4225, Enter, F12, F12",
+    "@supervisor, !BottleReturn, 2000000100050, Enter",
+    "@supervisor, 4225, Enter, F12, F12, 4225, Enter",
+    "1, F12",
+    "F11",
+    "F11, @in-doubt",
+    "@nobody",
 ];
 
 /// The longest sequence of inputs that may be needed to reach an action.
@@ -225,7 +208,7 @@ fn place(model: &Model) -> String {
 }
 
 /// Returns the model after these messages in a situation, with the lane's responses.
-fn replay(context: &Context, situation: &[&str], messages: &[Message]) -> Model {
+fn replay(context: &Context, situation: &str, messages: &[Message]) -> Model {
     let (mut checkout, _) = open_scene(context, Language::English, situation);
     for message in messages {
         checkout.handle_message(context, message.clone());

@@ -149,7 +149,7 @@ fn an_open_exception_is_indicated_without_shifting_the_layout() {
 #[test]
 fn input_and_notices_are_visible_on_the_change_screen() {
     let mut window = TestWindow::signed_in();
-    let model = window.screen.state().checkout.model();
+    let model = window.model();
     let notice = model.localize("notice-no-approvals");
     window.play("{10001}, 50, F12, +Change due");
     assert!(!window.visible_text().contains(notice));
@@ -182,7 +182,7 @@ fn a_calibrated_screen_has_correct_physical_sizes() {
         "F9, [Display settings], [Calibrate screen], {}Up, Up, Up, Up, Enter, Escape, Escape",
         "PageUp, ".repeat(12)
     ));
-    let appearance = window.screen.state().checkout.model().appearance;
+    let appearance = window.model().appearance;
     assert_eq!(
         appearance.card_width,
         Some((BANK_CARD_SIZE_MM.x / mm_per_pixel) as u16)
@@ -318,7 +318,7 @@ fn a_screen_reader_hears_the_total_and_refusals() {
 #[test]
 fn the_title_follows_the_store_name() {
     let mut window = TestWindow::signed_in();
-    let mut view = window.screen.state().checkout.model().view.clone().unwrap();
+    let mut view = window.model().view.clone().unwrap();
     std::sync::Arc::make_mut(&mut view).store_name = "Quayside".to_owned();
     window.dispatch(Message::Lane(api::Update::View(view)));
     assert!(window.screen.state().checkout.title().ends_with("Quayside"));

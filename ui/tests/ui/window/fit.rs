@@ -102,7 +102,7 @@ fn collect_rows(clipped: &ClippedShape, rows: &mut Vec<TextRow>) {
 }
 
 fn scene_problems(layouter: &Layouter, language: Language) -> Vec<String> {
-    let open = |(name, steps): &(_, &[&str])| (*name, open_scene(&layouter.0, language, steps).0);
+    let open = |(name, steps): &(_, &str)| (*name, open_scene(&layouter.0, language, steps).0);
     let mut scenes: Vec<(&str, Checkout)> = SCENES.iter().map(open).collect();
     let mut problems = BTreeSet::new();
     let normal = SIZES.map(|size| (size, TextScale::Normal));
@@ -134,7 +134,7 @@ fn every_scene_fits_every_size_in_every_language() {
 fn larger_text_is_larger_on_the_smallest_screen() {
     let layouter = Layouter::new();
     let pixels = vec2(1024.0, 600.0);
-    for steps in [&[][..], &["F1"]] {
+    for steps in ["", "F1"] {
         let (mut checkout, _) = open_scene(&layouter.0, Language::English, steps);
         let sizes = [TextScale::Normal, TextScale::Large, TextScale::Largest].map(|scale| {
             let appearance = Appearance {
@@ -157,7 +157,7 @@ fn larger_text_is_larger_on_the_smallest_screen() {
 fn a_long_message_keeps_its_advice() {
     let layouter = Layouter::new();
     for repeats in [1, 3, 5, 12] {
-        let (mut checkout, handle) = open_scene(&layouter.0, Language::German, &[]);
+        let (mut checkout, handle) = open_scene(&layouter.0, Language::German, "");
         handle.update_state(|state| {
             state.problem = Some(api::LaneProblem::Refused {
                 refusal: model::Refusal::NoSale,

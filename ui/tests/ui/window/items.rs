@@ -21,7 +21,7 @@ fn touching_the_input_line_opens_the_search() {
         .get_by_role(egui::accesskit::Role::TextInput)
         .click();
     window.screen.run();
-    assert!(window.screen.state().checkout.model().is_searching_items());
+    assert!(window.model().is_searching_items());
 }
 
 #[test]
@@ -35,7 +35,7 @@ fn every_department_and_page_of_tiles_is_reachable() {
     window.open(
         size_in_points([1024.0, 600.0]),
         Language::English,
-        &["@cashier", "@many-tiles"],
+        "@cashier, @many-tiles",
     );
     window.play("+Page 1 of, -Seasonal fruit 39, [Previous tiles], +Seasonal fruit 39, [More tiles], +Bananas");
     window.play("-Sweets, [All], [Sweets], [Special 39], +1 item");

@@ -14,7 +14,7 @@ use ui::commands::Action;
 use ui::fit::zoom_for_size;
 use ui::message::Message;
 use ui::sound::Speaker;
-use ui::state::{Appearance, ColorScheme};
+use ui::state::{Appearance, ColorScheme, Model};
 use ui::texts::TEXTS;
 use ui::theme;
 
@@ -102,13 +102,17 @@ impl TestWindow {
 
     /// Replaces the checkout with a new one and runs a scene's steps on it. The fonts are reused, because
     /// loading them is the slowest part.
-    fn open(&mut self, size: [f32; 2], language: Language, steps: &[&str]) {
+    fn open(&mut self, size: [f32; 2], language: Language, steps: &str) {
         self.screen.set_size(vec2(size[0] + 16.0, size[1] + 16.0));
         let context = self.screen.ctx.clone();
         let (checkout, handle) = scenes::open_scene(&context, language, steps);
         self.screen.state_mut().checkout = checkout;
         self.handle = handle;
         self.screen.run();
+    }
+
+    fn model(&self) -> &Model {
+        self.screen.state().checkout.model()
     }
 
     fn press(&mut self, key: egui::Key) -> &mut TestWindow {
@@ -153,6 +157,14 @@ impl TestWindow {
         self
     }
 
+    /// Enters a number on the on-screen keypad.
+    fn touch_number(&mut self, number: &str) {
+        for digit in number.chars() {
+            self.touch(&digit.to_string());
+        }
+        self.touch("Enter");
+    }
+
     /// Returns all text on screen, one entry per line.
     fn visible_text(&self) -> String {
         let mut texts = Vec::new();
@@ -185,67 +197,46 @@ impl TestWindow {
 #[test]
 fn a_sale_can_be_completed_by_touch_only() {
     let mut window = TestWindow::new(SCREENS[0], Language::English);
-    for digit in ["1", "0", "1", "Enter", "1", "2", "3", "4", "Enter"] {
-        window.touch(digit);
-    }
-    window
-        .touch("Bakery")
-        .touch("Croissant")
-        .touch("Produce")
-        .touch("Bananas");
-    window.assert_shows(&["Weight in kg; Enter reads the scale"]);
-    window.touch("1").touch(".").touch("5").touch("Enter");
-    window.assert_shows(&["Croissant", "1.500 kg at 1.99 /kg", "$4.08"]);
-    window
-        .touch("Void item")
-        .touch("Quantity")
-        .touch("3")
-        .touch("Enter");
-    window.touch("$5");
-    window.assert_shows(&["Change due", "$0.09", "1 × $0.05"]);
-    window.touch("Scan the next customer's first item");
+    window.touch_number("101");
+    window.touch_number("1234");
+    window.play("[Bakery], [Croissant], [Produce], [Bananas]");
+    window.play("+Weight in kg; Enter reads the scale");
+    window.play("[1], [.], [5], [Enter], +Croissant, +1.500 kg at 1.99 /kg, +$4.08");
+    window.play("[Void item], [Quantity], [3], [Enter], [$5], +Change due, +$0.09, +1 × $0.05");
+    window.play("[Scan the next customer's first item]");
     window.assert_shows(&["Scan, or enter a code, a name, or 12×"]);
 }
 
 #[test]
 fn a_touch_right_after_a_form_opens_is_ignored() {
     let mut window = TestWindow::signed_in();
-    window.scan_item("10001").touch("More");
+    window.play("{10001}, [More]");
     let context = window.screen.ctx.clone();
     let void = Message::Do(Action::VoidSale);
     let checkout = &mut window.screen.state_mut().checkout;
     checkout.handle_message(&context, void);
     assert!(!checkout.model().is_intentional_touch(&Message::Pick(0)));
     window.screen.run();
-    window.touch("Customer left");
-    window.assert_shows(&["The sale was voided: Customer left"]);
+    window.play("[Customer left], +The sale was voided: Customer left");
 }
 
 #[test]
 fn a_card_payment_can_be_canceled_and_retried_by_touch() {
     let mut window = TestWindow::signed_in();
-    window.scan_item("10001").touch("Card $2.85");
-    window.assert_shows(&["$2.85", "Insert or tap the card"]);
-    window.touch("Cancel");
-    window.assert_shows(&["Canceling the card payment"]);
+    window.play("{10001}, [Card $2.85], +$2.85, +Insert or tap the card");
+    window.play("[Cancel], +Canceling the card payment");
     window.set(|state| state.answer_card(false));
     window
         .touch("Card $2.85")
         .set(|state| state.answer_card(true));
-    window.assert_shows(&["Paid", "$2.85"]);
+    window.play("+Paid, +$2.85");
 }
 
 #[test]
 fn a_return_takes_a_scan_and_two_touches() {
     let mut window = TestWindow::signed_in();
-    window
-        .scan_item("10001")
-        .scan_item("10002")
-        .press(egui::Key::F12)
-        .press(egui::Key::F12);
-    window.type_text("1-000001").press(egui::Key::F8);
-    window.assert_shows(&["Refund to: Cash"]);
-    window.touch("Milk 1 l").touch("Changed their mind");
+    window.play("{10001}, {10002}, F12, F12, 1-000001, F8, +Refund to: Cash");
+    window.play("[Milk 1 l], [Changed their mind]");
     let state = window.handle.0.borrow();
     assert!(state.received.contains(&"return-lines"));
 }
@@ -253,10 +244,8 @@ fn a_return_takes_a_scan_and_two_touches() {
 #[test]
 fn refused_scans_stay_on_screen() {
     let mut window = TestWindow::signed_in();
-    window.scan("777").scan_item("10001");
-    window.assert_shows(&["Item not found: 777", "Whole wheat bread 500 g"]);
-    window.touch("Dismiss");
-    assert!(!window.visible_text().contains("Item not found"));
+    window.play("777, Enter, {10001}, +Item not found: 777, +Whole wheat bread 500 g");
+    window.play("[Dismiss], -Item not found");
 }
 
 #[test]
@@ -295,31 +284,23 @@ fn all_four_lane_modes_are_shown() {
 fn a_manager_continues_without_an_absent_register_by_touch() {
     const CONTINUE: &str = "Work without a register";
     let mut window = TestWindow::signed_in();
-    window.scan_item("10001").touch("Registers");
+    window.play("{10001}, [Registers]");
     assert!(!window.visible_text().contains(CONTINUE));
-    window.touch("Done");
-    window.touch("More").touch("Manager");
+    window.play("[Done], [More], [Manager]");
     assert!(!window.visible_text().contains(CONTINUE));
     window.set(|state| state.wait_for_lane_2());
     window.assert_shows(&["Switch on Lane 2", CONTINUE]);
-    window.touch("Registers");
-    window.assert_shows(&["Needed: switch it on", "Switched off"]);
+    window.play("[Registers], +Needed: switch it on, +Switched off");
     // A stray Enter does not accept the risk.
     window.touch(CONTINUE).press(egui::Key::Enter);
-    window.assert_shows(&["without Lane 2", "per register per day", "$1000.00"]);
-    let enter = |window: &mut TestWindow, number: &str| {
-        for digit in number.chars() {
-            window.touch(&digit.to_string());
-        }
-        window.touch("Enter");
-    };
-    enter(&mut window, "101");
-    enter(&mut window, "1234");
-    window.assert_shows(&["Switch on Lane 2", "Accept the risk"]);
-    window.press(egui::Key::ArrowUp);
-    enter(&mut window, "401");
-    enter(&mut window, "4444");
-    window.assert_shows(&["working again", "Whole wheat bread 500 g"]);
+    window.play("+without Lane 2, +per register per day, +$1000.00");
+    window.touch_number("101");
+    window.touch_number("1234");
+    window.play("+Switch on Lane 2, +Accept the risk");
+    window.play("ArrowUp");
+    window.touch_number("401");
+    window.touch_number("4444");
+    window.play("+working again, +Whole wheat bread 500 g");
     let state = window.handle.0.borrow();
     let cashier = state.register.cashier.as_ref().expect("a cashier");
     assert_eq!(cashier.employee.0, "101");
@@ -332,7 +313,7 @@ fn the_wait_for_a_register_is_explained_in_full() {
         for screen in [SCREENS[1], SCREENS[4]] {
             for (name, steps) in SCENES
                 .iter()
-                .filter(|(_, steps)| steps.contains(&"@waiting"))
+                .filter(|(_, steps)| steps.contains("@waiting"))
             {
                 window.open(size_in_points(screen), language, steps);
                 let checkout = &window.screen.state().checkout;
@@ -375,16 +356,8 @@ fn a_burst_inside_one_frame_keeps_its_order() {
 #[test]
 fn buttons_never_take_keyboard_focus() {
     let mut window = TestWindow::signed_in();
-    window
-        .scan_item("10001")
-        .touch("Discount")
-        .press(egui::Key::Escape);
-    window
-        .press(egui::Key::Tab)
-        .press(egui::Key::Tab)
-        .press(egui::Key::Space);
-    window.scan_item("10002");
-    window.assert_shows(&["Whole wheat bread 500 g", "Milk 1 l"]);
+    window.play("{10001}, [Discount], Escape, Tab, Tab, Space, {10002}");
+    window.play("+Whole wheat bread 500 g, +Milk 1 l");
     assert!(
         window
             .screen
@@ -404,13 +377,13 @@ fn an_idle_window_does_not_repaint() {
 
 /// Returns whether a label belongs to a sale line. In a long sale, such lines may be scrolled out of view.
 fn is_sale_line_label(window: &TestWindow, label: &str) -> bool {
-    let lines = window.screen.state().checkout.model().lines();
+    let lines = window.model().lines();
     lines.iter().any(|line| line.description == label)
 }
 
 /// Returns the part of a button that can be touched. A sheet's scroll area hides the rest.
 fn visible_part(window: &TestWindow, button: Rect) -> Rect {
-    let model = window.screen.state().checkout.model();
+    let model = window.model();
     if model.screen_state() != ui::commands::ScreenState::Sheet {
         return button;
     }
@@ -527,7 +500,7 @@ const PERMANENT_BUTTONS: [&str; 7] = [
 #[test]
 fn permanent_buttons_never_move() {
     let mut window = TestWindow::signed_in();
-    window.open(SCREENS[0], Language::English, &[]);
+    window.open(SCREENS[0], Language::English, "");
     let mut before = button_bounds(&window);
     before.retain(|(label, _)| PERMANENT_BUTTONS.contains(&label.as_str()));
     assert_eq!(before.len(), PERMANENT_BUTTONS.len(), "{before:?}");
@@ -538,7 +511,7 @@ fn permanent_buttons_never_move() {
     };
     for (name, steps) in SCENES {
         window.open(SCREENS[0], Language::English, steps);
-        let model = window.screen.state().checkout.model();
+        let model = window.model();
         let fills_window = model.sheet().is_some() || model.is_asking_for_pin();
         // A refund has its own payment keys, and a search by touch needs their room for its keyboard.
         let replaces_keys = model.balance_due().is_some_and(|due| due.is_negative())
@@ -548,7 +521,7 @@ fn permanent_buttons_never_move() {
             assert_unmoved(name, &window);
         }
     }
-    window.open(SCREENS[0], Language::English, &[]);
+    window.open(SCREENS[0], Language::English, "");
     window.set(|state| {
         state.mode = Mode::Offline {
             unreplicated: 3,

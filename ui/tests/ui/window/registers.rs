@@ -117,22 +117,15 @@ fn a_register_that_is_down_has_a_dot_however_many_there_are() {
 #[test]
 fn a_scan_closes_the_list_of_registers_and_is_sold() {
     let mut window = TestWindow::signed_in();
-    window.touch("Registers").assert_shows(&["This register"]);
-    window
-        .scan_item("10001")
-        .assert_shows(&["Whole wheat bread"]);
+    window.play("[Registers], +This register");
+    window.play("{10001}, +Whole wheat bread");
 }
 
 #[test]
 fn a_discovered_printer_is_saved_and_tested_by_touch() {
     let mut window = TestWindow::with_devices_sheet();
-    window
-        .touch("Set up printer")
-        .touch("EPSON TM-m30III")
-        .touch("Save and test");
-    window.assert_shows(&["A test page was sent"]);
-    window.touch("Set up terminal").touch("Standalone terminal");
-    window.assert_shows(&["Cashiers type the amount"]);
+    window.play("[Set up printer], [EPSON TM-m30III], [Save and test], +A test page was sent");
+    window.play("[Set up terminal], [Standalone terminal], +Cashiers type the amount");
     let setup = window.handle.0.borrow().devices.clone();
     let address = "192.168.1.50:9100".to_owned();
     assert_eq!(
@@ -158,13 +151,12 @@ fn a_failed_test_says_what_to_do() {
 #[test]
 fn the_mail_password_is_never_on_screen() {
     let mut window = TestWindow::with_devices_sheet();
-    window.touch("Set up email").type_text("store@example.com");
+    window.play("[Set up email], store@example.com");
     for text in ["smtp.example.com", "store", "hunter"] {
         window.press(Key::Tab).type_text(text);
     }
-    assert!(!window.visible_text().contains("hunter"));
-    window.touch("Save and test");
-    window.assert_shows(&["A test message was sent to store@example.com."]);
+    window.play("-hunter");
+    window.play("[Save and test], +A test message was sent to store@example.com.");
     assert!(window.handle.0.borrow().devices.has_mail_password);
 }
 
@@ -181,7 +173,7 @@ fn without_a_printer_the_receipt_itself_is_offered_as_a_qr_code() {
         }
         window.press(Key::F12).press(Key::F12);
         window.assert_shows(&["Scan for your receipt"]);
-        let model = window.screen.state().checkout.model();
+        let model = window.model();
         let receipt = model.receipt.as_ref().unwrap();
         let text = receipt_code_text(model, receipt);
         assert!(text.len() <= TEXT_BYTES_MAX, "{text}");

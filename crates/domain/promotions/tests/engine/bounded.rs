@@ -1,17 +1,13 @@
 //! Tests that the search terminates: for any basket and book, the work of one evaluation stays below a fixed
 //! maximum. Work is counted in steps rather than time, so this holds on any machine.
 
-use money::Currency;
 use promotions::workload::{self, PRICING_TIME, Product, SplitMix};
 use promotions::{
-    Basket, CompiledBook, EVALUATION_WORK_MAX, PromotionFile, Shopper, evaluate, evaluate_greedily,
+    Basket, CompiledBook, EVALUATION_WORK_MAX, Shopper, evaluate, evaluate_greedily,
     evaluate_with_work,
 };
 
-fn book(text: &str) -> CompiledBook {
-    let file = PromotionFile::parse(text).unwrap_or_else(|problems| panic!("{problems:#?}"));
-    CompiledBook::compile(&file, Currency::USD).unwrap_or_else(|problems| panic!("{problems:#?}"))
-}
+use crate::common::compiled;
 
 /// Prices the basket and returns the work that it took.
 fn check(label: &str, book: &CompiledBook, basket: &Basket) -> u64 {
@@ -41,7 +37,7 @@ fn book_of(promotions: &[String]) -> CompiledBook {
         .iter()
         .enumerate()
         .map(|(number, keys)| format!("[[promotion]]\nid = \"p{number}\"\nname = \"p\"\n{keys}\n"));
-    book(&("schema = 1\n".to_owned() + &named.collect::<String>()))
+    compiled(&("schema = 1\n".to_owned() + &named.collect::<String>()))
 }
 
 #[test]
@@ -122,7 +118,7 @@ fn dense_baskets_are_proven_optimal() {
             .zip(0..)
         {
             let promotions = workload::dense_book(&by_id, &by_category, basket, (1_000, seed));
-            let book = book(&promotions);
+            let book = compiled(&promotions);
             let pricing = evaluate(&book, basket, &anonymous, PRICING_TIME);
             proven += usize::from(pricing.proven);
             let greedy = evaluate_greedily(&book, basket, &anonymous, PRICING_TIME);
@@ -166,13 +162,13 @@ fn a_large_basket_gives_up_a_set_only_if_the_volume_discount_saves_more() {
 #[test]
 fn overlapping_promotions_stay_within_the_budget() {
     let (text, baskets) = workload::pathological(3);
-    let overlapping = book(&text);
+    let overlapping = compiled(&text);
     for basket in &baskets {
         check("any 6 of 20 products", &overlapping, basket);
     }
     let (products, _) = workload::synthetic_store();
     let few: Vec<&Product> = products.iter().take(40).collect();
-    let crowd = book(&workload::random_book(&few, &[], 1_000, 1));
+    let crowd = compiled(&workload::random_book(&few, &[], 1_000, 1));
     check("1,000 promotions on 40 items", &crowd, &{
         let lines = few.iter().map(|product| workload::line_of(product, 4));
         workload::basket_of(lines.collect::<Vec<_>>())

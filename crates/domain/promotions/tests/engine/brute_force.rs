@@ -6,7 +6,7 @@
 use money::{Rate, Rounding};
 use proptest::prelude::*;
 
-use crate::common::{basket, book, price_and_check, usd};
+use crate::common::{basket, book, dollars, list, price_and_check, strs, usd};
 
 /// A promotion over some of the items i0 … i4.
 #[derive(Clone, Debug)]
@@ -53,15 +53,6 @@ fn deal() -> impl Strategy<Value = Deal> {
         (2..=3_usize, 50..300_i64, items()).prop_map(|(n, p, i)| Deal::DifferentFor(n, p, i)),
         (2..=3_usize, 1..=40_i64, items()).prop_map(|(n, off, i)| Deal::AmountOff(n, off, i)),
     ]
-}
-
-fn list(items: &[u8]) -> String {
-    let items: Vec<String> = items.iter().map(|i| format!("\"i{i}\"")).collect();
-    format!("items = [{}]", items.join(", "))
-}
-
-fn dollars(minor: i64) -> String {
-    format!("\"{}.{:02}\"", minor / 100, minor % 100)
 }
 
 impl Deal {
@@ -263,13 +254,11 @@ fn check(deals: &[Deal], lines: &[(u8, i64, i64)]) -> Result<(), TestCaseError> 
     let texts: Vec<String> = (deals.iter().zip(0..))
         .map(|(deal, number)| format!("p{number}: {}", deal.text()))
         .collect();
-    let texts: Vec<&str> = texts.iter().map(String::as_str).collect();
     let words: Vec<String> = lines
         .iter()
         .map(|(item, pieces, price)| format!("i{item} {pieces} {price}"))
         .collect();
-    let words: Vec<&str> = words.iter().map(String::as_str).collect();
-    let pricing = price_and_check(&book(&texts), &basket(&words));
+    let pricing = price_and_check(&book(&strs(&texts)), &basket(&strs(&words)));
     let mut units: Vec<(u8, i64)> = lines
         .iter()
         .flat_map(|&(item, pieces, price)| (0..pieces).map(move |_| (item, price)))
@@ -306,8 +295,7 @@ proptest! {
         let words: Vec<String> = words
             .map(|((pieces, price), item)| format!("i{item} {pieces} {price}"))
             .collect();
-        let words: Vec<&str> = words.iter().map(String::as_str).collect();
-        let pricing = price_and_check(&book(&[&text]), &basket(&words));
+        let pricing = price_and_check(&book(&[&text]), &basket(&strs(&words)));
         let units = lines.iter();
         let mut units: Vec<i64> = units
             .flat_map(|&(pieces, price)| (0..pieces).map(move |_| price))

@@ -3,21 +3,11 @@
 //! wins. Each test names the cases from `case_list` that it covers.
 
 use crate::case_list::{assert_case, tax_and_total};
-use crate::common::{NOON, basket, book, book_with, net_total, price_and_check, unit_prices, usd};
+use crate::common::{
+    NOON, basket, book, book_with, net_total, price_and_check, strs, summarize, unit_prices, usd,
+};
 use money::Money;
 use promotions::{Explanation, Pricing, ReturnPolicy, Shopper, explain};
-
-/// Formats each applied promotion like `a 30: 1=20 2=10`.
-fn summarize(pricing: &Pricing) -> Vec<String> {
-    let one = |applied: &promotions::AppliedPromotion| {
-        let lines = applied.per_line.iter();
-        let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
-        let id = &applied.promotion;
-        let amount = applied.amount.minor();
-        format!("{id} {amount}: {}", lines.join(" "))
-    };
-    pricing.applied.iter().map(one).collect()
-}
 
 fn check_in(keys: &str, promotions: &[&str], lines: &[&str], expected: &[&str]) -> Pricing {
     let basket = basket(lines);
@@ -83,8 +73,7 @@ fn distinct_titles_are_grouped_optimally() {
             .zip(1..)
             .map(|(copies, title)| format!("book{title} {copies} 800 kind=book"))
             .collect();
-        let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-        let basket = crate::common::basket(&lines);
+        let basket = crate::common::basket(&strs(&lines));
         let pricing = price_and_check(&book(&[books]), &basket);
         assert_eq!(net_total(&pricing, &basket), expected, "{copies:?}");
         assert!(pricing.proven);

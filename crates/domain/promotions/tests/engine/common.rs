@@ -99,7 +99,7 @@ fn file(promotions: &[&str]) -> String {
     text
 }
 
-fn compiled(text: &str) -> CompiledBook {
+pub fn compiled(text: &str) -> CompiledBook {
     let file =
         PromotionFile::parse(text).unwrap_or_else(|problems| panic!("{text}\n{problems:#?}"));
     CompiledBook::compile(&file, Currency::USD).unwrap_or_else(|p| panic!("{text}\n{p:#?}"))
@@ -161,4 +161,31 @@ pub fn unit_prices(pricing: &Pricing, line: u32) -> Vec<i64> {
     units
         .flat_map(|units| std::iter::repeat_n(units.paid.minor(), units.count as usize))
         .collect()
+}
+
+/// Formats each applied promotion like `a 30: 1=20 2=10`.
+pub fn summarize(pricing: &Pricing) -> Vec<String> {
+    let one = |applied: &AppliedPromotion| {
+        let lines = applied.per_line.iter();
+        let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
+        let id = &applied.promotion;
+        let amount = applied.amount.minor();
+        format!("{id} {amount}: {}", lines.join(" "))
+    };
+    pricing.applied.iter().map(one).collect()
+}
+
+pub fn strs(texts: &[String]) -> Vec<&str> {
+    texts.iter().map(String::as_str).collect()
+}
+
+/// Formats the `items` key for some of the items i0, i1 and so on.
+pub fn list(items: &[u8]) -> String {
+    let items: Vec<String> = items.iter().map(|i| format!("\"i{i}\"")).collect();
+    format!("items = [{}]", items.join(", "))
+}
+
+/// Formats cents as a quoted amount.
+pub fn dollars(minor: i64) -> String {
+    format!("\"{}.{:02}\"", minor / 100, minor % 100)
 }

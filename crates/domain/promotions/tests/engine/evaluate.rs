@@ -1,14 +1,10 @@
 //! Prices small baskets and compares the results with manual calculations.
 
 use catalog::Tier;
-use money::{Currency, Money, Quantity};
-use promotions::{
-    Basket, BasketLine, CompiledBook, Instant, Pricing, PromotionFile, Shopper, evaluate,
-};
+use money::{Currency, Quantity};
+use promotions::{Basket, BasketLine, CompiledBook, Instant, Pricing, Shopper, evaluate};
 
-fn usd(minor: i64) -> Money {
-    Money::from_minor(minor, Currency::USD)
-}
+use crate::common::{NOON, book, strs, summarize, usd};
 
 /// Builds a basket from lines like `1 apple fruit 3 99`: line number, item, department, pieces (or a weight
 /// such as `455g`), unit price in cents, and an optional brand.
@@ -32,36 +28,6 @@ fn basket(lines: &[&str]) -> Basket {
         }
     };
     Basket::new(Currency::USD, lines.iter().map(line).collect())
-}
-
-/// A book of promotions like `a: percent_off = 10; departments = ["fruit"]`.
-fn book(promotions: &[&str]) -> CompiledBook {
-    let mut text = "schema = 1\n".to_owned();
-    for promotion in promotions {
-        let (id, keys) = promotion.split_once(": ").unwrap();
-        let keys = keys.replace("; ", "\n");
-        text += &format!("[[promotion]]\nid = \"{id}\"\nname = \"The {id}\"\n{keys}\n");
-    }
-    let file = PromotionFile::parse(&text).unwrap();
-    CompiledBook::compile(&file, Currency::USD).unwrap()
-}
-
-/// Friday 2026-05-01 12:00 in the store.
-const NOON: Instant = Instant {
-    unix_ms: (20_574 * 24 + 16) * 3_600_000,
-    offset_minutes: -240,
-};
-
-/// Formats each applied promotion like `a 30: 1=20 2=10`.
-fn summarize(pricing: &Pricing) -> Vec<String> {
-    let one = |applied: &promotions::AppliedPromotion| {
-        let lines = applied.per_line.iter();
-        let lines: Vec<String> = lines.map(|(l, m)| format!("{l}={}", m.minor())).collect();
-        let id = &applied.promotion;
-        let amount = applied.amount.minor();
-        format!("{id} {amount}: {}", lines.join(" "))
-    };
-    pricing.applied.iter().map(one).collect()
 }
 
 fn check(promotions: &[&str], lines: &[&str], expected: &[&str]) {
@@ -268,14 +234,12 @@ fn a_truncated_search_returns_a_valid_unproven_pricing() {
             )
         })
         .collect();
-    let promotions: Vec<&str> = promotions.iter().map(String::as_str).collect();
     let lines: Vec<String> = (0..160)
         .map(|l| format!("{l} i{} d {} {}", l % 40, 1 + l % 5, 120 + l * 37 % 90))
         .collect();
-    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-    let basket = basket(&lines);
+    let basket = basket(&strs(&lines));
     let customer = Shopper::default();
-    let pricing = evaluate(&book(&promotions), &basket, &customer, NOON);
+    let pricing = evaluate(&book(&strs(&promotions)), &basket, &customer, NOON);
     assert!(!pricing.proven);
     for single in &promotions {
         let alone = evaluate(&book(&[single]), &basket, &customer, NOON);

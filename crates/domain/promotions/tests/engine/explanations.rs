@@ -2,7 +2,7 @@
 
 use promotions::{Explanation, Shopper, explain};
 
-use crate::common::{NOON, basket, book};
+use crate::common::{NOON, basket, book, strs};
 
 fn check(promotion: &str, lines: &[&str], expected: &str) {
     let explained = explain(
@@ -43,9 +43,8 @@ fn losers_beyond_the_repricing_limit_are_reported_as_not_chosen() {
         .map(|number| format!("p{number:04}: percent_off = {}", 10 + number / 1_009))
         .map(|keys| keys + r#"; items = ["tea"]"#)
         .collect();
-    let promotions: Vec<&str> = promotions.iter().map(String::as_str).collect();
     let explained = explain(
-        &book(&promotions),
+        &book(&strs(&promotions)),
         &basket(&["tea 1 1000"]),
         &Shopper::default(),
         NOON,

@@ -1,28 +1,37 @@
 //! Tests the warnings from `check` and the hints shown to customers.
 
 use catalog::Attributes;
-use money::{Currency, Money};
+use money::Currency;
 use promotions::{CheckItem, PromotionFile, PromotionId, Shopper, check, evaluate, hints};
 
-use crate::common::{NOON, basket, book};
+use crate::common::{NOON, basket, book, usd};
 
-fn check_findings(promotions: &str, items: &[(&str, &str, i64)], expected: &[&str]) {
+/// Returns an item without a cost or a floor.
+fn item(id: &str, department: &str, price: i64) -> CheckItem {
+    CheckItem {
+        item: id.into(),
+        department: department.into(),
+        brand: None,
+        price: usd(price),
+        cost: None,
+        floor: None,
+        attributes: Attributes::parse(if id == "1" { "organic=yes" } else { "" }).unwrap(),
+        fee: department == "fees",
+    }
+}
+
+fn item_with_cost(id: &str, price: i64, cost: i64, floor: Option<i64>) -> CheckItem {
+    CheckItem {
+        cost: Some(usd(cost)),
+        floor: floor.map(usd),
+        ..item(id, "food", price)
+    }
+}
+
+fn check_findings(promotions: &str, items: &[CheckItem], expected: &[&str]) {
     let file = PromotionFile::parse(&format!("schema = 1\n{promotions}"))
         .unwrap_or_else(|problems| panic!("{problems:#?}"));
-    let items: Vec<CheckItem> = items
-        .iter()
-        .map(|&(item, department, price)| CheckItem {
-            item: item.into(),
-            department: department.into(),
-            brand: None,
-            price: Money::from_minor(price, Currency::USD),
-            cost: None,
-            floor: None,
-            attributes: Attributes::parse(if item == "1" { "organic=yes" } else { "" }).unwrap(),
-            fee: department == "fees",
-        })
-        .collect();
-    let findings = check(&file, Currency::USD, &items);
+    let findings = check(&file, Currency::USD, items);
     let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
     assert_eq!(shown, expected, "{promotions}");
 }
@@ -33,7 +42,11 @@ fn promotion(id: &str, keys: &str) -> String {
 
 #[test]
 fn reports_promotions_that_can_never_apply() {
-    let items = [("1", "dairy", 99), ("2", "dairy", 149), ("3", "fees", 490)];
+    let items = [
+        item("1", "dairy", 99),
+        item("2", "dairy", 149),
+        item("3", "fees", 490),
+    ];
     let check =
         |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
     check("percent_off = 10\ndepartments = [\"dairy\"]", &[]);
@@ -83,7 +96,7 @@ fn reports_promotions_that_can_never_apply() {
 #[test]
 fn reports_promotions_that_give_items_away() {
     let check = |keys: &str, expected: &[&str]| {
-        check_findings(&promotion("a", keys), &[("1", "dairy", 99)], expected);
+        check_findings(&promotion("a", keys), &[item("1", "dairy", 99)], expected);
     };
     let away = "line 2: a: it takes 90% or more off, without any limit";
     check("percent_off = 90\nitems = [\"1\"]", &[away]);
@@ -107,33 +120,15 @@ fn reports_promotions_that_give_items_away() {
 
 #[test]
 fn reports_items_sold_below_cost() {
-    let check = |keys: &str, expected: &[&str]| {
-        let text = format!("schema = 1\n{}", promotion("a", keys));
-        let file = PromotionFile::parse(&text).unwrap_or_else(|problems| panic!("{problems:#?}"));
-        let usd = |minor| Money::from_minor(minor, Currency::USD);
-        type Item = (&'static str, i64, Option<i64>, Option<i64>);
-        let item = |(item, price, cost, floor): Item| CheckItem {
-            item: item.into(),
-            department: "dairy".into(),
-            brand: None,
-            price: usd(price),
-            cost: cost.map(usd),
-            floor: floor.map(usd),
-            attributes: Attributes::default(),
-            fee: false,
-        };
-        let items = [
-            ("1", 100, Some(80), None),
-            ("2", 200, Some(170), None),
-            ("3", 90, None, None),
-            ("4", 500, Some(300), Some(350)),
-            ("5", 500, Some(360), Some(350)),
-        ]
-        .map(item);
-        let findings = check(&file, Currency::USD, &items);
-        let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
-        assert_eq!(shown, expected, "{keys}");
-    };
+    let items = [
+        item_with_cost("1", 100, 80, None),
+        item_with_cost("2", 200, 170, None),
+        item("3", "food", 90),
+        item_with_cost("4", 500, 300, Some(350)),
+        item_with_cost("5", 500, 360, Some(350)),
+    ];
+    let check =
+        |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
     check(
         "percent_off = 40\nitems = [\"4\"]",
         &[
@@ -180,25 +175,13 @@ fn reports_items_sold_below_cost() {
 
 #[test]
 fn reports_sets_and_totals_sold_below_cost() {
-    let check = |keys: &str, expected: &[&str]| {
-        let text = format!("schema = 1\n{}", promotion("a", keys));
-        let file = PromotionFile::parse(&text).unwrap_or_else(|problems| panic!("{problems:#?}"));
-        let usd = |minor| Money::from_minor(minor, Currency::USD);
-        let item = |(item, price, cost): (&str, i64, i64)| CheckItem {
-            item: item.into(),
-            department: "food".into(),
-            brand: None,
-            price: usd(price),
-            cost: Some(usd(cost)),
-            floor: None,
-            attributes: Attributes::default(),
-            fee: false,
-        };
-        let items = [("roll", 300, 200), ("wrap", 350, 280), ("cola", 150, 50)].map(item);
-        let findings = check(&file, Currency::USD, &items);
-        let shown: Vec<String> = findings.iter().map(ToString::to_string).collect();
-        assert_eq!(shown, expected, "{keys}");
-    };
+    let items = [
+        item_with_cost("roll", 300, 200, None),
+        item_with_cost("wrap", 350, 280, None),
+        item_with_cost("cola", 150, 50, None),
+    ];
+    let check =
+        |keys: &str, expected: &[&str]| check_findings(&promotion("a", keys), &items, expected);
     let set = |reward: &str| {
         format!(
             "set = {{ {reward}, parts = [{{ items = [\"roll\", \"wrap\"] }}, {{ units = 2, items = [\"cola\"] }}] }}"
@@ -247,9 +230,9 @@ fn reports_sets_and_totals_sold_below_cost() {
 #[test]
 fn reports_shadowed_promotions_using_catalog_prices() {
     let items = [
-        ("1", "dairy", 100),
-        ("2", "dairy", 200),
-        ("3", "bread", 300),
+        item("1", "dairy", 100),
+        item("2", "dairy", 200),
+        item("3", "bread", 300),
     ];
     let check = |narrow: &str, wide: &str, is_found: bool| {
         let text = promotion("a", narrow) + &promotion("b", wide);

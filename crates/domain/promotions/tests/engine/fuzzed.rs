@@ -7,9 +7,8 @@ mod bodies;
 
 use std::time::{Duration, Instant};
 
-use money::Currency;
 use promotions::workload::{PRICING_TIME, SplitMix};
-use promotions::{CompiledBook, EVALUATION_WORK_MAX, PromotionFile, Shopper, evaluate_with_work};
+use promotions::{EVALUATION_WORK_MAX, Shopper, evaluate_with_work};
 
 /// The number of inputs in a short run.
 const SHORT_RUN_INPUTS: usize = 40;
@@ -82,8 +81,7 @@ fn baskets() {
 /// Regression test for the inputs that were slowest before all phases of an evaluation shared one budget.
 #[test]
 fn formerly_slow_baskets_stay_within_the_budget() {
-    let file = PromotionFile::parse(bodies::BOOK).expect("the test book should parse");
-    let book = CompiledBook::compile(&file, Currency::USD).expect("the test book should compile");
+    let book = crate::common::compiled(bodies::BOOK);
     let mut rng = SplitMix(1);
     let inputs: Vec<Vec<u8>> = (0..300).map(|_| bytes(&mut rng)).collect();
     for number in [31, 53, 74, 122, 197, 211, 293] {

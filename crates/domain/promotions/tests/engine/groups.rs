@@ -4,7 +4,7 @@
 use promotions::{Shopper, explain};
 use proptest::prelude::*;
 
-use crate::common::{NOON, basket, book, book_with, price_and_check};
+use crate::common::{NOON, basket, book, book_with, dollars, list, price_and_check, strs};
 
 /// Checks the discount of each promotion in a group, written like `ten 100, spend 50`.
 fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
@@ -13,8 +13,7 @@ fn check(group: &str, promotions: &[&str], lines: &[&str], expected: &str) {
         .iter()
         .map(|keys| format!("{keys}; group = \"g\""));
     let in_group: Vec<String> = in_group.collect();
-    let in_group: Vec<&str> = in_group.iter().map(String::as_str).collect();
-    let pricing = price_and_check(&book_with(&group, &in_group), &basket(lines));
+    let pricing = price_and_check(&book_with(&group, &strs(&in_group)), &basket(lines));
     let shown = pricing.applied.iter();
     let shown = shown.map(|applied| format!("{} {}", applied.promotion, applied.amount.minor()));
     let shown: Vec<String> = shown.collect();
@@ -211,21 +210,11 @@ fn items() -> impl Strategy<Value = Vec<u8>> {
     prop::sample::subsequence(vec![0, 1, 2, 3, 4], 1..=5)
 }
 
-fn list(items: &[u8]) -> String {
-    let items: Vec<String> = items.iter().map(|item| format!("\"i{item}\"")).collect();
-    format!("items = [{}]", items.join(", "))
-}
-
 fn unit_discount() -> impl Strategy<Value = String> {
     prop_oneof![
         (1..=60_u32).prop_map(|percent| format!("percent_off = {percent}")),
-        (60..200_i64).prop_map(|price| {
-            format!(
-                "n_for = {{ units = 2, price = \"{}.{:02}\" }}",
-                price / 100,
-                price % 100
-            )
-        }),
+        (60..200_i64)
+            .prop_map(|price| format!("n_for = {{ units = 2, price = {} }}", dollars(price))),
         (30..=100_u32)
             .prop_map(|percent| format!("cheapest = {{ of = 2, percent_off = {percent} }}")),
     ]
@@ -252,11 +241,23 @@ fn off(deals: &Deals, lines: &[String]) -> i64 {
         .filter(|((_, items), _)| !items.is_empty());
     let deals = deals.map(|((keys, items), number)| format!("p{number}: {keys}; {}", list(items)));
     let deals: Vec<String> = deals.collect();
-    let deals: Vec<&str> = deals.iter().map(String::as_str).collect();
-    let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-    price_and_check(&book(&deals), &basket(&lines))
+    price_and_check(&book(&strs(&deals)), &basket(&strs(lines)))
         .total()
         .minor()
+}
+
+/// Checks the total discount from these promotions in one group that has the keys `group`.
+fn check_total(group: &str, deals: &Deals, lines: &[String], expected: i64) {
+    let all: Vec<String> = deals
+        .iter()
+        .zip(0..)
+        .map(|((keys, items), number)| format!("p{number}: {keys}; {}; group = \"g\"", list(items)))
+        .collect();
+    let book = book_with(&format!("[[group]]\nid = \"g\"\n{group}"), &strs(&all));
+
+    let pricing = price_and_check(&book, &basket(&strs(lines)));
+    assert!(pricing.proven);
+    assert_eq!(pricing.total().minor(), expected, "{all:?} {lines:?}");
 }
 
 proptest! {
@@ -279,16 +280,7 @@ proptest! {
             deals.push(total.clone());
             best = best.max(off(&deals, &lines));
         }
-        let all = units.iter().chain(&totals).zip(0..);
-        let all = all.map(|((keys, items), number)| {
-            format!("p{number}: {keys}; {}; group = \"g\"", list(items))
-        });
-        let all: Vec<String> = all.collect();
-        let all: Vec<&str> = all.iter().map(String::as_str).collect();
-        let words: Vec<&str> = lines.iter().map(String::as_str).collect();
-        let pricing = price_and_check(&book_with("[[group]]\nid = \"g\"", &all), &basket(&words));
-        prop_assert!(pricing.proven);
-        prop_assert_eq!(pricing.total().minor(), best, "{:?} {:?}", all, words);
+        check_total("", &[units, totals].concat(), &lines, best);
     }
 
     /// In an additive group, each discount is independent of the others, so the total is the sum of the
@@ -311,16 +303,6 @@ proptest! {
         let deals: Deals = deals.collect();
         let each = deals.iter().map(|deal| off(&vec![deal.clone()], &lines));
         let each: i64 = each.sum();
-        let all = deals.iter().zip(0..);
-        let all = all.map(|((keys, items), number)| {
-            format!("p{number}: {keys}; {}; group = \"g\"", list(items))
-        });
-        let all: Vec<String> = all.collect();
-        let all: Vec<&str> = all.iter().map(String::as_str).collect();
-        let words: Vec<&str> = lines.iter().map(String::as_str).collect();
-        let group = "[[group]]\nid = \"g\"\nwithin = \"add\"";
-        let pricing = price_and_check(&book_with(group, &all), &basket(&words));
-        prop_assert!(pricing.proven);
-        prop_assert_eq!(pricing.total().minor(), each, "{:?} {:?}", all, words);
+        check_total(r#"within = "add""#, &deals, &lines, each);
     }
 }

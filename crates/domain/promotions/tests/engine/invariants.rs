@@ -6,7 +6,7 @@ use promotions::{
 use proptest::prelude::*;
 
 use crate::case_list::tax_and_total;
-use crate::common::{NOON, assert_invariants, basket, book, price_and_check};
+use crate::common::{NOON, assert_invariants, basket, book, price_and_check, strs};
 
 /// One promotion of each kind, over the items i0 … i4.
 const KINDS: [&str; 15] = [
@@ -53,10 +53,6 @@ fn words(lines: &[Line]) -> Vec<String> {
         }
     };
     lines.iter().map(word).collect()
-}
-
-fn strs(texts: &[String]) -> Vec<&str> {
-    texts.iter().map(String::as_str).collect()
 }
 
 proptest! {
@@ -263,7 +259,7 @@ fn an_unproven_result_is_no_worse_than_greedy() {
 /// A greedy reference: repeatedly applies the promotion with the largest discount and removes the lines that
 /// it used.
 fn greedy_discount(promotions: &[String], lines: &[String]) -> i64 {
-    let mut left: Vec<&str> = lines.iter().map(String::as_str).collect();
+    let mut left = strs(lines);
     let mut sum = 0;
     loop {
         let on_left = basket(&left);
@@ -298,7 +294,7 @@ fn may_change_between_has_no_false_negatives() {
             )
         })
         .collect();
-    let many: Vec<&str> = many.iter().map(String::as_str).collect();
+    let many = strs(&many);
     let basket = basket(&["apple 1 100"]);
     let nobody = Shopper::default();
     let later = |hours: u64| Instant {

@@ -1,10 +1,10 @@
 //! Property tests: checks pricing invariants and compares the engine with a brute-force search.
 
 use money::{Currency, Money, Quantity};
-use promotions::{
-    Basket, BasketLine, CompiledBook, Instant, Pricing, PromotionFile, Shopper, evaluate,
-};
+use promotions::{Basket, BasketLine, CompiledBook, Instant, Pricing, Shopper, evaluate};
 use proptest::prelude::*;
+
+use crate::common::{compiled, list};
 
 const PRICING_TIME: Instant = Instant {
     unix_ms: 1_777_651_200_000,
@@ -55,14 +55,10 @@ fn book(deals: &[(String, &Deal)]) -> CompiledBook {
                 price % 100
             ),
         };
-        let items: Vec<String> = deal.items.iter().map(|i| format!("\"i{i}\"")).collect();
-        text += &format!(
-            "[[promotion]]\nid = \"{id}\"\nname = \"{id}\"\n{gives}\nitems = [{}]\n",
-            items.join(",")
-        );
+        let items = list(&deal.items);
+        text += &format!("[[promotion]]\nid = \"{id}\"\nname = \"{id}\"\n{gives}\n{items}\n");
     }
-    let file = PromotionFile::parse(&text).unwrap();
-    CompiledBook::compile(&file, Currency::USD).unwrap()
+    compiled(&text)
 }
 
 fn numbered(deals: &[Deal]) -> Vec<(String, &Deal)> {

@@ -6,7 +6,7 @@ use money::Money;
 use promotions::{ReturnPolicy, Shopper, reprice};
 use proptest::prelude::*;
 
-use crate::common::{NOON, basket, book, price_and_check, usd};
+use crate::common::{NOON, basket, book, price_and_check, strs, usd};
 
 const TIES: &str = r#"ties: set = { parts = [{ units = 2, items = ["shirt"] }, { units = 1, items = ["tie"], percent_off = 10 }] }"#;
 
@@ -84,8 +84,7 @@ proptest! {
         let lines: Vec<String> = pieces.iter().enumerate()
             .map(|(item, (count, price))| format!("i{item} {count} {price}"))
             .collect();
-        let lines: Vec<&str> = lines.iter().map(String::as_str).collect();
-        let pricing = price_and_check(&book(&deals), &basket(&lines));
+        let pricing = price_and_check(&book(&deals), &basket(&strs(&lines)));
         let mut returned = vec![0_u32; pieces.len()];
         let mut sum = usd(0);
         let return_units = |line: usize, count: u32, returned: &mut [u32]| {

@@ -38,6 +38,19 @@ fn items() -> BTreeMap<String, Item> {
     items.filter_map(item).collect()
 }
 
+fn basket_line(number: u32, item: &Item, quantity: Quantity) -> BasketLine {
+    BasketLine {
+        brand: item.brand.clone(),
+        ..BasketLine::new(
+            number,
+            item.id.clone(),
+            item.department.clone(),
+            quantity,
+            item.price,
+        )
+    }
+}
+
 #[test]
 fn sample_promotions_pass_all_checks() {
     let check_items: Vec<CheckItem> = items()
@@ -109,16 +122,7 @@ fn every_set_is_cheaper_than_its_most_expensive_units() {
         let most_expensive = most_expensive
             .max_by_key(|item| item.price.minor())
             .unwrap();
-        let line = |number: u32| BasketLine {
-            brand: most_expensive.brand.clone(),
-            ..BasketLine::new(
-                number,
-                most_expensive.id.clone(),
-                most_expensive.department.clone(),
-                Quantity::ONE,
-                most_expensive.price,
-            )
-        };
+        let line = |number| basket_line(number, most_expensive, Quantity::ONE);
         let basket = Basket::new(Currency::USD, (1..=*units).map(line).collect());
         let pricing = evaluate(&book, &basket, &Shopper::default(), MONDAY);
         assert_eq!(pricing.applied.len(), 1, "{}", promotion.id);
@@ -133,16 +137,7 @@ fn discounts_on_a_large_basket_never_exceed_line_prices() {
     let every_13th = items.values().step_by(13);
     let line = |(number, item): (u32, &Item)| {
         let quantity = Quantity::each(1 + i64::from(number % 4));
-        BasketLine {
-            brand: item.brand.clone(),
-            ..BasketLine::new(
-                number,
-                item.id.clone(),
-                item.department.clone(),
-                quantity,
-                item.price,
-            )
-        }
+        basket_line(number, item, quantity)
     };
     let basket = Basket::new(Currency::USD, (1..).zip(every_13th).map(line).collect());
     assert!(basket.lines.len() >= 150);

@@ -585,33 +585,12 @@ impl Drop for StreamGuard {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::atomic::{AtomicU64, Ordering};
-
-    use futures::future::BoxFuture;
     use ledger::Hlc;
-    use providers::Clock;
 
     use super::*;
+    use crate::manual_clock::ManualClock;
 
     const LANE: LaneId = LaneId([7; 16]);
-
-    /// A manually set clock, in seconds.
-    #[derive(Default)]
-    struct ManualClock(AtomicU64);
-
-    impl Clock for ManualClock {
-        fn wall_ms(&self) -> u64 {
-            0
-        }
-
-        fn monotonic_time(&self) -> Duration {
-            Duration::from_secs(self.0.load(Ordering::Relaxed))
-        }
-
-        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
-            Box::pin(std::future::pending())
-        }
-    }
 
     /// Returns an incarnation's starting head. Incarnation 9 has a forked journal.
     fn start(incarnation: u64) -> Head {
@@ -646,7 +625,7 @@ mod tests {
 
     impl Fixture {
         fn new() -> Fixture {
-            let clock = Arc::new(ManualClock::default());
+            let clock = ManualClock::at(0);
             let (registry, fencing_checks) =
                 IncarnationRegistry::new(clock.clone(), Incarnation(70), Box::new(is_other_start));
             Fixture {
@@ -663,7 +642,7 @@ mod tests {
             nonce: u64,
             seen: &[SeenIncarnation],
         ) -> IntroductionResult {
-            self.clock.0.store(at_s, Ordering::Relaxed);
+            self.clock.set_monotonic_s(at_s);
             let heard = self.registry.record_hello(&Hello {
                 nonce,
                 ..hello_from(incarnation)
@@ -834,7 +813,7 @@ mod tests {
         let check = |hellos: &[(u64, u64)], expected: Option<u64>| {
             let mut fixture = Fixture::new();
             for (at, incarnation) in hellos {
-                fixture.clock.0.store(*at, Ordering::Relaxed);
+                fixture.clock.set_monotonic_s(*at);
                 fixture.registry.record_response(
                     LANE,
                     Incarnation(*incarnation),
@@ -861,7 +840,7 @@ mod tests {
             .fencing_checks
             .try_recv()
             .expect("a fencing check is queued");
-        fixture.clock.0.store(5, Ordering::Relaxed);
+        fixture.clock.set_monotonic_s(5);
         fixture
             .registry
             .record_response(LANE, Incarnation(5), start(5));
@@ -887,7 +866,7 @@ mod tests {
             let mut fixture = Fixture::new();
             fixture.hello(0, 1, 0, &[]);
             for &(at_s, incarnation, uptime_s) in hellos {
-                fixture.clock.0.store(at_s, Ordering::Relaxed);
+                fixture.clock.set_monotonic_s(at_s);
                 fixture.registry.record_hello(&Hello {
                     incarnation: Incarnation(incarnation),
                     uptime_ms: uptime_s * 1_000,

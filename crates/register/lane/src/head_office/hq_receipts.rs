@@ -215,30 +215,14 @@ impl Lane {
 
 #[cfg(test)]
 mod tests {
-    use futures::future::BoxFuture;
-    use providers::Clock;
-
     use super::*;
+    use crate::manual_clock::ManualClock;
 
     /// A store whose receipt codes end in `K7QF`.
     const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
 
-    struct NoClock;
-
-    impl Clock for NoClock {
-        fn wall_ms(&self) -> u64 {
-            0
-        }
-        fn monotonic_time(&self) -> Duration {
-            Duration::ZERO
-        }
-        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
-            Box::pin(std::future::pending())
-        }
-    }
-
     fn cache() -> Arc<HqReceiptCache> {
-        HqReceiptCache::new(STORE, Arc::default(), Arc::new(NoClock))
+        HqReceiptCache::new(STORE, Arc::default(), ManualClock::at(0))
     }
 
     #[test]

@@ -135,30 +135,13 @@ mod tests {
     use std::future::Future;
     use std::task::Poll;
 
-    use futures::future::BoxFuture;
-    use providers::Clock;
-
     use super::*;
-
-    /// A clock that never advances.
-    struct FrozenClock;
-
-    impl Clock for FrozenClock {
-        fn wall_ms(&self) -> u64 {
-            0
-        }
-        fn monotonic_time(&self) -> Duration {
-            Duration::ZERO
-        }
-        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
-            Box::pin(std::future::pending())
-        }
-    }
+    use crate::manual_clock::ManualClock;
 
     #[test]
     fn only_urgent_or_large_batches_flush_immediately() {
         let check = |urgent: Seq, from: Seq, end: Seq, at_once: bool| {
-            let flush_signal = FlushSignal::new(Arc::new(FrozenClock));
+            let flush_signal = FlushSignal::new(ManualClock::at(0));
             flush_signal.flush(urgent);
             let mut gather = std::pin::pin!(flush_signal.wait_to_offer(from, end));
             let mut context = std::task::Context::from_waker(std::task::Waker::noop());
@@ -183,7 +166,7 @@ mod tests {
 
     #[test]
     fn an_earlier_flush_request_does_not_cancel_a_later_one() {
-        let flush_signal = FlushSignal::new(Arc::new(FrozenClock));
+        let flush_signal = FlushSignal::new(ManualClock::at(0));
         flush_signal.flush(7);
         flush_signal.flush(3);
         let mut gather = std::pin::pin!(flush_signal.wait_to_offer(7, 8));

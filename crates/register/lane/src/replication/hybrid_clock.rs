@@ -139,34 +139,17 @@ impl HybridClock {
 
 #[cfg(test)]
 mod tests {
-    use std::time::Duration;
-
     use futures::executor::block_on;
-    use futures::future::BoxFuture;
     use ledger::{CLUSTER_VERSION, EntryBody, Fact, Head, StoreId};
-    use providers::Clock;
     use storage::FileDisk;
 
     use super::*;
+    use crate::manual_clock::ManualClock;
 
     const STORE: StoreId = StoreId([1; 16]);
     const OWN: LaneId = LaneId([2; 16]);
     const PEER: LaneId = LaneId([3; 16]);
     const NOW_MS: u64 = 1_795_000_000_000;
-
-    struct FrozenClock;
-
-    impl Clock for FrozenClock {
-        fn wall_ms(&self) -> u64 {
-            NOW_MS
-        }
-        fn monotonic_time(&self) -> Duration {
-            Duration::ZERO
-        }
-        fn sleep(&self, _: Duration) -> BoxFuture<'static, ()> {
-            Box::pin(std::future::pending())
-        }
-    }
 
     /// Builds a peer's journal with one entry per element of `ahead_ms`. Each entry's timestamp is that many
     /// milliseconds ahead.
@@ -209,7 +192,7 @@ mod tests {
             let folder = tempfile::tempdir().unwrap();
             let disk = Arc::new(FileDisk::new(folder.path().join("lane")).unwrap());
             let (held, _) = Journal::open(disk, STORE).unwrap();
-            let running = HybridClock::from_journal(OWN, &held, Arc::new(FrozenClock)).unwrap();
+            let running = HybridClock::from_journal(OWN, &held, ManualClock::at(NOW_MS)).unwrap();
             running.observe_entries(&entries);
             assert_eq!(
                 running.latest_timestamp(),
@@ -218,7 +201,7 @@ mod tests {
             );
 
             block_on(held.store_replicas(entries)).unwrap();
-            let started = HybridClock::from_journal(OWN, &held, Arc::new(FrozenClock)).unwrap();
+            let started = HybridClock::from_journal(OWN, &held, ManualClock::at(NOW_MS)).unwrap();
             assert_eq!(
                 started.latest_timestamp(),
                 floor,

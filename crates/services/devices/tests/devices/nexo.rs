@@ -19,26 +19,31 @@ fn usd(minor: i64) -> Money {
     Money::from_minor(minor, Currency::USD)
 }
 
-fn terminal(simulator: &Simulator) -> Terminal {
-    Terminal::new(TerminalSettings {
+pub fn settings(simulator: &Simulator, recovery_timeout: Duration) -> TerminalSettings {
+    TerminalSettings {
         address: simulator.address(),
         sale_id: "Lane 1".to_owned(),
         poi_id: "POI-1".to_owned(),
         connect_timeout: Duration::from_secs(20),
         response_timeout: Duration::from_secs(20),
-        recovery_timeout: Duration::from_secs(60),
+        recovery_timeout,
         poll_interval: Duration::from_millis(1),
-    })
+    }
 }
 
-fn constant_script(behavior: PaymentBehavior) -> PaymentScript {
-    Box::new(move |_| behavior)
+fn terminal(simulator: &Simulator) -> Terminal {
+    Terminal::new(settings(simulator, Duration::from_secs(60)))
+}
+
+/// Starts a simulator that treats every payment the same way.
+fn start_simulator(behavior: PaymentBehavior) -> Simulator {
+    Simulator::start(0, Box::new(move |_| behavior)).expect("a free port")
 }
 
 #[test]
 fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
     let check = |behavior: PaymentBehavior, approved: bool, charges: usize| {
-        let simulator = Simulator::start(0, constant_script(behavior)).expect("a free port");
+        let simulator = start_simulator(behavior);
         let outcome = terminal(&simulator).pay(&PaymentNumber::new(1), usd(1234), None, TIME);
         match outcome {
             PaymentOutcome::Approved(approval) => {
@@ -71,28 +76,18 @@ fn a_payment_has_one_outcome_even_if_its_response_is_lost() {
 
 #[test]
 fn a_payment_stays_in_doubt_while_the_terminal_is_offline() {
-    let simulator =
-        Simulator::start(0, constant_script(PaymentBehavior::Approve)).expect("a free port");
+    let simulator = start_simulator(PaymentBehavior::Approve);
     simulator.set_offline(true);
-    let mut settings = TerminalSettings {
-        address: simulator.address(),
-        sale_id: "Lane 1".to_owned(),
-        poi_id: "POI-1".to_owned(),
-        connect_timeout: Duration::from_secs(20),
-        response_timeout: Duration::from_secs(20),
-        recovery_timeout: Duration::ZERO,
-        poll_interval: Duration::from_millis(1),
-    };
     let number = PaymentNumber::new(1);
-    let outcome = Terminal::new(settings.clone()).pay(&number, usd(500), None, TIME);
+    let outcome =
+        Terminal::new(settings(&simulator, Duration::ZERO)).pay(&number, usd(500), None, TIME);
     assert!(
         matches!(outcome, PaymentOutcome::InDoubt { .. }),
         "{outcome:?}"
     );
     // Once the terminal is reachable, it reports that it never received the payment.
     simulator.set_offline(false);
-    settings.recovery_timeout = Duration::from_secs(60);
-    let outcome = Terminal::new(settings).poll_outcome(&number, Currency::USD);
+    let outcome = terminal(&simulator).poll_outcome(&number, Currency::USD);
     assert!(
         matches!(outcome, PaymentOutcome::NotCharged { .. }),
         "{outcome:?}"
@@ -102,8 +97,7 @@ fn a_payment_stays_in_doubt_while_the_terminal_is_offline() {
 
 #[test]
 fn supports_login_display_abort_reversal_and_refund() {
-    let simulator =
-        Simulator::start(0, constant_script(PaymentBehavior::Approve)).expect("a free port");
+    let simulator = start_simulator(PaymentBehavior::Approve);
     let terminal = terminal(&simulator);
     terminal
         .login(&PaymentNumber::new(1), TIME, "0.1.0")
@@ -179,8 +173,7 @@ fn card_request(number: u64, operation: CardOperation) -> CardRequest {
 
 #[test]
 fn recovering_an_outcome_does_not_execute_the_request_again() {
-    let simulator = Simulator::start(0, constant_script(PaymentBehavior::DisconnectAfterCharge))
-        .expect("a free port");
+    let simulator = start_simulator(PaymentBehavior::DisconnectAfterCharge);
     let terminal = terminal(&simulator);
     let pay = CardOperation::Pay {
         amount: usd(500),
@@ -244,8 +237,7 @@ fn recovering_an_outcome_does_not_execute_the_request_again() {
 
 #[test]
 fn an_offline_terminal_declines_payments_and_leaves_reversals_in_doubt() {
-    let simulator =
-        Simulator::start(0, constant_script(PaymentBehavior::Approve)).expect("a free port");
+    let simulator = start_simulator(PaymentBehavior::Approve);
     let terminal = terminal(&simulator);
     simulator.set_offline(true);
     let amount = usd(500);
@@ -316,10 +308,7 @@ fn a_stored_card_is_charged_once_even_if_several_lanes_request_it() {
         address: "127.0.0.1:9".parse().expect("an address"),
         sale_id: "Lane 2".to_owned(),
         poi_id: "POI-2".to_owned(),
-        connect_timeout: Duration::from_secs(20),
-        response_timeout: Duration::from_secs(20),
-        recovery_timeout: Duration::ZERO,
-        poll_interval: Duration::from_millis(1),
+        ..settings(&simulator, Duration::ZERO)
     });
     let in_doubt = |by: &Terminal| {
         let answer = by.charge_stored_card(&first, TIME, "0.1.0");
@@ -407,8 +396,7 @@ fn lost_responses_never_cause_a_double_charge() {
 
 #[test]
 fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
-    let simulator =
-        Simulator::start(0, constant_script(PaymentBehavior::Tip(150))).expect("a free port");
+    let simulator = start_simulator(PaymentBehavior::Tip(150));
     let terminal = terminal(&simulator);
     let check =
         |number: u64, prompt_for_tip: bool, typed: Option<i64>, expected: (i64, Option<i64>)| {
@@ -441,7 +429,7 @@ fn the_terminal_prompts_for_a_tip_if_the_store_enables_it() {
 #[test]
 fn an_approval_includes_the_slips_and_the_signature_flag() {
     let check = |behavior: PaymentBehavior, customer: &[&str], signature: bool| {
-        let simulator = Simulator::start(0, constant_script(behavior)).expect("a free port");
+        let simulator = start_simulator(behavior);
         let operation = CardOperation::Pay {
             amount: usd(500),
             tip: None,

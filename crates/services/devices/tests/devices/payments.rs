@@ -10,9 +10,7 @@ use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
     ItemCode, ItemId, OfflineCards, Reference, Role, Settings, TaxCategory, TaxId,
 };
-use devices::nexo::{
-    Charge, PaymentBehavior, PaymentScript, Simulator, Terminal, TerminalSettings,
-};
+use devices::nexo::{Charge, PaymentBehavior, PaymentScript, Simulator, Terminal};
 use model::{
     CardEvent, CardOperation, CardRequest, CardResponse, CartPhase, Command, Event, ItemCommand,
     LaneId, LocalTime, OfflineCardPayment, PaymentMethod, PendingCardRequest, Pin, Receipt,
@@ -454,15 +452,7 @@ fn run_lane(seed: u64) -> Counts {
             offset_minutes: 0,
         },
         book: CompiledBook::compile(&file, Currency::USD).expect("no promotions"),
-        terminal: Terminal::new(TerminalSettings {
-            address: simulator.address(),
-            sale_id: "Lane 1".to_owned(),
-            poi_id: "POI-1".to_owned(),
-            connect_timeout: Duration::from_secs(20),
-            response_timeout: Duration::from_secs(20),
-            recovery_timeout: Duration::from_millis(3),
-            poll_interval: Duration::from_millis(1),
-        }),
+        terminal: Terminal::new(crate::nexo::settings(&simulator, Duration::from_millis(3))),
         network_down,
         maybe_sent: BTreeSet::new(),
         rng: Rng(seed ^ 2),

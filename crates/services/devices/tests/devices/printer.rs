@@ -31,9 +31,10 @@ fn document(rows: &[&str]) -> Document {
     serde_json::from_value(document).unwrap()
 }
 
-fn printer_at(simulator: &PrinterSimulator) -> Printer {
-    let address: PrinterAddress = simulator.address().to_string().parse().unwrap();
-    Printer::new(address, LONG_TIMEOUTS)
+fn start_printer(timeouts: PrinterTimeouts) -> (PrinterSimulator, Printer) {
+    let simulator = PrinterSimulator::start(0).unwrap();
+    let address = simulator.address().to_string().parse().unwrap();
+    (simulator, Printer::new(address, timeouts))
 }
 
 /// A function that injects a fault, a function that clears it, and the expected error text.
@@ -41,8 +42,7 @@ type FaultCase = (fn(&PrinterSimulator), fn(&PrinterSimulator), &'static str);
 
 #[test]
 fn the_printout_matches_the_layout() {
-    let simulator = PrinterSimulator::start(0).unwrap();
-    let mut printer = printer_at(&simulator);
+    let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
     let job = document(&["Brötchen  2 €", "Total"]);
     printer.print(1, &job).unwrap();
     printer.print(2, &job).unwrap();
@@ -68,8 +68,7 @@ fn a_fault_is_reported_and_the_job_prints_once_it_is_cleared() {
         ),
     ];
     for (inject, repair, expected_text) in faults {
-        let simulator = PrinterSimulator::start(0).unwrap();
-        let mut printer = printer_at(&simulator);
+        let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
         inject(&simulator);
         for _ in 0..2 {
             let error = printer
@@ -86,8 +85,7 @@ fn a_fault_is_reported_and_the_job_prints_once_it_is_cleared() {
 
 #[test]
 fn a_job_resumes_after_the_paper_runs_out() {
-    let simulator = PrinterSimulator::start(0).unwrap();
-    let mut printer = printer_at(&simulator);
+    let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
     let job = document(&["one", "two", "three", "four"]);
     simulator.set_rows_left(Some(2));
     for _ in 0..2 {
@@ -105,9 +103,8 @@ fn a_job_resumes_after_the_paper_runs_out() {
 
 #[test]
 fn automatic_status_is_not_mistaken_for_completion() {
-    let simulator = PrinterSimulator::start(0).unwrap();
+    let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
     simulator.set_automatic_status(true);
-    let mut printer = printer_at(&simulator);
     let job = document(&["one", "two", "three", "four"]);
     simulator.set_rows_left(Some(2));
     let error = printer.print(1, &job).unwrap_err();
@@ -120,8 +117,7 @@ fn automatic_status_is_not_mistaken_for_completion() {
 
 #[test]
 fn a_connection_lost_during_a_job_is_reported() {
-    let simulator = PrinterSimulator::start(0).unwrap();
-    let mut printer = printer_at(&simulator);
+    let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
     let job = document(&["one", "two", "three"]);
     simulator.disconnect_after(2);
     let error = printer.print(1, &job).unwrap_err();
@@ -137,11 +133,7 @@ fn a_connection_lost_during_a_job_is_reported() {
 
 #[test]
 fn a_printer_without_status_responses_is_assumed_to_print() {
-    let simulator = PrinterSimulator::start(0).unwrap();
-    let mut printer = Printer::new(
-        simulator.address().to_string().parse().unwrap(),
-        SHORT_TIMEOUTS,
-    );
+    let (simulator, mut printer) = start_printer(SHORT_TIMEOUTS);
     simulator.set_ignores_status_requests(true);
     printer.print(1, &document(&["one"])).unwrap();
     printer.open_drawer().unwrap();
@@ -152,8 +144,7 @@ fn a_printer_without_status_responses_is_assumed_to_print() {
 
 #[test]
 fn the_drawer_opens_while_the_printer_is_out_of_paper() {
-    let simulator = PrinterSimulator::start(0).unwrap();
-    let mut printer = printer_at(&simulator);
+    let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
     printer.open_drawer().unwrap();
     simulator.set_rows_left(Some(0));
     printer.open_drawer().unwrap();

@@ -110,6 +110,28 @@ pub async fn receive(stream: &mut FrameStream) -> Option<Bytes> {
         .expect("the stream is open")
 }
 
+pub async fn assert_receives(stream: &mut FrameStream, expected: &[u8]) {
+    assert_eq!(receive(stream).await.as_deref(), Some(expected));
+}
+
+/// Opens a stream and checks that a frame arrives on it, from the right peer. Returns both ends.
+pub async fn connect(from: &Mesh, to: &Mesh, class: StreamClass) -> (FrameStream, Incoming) {
+    let mut near = open(from, to, class).await;
+    send(&mut near, b"hello").await;
+
+    let mut far = accept(to).await;
+    assert_eq!((far.class, &far.peer), (class, &from.local_peer()));
+    assert_receives(&mut far.stream, b"hello").await;
+    (near, far)
+}
+
+/// Checks that opening a stream fails with an error that contains `expected`.
+pub async fn assert_refused(from: &Mesh, to: PeerId, class: StreamClass, expected: &str) {
+    let opened = within("a refusal", from.open(&to, class)).await;
+    let error = opened.err().expect("refused").to_string();
+    assert!(error.contains(expected), "{error}");
+}
+
 /// Reads until the stream fails and returns the error, skipping any frames.
 pub async fn read_until_error(stream: &mut FrameStream) -> providers::NetworkError {
     within("the end of the stream", async {

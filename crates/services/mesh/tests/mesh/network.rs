@@ -1,13 +1,14 @@
 //! Tests for networking between lanes in the same store: streams, dialing, disconnecting and reconnecting.
 
 use std::collections::BTreeSet;
+use std::net::UdpSocket;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::common::{
-    accept, introduce, key, lane, open, read_until_error, receive, send, set_members,
-    share_addresses, start_lane_on_port, start_restartable_lane, start_two_lanes, wait_until,
-    within,
+    accept, assert_receives, assert_refused, connect, introduce, key, lane, open, read_until_error,
+    receive, send, set_members, share_addresses, start_lane_on_port, start_restartable_lane,
+    start_two_lanes, wait_until, within,
 };
 use bytes::Bytes;
 use mesh::{ListenOn, Mesh, MeshConfig, Transports};
@@ -16,18 +17,29 @@ use tokio::io::copy_bidirectional;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
+/// Starts two lanes that accept each other as members, but do not know each other's addresses.
+async fn start_without_addresses(first: Transports, second: Transports) -> (Arc<Mesh>, Arc<Mesh>) {
+    let one = lane(1, first).await;
+    let two = lane(2, second).await;
+    set_members(&one, &[two.local_peer()]);
+    set_members(&two, &[one.local_peer()]);
+    (one, two)
+}
+
+/// Tells `lane` that `other` is at the returned socket, which receives packets but never responds.
+fn add_mute_address(lane: &Mesh, other: &Mesh) -> UdpSocket {
+    let socket = UdpSocket::bind("127.0.0.1:0").expect("a free port");
+    let port = socket.local_addr().expect("bound").port();
+    let address = format!("/ip4/127.0.0.1/udp/{port}/quic-v1");
+    lane.add_address(&other.local_peer(), &address);
+    socket
+}
+
 async fn check_every_class_both_ways(transports: Transports) {
     let (one, two) = start_two_lanes(transports).await;
     for class in StreamClass::ALL {
         for (from, to) in [(&one, &two), (&two, &one)] {
-            let mut near = open(from, to, class).await;
-            send(&mut near, b"hello").await;
-            let mut far = accept(to).await;
-            assert_eq!((far.class, &far.peer), (class, &from.local_peer()));
-            assert_eq!(
-                receive(&mut far.stream).await.as_deref(),
-                Some(&b"hello"[..])
-            );
+            let (mut near, mut far) = connect(from, to, class).await;
 
             for frame in [
                 vec![],
@@ -74,66 +86,31 @@ async fn a_lane_without_quic_and_one_with_both_meet_over_tcp() {
         share_addresses(from, to);
     }
     for (from, to) in [(&both, &tcp), (&tcp, &both)] {
-        let mut near = open(from, to, StreamClass::Control).await;
-        send(&mut near, b"hello").await;
-        let mut far = accept(to).await;
-        assert_eq!(
-            receive(&mut far.stream).await.as_deref(),
-            Some(&b"hello"[..])
-        );
+        let _ends = connect(from, to, StreamClass::Control).await;
     }
 }
 
 #[tokio::test]
 async fn tcp_is_used_where_quic_does_not_answer() {
-    let one = lane(1, Transports::QuicThenTcp).await;
-    let two = lane(2, Transports::TcpOnly).await;
-    set_members(&one, &[two.local_peer()]);
-    set_members(&two, &[one.local_peer()]);
-    // A socket that receives packets but never responds.
-    let mute = std::net::UdpSocket::bind("127.0.0.1:0").expect("a free port");
-    let port = mute.local_addr().expect("bound").port();
-    one.add_address(
-        &two.local_peer(),
-        &format!("/ip4/127.0.0.1/udp/{port}/quic-v1"),
-    );
+    let (one, two) = start_without_addresses(Transports::QuicThenTcp, Transports::TcpOnly).await;
+    let _socket = add_mute_address(&one, &two);
     share_addresses(&one, &two);
-    let mut near = open(&one, &two, StreamClass::Control).await;
-    send(&mut near, b"hello").await;
-    let mut far = accept(&two).await;
-    assert_eq!(
-        receive(&mut far.stream).await.as_deref(),
-        Some(&b"hello"[..])
-    );
+    let _ends = connect(&one, &two, StreamClass::Control).await;
 }
 
 #[tokio::test]
 async fn an_unresponsive_address_does_not_block_later_dials() {
-    let one = lane(1, Transports::QuicOnly).await;
-    let two = lane(2, Transports::QuicOnly).await;
-    set_members(&one, &[two.local_peer()]);
-    set_members(&two, &[one.local_peer()]);
-    let mute = std::net::UdpSocket::bind("127.0.0.1:0").expect("a free port");
-    let port = mute.local_addr().expect("bound").port();
-    one.add_address(
-        &two.local_peer(),
-        &format!("/ip4/127.0.0.1/udp/{port}/quic-v1"),
-    );
-    let opened = within(
-        "a failure",
-        one.open(&two.local_peer(), StreamClass::Control),
+    let (one, two) = start_without_addresses(Transports::QuicOnly, Transports::QuicOnly).await;
+    let _socket = add_mute_address(&one, &two);
+    assert_refused(
+        &one,
+        two.local_peer(),
+        StreamClass::Control,
+        "no answer within",
     )
     .await;
-    let error = opened.err().expect("nobody answers").to_string();
-    assert!(error.contains("no answer within"), "{error}");
     share_addresses(&one, &two);
-    let mut near = open(&one, &two, StreamClass::Control).await;
-    send(&mut near, b"hello").await;
-    let mut far = accept(&two).await;
-    assert_eq!(
-        receive(&mut far.stream).await.as_deref(),
-        Some(&b"hello"[..])
-    );
+    let _ends = connect(&one, &two, StreamClass::Control).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -150,7 +127,7 @@ async fn simultaneous_dials_break_no_streams() {
             send(stream, b"hello").await;
         }
         for stream in &mut streams {
-            assert_eq!(receive(stream).await.as_deref(), Some(&b"hello"[..]));
+            assert_receives(stream, b"hello").await;
         }
     };
     let echo = async |lane: Arc<Mesh>| {
@@ -181,43 +158,39 @@ async fn simultaneous_dials_break_no_streams() {
 async fn a_non_member_is_not_dialed() {
     let (one, two) = start_two_lanes(Transports::TcpOnly).await;
     set_members(&one, &[]);
-    let check = async |peer: PeerId, class: StreamClass, expected: &str| {
-        let error = within("a refusal", one.open(&peer, class)).await.err();
-        let error = error.expect("refused").to_string();
-        assert!(error.contains(expected), "{error}");
-    };
     let not_a_member = format!("{} is not a member of this store", two.local_peer());
-    check(two.local_peer(), StreamClass::Control, &not_a_member).await;
-    check(
+    assert_refused(&one, two.local_peer(), StreamClass::Control, &not_a_member).await;
+    assert_refused(
+        &one,
         PeerId("lane 2".to_owned()),
         StreamClass::Join,
         "not the id of a lane",
     )
     .await;
-    check(key(3).peer_id(), StreamClass::Join, "no address is known").await;
+    assert_refused(
+        &one,
+        key(3).peer_id(),
+        StreamClass::Join,
+        "no address is known",
+    )
+    .await;
     let gone = std::net::TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = gone.local_addr().expect("bound").port();
     drop(gone);
     one.add_address(&key(4).peer_id(), &format!("/ip4/127.0.0.1/tcp/{port}"));
-    check(key(4).peer_id(), StreamClass::Join, "refused").await;
+    assert_refused(&one, key(4).peer_id(), StreamClass::Join, "refused").await;
     // A different lane listens at the address given for lane 5.
     for address in two.local_addresses() {
         one.add_address(&key(5).peer_id(), &address);
     }
-    check(key(5).peer_id(), StreamClass::Join, "is another lane").await;
+    assert_refused(&one, key(5).peer_id(), StreamClass::Join, "is another lane").await;
 }
 
 #[tokio::test]
 async fn removing_a_member_ends_its_streams_at_once() {
     for transports in [Transports::QuicOnly, Transports::TcpOnly] {
         let (one, two) = start_two_lanes(transports).await;
-        let mut near = open(&one, &two, StreamClass::Control).await;
-        send(&mut near, b"hello").await;
-        let mut far = accept(&two).await;
-        assert_eq!(
-            receive(&mut far.stream).await.as_deref(),
-            Some(&b"hello"[..])
-        );
+        let (mut near, mut far) = connect(&one, &two, StreamClass::Control).await;
 
         set_members(&one, &[]);
         let expected = "its peer is no longer allowed to talk to this lane";
@@ -232,16 +205,13 @@ async fn removing_a_member_ends_its_streams_at_once() {
             one.connected_peers().is_empty() && two.connected_peers().is_empty()
         })
         .await;
-        let again = within(
-            "a refusal",
-            two.open(&one.local_peer(), StreamClass::Control),
+        assert_refused(
+            &two,
+            one.local_peer(),
+            StreamClass::Control,
+            "may not know this lane as a member",
         )
         .await;
-        let error = again.err().expect("refused").to_string();
-        assert!(
-            error.contains("may not know this lane as a member"),
-            "{error}"
-        );
     }
 }
 
@@ -267,13 +237,7 @@ async fn a_lane_that_was_restarted_is_found_again() {
 
         let two = start_lane_on_port(2, port, transports).await;
         set_members(&two, &[one.local_peer()]);
-        let mut near = open(&one, &two, StreamClass::Control).await;
-        send(&mut near, b"again").await;
-        let mut far = accept(&two).await;
-        assert_eq!(
-            receive(&mut far.stream).await.as_deref(),
-            Some(&b"again"[..])
-        );
+        let _ends = connect(&one, &two, StreamClass::Control).await;
         assert_eq!(one.connected_peers(), BTreeSet::from([two.local_peer()]));
     }
 }
@@ -308,20 +272,11 @@ async fn wait_for_silence(silent: &mut watch::Receiver<bool>) {
 
 #[tokio::test]
 async fn a_silent_peer_is_considered_dead() {
-    let one = lane(1, Transports::TcpOnly).await;
-    let two = lane(2, Transports::TcpOnly).await;
-    set_members(&one, &[two.local_peer()]);
-    set_members(&two, &[one.local_peer()]);
+    let (one, two) = start_without_addresses(Transports::TcpOnly, Transports::TcpOnly).await;
     let (silence, silent) = watch::channel(false);
     let port = proxy(two.port(), silent).await;
     one.add_address(&two.local_peer(), &format!("/ip4/127.0.0.1/tcp/{port}"));
-    let mut near = open(&one, &two, StreamClass::Control).await;
-    send(&mut near, b"hello").await;
-    let mut far = accept(&two).await;
-    assert_eq!(
-        receive(&mut far.stream).await.as_deref(),
-        Some(&b"hello"[..])
-    );
+    let (mut near, mut far) = connect(&one, &two, StreamClass::Control).await;
 
     silence.send_replace(true);
     let expected = NetworkError::Closed("its peer does not answer".to_owned());

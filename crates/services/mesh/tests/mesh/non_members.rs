@@ -4,7 +4,8 @@
 use std::collections::BTreeSet;
 
 use crate::common::{
-    accept, key, lane, open, read_until_error, receive, send, set_members, share_addresses, within,
+    accept, assert_receives, assert_refused, connect, key, lane, read_until_error, send,
+    set_members, share_addresses, within,
 };
 use futures::{AsyncReadExt, AsyncWriteExt, StreamExt};
 use libp2p::swarm::SwarmEvent;
@@ -110,12 +111,13 @@ async fn a_lane_of_another_store_gets_no_stream() {
         share_addresses(&two, &one);
         set_members(&two, &[one.local_peer()]);
         for class in StreamClass::ALL {
-            let opened = within("a refusal", two.open(&one.local_peer(), class)).await;
-            let error = opened.err().expect("refused").to_string();
-            assert!(
-                error.contains("may not know this lane as a member"),
-                "{error}"
-            );
+            assert_refused(
+                &two,
+                one.local_peer(),
+                class,
+                "may not know this lane as a member",
+            )
+            .await;
         }
         assert_eq!(one.connected_peers(), BTreeSet::new());
         within("shutdown", one.shutdown()).await;
@@ -138,16 +140,9 @@ async fn join_streams_are_accepted_only_while_joining_is_open() {
         ));
 
         one.set_joining_allowed(true);
-        let mut near = open(&two, &one, join).await;
-        send(&mut near, b"the code").await;
-        let mut far = accept(&one).await;
-        assert_eq!((far.class, &far.peer), (join, &two.local_peer()));
-        assert_eq!(
-            receive(&mut far.stream).await.as_deref(),
-            Some(&b"the code"[..])
-        );
+        let (mut near, mut far) = connect(&two, &one, join).await;
         send(&mut far.stream, b"welcome").await;
-        assert_eq!(receive(&mut near).await.as_deref(), Some(&b"welcome"[..]));
+        assert_receives(&mut near, b"welcome").await;
         assert_eq!(
             one.connected_peers(),
             BTreeSet::new(),
@@ -171,27 +166,15 @@ async fn a_guest_keeps_its_connection_after_becoming_a_member() {
     let two = lane(2, Transports::QuicOnly).await;
     share_addresses(&two, &one);
     one.set_joining_allowed(true);
-    let mut near = open(&two, &one, StreamClass::Join).await;
-    send(&mut near, b"the code").await;
-    let mut far = accept(&one).await;
-    assert_eq!(
-        receive(&mut far.stream).await.as_deref(),
-        Some(&b"the code"[..])
-    );
+    let (mut near, mut far) = connect(&two, &one, StreamClass::Join).await;
 
     set_members(&one, &[two.local_peer()]);
     one.set_joining_allowed(false);
     send(&mut far.stream, b"welcome").await;
-    assert_eq!(receive(&mut near).await.as_deref(), Some(&b"welcome"[..]));
+    assert_receives(&mut near, b"welcome").await;
     set_members(&two, &[one.local_peer()]);
     // Lane 1 has no address for lane 2, so this must reuse the connection that lane 2 made.
-    let mut back = open(&one, &two, StreamClass::Control).await;
-    send(&mut back, b"hello").await;
-    let mut there = accept(&two).await;
-    assert_eq!(
-        receive(&mut there.stream).await.as_deref(),
-        Some(&b"hello"[..])
-    );
+    let _ends = connect(&one, &two, StreamClass::Control).await;
 }
 
 #[tokio::test]
@@ -274,10 +257,7 @@ async fn a_malformed_frame_ends_only_its_own_stream() {
         .await
         .expect("a writable stream");
     good.flush().await.expect("a writable stream");
-    assert_eq!(
-        receive(&mut incoming_good.stream).await.as_deref(),
-        Some(&b"hello"[..])
-    );
+    assert_receives(&mut incoming_good.stream, b"hello").await;
     send(&mut incoming_good.stream, b"fine").await;
     let mut answer = [0; 8];
     within("the answer", good.read_exact(&mut answer))

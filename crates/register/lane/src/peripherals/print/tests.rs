@@ -18,6 +18,10 @@ fn disk(folder: &tempfile::TempDir) -> SharedDisk {
     Arc::new(FileDisk::new(folder.path()).expect("the folder can be used"))
 }
 
+fn open(folder: &tempfile::TempDir, printing_from: Option<ledger::Seq>) -> PrintQueue {
+    PrintQueue::open(disk(folder), printing_from)
+}
+
 fn text_document(text: &str) -> Document {
     let row = serde_json::json!({ "align": "left", "emphasis": "plain", "text": text });
     let document = serde_json::json!({ "language": "en", "blocks": [{ "row": row }] });
@@ -39,11 +43,11 @@ fn next(queue: &mut PrintQueue) -> Option<String> {
 #[test]
 fn jobs_survive_a_restart_and_print_in_order() {
     let folder = folder();
-    let mut queue = PrintQueue::open(disk(&folder), Some(7));
+    let mut queue = open(&folder, Some(7));
     assert_eq!(queue.push(one("Receipt 1", "one"), 5), Ok(1));
     assert_eq!(queue.push(one("Receipt 2", "two"), 6), Ok(2));
     drop(queue);
-    let mut queue = PrintQueue::open(disk(&folder), Some(9));
+    let mut queue = open(&folder, Some(9));
     assert_eq!(
         queue.last_processed_seq(),
         Some(7),
@@ -129,7 +133,7 @@ fn the_queue_file_round_trips() {
 fn a_possibly_printed_job_is_marked_as_a_reprint() {
     let check = |progress: Option<PrintProgress>, restarts: bool, expected: bool| {
         let folder = folder();
-        let mut queue = PrintQueue::open(disk(&folder), Some(1));
+        let mut queue = open(&folder, Some(1));
         queue.push(one("Receipt 1", "one"), 5).unwrap();
         assert_eq!(next(&mut queue).as_deref(), Some("one\n"));
         if let Some(progress) = progress {
@@ -137,7 +141,7 @@ fn a_possibly_printed_job_is_marked_as_a_reprint() {
         }
         if restarts {
             drop(queue);
-            queue = PrintQueue::open(disk(&folder), Some(1));
+            queue = open(&folder, Some(1));
         }
         let again = next(&mut queue).unwrap();
         assert_eq!(
@@ -160,7 +164,7 @@ fn a_possibly_printed_job_is_marked_as_a_reprint() {
 fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
     let check = |progress: Option<PrintProgress>, expected: bool| {
         let folder = folder();
-        let mut queue = PrintQueue::open(disk(&folder), Some(1));
+        let mut queue = open(&folder, Some(1));
         queue.push(one("Receipt 1", "one"), 5).unwrap();
         let handed = queue.begin_redirect();
         assert_eq!(devices::render_text(&handed[0].1), "one\n");
@@ -169,7 +173,7 @@ fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
             // The lane stopped before it learned the outcome.
             None => {
                 drop(queue);
-                queue = PrintQueue::open(disk(&folder), Some(1));
+                queue = open(&folder, Some(1));
             }
         }
         let again = next(&mut queue).unwrap();
@@ -183,7 +187,7 @@ fn a_job_possibly_printed_at_another_lane_is_marked_as_a_reprint() {
 #[test]
 fn a_job_from_another_lane_is_accepted_only_once() {
     let folder = folder();
-    let mut queue = PrintQueue::open(disk(&folder), Some(1));
+    let mut queue = open(&folder, Some(1));
     let origin = |number, made_at_ms| JobOrigin {
         lane: ledger::LaneId([7; 16]),
         number,
@@ -200,7 +204,7 @@ fn a_job_from_another_lane_is_accepted_only_once() {
     assert_eq!(take(&mut queue, origin(1, 5)), 1);
     queue.remove(1);
     drop(queue);
-    let mut queue = PrintQueue::open(disk(&folder), Some(1));
+    let mut queue = open(&folder, Some(1));
     assert_eq!(take(&mut queue, origin(1, 5)), 0, "it was already printed");
     assert_eq!(take(&mut queue, origin(2, 5)), 1);
     // A lane that lost its queue restarts its job numbers at 1.
@@ -210,14 +214,14 @@ fn a_job_from_another_lane_is_accepted_only_once() {
 #[test]
 fn a_lane_without_a_printer_keeps_old_jobs_but_queues_no_new_ones() {
     let folder = folder();
-    let mut queue = PrintQueue::open(disk(&folder), Some(7));
+    let mut queue = open(&folder, Some(7));
     queue.push(one("Receipt 1", "one"), 5).unwrap();
     drop(queue);
-    let queue = PrintQueue::open(disk(&folder), None);
+    let queue = open(&folder, None);
     assert_eq!((queue.last_processed_seq(), queue.jobs().len()), (None, 1));
     drop(queue);
     // Sales made while there was no printer are not printed when one is attached again.
-    let queue = PrintQueue::open(disk(&folder), Some(90));
+    let queue = open(&folder, Some(90));
     assert_eq!(
         (queue.last_processed_seq(), queue.jobs().len()),
         (Some(90), 1)
@@ -227,17 +231,14 @@ fn a_lane_without_a_printer_keeps_old_jobs_but_queues_no_new_ones() {
 #[test]
 fn a_position_past_the_end_of_the_journal_is_discarded() {
     let folder = folder();
-    drop(PrintQueue::open(disk(&folder), Some(90)));
-    assert_eq!(
-        PrintQueue::open(disk(&folder), Some(3)).last_processed_seq(),
-        Some(3)
-    );
+    drop(open(&folder, Some(90)));
+    assert_eq!(open(&folder, Some(3)).last_processed_seq(), Some(3));
 }
 
 #[test]
 fn the_queue_is_bounded() {
     let folder = folder();
-    let mut queue = PrintQueue::open(disk(&folder), Some(1));
+    let mut queue = open(&folder, Some(1));
     for _ in 0..JOBS_MAX {
         queue.push(one("Receipt", "one"), 5).unwrap();
     }
@@ -251,7 +252,7 @@ fn a_file_from_a_newer_release_is_quarantined() {
     let folder = folder();
     let check = |bytes: &[u8]| {
         storage::write_checked(&*disk(&folder), "print-queue.json", bytes).unwrap();
-        let queue = PrintQueue::open(disk(&folder), Some(3));
+        let queue = open(&folder, Some(3));
         assert!(queue.is_empty());
         drop(queue);
     };
