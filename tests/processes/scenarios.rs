@@ -18,31 +18,31 @@ use crate::common::{Lane, lanemesh_command, path_str, runtime};
 const STORE_FILES: [(&str, &str); 7] = [
     (
         "taxes",
-        include_str!("../../crates/domain/sale/tests/shop/taxes.csv"),
+        include_str!("../../crates/tools/testkit/shop/taxes.csv"),
     ),
     (
         "departments",
-        include_str!("../../crates/domain/sale/tests/shop/departments.csv"),
+        include_str!("../../crates/tools/testkit/shop/departments.csv"),
     ),
     (
         "items",
-        include_str!("../../crates/domain/sale/tests/shop/items.csv"),
+        include_str!("../../crates/tools/testkit/shop/items.csv"),
     ),
     (
         "employees",
-        include_str!("../../crates/domain/sale/tests/shop/employees.csv"),
+        include_str!("../../crates/tools/testkit/shop/employees.csv"),
     ),
     (
         "customers",
-        include_str!("../../crates/domain/sale/tests/shop/customers.csv"),
+        include_str!("../../crates/tools/testkit/shop/customers.csv"),
     ),
     (
         "recalls",
-        include_str!("../../crates/domain/sale/tests/shop/recalls.csv"),
+        include_str!("../../crates/tools/testkit/shop/recalls.csv"),
     ),
     (
         "promotions",
-        include_str!("../../crates/domain/sale/tests/shop/promotions.toml"),
+        include_str!("../../crates/tools/testkit/shop/promotions.toml"),
     ),
 ];
 

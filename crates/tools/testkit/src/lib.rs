@@ -1,13 +1,17 @@
 //! Shared test utilities. Nothing in this crate is part of a lane.
 //!
+//! A crate that this one depends on can use it only in `tests/`. Unit tests would see two copies of their types.
+//!
 //! `LANEMESH_DATA` names a directory of third-party data files. Tests use these files if they are present,
 //! and print a notice otherwise.
 
 pub mod display;
 mod files;
 pub mod golden;
+pub mod journals;
 pub mod overrides;
 pub mod postgres;
+pub mod register;
 pub mod scenario;
 pub mod syntax;
 pub mod totals;

@@ -11,7 +11,7 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use catalog::{Customer, Item, ItemId, Record, Role, TaxCategory, TaxId};
-use ledger::{Entry, Fact, Proposal as StoreCommand, apply, compute_hash, stored_hash};
+use ledger::{Entry, Proposal as StoreCommand, apply, compute_hash, stored_hash};
 use model::{
     Command, CustomerCommand, Event, ItemCommand, LocalTime, PaymentMethod, Receipt, Refusal,
     Register, ReturnCommand, SessionCommand, TenderCommand,
@@ -22,7 +22,7 @@ use promotions::{CompiledBook, PromotionFile};
 use sale::{Context, Reservations, decide_without_fetching, evolve, handle_card_response};
 use testkit::syntax::parse_terminal_response;
 
-use crate::fixtures::{Journal, STORE, TestStore, employee, fixed_time, item, usd};
+use crate::fixtures::{Journal, STORE, TestStore, employee, fixed_time, item, register_fact, usd};
 
 /// The default number of baskets per run.
 const SAMPLE_SIZE: usize = 25;
@@ -250,8 +250,7 @@ impl Lane {
     pub fn record(&mut self, store: &mut Store, events: Vec<Event>) {
         let entries = events.into_iter().map(|event| {
             evolve(&mut self.register, &event);
-            let request = None;
-            self.journal.write(Fact::Register { event, request })
+            self.journal.write(register_fact(event))
         });
         let entries = entries.collect();
         store.ingest(entries);

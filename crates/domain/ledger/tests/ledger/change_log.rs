@@ -1,7 +1,7 @@
 //! Tests that managers learn of new access to the store, whatever a stolen lane claims.
 
 use catalog::{Employee, Record, Role};
-use ledger::{AuditAction, Credential, CredentialHolder, Edit, Fact, Proposal};
+use ledger::{AuditAction, Credential, CredentialHolder, Edit, Fact};
 
 use crate::fixtures::{Journal, TestStore, employee, item, lane};
 
@@ -13,16 +13,11 @@ fn manager(id: &str) -> Record {
     })
 }
 
-fn write(store: &mut TestStore, journal: &mut Journal, fact: Fact) {
-    let entries = vec![journal.write(fact)];
-    store.apply(&Proposal::Ingest { entries });
-}
-
 fn review(store: &mut TestStore, journal: &mut Journal, by: &str) {
     let changes = store.view().access_changes().unwrap();
     let action = AuditAction::ReviewedAccess(changes.iter().map(|change| change.at_ms).collect());
     let by = by.to_owned();
-    write(store, journal, Fact::Audit { by, action });
+    store.ingest_fact(journal, Fact::Audit { by, action });
 }
 
 fn unread(store: &TestStore, manager: &str, at: char) -> Vec<String> {
@@ -54,7 +49,7 @@ fn a_stolen_lane_cannot_hide_a_new_manager_or_token() {
         .prepare_change_set(edit, 2, 1)
         .unwrap()
         .unwrap();
-    write(&mut store, &mut thief, Fact::ChangeSet(Box::new(set)));
+    store.ingest_fact(&mut thief, Fact::ChangeSet(Box::new(set)));
     review(&mut store, &mut thief, "103");
     let expected = [
         r#"Manager { name: "Manager 666" }"#,

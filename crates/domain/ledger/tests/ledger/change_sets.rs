@@ -6,7 +6,7 @@ use catalog::{
 };
 use ledger::{
     ChangeSource, Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, Journals, LaneId,
-    Proposal, Row, Seq, Table, TableError, Tables, TentativeBook,
+    Row, Seq, Table, TableError, Tables, TentativeBook,
 };
 use proptest::prelude::*;
 
@@ -40,12 +40,12 @@ impl Editor {
 
     fn write(&mut self, fact: Fact) -> BookVersion {
         self.journal.write(fact);
-        ingest(&mut self.store, &self.journal.entries);
+        self.store.ingest(&self.journal.entries);
         self.store.view().version()
     }
 
     fn receive(&mut self, other: &Editor) {
-        ingest(&mut self.store, &other.journal.entries);
+        self.store.ingest(&other.journal.entries);
     }
 }
 
@@ -53,12 +53,6 @@ impl Journals for Editor {
     fn entry(&self, _: LaneId, seq: Seq) -> Result<Option<Entry>, TableError> {
         Ok(self.journal.entries.get(seq as usize - 1).cloned())
     }
-}
-
-fn ingest(store: &mut TestStore, entries: &[Entry]) {
-    store.apply(&Proposal::Ingest {
-        entries: entries.to_vec(),
-    });
 }
 
 /// Returns three lanes of a store that has `records`.
@@ -248,7 +242,7 @@ fn a_large_change_set_is_atomic_wherever_its_journal_ends() {
     assert!(parts.len() > 2);
     for committed in 0..=parts.len() {
         let mut store = b.store.clone();
-        ingest(&mut store, &parts[..committed]);
+        store.ingest(&parts[..committed]);
         assert_eq!(reference_rows(&store), reference_rows(&b.store));
         // The tentative state takes the remaining parts from the journal.
         let book = TentativeBook::build(&store.tables, &a, std::slice::from_ref(marker)).unwrap();
@@ -546,9 +540,9 @@ proptest! {
         }
         let mut pending = all.clone().map(|lane| lane.journal.entries.into_iter());
         for lane in order {
-            ingest(&mut mixed, &Vec::from_iter(pending[lane].next()));
+            mixed.ingest(&Vec::from_iter(pending[lane].next()));
         }
-        ingest(&mut mixed, &Vec::from_iter(pending.into_iter().flatten()));
+        mixed.ingest(&Vec::from_iter(pending.into_iter().flatten()));
         for mut lane in all.clone() {
             all.iter().for_each(|other| lane.receive(other));
             prop_assert_eq!(reference_rows(&lane.store), reference_rows(&mixed));

@@ -1,6 +1,6 @@
 //! Tests for the cluster version and feature gates.
 
-use ledger::{CLUSTER_VERSION, DepartureReason, ExceptionKind, Fact, Gate, Proposal};
+use ledger::{CLUSTER_VERSION, DepartureReason, ExceptionKind, Fact, Gate};
 
 use crate::fixtures::{Journal, TestStore, invite, lane};
 use crate::membership::{admit, lane_record, retire};
@@ -20,8 +20,7 @@ fn lane_started(supports: u16) -> Fact {
 
 /// Starts a lane and returns the cluster version.
 fn start(store: &mut TestStore, journal: &mut Journal, supports: u16) -> u16 {
-    let entries = vec![journal.write(lane_started(supports))];
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest(&[journal.write(lane_started(supports))]);
     store.view().cluster_version().unwrap()
 }
 
@@ -64,17 +63,14 @@ fn cluster_version_is_the_highest_that_all_lanes_support() {
 fn an_entry_above_the_cluster_version_stays_uncounted_after_an_upgrade() {
     let mut store = TestStore::with_version(CLUSTER_VERSION - 1);
     let mut journal = Journal::for_lane('a');
-    let entries = vec![
+    store.ingest(&[
         journal.write(Fact::LaneClosed),
         journal.write_with_version(CLUSTER_VERSION - 1, lane_started(CLUSTER_VERSION)),
         journal.write(Fact::LaneClosed),
-    ];
-    store.apply(&Proposal::Ingest { entries });
+    ]);
     assert_eq!(store.view().entry_count().unwrap(), 3);
     let uncounted = (ExceptionKind::UnreadableFact, Some((lane('a'), 1)));
     assert_eq!(store.exceptions(), [uncounted]);
-    let message = store.view().exception_list().unwrap()[0]
-        .message
-        .to_string();
+    let message = store.first_exception_message();
     assert!(message.contains("the cluster version is 0"), "{message}");
 }

@@ -4,15 +4,15 @@ use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerId, ItemId, Record};
 use ledger::{
-    Entry, ExceptionKind, Fact, Hlc, Proposal, ReceiptPosition, StoreView, compute_hash,
-    stored_hash,
+    Entry, ExceptionKind, Fact, Hlc, ReceiptPosition, StoreView, compute_hash, stored_hash,
 };
-use model::{BusinessDay, CartId, CustomerEvent, Event, PointsTotal, PromotionTotal, points_key};
+use model::{CustomerEvent, Event, PointsTotal, PromotionTotal, points_key};
 
 use testkit::syntax::fields;
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line_total, receipt, usd,
+    DAY, Journal, TestStore, business_day, cart_id, completed_fact, fixed_time, line_total,
+    receipt, register_fact, usd,
 };
 
 /// Parses a test step into a fact. The forms are `new 700 name=Ada`, `edit 700 phone=`, `700 is 701` (merge),
@@ -50,11 +50,7 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
             at: fixed_time(),
         }),
         ["sell", id] => {
-            let cart = CartId {
-                lane: lane(lane_letter),
-                number,
-            };
-            let mut sold = receipt(cart, DAY, &[("tv", 2000, 2000)]);
+            let mut sold = receipt(cart_id(lane_letter, number), DAY, &[("tv", 2000, 2000)]);
             sold.id = format!("{lane_letter}-{number}").into();
             sold.customer = Some((*id).into());
             sold.priced_at.unix_ms += number;
@@ -77,10 +73,7 @@ pub fn parse_fact(text: &str, lane_letter: char, number: u64) -> Fact {
         }
         other => panic!("{other:?}"),
     };
-    Fact::Register {
-        event,
-        request: None,
-    }
+    register_fact(event)
 }
 
 /// Returns a store with lanes `a` and `b` and the imported customers 700 and 701.
@@ -123,9 +116,7 @@ fn entries(steps: &[&str]) -> Vec<Entry> {
 /// Returns the store after applying these steps in order.
 fn store_after(steps: &[&str]) -> TestStore {
     let mut test_store = store();
-    test_store.apply(&Proposal::Ingest {
-        entries: entries(steps),
-    });
+    test_store.ingest(&entries(steps));
     let hash = stored_hash(&test_store.tables).unwrap();
     assert_eq!(compute_hash(&test_store.tables).unwrap(), hash);
     test_store
@@ -240,7 +231,7 @@ fn counts(view: &StoreView<'_>, number: &str) -> [i64; 6] {
         small(history.receipts),
         history.spent_minor,
         small(given.times),
-        small(given.count_on(&DAY.parse::<BusinessDay>().unwrap())),
+        small(given.count_on(&business_day())),
         view.units_bought(&customer, &ItemId::from("tv")).unwrap(),
         view.credit_minor(&points_key(&customer))
             .unwrap()

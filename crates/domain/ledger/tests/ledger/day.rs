@@ -1,23 +1,14 @@
 //! Tests for business days, report tallies and suspended sales.
 
-use ledger::{Entry, ExceptionKind, Fact, LaneId};
+use ledger::{ExceptionKind, Fact, LaneId};
 use model::{
     BusinessDay, Cart, CartId, CartPhase, CashMovement, DrawerEvent, Event, LaneAtClose,
     LaneDayStatus, SaleEvent,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, fixed_time, lane, usd};
-
-fn fact(event: Event) -> Fact {
-    Fact::Register {
-        event,
-        request: None,
-    }
-}
-
-fn ingest(store: &mut TestStore, entries: Vec<Entry>) {
-    store.apply(&ledger::Proposal::Ingest { entries });
-}
+use crate::fixtures::{
+    DAY, TestStore, business_day, fixed_time, lane, register_fact, two_lanes, usd,
+};
 
 fn cart(lane: LaneId) -> Cart {
     Cart {
@@ -45,7 +36,7 @@ fn cart(lane: LaneId) -> Cart {
 }
 
 pub fn suspended_fact(letter: char) -> Fact {
-    fact(Event::Sale(SaleEvent::Suspended {
+    register_fact(Event::Sale(SaleEvent::Suspended {
         ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
         by: "101".into(),
@@ -54,7 +45,7 @@ pub fn suspended_fact(letter: char) -> Fact {
 }
 
 pub fn resumed_fact(letter: char) -> Fact {
-    fact(Event::Sale(SaleEvent::Resumed {
+    register_fact(Event::Sale(SaleEvent::Resumed {
         from: None,
         ticket: "S1-1".to_owned(),
         open: Box::new(cart(lane(letter))),
@@ -65,13 +56,11 @@ pub fn resumed_fact(letter: char) -> Fact {
 
 #[test]
 fn a_suspended_sale_is_available_until_it_is_resumed() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    ingest(&mut store, vec![a.write(suspended_fact('a'))]);
+    let (mut store, mut a, mut b) = two_lanes();
+    store.ingest(&[a.write(suspended_fact('a'))]);
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!(known.open, Some(cart(lane('a'))));
-    ingest(&mut store, vec![b.write(resumed_fact('a'))]);
+    store.ingest(&[b.write(resumed_fact('a'))]);
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
     assert_eq!(store.exceptions(), []);
@@ -79,48 +68,39 @@ fn a_suspended_sale_is_available_until_it_is_resumed() {
 
 #[test]
 fn a_sale_resumed_before_its_suspension_arrives_stays_resumed() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    ingest(&mut store, vec![b.write(resumed_fact('a'))]);
-    ingest(&mut store, vec![a.write(suspended_fact('a'))]);
+    let (mut store, mut a, mut b) = two_lanes();
+    store.ingest(&[b.write(resumed_fact('a'))]);
+    store.ingest(&[a.write(suspended_fact('a'))]);
     let known = store.view().suspended_record("S1-1").unwrap().unwrap();
     assert_eq!((known.open, known.resumed_on), (None, Some(lane('b'))));
 }
 
 #[test]
 fn resuming_a_sale_on_two_lanes_raises_an_exception() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    ingest(
-        &mut store,
-        vec![a.write(suspended_fact('a')), b.write(resumed_fact('a'))],
-    );
-    ingest(&mut store, vec![a.write(resumed_fact('a'))]);
+    let (mut store, mut a, mut b) = two_lanes();
+    store.ingest(&[a.write(suspended_fact('a')), b.write(resumed_fact('a'))]);
+    store.ingest(&[a.write(resumed_fact('a'))]);
     let expected = [(ExceptionKind::ResumedTwice, Some((lane('a'), 2)))];
     assert_eq!(store.exceptions(), expected);
 }
 
 #[test]
 fn tracks_days_and_tallies_per_lane() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     let day = "2026-11-26".parse::<BusinessDay>().unwrap();
     let by = || "103".into();
-    let opened = a.write(fact(Event::Drawer(DrawerEvent::DayOpened {
+    let opened = a.write(register_fact(Event::Drawer(DrawerEvent::DayOpened {
         day,
         by: by(),
         at: fixed_time(),
     })));
-    let float = a.write(fact(Event::Drawer(DrawerEvent::DrawerOpened {
+    let float = a.write(register_fact(Event::Drawer(DrawerEvent::DrawerOpened {
         float: usd(10_000),
         day,
         by: by(),
         at: fixed_time(),
     })));
-    let dropped = a.write(fact(Event::Drawer(DrawerEvent::CashMoved {
+    let dropped = a.write(register_fact(Event::Drawer(DrawerEvent::CashMoved {
         movement: CashMovement::Drop,
         amount: usd(2_000),
         reason: String::new(),
@@ -129,38 +109,38 @@ fn tracks_days_and_tallies_per_lane() {
         at: fixed_time(),
     })));
     let sold = a.sell("2026-11-26", &[("milk", 1000, 199)]);
-    ingest(&mut store, vec![opened, float, dropped, sold]);
+    store.ingest(&[opened, float, dropped, sold]);
     // A lane with no open business day uses the calendar date.
-    let voided = b.write(fact(Event::Drawer(DrawerEvent::NoSale {
+    let voided = b.write(register_fact(Event::Drawer(DrawerEvent::NoSale {
         reason: "change".to_owned(),
         by: by(),
         at: fixed_time(),
     })));
-    ingest(&mut store, vec![voided]);
+    store.ingest(&[voided]);
     let tallies = store.view().tallies(&day).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!(tallies[0].0, lane('a'));
     assert_eq!(tallies[0].1.expected_cash_minor(), 10_000 - 2_000 + 199);
-    let today = DAY.parse::<BusinessDay>().unwrap();
+    let today = business_day();
     let tallies = store.view().tallies(&today).unwrap();
     assert_eq!(tallies.len(), 1);
     assert_eq!((tallies[0].0, tallies[0].1.no_sales), (lane('b'), 1));
 
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (Some(day), None));
-    let closed = a.write(fact(Event::Drawer(DrawerEvent::DayClosed {
+    let closed = a.write(register_fact(Event::Drawer(DrawerEvent::DayClosed {
         day,
         unreplicated_receipts: 1,
         by: by(),
         at: fixed_time(),
     })));
-    ingest(&mut store, vec![closed]);
+    store.ingest(&[closed]);
     let state = store.view().lane_day(lane('a')).unwrap();
     assert_eq!((state.open, state.closed), (None, Some(day)));
 }
 
 pub fn store_closed_fact(by: &str) -> Fact {
-    fact(Event::Drawer(DrawerEvent::StoreClosed {
+    register_fact(Event::Drawer(DrawerEvent::StoreClosed {
         books: None,
         day: DAY.parse().unwrap(),
         lanes: vec![LaneAtClose {
@@ -177,22 +157,20 @@ pub fn store_closed_fact(by: &str) -> Fact {
 
 #[test]
 fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    let day = DAY.parse::<BusinessDay>().unwrap();
+    let (mut store, mut a, mut b) = two_lanes();
+    let day = business_day();
     let known = |store: &TestStore| store.view().store_day(&day).unwrap();
     let receipts = |store: &TestStore| -> Vec<u64> {
         let tallies = store.view().tallies(&day).unwrap();
         tallies.iter().map(|(_, t)| t.receipts.count).collect()
     };
     let sold = a.sell(DAY, &[("milk", 1000, 199)]);
-    ingest(&mut store, vec![sold]);
+    store.ingest(&[sold]);
     assert_eq!(known(&store), None);
     let lanes = store.view().lanes_at_close(&day, |_| true).unwrap();
     // Lane a sells again, and the store applies that receipt before the close, which does not include it.
     let sold = a.sell(DAY, &[("milk", 3000, 597)]);
-    let closed = a.write(fact(Event::Drawer(DrawerEvent::StoreClosed {
+    let closed = a.write(register_fact(Event::Drawer(DrawerEvent::StoreClosed {
         books: None,
         day,
         lanes: lanes.clone(),
@@ -200,16 +178,16 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
         by: "103".into(),
         at: fixed_time(),
     })));
-    ingest(&mut store, vec![sold, closed]);
+    store.ingest(&[sold, closed]);
     assert_eq!(known(&store).unwrap().closed_on, lane('a'));
     // Lane b was unreachable when the day was closed, and another manager closed the same day on that lane.
     let sold = [
         b.sell(DAY, &[("milk", 2000, 398)]),
         b.write(store_closed_fact("104")),
     ];
-    ingest(&mut store, sold.to_vec());
+    store.ingest(&sold);
     let other_day = b.sell("2026-11-28", &[("milk", 1000, 199)]);
-    ingest(&mut store, vec![other_day]);
+    store.ingest(&[other_day]);
     let closed = known(&store).unwrap();
     assert_eq!(closed.by.0, "103");
     assert_eq!(closed.lanes, lanes);
@@ -231,51 +209,50 @@ fn late_receipts_are_reported_and_leave_the_z_report_unchanged() {
 
 #[test]
 fn a_lane_is_open_from_its_first_sale_until_it_closes_the_day() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let day = DAY.parse::<BusinessDay>().unwrap();
+    let (mut store, mut a, _) = two_lanes();
+    let day = business_day();
     let statuses = |store: &TestStore| {
         let lanes = store.view().lanes_at_close(&day, |_| true).unwrap();
         Vec::from_iter(lanes.iter().map(|lane| lane.status))
     };
-    ingest(&mut store, vec![a.sell(DAY, &[("milk", 1000, 199)])]);
+    store.ingest(&[a.sell(DAY, &[("milk", 1000, 199)])]);
     assert_eq!(
         statuses(&store),
         [LaneDayStatus::Open, LaneDayStatus::Closed]
     );
-    let closed = a.write(fact(Event::Drawer(DrawerEvent::DayClosed {
+    let closed = a.write(register_fact(Event::Drawer(DrawerEvent::DayClosed {
         day,
         unreplicated_receipts: 0,
         by: "103".into(),
         at: fixed_time(),
     })));
-    ingest(&mut store, vec![closed]);
+    store.ingest(&[closed]);
     assert_eq!(statuses(&store), [LaneDayStatus::Closed; 2]);
 }
 
 #[test]
 fn sales_are_totaled_by_item_and_by_cashier_for_each_day() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     let sold = a.sell(DAY, &[("milk", 1000, 199), ("tea", 2000, 500)]);
     let next_day = a.sell("2026-11-28", &[("milk", 7000, 1393)]);
-    ingest(&mut store, vec![sold, next_day]);
-    let signed_in = b.write(fact(Event::Session(model::SessionEvent::SignedIn {
-        employee: "102".into(),
-        name: "Ben".to_owned(),
-        role: catalog::Role::Cashier,
-        at: fixed_time(),
-    })));
-    let no_sale = b.write(fact(Event::Drawer(DrawerEvent::NoSale {
+    store.ingest(&[sold, next_day]);
+    let signed_in = b.write(register_fact(Event::Session(
+        model::SessionEvent::SignedIn {
+            employee: "102".into(),
+            name: "Ben".to_owned(),
+            role: catalog::Role::Cashier,
+            at: fixed_time(),
+        },
+    )));
+    let no_sale = b.write(register_fact(Event::Drawer(DrawerEvent::NoSale {
         reason: "change".to_owned(),
         by: "103".into(),
         at: fixed_time(),
     })));
     let sold = b.sell(DAY, &[("milk", 2000, 398)]);
-    ingest(&mut store, vec![signed_in, no_sale, sold]);
+    store.ingest(&[signed_in, no_sale, sold]);
 
-    let day = DAY.parse::<BusinessDay>().unwrap();
+    let day = business_day();
     let page = |after, limit| {
         let items = store.view().item_sales(&day, after, limit).unwrap();
         Vec::from_iter(items.iter().map(|(id, of)| format!("{id} {}", of.milli)))

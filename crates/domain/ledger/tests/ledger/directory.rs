@@ -1,7 +1,7 @@
 //! Tests that customer records converge in any order, and that journals hold no personal details.
 
 use catalog::{CustomerField, Record, Reference, Settings, Tier, TierThresholds};
-use ledger::{CustomerCursor, CustomerRecord, Edit, Proposal, StoreId, Table, Tables};
+use ledger::{CustomerCursor, CustomerRecord, Edit, StoreId, Table, Tables};
 use model::PurchaseHistory;
 use proptest::prelude::*;
 
@@ -154,8 +154,7 @@ fn the_tier_follows_the_spend_in_all_stores() {
         [Tier::Basic, Tier::Silver]
     );
     // The customer spends 20.00 in this store.
-    let entries = vec![Journal::for_lane('a').write(parse_fact("sell 700", 'a', 1))];
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest(&[Journal::for_lane('a').write(parse_fact("sell 700", 'a', 1))]);
     assert_eq!(
         [2999, 3000].map(|it| tier(&store, it)),
         [Tier::Silver, Tier::Gold]

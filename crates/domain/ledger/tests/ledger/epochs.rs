@@ -3,59 +3,16 @@
 use std::collections::BTreeSet;
 
 use ledger::{
-    ClosingRecord, DepartureReason, Entry, Epoch, EpochCause, ExceptionKind, Fact, Incarnation,
-    LaneId, Outcome, Proposal, Settlement, ShareRequest, StoreId, Transfer,
+    DepartureReason, Epoch, EpochCause, ExceptionKind, Fact, Incarnation, LaneId, Outcome,
+    Proposal, Settlement, ShareRequest, StoreId, Transfer,
 };
 use model::{CartId, LimitedResource, Reservation, Share, ShareId, Tender};
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, invite, lane, line_total, receipt, usd,
+    DAY, Journal, TestStore, completed_fact, fixed_time, invite, lane, line_total, one_lane,
+    receipt, two_lanes, usd,
 };
 use crate::membership::{admit, assert_refused, lane_record, retire};
-
-impl TestStore {
-    pub fn closing_record(&self) -> ClosingRecord {
-        self.view().closing_record(self.index).unwrap()
-    }
-
-    /// Starts the next epoch as lane 1, and returns it.
-    fn begin_epoch(&mut self, cause: EpochCause) -> Epoch {
-        let epoch = Epoch::of(self.index).next(1);
-        self.index = epoch.base();
-        assert_eq!(self.apply(&Proposal::BeginEpoch(cause)), Outcome::Done);
-        epoch
-    }
-
-    fn finish_replay(&mut self, entries: &[Entry]) {
-        let entries = entries.to_vec();
-        let proof = Vec::new();
-        self.apply(&Proposal::Replay { entries, proof });
-        assert_eq!(self.apply(&Proposal::EndReplay), Outcome::Done);
-    }
-
-    fn ingest_fact(&mut self, journal: &mut Journal, fact: Fact) {
-        let entries = vec![journal.write(fact)];
-        self.apply(&Proposal::Ingest { entries });
-    }
-
-    /// Copies the store's decisions into `journal`, as the leader does.
-    fn journal_decisions(&mut self, journal: &mut Journal) {
-        for decision in self.view().unjournaled_decisions().unwrap() {
-            self.ingest_fact(journal, Fact::Decided(decision));
-        }
-        assert_eq!(self.view().unjournaled_decisions().unwrap(), []);
-    }
-
-    fn free_balance(&self) -> i64 {
-        let view = self.view();
-        view.available_units(&view.escrow(&card()).unwrap())
-            .unwrap()
-    }
-
-    fn missing(&self) -> BTreeSet<LaneId> {
-        self.view().missing_lanes().unwrap()
-    }
-}
 
 fn lanes(letters: &str) -> BTreeSet<LaneId> {
     letters.chars().map(lane).collect()
@@ -70,6 +27,12 @@ fn without(letters: &str) -> EpochCause {
 
 fn card() -> LimitedResource {
     LimitedResource::GiftCard("G-1".into())
+}
+
+fn free_balance(store: &TestStore) -> i64 {
+    let view = store.view();
+    view.available_units(&view.escrow(&card()).unwrap())
+        .unwrap()
 }
 
 /// Returns a sale that loads the gift card, or that pays with it if `minor` is negative.
@@ -176,8 +139,7 @@ pub fn store_with_decisions() -> TestStore {
 
 #[test]
 fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut journal = Journal::for_lane('b');
+    let (mut store, _, mut journal) = two_lanes();
     let load = card_sale(&journal, 1000);
     store.ingest_fact(&mut journal, load);
     let mut founder = store.clone();
@@ -190,10 +152,9 @@ fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
         assert_refused(&founder.apply(&command), "catching up");
     }
     // An ordinary offer could overtake the entries that it depends on.
-    let entries = journal.entries.clone();
-    founder.apply(&Proposal::Ingest { entries });
+    founder.ingest(&journal.entries);
     assert_refused(&founder.apply(&Proposal::EndReplay), "incomplete");
-    assert_eq!(founder.free_balance(), 1000);
+    assert_eq!(free_balance(&founder), 1000);
 
     founder.finish_replay(&journal.entries);
     assert_eq!(founder.view().replay_in_progress().unwrap(), None);
@@ -201,7 +162,7 @@ fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
         founder.apply(&claim('a', 150)),
         Outcome::Granted { .. }
     ));
-    assert_eq!(founder.free_balance(), 50);
+    assert_eq!(free_balance(&founder), 50);
     assert_eq!(
         (founder.exceptions(), founder.missing()),
         (Vec::new(), lanes(""))
@@ -233,7 +194,7 @@ fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
             assert_eq!(founder.view().open_exception_count().unwrap(), 0);
             // Head office repeats the transfer, which must not be credited again.
             founder.apply(&transfer(Some(700)));
-            assert_eq!(founder.free_balance(), 200);
+            assert_eq!(free_balance(&founder), 200);
             founder.apply(&invite(10, 1_000));
             let admitted = founder.apply(&admit(10, 'e', 0));
             assert!(
@@ -272,8 +233,7 @@ fn a_settlement_follows_its_exception_to_another_number() {
 #[test]
 fn a_share_stays_reserved_in_the_next_epoch_until_its_lane_reports() {
     for closes_during_replay in [false, true] {
-        let mut store = TestStore::with_lanes("ab");
-        let mut a = Journal::for_lane('a');
+        let (mut store, mut a, _) = two_lanes();
         let mut founder = store.clone();
         let load = card_sale(&a, 1000);
         store.ingest_fact(&mut a, load);
@@ -289,9 +249,9 @@ fn a_share_stays_reserved_in_the_next_epoch_until_its_lane_reports() {
         }
         founder.begin_epoch(EpochCause::Handover(closing));
         founder.finish_replay(&a.entries);
-        assert_eq!(founder.free_balance(), 450);
+        assert_eq!(free_balance(&founder), 450);
         founder.ingest_fact(&mut Journal::for_lane('b'), Fact::LaneClosed);
-        assert_eq!(founder.free_balance(), 1050);
+        assert_eq!(free_balance(&founder), 1050);
         let totals = founder.view().reservation_totals().unwrap();
         assert!(totals.values().all(|sum| sum.is_balanced()), "{totals:?}");
     }
@@ -305,7 +265,7 @@ fn a_share_is_not_restored_if_its_lane_has_closed_since() {
     store.apply(&claim('b', 600));
     founder.begin_epoch(EpochCause::Handover(store.closing_record()));
     founder.finish_replay(&[Journal::for_lane('b').write(Fact::LaneClosed)]);
-    assert_eq!(founder.free_balance(), 1000);
+    assert_eq!(free_balance(&founder), 1000);
 }
 
 #[test]
@@ -319,9 +279,7 @@ fn an_automatic_repair_is_not_attributed_to_a_manager() {
         let missing = lanes("b");
         store.begin_epoch(EpochCause::Manager { by, missing });
         store.finish_replay(&[]);
-        let message = store.view().exception_list().unwrap()[0]
-            .message
-            .to_string();
+        let message = store.first_exception_message();
         assert!(message.starts_with(expected), "{message}");
     }
 }
@@ -350,14 +308,14 @@ fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
     assert_eq!(store.missing(), lanes("d"));
     store.apply(&transfer(None));
     assert_eq!(
-        store.free_balance(),
+        free_balance(&store),
         1000,
         "nothing is sent to other stores yet"
     );
     store.apply(&settle(3));
     assert_eq!(store.missing(), lanes(""));
     store.apply(&transfer(None));
-    assert_eq!(store.free_balance(), 0);
+    assert_eq!(free_balance(&store), 0);
 }
 
 #[test]
@@ -381,8 +339,7 @@ fn overspending_is_judged_once_the_missing_lanes_have_returned() {
 
 #[test]
 fn a_lane_that_the_founder_learns_of_during_the_replay_is_missing() {
-    let mut store = TestStore::with_lanes("a");
-    let mut journal = Journal::for_lane('a');
+    let (mut store, mut journal) = one_lane();
     let mut older_copy = store.clone();
     store.apply(&invite(10, 1_000));
     store.apply(&admit(10, 'b', 0));
@@ -419,8 +376,7 @@ fn a_missing_lane_stays_missing_in_later_epochs() {
 
 #[test]
 fn head_offices_latest_address_survives_a_new_epoch() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut journal = Journal::for_lane('b');
+    let (mut store, _, mut journal) = two_lanes();
     let mut founder = store.clone();
     let enroll = |revision, host| Proposal::Enroll(enrollment(revision, host));
     for command in [enroll(1, "z"), enroll(2, "b"), enroll(2, "b")] {

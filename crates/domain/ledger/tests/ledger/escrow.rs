@@ -8,7 +8,7 @@ use ledger::{
 use model::{LimitedResource, Reservation, Share, ShareId, Shortage};
 
 use crate::customers::parse_fact;
-use crate::fixtures::{Journal, TestStore, fixed_time, lane};
+use crate::fixtures::{Journal, TestStore, fixed_time, lane, two_lanes};
 
 fn id(number: u64) -> ShareId {
     ShareId { started: 1, number }
@@ -66,10 +66,9 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
     let mut store = TestStore::with_lanes("ab");
     claim(&mut store, 'b', 1, offer(), (50, 0));
     // Only the lane that owns a share can return it.
-    let entries = vec![Journal::for_lane('a').write(Fact::SharesReturned {
+    store.ingest(&[Journal::for_lane('a').write(Fact::SharesReturned {
         shares: vec![id(1)],
-    })];
-    store.apply(&Proposal::Ingest { entries });
+    })]);
     for (leases_expired, expected) in [(false, 0), (true, 1), (true, 1)] {
         store.apply(&Proposal::LaneUnreachable {
             lane: lane('b'),
@@ -103,8 +102,7 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
 
 #[test]
 fn a_lane_that_closes_keeps_no_shares() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut journal = Journal::for_lane('b');
+    let (mut store, _, mut journal) = two_lanes();
     let request = |started, units| Proposal::Claim {
         lane: lane('b'),
         entries: Vec::new(),
@@ -123,8 +121,7 @@ fn a_lane_that_closes_keeps_no_shares() {
     // The second share belongs to the next process, whose request overtook the first one's last entry.
     store.apply(&request(1, 30));
     store.apply(&request(2, 5));
-    let entries = vec![journal.write(Fact::LaneClosed)];
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest(&[journal.write(Fact::LaneClosed)]);
     assert_eq!(held(&store), 5);
     // A request that was still in flight when the lane closed is refused.
     crate::membership::assert_refused(&store.apply(&request(1, 30)), "has closed");
@@ -194,11 +191,9 @@ fn a_late_top_up_is_returned_thirty_seconds_after_the_last_sale() {
 
 #[test]
 fn held_points_stay_held_after_a_customer_merge() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut journal = Journal::for_lane('a');
+    let (mut store, mut journal, _) = two_lanes();
     let mut apply_step = |store: &mut TestStore, text| {
-        let entries = vec![journal.write(parse_fact(text, 'a', 1))];
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&[journal.write(parse_fact(text, 'a', 1))]);
     };
     apply_step(&mut store, "sell 700");
     assert_eq!(

@@ -1,15 +1,16 @@
 //! Tests for returns without a receipt, stock movements and training mode.
 
 use catalog::{Record, Settings, UnreceiptedReturns};
-use ledger::{Entry, ExceptionKind, Proposal};
+use ledger::ExceptionKind;
 use model::{
-    CartId, Event, Line, Receipt, ReturnBasis, ReturnOrigin, Returner, SaleEvent, StockEvent,
+    Event, Line, Receipt, ReturnBasis, ReturnOrigin, Returner, SaleEvent, StockEvent,
     StockOperation, TrainingEvent, UnreceiptedReturn,
 };
 use money::Money;
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line, line_total, receipt, usd,
+    DAY, Journal, TestStore, business_day, cart_id, completed_fact, fixed_time, lane, line,
+    line_total, one_lane, receipt, register_fact, two_lanes, usd,
 };
 
 /// Builds a line that refunds one milk without a receipt.
@@ -43,47 +44,27 @@ pub fn customer_returner() -> Returner {
 
 /// Returns a receipt on lane `a` that refunds `minor` without an original receipt.
 pub fn unreceipted_return(number: u64, day: &str, from: Returner, minor: i64) -> Receipt {
-    let cart = CartId {
-        lane: lane('a'),
-        number,
-    };
-    let mut receipt = receipt(cart, day, &[]);
+    let mut receipt = receipt(cart_id('a', number), day, &[]);
     receipt.lines = vec![unreceipted_line(from, usd(minor), true)];
     receipt
 }
 
-fn ingest(store: &mut TestStore, entries: Vec<Entry>) {
-    store.apply(&Proposal::Ingest { entries });
-}
-
 #[test]
 fn counts_returns_without_a_receipt_by_person_and_day() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     let entries = [
-        a.write(completed_fact(unreceipted_return(
-            1,
-            DAY,
-            customer_returner(),
-            4000,
-        ))),
-        b.write(completed_fact(unreceipted_return(
-            2,
-            DAY,
-            customer_returner(),
-            2000,
-        ))),
-        b.write(completed_fact(unreceipted_return(
+        a.complete(unreceipted_return(1, DAY, customer_returner(), 4000)),
+        b.complete(unreceipted_return(2, DAY, customer_returner(), 2000)),
+        b.complete(unreceipted_return(
             3,
             "2026-11-28",
             customer_returner(),
             3000,
-        ))),
-        b.write(completed_fact(unreceipted_return(4, DAY, document(), 500))),
+        )),
+        b.complete(unreceipted_return(4, DAY, document(), 500)),
     ];
     for entry in entries {
-        ingest(&mut store, vec![entry]);
+        store.ingest(&[entry]);
     }
     let check = |day: &str, from: Returner, expected: i64| {
         let day = day.parse::<model::BusinessDay>().unwrap();
@@ -119,37 +100,18 @@ fn exceeding_the_daily_return_limit_raises_one_exception() {
     let mut a = Journal::for_lane('a');
     let mut b = Journal::for_lane('b');
     let entries = [
-        a.write(completed_fact(unreceipted_return(
-            1,
-            DAY,
-            customer_returner(),
-            5000,
-        ))),
-        b.write(completed_fact(unreceipted_return(
-            2,
-            DAY,
-            customer_returner(),
-            1,
-        ))),
-        b.write(completed_fact(unreceipted_return(
-            3,
-            DAY,
-            customer_returner(),
-            1,
-        ))),
+        a.complete(unreceipted_return(1, DAY, customer_returner(), 5000)),
+        b.complete(unreceipted_return(2, DAY, customer_returner(), 1)),
+        b.complete(unreceipted_return(3, DAY, customer_returner(), 1)),
     ];
     for entry in entries {
-        ingest(&mut store, vec![entry]);
+        store.ingest(&[entry]);
     }
     let expected = (ExceptionKind::ReturnedOverLimit, Some((lane('b'), 1)));
     assert_eq!(store.exceptions(), [expected]);
-    let list = store.view().exception_list().unwrap();
+    let message = store.first_exception_message();
     let words = "50.01 was refunded without a receipt to customer/700 on 2026-11-27, over the limit of 50.00";
-    assert!(
-        list[0].message.to_string().starts_with(words),
-        "{}",
-        list[0].message
-    );
+    assert!(message.starts_with(words), "{message}");
 }
 
 fn stock_moved(operation: StockOperation, milli: i64) -> Event {
@@ -184,19 +146,16 @@ fn stock_movements_commute() {
         .map(|(operation, milli)| stock_moved(operation, milli))
         .collect();
     let stock_after = |movements: &mut dyn Iterator<Item = &Event>| {
-        let mut store = TestStore::with_lanes("a");
-        let mut a = Journal::for_lane('a');
+        let (mut store, mut a) = one_lane();
         assert_eq!(
             store.view().tracked_stock_milli(&"milk".into()).unwrap(),
             None
         );
         for event in movements {
             let event = event.clone();
-            let request = None;
-            let entry = a.write(ledger::Fact::Register { event, request });
-            ingest(&mut store, vec![entry]);
+            store.ingest(&[a.write(register_fact(event))]);
         }
-        ingest(&mut store, vec![a.sell(DAY, &[("milk", 1000, 99)])]);
+        store.ingest(&[a.sell(DAY, &[("milk", 1000, 99)])]);
         assert_eq!(store.exceptions(), []);
         let page = store.view().stock_after(None, 10).unwrap();
         assert_eq!(page.len(), 1);
@@ -213,10 +172,7 @@ fn stock_movements_commute() {
 /// Returns the events of a training session with one sale.
 fn training() -> Vec<Event> {
     let by = || "102".into();
-    let cart = CartId {
-        lane: lane('a'),
-        number: 1,
-    };
+    let cart = cart_id('a', 1);
     let mut receipt = receipt(cart, DAY, &[("milk", 1000, 99)]);
     receipt.id = "T1-000001".into();
     receipt.detail.training = true;
@@ -237,12 +193,11 @@ fn training() -> Vec<Event> {
 
 #[test]
 fn training_does_not_change_the_ledger() {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
-    ingest(&mut store, vec![a.sell(DAY, &[("milk", 1000, 99)])]);
+    let (mut store, mut a) = one_lane();
+    store.ingest(&[a.sell(DAY, &[("milk", 1000, 99)])]);
     let summary = |store: &TestStore| {
         let view = store.view();
-        let day = DAY.parse::<model::BusinessDay>().unwrap();
+        let day = business_day();
         (
             view.daily_totals().unwrap(),
             view.tallies(&day).unwrap(),
@@ -253,9 +208,7 @@ fn training_does_not_change_the_ledger() {
     };
     let before = summary(&store);
     for event in training() {
-        let request = None;
-        let entry = a.write(ledger::Fact::Register { event, request });
-        ingest(&mut store, vec![entry]);
+        store.ingest(&[a.write(register_fact(event))]);
     }
     assert_eq!(summary(&store), before);
     assert_eq!(store.view().entry_count().unwrap(), 4);
@@ -263,25 +216,16 @@ fn training_does_not_change_the_ledger() {
 
 #[test]
 fn tracks_stock_by_lot_for_lot_tracked_items() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     let received = |lot: &str, milli| {
         let mut event = stock_moved(StockOperation::Receive { reference: None }, milli);
         if let Event::Stock(StockEvent::StockMoved { lot: of, .. }) = &mut event {
             *of = Some(lot.to_owned());
         }
-        ledger::Fact::Register {
-            event,
-            request: None,
-        }
+        register_fact(event)
     };
     let sold = |number: u64, lot: &str, milli, by_lot| {
-        let cart = CartId {
-            lane: lane('b'),
-            number,
-        };
-        let mut receipt = receipt(cart, DAY, &[("milk", milli, 99)]);
+        let mut receipt = receipt(cart_id('b', number), DAY, &[("milk", milli, 99)]);
         receipt.lines[0].detail.marks.lot = Some(lot.to_owned());
         receipt.lines[0].detail.by_lot = by_lot;
         completed_fact(receipt)
@@ -295,7 +239,7 @@ fn tracks_stock_by_lot_for_lot_tracked_items() {
         b.write(sold(4, "L1", 1000, false)),
     ];
     for entry in entries {
-        ingest(&mut store, vec![entry]);
+        store.ingest(&[entry]);
     }
     let view = store.view();
     let lots = view.lots(&"milk".into(), 10).unwrap();
@@ -307,8 +251,7 @@ fn tracks_stock_by_lot_for_lot_tracked_items() {
 
 #[test]
 fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a) = one_lane();
     let mut back = unreceipted_return(1, DAY, document(), 100);
     back.lines[0].detail.marks.serial = Some("u1".to_owned());
     let piece = model::LimitedResource::Serial {
@@ -319,20 +262,13 @@ fn a_serial_number_returned_without_a_receipt_is_restocked_once() {
         sale::StoreQueries::is_serial_returned(&store.view(), &piece, receipt)
     };
     assert!(!is_back(&store, None));
-    ingest(&mut store, vec![a.write(completed_fact(back))]);
+    store.ingest(&[a.complete(back)]);
     assert!(is_back(&store, None));
     assert_eq!(store.view().supply(&piece).unwrap(), 1);
     // Once the unit is sold again, it can only be returned with the new receipt.
-    let mut sold = receipt(
-        CartId {
-            lane: lane('a'),
-            number: 2,
-        },
-        DAY,
-        &[("milk", 1000, 100)],
-    );
+    let mut sold = receipt(cart_id('a', 2), DAY, &[("milk", 1000, 100)]);
     sold.id = "1-000002".into();
     sold.lines[0].detail.marks.serial = Some("U1".to_owned());
-    ingest(&mut store, vec![a.write(completed_fact(sold))]);
+    store.ingest(&[a.complete(sold)]);
     assert!(is_back(&store, Some("1-000000")) && !is_back(&store, Some("1-000002")));
 }

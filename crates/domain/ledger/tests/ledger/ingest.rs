@@ -11,7 +11,7 @@ use model::{BusinessDay, CartId};
 use money::{Currency, Money};
 use proptest::prelude::*;
 
-use crate::fixtures::{DAY, Journal, TestStore, completed_fact, lane, receipt};
+use crate::fixtures::{DAY, Journal, TestStore, cart_id, lane, one_lane, receipt, two_lanes};
 
 /// Returns a journal of nine sales on lane `letter`.
 fn journal(letter: char) -> Journal {
@@ -147,17 +147,14 @@ fn refuses_entries_before_the_store_exists() {
 
 #[test]
 fn totals_and_stock_match_the_receipts() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    let entries = vec![
+    let (mut store, mut a, mut b) = two_lanes();
+    store.ingest(&[
         a.write(Fact::LaneClosed),
         a.sell(DAY, &[("milk", 2000, 198), ("ham", 455, 250)]),
         a.sell(DAY, &[("milk", 1000, 99)]),
         b.sell("2026-11-26", &[("milk", 1000, 99)]),
         b.sell(DAY, &[]),
-    ];
-    store.apply(&Proposal::Ingest { entries });
+    ]);
     let total = |receipts, lines, minor: i64| DayFigures {
         receipts,
         lines,
@@ -185,22 +182,18 @@ fn totals_and_stock_match_the_receipts() {
 
 #[test]
 fn an_entry_of_a_later_release_is_kept_and_reported() {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
-    let entries = vec![
+    let (mut store, mut a) = one_lane();
+    store.ingest(&[
         a.write_with_version(99, Fact::LaneClosed),
         a.sell(DAY, &[("1", 1000, 100)]),
-    ];
-    store.apply(&Proposal::Ingest { entries });
+    ]);
     assert_eq!(store.view().entry_count().unwrap(), 2);
     assert_eq!(
         store.exceptions(),
         [(ExceptionKind::UnreadableFact, Some((lane('a'), 1)))]
     );
     // The entry will never be counted, so the message asks for a manual correction.
-    let message = store.view().exception_list().unwrap()[0]
-        .message
-        .to_string();
+    let message = store.first_exception_message();
     for words in [
         "even after an upgrade",
         "the same version",
@@ -214,8 +207,7 @@ fn an_entry_of_a_later_release_is_kept_and_reported() {
 #[test]
 fn an_uncountable_receipt_does_not_block_others() {
     let check = |spoil: &dyn Fn(&mut model::Receipt), expected: &str| {
-        let mut store = TestStore::with_lanes("a");
-        let mut a = Journal::for_lane('a');
+        let (mut store, mut a) = one_lane();
         let number = 2;
         let mut spoiled = receipt(
             CartId {
@@ -226,12 +218,11 @@ fn an_uncountable_receipt_does_not_block_others() {
             &[("1", 1000, 7)],
         );
         spoil(&mut spoiled);
-        let entries = vec![
+        store.ingest(&[
             a.sell(DAY, &[("1", 1000, 100)]),
-            a.write(completed_fact(spoiled)),
+            a.complete(spoiled),
             a.sell(DAY, &[("1", 1000, 100)]),
-        ];
-        store.apply(&Proposal::Ingest { entries });
+        ]);
         let exceptions = store.view().exception_list().unwrap();
         assert_eq!(exceptions.len(), 1);
         assert_eq!(exceptions[0].kind, ExceptionKind::NotCounted);
@@ -260,10 +251,7 @@ fn adding_totals_is_atomic() {
     let one = |minor| {
         let mut total = DayTotal::zero(Currency::USD);
         let number = 1;
-        let cart = CartId {
-            lane: lane('a'),
-            number,
-        };
+        let cart = cart_id('a', number);
         let receipt = Box::new(receipt(cart, DAY, &[("1", 1000, minor)]));
         let completed = model::SaleEvent::Completed { cart, receipt };
         total.add_event(&model::Event::Sale(completed)).unwrap();
@@ -302,12 +290,11 @@ proptest! {
             pending.extend_from_slice(&entries[from..(from + count).min(entries.len())]);
             if end_of_command {
                 let entries = std::mem::take(&mut pending);
-                store.apply(&Proposal::Ingest { entries });
+                store.ingest(&entries);
             }
         }
         for journal in &journals {
-            let entries = journal.entries.clone();
-            store.apply(&Proposal::Ingest { entries });
+            store.ingest(&journal.entries);
         }
         let mut applied: BTreeMap<LaneId, Vec<Entry>> = BTreeMap::new();
         for (expected, (global, entry)) in (1..).zip(store.view().entries_after(0, 100).unwrap()) {

@@ -1,10 +1,10 @@
 //! Tests that redemptions of limited promotions are counted per store, per business day and per customer, and
 //! that returns are subtracted.
 
-use ledger::{Proposal, REDEMPTION_DAYS_KEPT};
-use model::{BusinessDay, CartId, LineTotal, PromotionTotal, Receipt, ReturnBasis, ReturnOrigin};
+use ledger::REDEMPTION_DAYS_KEPT;
+use model::{BusinessDay, LineTotal, PromotionTotal, Receipt};
 
-use crate::fixtures::{self, Journal, TestStore, completed_fact, lane, receipt, usd};
+use crate::fixtures::{self, Journal, TestStore, cart_id, receipt, return_origin, usd};
 
 fn part(promotion: &str, times: u32) -> PromotionTotal {
     PromotionTotal {
@@ -38,10 +38,7 @@ pub fn parse_receipt(id: &str, text: &str) -> Receipt {
         words.get(at + 1).copied()
     };
     let day = after("on").unwrap_or("2026-11-27");
-    let cart = CartId {
-        lane: lane(id.chars().next().unwrap()),
-        number: 1,
-    };
+    let cart = cart_id(id.chars().next().unwrap(), 1);
     let free = words[0] == "free";
     let first = usize::from(free || words[0] == "back");
     let pieces: i64 = words[first].parse().unwrap();
@@ -49,17 +46,7 @@ pub fn parse_receipt(id: &str, text: &str) -> Receipt {
     receipt.id = id.into();
     receipt.customer = after("for").map(Into::into);
     if let Some(source) = after("of") {
-        receipt.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-            basis: ReturnBasis::Receipted {
-                receipt: source.into(),
-                line: 1,
-            },
-            funding: Default::default(),
-            cost: line_total(1, Some("tv")),
-            reason: "broken".to_owned(),
-            restock: true,
-            gift: false,
-        }));
+        receipt.lines[0].detail.returned = Some(return_origin(source, line_total(1, Some("tv"))));
         receipt.totals.lines = vec![line_total(1, Some("tv"))];
         receipt.totals.promotions = vec![part("tv", 0)];
         return receipt;
@@ -95,9 +82,8 @@ impl Fixture {
     fn step(&mut self, step: &str) {
         let (id, text) = step.split_once(": ").unwrap();
         let journal = usize::from(id.starts_with('b'));
-        let entry = self.journals[journal].write(completed_fact(parse_receipt(id, text)));
-        let entries = vec![entry];
-        self.store.apply(&Proposal::Ingest { entries });
+        let entry = self.journals[journal].complete(parse_receipt(id, text));
+        self.store.ingest(&[entry]);
     }
 
     /// Returns five redemption counts:

@@ -11,7 +11,6 @@ mod day;
 mod directory;
 mod epochs;
 mod escrow;
-mod fixtures;
 mod forgeries;
 mod golden;
 mod goods;
@@ -36,3 +35,5 @@ mod tentative;
 mod two_stores;
 mod voids;
 mod witness;
+
+use testkit::journals as fixtures;

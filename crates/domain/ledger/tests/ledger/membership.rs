@@ -5,7 +5,9 @@ use ledger::{
     InvitationId, LaneRecord, Outcome, Proposal,
 };
 
-use crate::fixtures::{DAY, Journal, STORE, TestStore, creation_commands, invite, lane};
+use crate::fixtures::{
+    DAY, Journal, STORE, TestStore, creation_commands, invite, lane, one_lane, two_lanes,
+};
 
 pub fn admit(invitation: InvitationId, letter: char, now_ms: u64) -> Proposal {
     Proposal::Admit {
@@ -143,8 +145,7 @@ fn retirement_is_permanent_but_entries_are_still_ingested() {
         "no such lane",
     );
     let mut journal = Journal::for_lane('b');
-    let entries = vec![journal.write(Fact::LaneClosed)];
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest(&[journal.write(Fact::LaneClosed)]);
     assert_refused(
         &store.apply(&retire('b', DepartureReason::NeverStarted)),
         "already started",
@@ -170,15 +171,13 @@ fn retirement_is_permanent_but_entries_are_still_ingested() {
         &store.apply(&retire('a', DepartureReason::Retired)),
         "last lane",
     );
-    let entries = vec![journal.write(Fact::LaneClosed)];
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest(&[journal.write(Fact::LaneClosed)]);
     assert_eq!(lane_record(&store, 'b').head.next_seq, 3);
 }
 
 #[test]
 fn a_lane_is_marked_closed_until_its_next_start() {
-    let mut store = TestStore::with_lanes("a");
-    let mut journal = Journal::for_lane('a');
+    let (mut store, mut journal) = one_lane();
     let started = Fact::LaneStarted {
         name: "Lane 1".to_owned(),
         release: "0.1.0".to_owned(),
@@ -189,8 +188,7 @@ fn a_lane_is_marked_closed_until_its_next_start() {
         (Fact::LaneClosed, true),
         (started, false),
     ] {
-        let entries = vec![journal.write(fact)];
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&[journal.write(fact)]);
         assert_eq!(lane_record(&store, 'a').closed, closed);
     }
 }
@@ -244,8 +242,7 @@ fn a_sale_on_a_clone_raises_one_exception_and_is_not_counted() {
     copy.write(Fact::LaneClosed);
     copy.sell(DAY, &[("1", 1000, 700)]);
     original.sell(DAY, &[("1", 1000, 250)]);
-    let entries = original.entries.clone();
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest(&original.entries);
     let totals = store.view().daily_totals().unwrap();
     // Lanes b and c both salvage the clone's entries. Each of them salvages the clone's sale twice.
     for letter in ['b', 'c'] {
@@ -255,14 +252,12 @@ fn a_sale_on_a_clone_raises_one_exception_and_is_not_counted() {
             journal.write(Fact::Salvaged { entry });
         }
         let entries = journal.entries;
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&entries);
     }
     assert_eq!(store.view().daily_totals().unwrap(), totals);
     let salvaged = (ExceptionKind::SoldOnClone, Some((lane('b'), 2)));
     assert_eq!(store.exceptions(), [salvaged]);
-    let message = store.view().exception_list().unwrap()[0]
-        .message
-        .to_string();
+    let message = store.first_exception_message();
     assert!(
         message.contains("Receipt 1-000003 for 7.00 was"),
         "{message}"
@@ -274,12 +269,11 @@ fn a_sale_on_a_clone_raises_one_exception_and_is_not_counted() {
 
 #[test]
 fn salvaging_a_sale_that_was_counted_raises_no_exception() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut original = Journal::for_lane('a');
+    let (mut store, mut original, _) = two_lanes();
     original.sell(DAY, &[("1", 1000, 100)]);
     let mut entries = original.entries;
     let entry = entries[0].clone();
     entries.push(Journal::for_lane('b').write(Fact::Salvaged { entry }));
-    store.apply(&Proposal::Ingest { entries });
+    store.ingest(&entries);
     assert!(store.exceptions().is_empty());
 }

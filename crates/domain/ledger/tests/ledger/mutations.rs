@@ -13,7 +13,9 @@ use model::{CartEvent, Event, Register, ReturnBasis, SaleEvent, TrainingEvent};
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 
-use crate::fixtures::{Journal, TestStore, completed_fact, fixed_time, lane};
+use crate::fixtures::{
+    Journal, cart_id, completed_fact, fixed_time, lane, register_fact, two_lanes,
+};
 use crate::samples;
 
 thread_local! {
@@ -168,8 +170,7 @@ struct Stage {
 
 impl Stage {
     fn new() -> Stage {
-        let mut store = TestStore::with_lanes("ab");
-        let mut journal = Journal::for_lane('a');
+        let (mut store, mut journal, _) = two_lanes();
         let mut register = Register::default();
         let first = |name: &str| samples::events().into_iter().find(|it| it.name() == name);
         let mut events =
@@ -184,11 +185,9 @@ impl Stage {
         events.extend(ebt.map(|tender| Event::Cart(CartEvent::Tendered { cart, tender })));
         for event in events {
             sale::evolve(&mut register, &event);
-            let request = None;
-            journal.write(Fact::Register { event, request });
+            journal.write(register_fact(event));
         }
-        let entries = journal.entries.clone();
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&journal.entries);
         let file = PromotionFile::parse("schema = 1").unwrap();
         Stage {
             tables: store.tables,
@@ -254,10 +253,7 @@ impl Stage {
 
 /// Returns a receipt that returns one unit of the first line of `sold`, and then the rest.
 fn return_all(sold: &model::Receipt) -> Fact {
-    let cart = model::CartId {
-        lane: lane('b'),
-        number: 99,
-    };
+    let cart = cart_id('b', 99);
     let lines = [("milk", 1000, 0), ("milk", 99_000, 0)];
     let mut receipt = crate::fixtures::receipt(cart, crate::fixtures::DAY, &lines);
     for line in &mut receipt.lines {
@@ -336,9 +332,8 @@ fn deeply_nested_events_do_not_overflow_the_stack() {
     let inner = Event::Session(model::SessionEvent::SignedOut { at: fixed_time() });
     let event = Box::new(inner.clone());
     let wrapped = encode(&Event::Training(TrainingEvent::Training { event }));
-    let request = None;
     let event = inner.clone();
-    let fact = encode(&Fact::Register { event, request });
+    let fact = encode(&register_fact(event));
     let inner = encode(&inner);
     let [outer, wrapper] = [&fact, &wrapped].map(|bytes| bytes.strip_suffix(&inner[..]).unwrap());
     let nested = |depth| stage.exercise(&[outer, &wrapper.repeat(depth), &inner].concat());

@@ -1,41 +1,28 @@
 //! Tests for card payments accepted while the acquirer was unreachable.
 
-use ledger::{ExceptionKind, Fact, Proposal};
+use ledger::ExceptionKind;
 use model::{
-    CardApproval, CardEvent, CardPayment, CardResponse, CardTransaction, CartId, Event,
-    OfflineCardPayment, Receipt, Tender,
+    CardApproval, CardEvent, CardPayment, CardResponse, Event, OfflineCardPayment, Receipt, Tender,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, receipt, usd};
+use crate::fixtures::{
+    DAY, card_approval, cart_id, fixed_time, lane, receipt, register_fact, two_lanes, usd,
+};
 
 pub fn approval(minor: i64, id: &str, charge_at: Option<&str>) -> CardApproval {
     CardApproval {
-        amount: usd(minor),
-        tip: None,
-        transaction: CardTransaction {
-            id: id.to_owned(),
-            time: "2026-11-27T10:00:00Z".to_owned(),
-        },
         brand: Some("VISA".to_owned()),
         last_four: Some("0119".to_owned()),
-        token: None,
-        approval_code: None,
         offline: charge_at.is_some(),
         charge_at: charge_at.map(str::to_owned),
         slip: vec!["MERCHANT COPY".to_owned()],
-        customer_slip: Vec::new(),
-        signature: false,
-        cash_back: None,
+        ..card_approval(minor, id)
     }
 }
 
 /// Returns a receipt for 1.98 paid with an offline card payment.
 pub fn offline_receipt() -> Receipt {
-    let cart = CartId {
-        lane: lane('a'),
-        number: 1,
-    };
-    let mut receipt = receipt(cart, DAY, &[("milk", 2000, 198)]);
+    let mut receipt = receipt(cart_id('a', 1), DAY, &[("milk", 2000, 198)]);
     receipt.id = "1-000001".into();
     receipt.tenders = vec![Tender::Card {
         amount: usd(198),
@@ -73,21 +60,18 @@ fn an_offline_card_is_charged_once_or_raises_an_exception() {
     let doubtful = || CardResponse::Unknown { reason: reason() };
     // Both lanes report each terminal response.
     let check = |responses: &[CardResponse], waits: bool, messages: &[&str]| {
-        let mut store = TestStore::with_lanes("ab");
-        let mut a = Journal::for_lane('a');
-        let mut b = Journal::for_lane('b');
+        let (mut store, mut a, mut b) = two_lanes();
         let receipt = offline_receipt();
         let stored = receipt.offline_card_payments().next().unwrap();
-        let mut entries = vec![a.write(completed_fact(receipt))];
+        let mut entries = vec![a.complete(receipt)];
         for response in responses {
             let event = charged_event(stored.clone(), response.clone());
             for journal in [&mut b, &mut a] {
                 let event = event.clone();
-                let request = None;
-                entries.push(journal.write(Fact::Register { event, request }));
+                entries.push(journal.write(register_fact(event)));
             }
         }
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&entries);
         let waiting = store.view().offline_cards().unwrap();
         assert_eq!(!waiting.is_empty(), waits, "{responses:?}");
         assert!(waiting.iter().all(|record| record.lane == lane('a')));

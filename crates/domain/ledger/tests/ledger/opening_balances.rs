@@ -1,10 +1,10 @@
 //! Tests for balances that are imported from a previous system.
 
-use ledger::{ExceptionKind, Fact, Proposal};
+use ledger::ExceptionKind;
 use model::{DrawerEvent, Event, MaskCodes, OpeningBalance};
 use money::Currency;
 
-use crate::fixtures::{DAY, Journal, TestStore, fixed_time, lane};
+use crate::fixtures::{DAY, Journal, TestStore, fixed_time, lane, register_fact};
 
 fn opened(balances: &[OpeningBalance]) -> Event {
     Event::Drawer(DrawerEvent::BalancesOpened {
@@ -35,9 +35,7 @@ fn an_account_receives_one_opening_balance_whatever_lanes_journal() {
     let mut store = TestStore::with_lanes("ab");
     for letter in ['b', 'a'] {
         let event = opened(&balances);
-        let request = None;
-        let entries = vec![Journal::for_lane(letter).write(Fact::Register { event, request })];
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&[Journal::for_lane(letter).write(register_fact(event))]);
     }
     let view = store.view();
     let keys = balances

@@ -13,16 +13,15 @@ use model::{
 };
 use money::Currency;
 use promotions::workload::{Product, SplitMix};
-use promotions::{CompiledBook, PromotionFile};
 use sale::{Context, DecideError, Lookups, Need, Reservations, decide};
+use testkit::assert_refused;
+use testkit::register::promotion_book;
 use testkit::syntax::command;
 
 use crate::baskets::{
     Basket, Lane, Store, generate_baskets, load_dated_baskets, return_all, sample_size, sell,
 };
-use crate::fixtures::{fixed_time, item, usd};
-
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
+use crate::fixtures::{DAY_MS, fixed_time, item, usd};
 
 /// One lane of a store, which reserves limited resources as a real lane does.
 struct Shop {
@@ -40,8 +39,7 @@ impl Shop {
             price_minor: 100,
         };
         let mut store = Store::for_baskets(&[vec![(product, 1)]], 1);
-        let file = PromotionFile::parse(&format!("schema = 1\n{promotions}")).unwrap();
-        store.book = CompiledBook::compile(&file, Currency::USD).unwrap();
+        store.book = promotion_book(&format!("schema = 1\n{promotions}"));
         let prices = [
             ("coffee", 300),
             ("gum", 100),
@@ -234,10 +232,9 @@ fn an_account_payment_cannot_be_voided_beyond_the_credit_limit() {
     // An open sale has reserved the credit that the void needs.
     shop.run("void receipt 1-000003 mistake");
     shop.run("customer 700 / scan radio / with account 50 / suspend");
-    let refusal = shop.submit(&command("void receipt 1-000002 mistake"));
-    assert!(
-        matches!(refusal, Err(Refusal::InUseBySuspendedSale { .. })),
-        "{refusal:?}"
+    assert_refused!(
+        shop.submit(&command("void receipt 1-000002 mistake")),
+        InUseBySuspendedSale
     );
     assert_eq!(shop.store.ledger.exceptions(), []);
 }

@@ -77,9 +77,7 @@ fn unusable_records_raise_an_exception_and_block_nothing() {
     assert_eq!(price(&store, "milk"), Some(105));
     assert_eq!(price(&store, "wine"), None);
     assert_eq!(store.exceptions(), [(ExceptionKind::RecordsRejected, None)]);
-    let message = store.view().exception_list().unwrap()[0]
-        .message
-        .to_string();
+    let message = store.first_exception_message();
     let parts = ["publication 1: 2 of its 4 records", "later release", "wine"];
     assert!(parts.iter().all(|part| message.contains(part)), "{message}");
     publish_at(&mut store, 0, vec![milk(110)]);

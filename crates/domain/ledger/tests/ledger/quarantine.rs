@@ -9,7 +9,8 @@ use model::{CartId, Receipt};
 use money::{Currency, Money, Rate};
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, employee, item, lane, line_total, receipt, usd,
+    DAY, Journal, TestStore, completed_fact, employee, item, lane, line_total, one_lane, receipt,
+    register_fact, usd,
 };
 use crate::samples;
 
@@ -112,17 +113,14 @@ fn a_failing_rule_leaves_no_partial_writes() {
 
 #[test]
 fn a_sale_with_a_quarantined_receipt_cannot_be_taken_over() {
-    let mut store = TestStore::with_lanes("a");
-    let mut journal = Journal::for_lane('a');
+    let (mut store, mut journal) = one_lane();
     let mut is_open_after = |fact| {
-        let entries = vec![journal.write(fact)];
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&[journal.write(fact)]);
         sale::StoreQueries::open_sale(&store.view(), 1).is_some()
     };
     let mut events = samples::events().into_iter();
     let event = events.find(|event| event.name() == "cart-opened").unwrap();
-    let request = None;
-    assert!(is_open_after(Fact::Register { event, request }));
+    assert!(is_open_after(register_fact(event)));
     assert!(!is_open_after(sale(3, |sold| sold.change = usd(i64::MIN))));
 }
 

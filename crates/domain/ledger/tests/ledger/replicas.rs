@@ -152,7 +152,7 @@ proptest! {
             pending.push(entry);
             if cut {
                 let entries = std::mem::take(&mut pending);
-                parts.apply(&Proposal::Ingest { entries });
+                parts.ingest(&entries);
             }
         }
         parts.apply(&Proposal::Ingest { entries: pending });

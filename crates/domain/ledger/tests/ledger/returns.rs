@@ -1,24 +1,20 @@
 //! Tests for returns, store credit, single-use coupons, points and purchase history.
 
-use ledger::{Entry, ExceptionKind, Fact};
+use ledger::{ExceptionKind, Fact};
 use model::{
-    CardApproval, CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
-    CardTransaction, CartId, Event, PointsTotal, PresentedCoupon, PromotionTotal, Receipt,
-    ReturnBasis, ReturnOrigin, Tender, gift_card_key, points_key, voucher_key,
+    CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, CardTenderRef,
+    CardTransaction, Event, PointsTotal, PresentedCoupon, PromotionTotal, Receipt, Tender,
+    gift_card_key, points_key, voucher_key,
 };
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, lane, line_total, receipt,
-    settled_in_cash, usd,
+    DAY, Journal, TestStore, card_approval, cart_id, completed_fact, fixed_time, lane, line_total,
+    one_lane, receipt, register_fact, return_origin, settled_in_cash, two_lanes, usd,
 };
 
 /// Returns a receipt for two milks on lane `a`.
 pub fn sold(id: &str) -> Receipt {
-    let cart = CartId {
-        lane: lane('a'),
-        number: 1,
-    };
-    let mut receipt = receipt(cart, DAY, &[("milk", 2000, 198)]);
+    let mut receipt = receipt(cart_id('a', 1), DAY, &[("milk", 2000, 198)]);
     receipt.id = id.into();
     receipt
 }
@@ -26,28 +22,12 @@ pub fn sold(id: &str) -> Receipt {
 /// Returns a receipt that refunds some of the milk on receipt 1-000001. `milli` is the quantity in
 /// thousandths.
 pub fn return_receipt(id: &str, milli: i64, restock: bool) -> Receipt {
-    let cart = CartId {
-        lane: lane('b'),
-        number: 1,
-    };
-    let mut receipt = receipt(cart, DAY, &[("milk", milli, 99)]);
+    let mut receipt = receipt(cart_id('b', 1), DAY, &[("milk", milli, 99)]);
     receipt.id = id.into();
-    receipt.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-        basis: ReturnBasis::Receipted {
-            receipt: "1-000001".into(),
-            line: 1,
-        },
-        funding: Default::default(),
-        cost: line_total(1, usd(-99)),
-        reason: "does not fit".to_owned(),
-        restock,
-        gift: false,
-    }));
+    let mut origin = return_origin("1-000001", line_total(1, usd(-99)));
+    origin.restock = restock;
+    receipt.lines[0].detail.returned = Some(origin);
     receipt
-}
-
-fn ingest(store: &mut TestStore, entries: Vec<Entry>) {
-    store.apply(&ledger::Proposal::Ingest { entries });
 }
 
 fn stock(store: &TestStore) -> i64 {
@@ -56,20 +36,12 @@ fn stock(store: &TestStore) -> i64 {
 
 #[test]
 fn stock_and_returns_follow_the_receipts() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
+    let (mut store, mut a, mut b) = two_lanes();
+    store.ingest(&[a.complete(sold("1-000001"))]);
     assert_eq!(stock(&store), -2000);
-    ingest(
-        &mut store,
-        vec![b.write(completed_fact(return_receipt("2-000001", 1000, true)))],
-    );
+    store.ingest(&[b.complete(return_receipt("2-000001", 1000, true))]);
     assert_eq!(stock(&store), -1000);
-    ingest(
-        &mut store,
-        vec![b.write(completed_fact(return_receipt("2-000002", 1000, false)))],
-    );
+    store.ingest(&[b.complete(return_receipt("2-000002", 1000, false))]);
     assert_eq!(stock(&store), -1000);
     let record = store.view().receipt("1-000001").unwrap().unwrap();
     assert_eq!((record.entry, record.returned_milli[&1]), (Some(1), 2000));
@@ -78,9 +50,7 @@ fn stock_and_returns_follow_the_receipts() {
 
 #[test]
 fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     let part = |item: &str, milli| catalog::KitPart {
         item: item.into(),
         milli,
@@ -89,7 +59,7 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
     let mut receipt = sold("1-000001");
     receipt.lines[0].item = "hamper".into();
     receipt.lines[0].detail.kit.clone_from(&kit);
-    let mut steps = vec![(a.write(completed_fact(receipt)), [0, -4000, -1000])];
+    let mut steps = vec![(a.complete(receipt), [0, -4000, -1000])];
     for (id, restock, expected) in [
         ("2-000001", true, [0, -2000, -500]),
         ("2-000002", false, [0, -2000, -500]),
@@ -97,10 +67,10 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
         let mut receipt = return_receipt(id, 1000, restock);
         receipt.lines[0].item = "hamper".into();
         receipt.lines[0].detail.kit.clone_from(&kit);
-        steps.push((b.write(completed_fact(receipt)), expected));
+        steps.push((b.complete(receipt), expected));
     }
     for (entry, expected) in steps {
-        ingest(&mut store, vec![entry]);
+        store.ingest(&[entry]);
         let stock = |item: &str| store.view().stock_milli(&item.into()).unwrap();
         assert_eq!(["hamper", "milk", "nuts"].map(stock), expected);
     }
@@ -109,18 +79,10 @@ fn selling_and_returning_a_kit_moves_the_stock_of_its_parts() {
 
 #[test]
 fn returning_an_item_on_two_lanes_raises_an_exception() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
-    ingest(
-        &mut store,
-        vec![b.write(completed_fact(return_receipt("2-000001", 2000, true)))],
-    );
-    ingest(
-        &mut store,
-        vec![a.write(completed_fact(return_receipt("1-000002", 1000, true)))],
-    );
+    let (mut store, mut a, mut b) = two_lanes();
+    store.ingest(&[a.complete(sold("1-000001"))]);
+    store.ingest(&[b.complete(return_receipt("2-000001", 2000, true))]);
+    store.ingest(&[a.complete(return_receipt("1-000002", 1000, true))]);
     let expected = [(ExceptionKind::ReturnedTwice, Some((lane('a'), 2)))];
     assert_eq!(store.exceptions(), expected);
 }
@@ -128,15 +90,10 @@ fn returning_an_item_on_two_lanes_raises_an_exception() {
 #[test]
 fn a_return_may_be_applied_before_its_sale() {
     let check = |milli: i64, expected: usize| {
-        let mut store = TestStore::with_lanes("ab");
-        let mut a = Journal::for_lane('a');
-        let mut b = Journal::for_lane('b');
-        ingest(
-            &mut store,
-            vec![b.write(completed_fact(return_receipt("2-000001", milli, true)))],
-        );
+        let (mut store, mut a, mut b) = two_lanes();
+        store.ingest(&[b.complete(return_receipt("2-000001", milli, true))]);
         assert_eq!(store.exceptions(), []);
-        ingest(&mut store, vec![a.write(completed_fact(sold("1-000001")))]);
+        store.ingest(&[a.complete(sold("1-000001"))]);
         assert_eq!(store.exceptions().len(), expected, "{milli}");
         assert_eq!(stock(&store), milli - 2000);
     };
@@ -147,18 +104,14 @@ fn a_return_may_be_applied_before_its_sale() {
 
 #[test]
 fn store_credit_is_issued_and_spent() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a, _) = two_lanes();
     let mut credit = |store: &mut TestStore, minor: i64| {
         let mut receipt = sold("1-000001");
         receipt.tenders = vec![Tender::StoreCredit {
             number: "C1-1".into(),
             amount: usd(minor),
         }];
-        ingest(
-            store,
-            vec![a.write(completed_fact(settled_in_cash(receipt)))],
-        );
+        store.ingest(&[a.complete(settled_in_cash(receipt))]);
         store.view().credit_minor("C1-1").unwrap()
     };
     assert_eq!(store.view().credit_minor("C1-1").unwrap(), None);
@@ -174,8 +127,7 @@ fn store_credit_is_issued_and_spent() {
 
 #[test]
 fn gift_cards_are_loaded_and_spent() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a, _) = two_lanes();
     let mut pay = |store: &mut TestStore, number: &str, minor: i64| {
         let mut receipt = sold("1-000001");
         receipt.tenders = vec![Tender::GiftCard {
@@ -183,10 +135,7 @@ fn gift_cards_are_loaded_and_spent() {
             amount: usd(minor),
             balance: usd(0),
         }];
-        ingest(
-            store,
-            vec![a.write(completed_fact(settled_in_cash(receipt)))],
-        );
+        store.ingest(&[a.complete(settled_in_cash(receipt))]);
         let key = gift_card_key(&number.into());
         store.view().credit_minor(&key).unwrap()
     };
@@ -194,7 +143,7 @@ fn gift_cards_are_loaded_and_spent() {
     receipt.lines[0].detail.gift_card = Some("G-1".into());
     let loaded = receipt.lines[0].unit_price.minor();
     let mut b = Journal::for_lane('b');
-    ingest(&mut store, vec![b.write(completed_fact(receipt))]);
+    store.ingest(&[b.complete(receipt)]);
     assert_eq!(pay(&mut store, "G-1", loaded - 1), Some(1));
     assert_eq!(pay(&mut store, "G-1", -1), Some(2));
     assert_eq!(store.view().credit_minor("G-1").unwrap(), None);
@@ -202,9 +151,7 @@ fn gift_cards_are_loaded_and_spent() {
     assert_eq!(pay(&mut store, "G-1", 3), Some(-1));
     let expected = [(ExceptionKind::CreditOverspent, Some((lane('a'), 3)))];
     assert_eq!(store.exceptions(), expected);
-    let told = store.view().exception_list().unwrap()[0]
-        .message
-        .to_string();
+    let told = store.first_exception_message();
     assert!(
         told.starts_with("Gift card …G-1 was overspent by 0.01"),
         "{told}"
@@ -219,21 +166,7 @@ fn card_refund_receipt(id: &str, tender: u32, minor: i64) -> Receipt {
             route: None,
             number: 3,
             terminal: "POI-1".to_owned(),
-            approval: CardApproval {
-                amount: usd(minor),
-                tip: None,
-                transaction: transaction(),
-                brand: None,
-                last_four: None,
-                token: None,
-                approval_code: None,
-                offline: false,
-                charge_at: None,
-                slip: Vec::new(),
-                customer_slip: Vec::new(),
-                signature: false,
-                cash_back: None,
-            },
+            approval: card_approval(minor, "t-1"),
             refund_of: Some(CardTenderRef {
                 receipt: "1-000001".into(),
                 tender,
@@ -268,12 +201,12 @@ fn a_fund_that_is_refunded_twice_raises_an_exception_in_any_order() {
         for order in [[0, 1, 2], [1, 0, 2], [1, 2, 0]] {
             let mut store = TestStore::with_lanes("abc");
             let entries = [
-                Journal::for_lane('a').write(completed_fact(sale.clone())),
-                Journal::for_lane('b').write(completed_fact(back("2-000001", 0))),
-                Journal::for_lane('c').write(completed_fact(back("3-000001", second_fund))),
+                Journal::for_lane('a').complete(sale.clone()),
+                Journal::for_lane('b').complete(back("2-000001", 0)),
+                Journal::for_lane('c').complete(back("3-000001", second_fund)),
             ];
             for at in order {
-                ingest(&mut store, vec![entries[at].clone()]);
+                store.ingest(&entries[at..=at]);
             }
             let raised = Vec::from_iter(store.exceptions().into_iter().map(|(kind, _)| kind));
             assert_eq!(raised, expected, "{order:?}");
@@ -318,16 +251,12 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
     let declined = || CardResponse::Declined { reason: reason() };
     let check =
         |operation: &CardOperation, left: &str, approved_text: &str, declined_text: &str| {
-            let mut store = TestStore::with_lanes("a");
-            let mut a = Journal::for_lane('a');
+            let (mut store, mut a) = one_lane();
             let request_box = Box::new(CardRequest {
                 inherited: None,
                 route: None,
                 number: 7,
-                cart: CartId {
-                    lane: lane('a'),
-                    number: 1,
-                },
+                cart: cart_id('a', 1),
                 terminal: "POI-1".to_owned(),
                 operation: operation.clone(),
                 by: "101".into(),
@@ -362,11 +291,10 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
                 answered(approved(), true),
                 answered(declined(), true),
             ];
-            let entries = events.into_iter().map(|event| {
-                let request = None;
-                a.write(Fact::Register { event, request })
-            });
-            ingest(&mut store, entries.collect());
+            let entries = events
+                .into_iter()
+                .map(|event| a.write(register_fact(event)));
+            store.ingest(&Vec::from_iter(entries));
             let told = |seq| Some((lane('a'), seq));
             let expected = [
                 (ExceptionKind::CardInDoubt, told(5)),
@@ -405,9 +333,7 @@ fn an_in_doubt_card_payment_and_its_late_outcome_raise_exceptions() {
 
 #[test]
 fn a_serialized_coupon_can_be_used_only_once() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     let used = |id: &str, serial: Option<&str>| {
         let mut receipt = sold(id);
         receipt.detail.coupons_used = vec![PresentedCoupon {
@@ -418,11 +344,11 @@ fn a_serialized_coupon_can_be_used_only_once() {
         }];
         completed_fact(receipt)
     };
-    ingest(&mut store, vec![a.write(used("1-000001", Some("7")))]);
-    ingest(&mut store, vec![b.write(used("2-000001", None))]);
-    ingest(&mut store, vec![b.write(used("2-000002", Some("8")))]);
+    store.ingest(&[a.write(used("1-000001", Some("7")))]);
+    store.ingest(&[b.write(used("2-000001", None))]);
+    store.ingest(&[b.write(used("2-000002", Some("8")))]);
     assert_eq!(store.exceptions(), []);
-    ingest(&mut store, vec![b.write(used("2-000003", Some("7")))]);
+    store.ingest(&[b.write(used("2-000003", Some("7")))]);
     let expected = [(ExceptionKind::CouponUsedTwice, Some((lane('b'), 3)))];
     assert_eq!(store.exceptions(), expected);
     assert_last_exception_says(&store, "The amount at stake is 5.00.");
@@ -432,22 +358,11 @@ fn a_serialized_coupon_can_be_used_only_once() {
 
 #[test]
 fn a_voucher_can_be_used_only_once() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
-    ingest(
-        &mut store,
-        vec![a.write(paid_by_voucher("1-000001", "V-1"))],
-    );
-    ingest(
-        &mut store,
-        vec![b.write(paid_by_voucher("2-000001", "V-2"))],
-    );
+    let (mut store, mut a, mut b) = two_lanes();
+    store.ingest(&[a.write(paid_by_voucher("1-000001", "V-1"))]);
+    store.ingest(&[b.write(paid_by_voucher("2-000001", "V-2"))]);
     assert_eq!(store.exceptions(), []);
-    ingest(
-        &mut store,
-        vec![b.write(paid_by_voucher("2-000002", "V-1"))],
-    );
+    store.ingest(&[b.write(paid_by_voucher("2-000002", "V-1"))]);
     let expected = [(ExceptionKind::VoucherUsedTwice, Some((lane('b'), 2)))];
     assert_eq!(store.exceptions(), expected);
     assert_last_exception_says(&store, "The amount at stake is 1.98.");
@@ -477,8 +392,7 @@ fn paid_by_voucher(id: &str, number: &str) -> Fact {
 
 #[test]
 fn records_purchase_history() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a, _) = two_lanes();
     let mut buy = |times: u32| {
         let mut receipt = sold("1-000001");
         receipt.customer = Some("700".into());
@@ -489,7 +403,7 @@ fn records_purchase_history() {
             times,
             funded_by: None,
         }];
-        ingest(&mut store, vec![a.write(completed_fact(receipt))]);
+        store.ingest(&[a.complete(receipt)]);
         let history = store.view().history(&"700".into()).unwrap();
         let given = history.redemptions.get("tv").copied();
         (history.receipts, history.spent_minor, given)
@@ -501,11 +415,10 @@ fn records_purchase_history() {
 
 #[test]
 fn counts_purchases_by_item() {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a) = one_lane();
     let bought = |store: &mut TestStore, a: &mut Journal, mut receipt: Receipt, customer: &str| {
         receipt.customer = Some(customer.into());
-        ingest(store, vec![a.write(completed_fact(receipt))]);
+        store.ingest(&[a.complete(receipt)]);
         let view = store.view();
         ["700", "701"].map(|customer| view.units_bought(&customer.into(), &"milk".into()).unwrap())
     };
@@ -525,10 +438,9 @@ fn counts_purchases_by_item() {
 
 /// Returns the points of customer 700 after lane `a` writes these receipts.
 fn points_after(receipts: &[Receipt]) -> Option<i64> {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a) = one_lane();
     for receipt in receipts {
-        ingest(&mut store, vec![a.write(completed_fact(receipt.clone()))]);
+        store.ingest(&[a.complete(receipt.clone())]);
     }
     let key = points_key(&"700".into());
     store.view().credit_minor(&key).unwrap()
@@ -537,14 +449,7 @@ fn points_after(receipts: &[Receipt]) -> Option<i64> {
 #[test]
 fn points_are_earned_spent_and_reversed() {
     let total = |line| line_total(line, usd(1000));
-    let mut earns = receipt(
-        CartId {
-            lane: lane('a'),
-            number: 1,
-        },
-        "2026-11-27",
-        &[("tv", 3000, 1000)],
-    );
+    let mut earns = receipt(cart_id('a', 1), "2026-11-27", &[("tv", 3000, 1000)]);
     earns.customer = Some("700".into());
     earns.totals.lines = vec![total(1)];
     earns.totals.points = vec![PointsTotal {
@@ -569,17 +474,7 @@ fn points_are_earned_spent_and_reversed() {
         back.customer = None;
         back.detail.points_lost = vec![("700".into(), (10 * milli + 1000) / 3000)];
         back.lines[0].quantity = money::Quantity::each(milli / 1000);
-        back.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-            basis: ReturnBasis::Receipted {
-                receipt: earns.id.clone(),
-                line: 1,
-            },
-            funding: Default::default(),
-            cost: total(1),
-            reason: "broken".to_owned(),
-            restock: true,
-            gift: false,
-        }));
+        back.lines[0].detail.returned = Some(return_origin(earns.id.as_str(), total(1)));
         back
     };
     let check = |receipts: &[&Receipt], expected: Option<i64>| {
@@ -625,10 +520,7 @@ fn points_are_refunded_to_the_customer_who_spent_them() {
             amount: usd(-100),
             balance: 8,
         }];
-        ingest(
-            &mut store,
-            vec![Journal::for_lane('a').write(completed_fact(settled_in_cash(receipt)))],
-        );
+        store.ingest(&[Journal::for_lane('a').complete(settled_in_cash(receipt))]);
         let held = |customer: &str| store.view().credit_minor(&points_key(&customer.into()));
         ["700", "701"].map(|customer| held(customer).unwrap())
     };
@@ -650,11 +542,11 @@ fn m24_a_return_is_deducted_from_the_original_buyer_in_any_order() {
             refund.totals.lines = vec![line_total(1, usd(-198))];
             refund.totals.total = usd(-198);
             let entries = [
-                Journal::for_lane('a').write(completed_fact(sale)),
-                Journal::for_lane('b').write(completed_fact(refund)),
+                Journal::for_lane('a').complete(sale),
+                Journal::for_lane('b').complete(refund),
             ];
             for at in order {
-                ingest(&mut store, vec![entries[at].clone()]);
+                store.ingest(&entries[at..=at]);
             }
             for customer in ["700".into(), "701".into()] {
                 assert_eq!(store.view().history(&customer).unwrap(), Default::default());

@@ -1,50 +1,17 @@
 //! Tests for sealing. Most compare a store that seals everything at once with one that never seals.
 
-use ledger::{Entry, ExceptionKind, Fact, Hlc, LaneSignature, Outcome, Proposal, Table, Tables};
-use model::{CartId, LimitedResource, Receipt};
+use ledger::{ExceptionKind, Fact, Hlc, Outcome, Proposal, Table, Tables};
+use model::{LimitedResource, Receipt};
 
 use crate::customers::{parse_fact, records};
-use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, receipt};
+use crate::fixtures::{
+    DAY, DAY_MS, Journal, TestStore, cart_id, completed_fact, fixed_time, lane, one_lane, receipt,
+    two_lanes,
+};
 use crate::returns::{return_receipt, sold};
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1000;
-
-impl TestStore {
-    pub fn ingest_signed(&mut self, mut entries: Vec<Entry>) {
-        for entry in &mut entries {
-            entry.signature = Some(LaneSignature([1; 64]));
-        }
-        self.apply(&Proposal::Ingest { entries });
-    }
-
-    fn seal_on_day(&self, day: u64) -> Option<Proposal> {
-        self.view()
-            .next_seal(fixed_time().unix_ms + day * DAY_MS, DAY_MS)
-            .unwrap()
-    }
-
-    fn seal_until(&mut self, day: u64) {
-        while let Some(seal) = self.seal_on_day(day) {
-            assert_eq!(self.apply(&seal), Outcome::Done);
-        }
-    }
-
-    /// Seals everything but open sales.
-    pub fn seal_all(&mut self) {
-        self.seal_until(1000);
-    }
-
-    fn row_count(&self, table: Table) -> usize {
-        self.tables.scan(table, &[], usize::MAX).unwrap().len()
-    }
-}
-
 fn sale(number: u64, customer: &str) -> Receipt {
-    let cart = CartId {
-        lane: lane('a'),
-        number,
-    };
-    let mut sale = receipt(cart, DAY, &[("milk", 2000, 198)]);
+    let mut sale = receipt(cart_id('a', number), DAY, &[("milk", 2000, 198)]);
     sale.customer = Some(customer.into());
     sale.priced_at.unix_ms += number;
     sale
@@ -57,7 +24,7 @@ fn returns_of_a_sealed_receipt_have_the_same_effects() {
         store.change_records(records());
         let mut a = Journal::for_lane('a');
         let mut b = Journal::for_lane('b');
-        let original = a.write(completed_fact(sale(1, "700")));
+        let original = a.complete(sale(1, "700"));
         store.ingest_signed(vec![original.clone(), a.write(Fact::LaneClosed)]);
         let mut supplies = Vec::new();
         for id in ["2-000001", "2-000002", "2-000003"] {
@@ -70,9 +37,7 @@ fn returns_of_a_sealed_receipt_have_the_same_effects() {
                     .supply(&LimitedResource::Refund("1-000001".into()))
                     .unwrap(),
             );
-            store.ingest_signed(vec![
-                b.write(completed_fact(return_receipt(id, 1000, true))),
-            ]);
+            store.ingest_signed(vec![b.complete(return_receipt(id, 1000, true))]);
         }
         assert!(supplies.is_sorted_by(|earlier, later| earlier > later));
         assert_eq!(store.row_count(Table::Review), usize::from(seals));
@@ -103,8 +68,7 @@ fn returns_of_a_sealed_receipt_have_the_same_effects() {
 
 #[test]
 fn only_the_indexes_of_segments_grow_with_history() {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a) = one_lane();
     store.change_records(records());
     let mut counts = Vec::new();
     for day in 0..60 {
@@ -144,9 +108,7 @@ fn only_the_indexes_of_segments_grow_with_history() {
 
 #[test]
 fn a_seal_must_continue_its_journal_and_applies_once() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     for _ in 0..2 {
         store.ingest_signed(vec![a.write(Fact::LaneClosed), b.write(Fact::LaneClosed)]);
     }
@@ -178,14 +140,12 @@ fn a_seal_must_continue_its_journal_and_applies_once() {
 
 #[test]
 fn a_peer_cannot_take_the_number_of_a_sealed_receipt() {
-    let mut store = TestStore::with_lanes("ab");
-    let mut a = Journal::for_lane('a');
-    let mut b = Journal::for_lane('b');
+    let (mut store, mut a, mut b) = two_lanes();
     for (journal, ids) in [
         (&mut a, ["1-000001", "1-000003"]),
         (&mut b, ["1-000001", "1-000002"]),
     ] {
-        store.ingest_signed(ids.map(|id| journal.write(completed_fact(sold(id)))).into());
+        store.ingest_signed(ids.map(|id| journal.complete(sold(id))).into());
         if journal.lane == lane('b') {
             assert_eq!(
                 store
@@ -208,17 +168,16 @@ fn a_peer_cannot_take_the_number_of_a_sealed_receipt() {
 
 #[test]
 fn sealed_purchases_follow_merges_and_erasures() {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a) = one_lane();
     store.change_records(records());
     let sales = [(1, "700"), (2, "701"), (3, "700")];
     store.ingest_signed(
         sales
-            .map(|(number, by)| a.write(completed_fact(sale(number, by))))
+            .map(|(number, by)| a.complete(sale(number, by)))
             .into(),
     );
     store.seal_all();
-    store.ingest_signed(vec![a.write(completed_fact(sale(4, "701")))]);
+    store.ingest_signed(vec![a.complete(sale(4, "701"))]);
     store.ingest_signed(vec![a.write(parse_fact("701 is 700", 'a', 0))]);
     let page = |after| {
         store

@@ -3,7 +3,7 @@
 mod shelf;
 
 use catalog::Record;
-use ledger::{Edit, Entry, ExceptionKind, Fact, Hlc, LaneId, Proposal, StockNews, StoreId};
+use ledger::{Edit, ExceptionKind, Fact, Hlc, LaneId, StockNews, StoreId};
 use model::{
     CartId, ChainStore, Event, LocalTime, ShelfCount, StockDayTotals, StockEvent, StockOperation,
     StockTransfer, StockTransferLine, StockTransferStep,
@@ -128,11 +128,6 @@ fn sold(journal: &Journal, lot: Option<&str>, milli: i64, at: LocalTime) -> Fact
     completed_fact(receipt)
 }
 
-fn ingest(store: &mut TestStore, entries: &[Entry]) {
-    let entries = entries.to_vec();
-    store.apply(&Proposal::Ingest { entries });
-}
-
 /// Writes the journals of lanes `a` and `b`. Each step is `LANE MINUTE ACTION [UNITS] [DETAIL]`. A count has
 /// seen nothing of the other lane, unless its detail is `seen`.
 fn journals(steps: &str) -> [Journal; 2] {
@@ -209,7 +204,7 @@ fn check(steps: &str, lot: Option<&str>, expected: (i64, Option<i64>, bool)) {
         let mut store = TestStore::with_lanes("ab");
         let mut sides = [a.iter(), b.iter()];
         let entries = (0..a.len() + b.len()).map(|at| sides[(order as usize >> at) & 1].next());
-        ingest(&mut store, &Vec::from_iter(entries.flatten().cloned()));
+        store.ingest(&Vec::from_iter(entries.flatten().cloned()));
         let view = store.view();
         let milk = "milk".into();
         let count = view.latest_count(&milk, lot).unwrap().unwrap();
@@ -331,7 +326,7 @@ fn a_late_count_finds_later_sales_in_the_history_or_requests_a_recount() {
             ", b 60 sell 1".repeat(sales)
         ));
         let mut store = TestStore::with_lanes("ab");
-        ingest(&mut store, &[b.entries, a.entries].concat());
+        store.ingest(&[b.entries, a.entries].concat());
         let view = store.view();
         let milk = "milk".into();
         let needs_recount = view
@@ -362,10 +357,7 @@ fn check_value(store: &TestStore, average: Option<&str>, expected: StockDayTotal
 fn stock_is_valued_at_its_moving_average_cost() {
     let check = |steps, average, expected| {
         let mut store = TestStore::with_lanes("ab");
-        ingest(
-            &mut store,
-            &journals(steps).map(|journal| journal.entries).concat(),
-        );
+        store.ingest(&journals(steps).map(|journal| journal.entries).concat());
         check_value(&store, average, expected);
     };
     let totals =
@@ -422,21 +414,18 @@ fn a_short_transfer_is_received_once_at_the_senders_cost_and_raises_an_exception
     let mut store = TestStore::with_lanes("ab");
     let [mut a, mut b] = ['a', 'b'].map(Journal::for_lane);
     let shipped = shipment(NORTH, STORE);
-    ingest(
-        &mut store,
-        &[
-            a.write(news(shipped.clone())),
-            b.write(news(shipped.clone())),
-        ],
-    );
+    store.ingest(&[
+        a.write(news(shipped.clone())),
+        b.write(news(shipped.clone())),
+    ]);
     assert_eq!(open_exceptions(&store), [ExceptionKind::TransferWaiting]);
     let received = StockTransfer {
         received: step(8, None),
         ..shipped
     };
-    ingest(&mut store, &[a.write(fact(recorded(received.clone())))]);
+    store.ingest(&[a.write(fact(recorded(received.clone())))]);
     assert_eq!(open_exceptions(&store), [ExceptionKind::TransferDiffers]);
-    ingest(&mut store, &[b.write(fact(recorded(received)))]);
+    store.ingest(&[b.write(fact(recorded(received)))]);
     assert_eq!(store.view().stock_milli(&"milk".into()).unwrap(), 8000);
     assert_eq!(store.view().open_stock_transfers(9).unwrap(), []);
     let expected = StockDayTotals {
@@ -457,7 +446,7 @@ fn the_sender_learns_of_a_shortfall_and_accepts_no_shipment_in_its_name() {
         received: step(8, None),
         ..shipment(STORE, NORTH)
     }));
-    ingest(&mut store, &a.entries);
+    store.ingest(&a.entries);
     assert_eq!(open_exceptions(&store), [ExceptionKind::TransferDiffers]);
     let expected = StockDayTotals {
         received: 1500,

@@ -6,7 +6,9 @@ use model::{
     InheritedCardRequest, SaleEvent, TakeoverSource, Tender,
 };
 
-use crate::fixtures::{DAY, Journal, TestStore, completed_fact, fixed_time, lane, receipt, usd};
+use crate::fixtures::{
+    DAY, Journal, TestStore, cart_id, completed_fact, fixed_time, lane, receipt, register_fact, usd,
+};
 use crate::offline::approval;
 use crate::samples::full_cart;
 
@@ -84,11 +86,8 @@ impl Sale {
     }
 
     fn write(&mut self, lane: usize, event: Event) {
-        let entries = vec![self.journals[lane].write(Fact::Register {
-            event,
-            request: None,
-        })];
-        self.store.apply(&Proposal::Ingest { entries });
+        self.store
+            .ingest(&[self.journals[lane].write(register_fact(event))]);
     }
 
     /// Applies one step. A `?` among the tenders is a pending card request that moves with the sale.
@@ -349,8 +348,7 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
         let mut sale = Sale::from_steps("b takes");
         let mut fork = Journal::for_lane('a');
         for event in events.iter().cloned() {
-            let request = None;
-            fork.write(Fact::Register { event, request });
+            fork.write(register_fact(event));
         }
         if is_completed {
             let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
@@ -358,11 +356,11 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
             if let Tender::Card { card, .. } = &mut paid.tenders[0] {
                 card.number = 8;
             }
-            fork.write(completed_fact(paid));
+            fork.complete(paid);
         }
         for entry in fork.entries {
-            let entries = vec![sale.journals[2].write(Fact::Salvaged { entry })];
-            sale.store.apply(&Proposal::Ingest { entries });
+            sale.store
+                .ingest(&[sale.journals[2].write(Fact::Salvaged { entry })]);
         }
         let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
         assert_eq!(kinds, expected, "{events:?}");
@@ -384,7 +382,7 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
         let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
         paid.tenders = tenders("r");
         let payment = Box::new(paid.offline_card_payments().next().unwrap());
-        fork.write(completed_fact(paid));
+        fork.complete(paid);
         if let Some(response) = response {
             let event = Event::Card(CardEvent::CardCharged {
                 payment,
@@ -392,12 +390,11 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
                 write_off_on: None,
                 at: fixed_time(),
             });
-            let request = None;
-            fork.write(Fact::Register { event, request });
+            fork.write(register_fact(event));
         }
         for entry in fork.entries {
-            let entries = vec![sale.journals[2].write(Fact::Salvaged { entry })];
-            sale.store.apply(&Proposal::Ingest { entries });
+            sale.store
+                .ingest(&[sale.journals[2].write(Fact::Salvaged { entry })]);
         }
         let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
         assert_eq!(kinds, expected);
@@ -428,17 +425,9 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
         journals: ['a', 'b', 'c'].map(Journal::for_lane),
     };
     let finish = |sale: &mut Sale, lane: usize, receipt| {
-        let entries = vec![sale.journals[lane].write(completed_fact(receipt))];
-        sale.store.apply(&Proposal::Ingest { entries });
+        sale.store.ingest(&[sale.journals[lane].complete(receipt)]);
     };
-    let mut loaded = receipt(
-        model::CartId {
-            lane: lane('c'),
-            number: 99,
-        },
-        DAY,
-        &[("card", 1000, 500)],
-    );
+    let mut loaded = receipt(cart_id('c', 99), DAY, &[("card", 1000, 500)]);
     loaded.lines[0].detail.gift_card = Some(number);
     finish(&mut sale, 2, loaded);
     let mut open = cart(1, "");

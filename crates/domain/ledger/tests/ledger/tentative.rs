@@ -5,8 +5,7 @@ use std::fmt::Write as _;
 
 use catalog::CustomerId;
 use ledger::{
-    Entry, Fact, Journals, LaneId, Proposal, Seq, StoreView, TableError, TentativeState,
-    TentativeTables,
+    Entry, Fact, Journals, LaneId, Seq, StoreView, TableError, TentativeState, TentativeTables,
 };
 use model::{
     BusinessDay, CardResponse, DrawerEvent, Event, FiscalEvent, PresentedCoupon, SaleEvent,
@@ -17,7 +16,7 @@ use proptest::prelude::*;
 use sale::StoreQueries;
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, lane, settled_in_cash, usd,
+    DAY, Journal, TestStore, completed_fact, fixed_time, lane, register_fact, settled_in_cash, usd,
 };
 use crate::{accounts, customers, day, goods, limits, offline, voids};
 
@@ -38,11 +37,6 @@ impl Journals for LocalJournals {
     fn entry(&self, lane: LaneId, seq: Seq) -> Result<Option<Entry>, TableError> {
         Ok(self.0.get(&(lane, seq)).cloned())
     }
-}
-
-fn register_fact(event: Event) -> Fact {
-    let request = None;
-    Fact::Register { event, request }
 }
 
 /// Returns the fact that lane `letter` writes as entry `seq`. `kind` selects the type of fact. `which`
@@ -223,11 +217,6 @@ fn query_results(store: &StoreView<'_>) -> String {
     output
 }
 
-fn apply(store: &mut TestStore, entries: &[Entry]) {
-    let entries = entries.to_vec();
-    store.apply(&Proposal::Ingest { entries });
-}
-
 fn store() -> TestStore {
     let mut store = TestStore::with_lanes("abc");
     store.change_records(customers::records());
@@ -278,13 +267,13 @@ proptest! {
         let held = LocalJournals::from_entries(&entries);
         let before = store();
         let mut after = before.clone();
-        apply(&mut after, &entries);
+        after.ingest(&entries);
         let expected = query_results(&after.view());
         let applied = cuts.0.min(entries.len());
         let taken = cuts.1.min(entries.len());
         let pending = receipts(&entries[applied..]);
         let mut fixture = before.clone();
-        apply(&mut fixture, &entries[..applied]);
+        fixture.ingest(&entries[..applied]);
 
         // Pending entries on top of an up-to-date committed state.
         let mut state = TentativeState::new(&fixture.tables).unwrap();
@@ -324,7 +313,7 @@ fn points_and_receipts_match_after_a_full_return_and_a_merge() {
     let entries = [
         a.write(customers::parse_fact("sell 700", 'a', 1)),
         a.write(customers::parse_fact("sell 701", 'a', 2)),
-        a.write(completed_fact(returned)),
+        a.complete(returned),
         a.write(customers::parse_fact("700 is 701", 'a', 4)),
     ];
     let before = store();
@@ -332,7 +321,7 @@ fn points_and_receipts_match_after_a_full_return_and_a_merge() {
     let mut state = TentativeState::new(&before.tables).unwrap();
     state.apply(&before.tables, &held, &entries).unwrap();
     let mut after = before.clone();
-    apply(&mut after, &entries);
+    after.ingest(&entries);
     let check = |store: &StoreView<'_>| {
         let known = store.resolve_customer(&"700".into()).unwrap().unwrap().id;
         let receipts = store
@@ -370,7 +359,7 @@ fn a_conflict_raises_an_exception_only_once_committed() {
         count(&StoreView::new(&state.as_tables(&fixture.tables, &held))),
         (0, 0)
     );
-    apply(&mut fixture, &spent);
+    fixture.ingest(&spent);
     assert_ne!(count(&fixture.view()), (0, 0));
 }
 
@@ -381,7 +370,7 @@ fn ignores_forked_and_unknown_journals() {
     let mut a = Journal::for_lane('a');
     let mut copied = Journal::for_lane('a');
     let mut fixture = store();
-    apply(&mut fixture, &[a.sell(DAY, &[("tv", 1000, 100)])]);
+    fixture.ingest(&[a.sell(DAY, &[("tv", 1000, 100)])]);
     copied.sell(DAY, &[("tv", 2000, 200)]);
     let foreign = copied.sell(DAY, &[("tv", 1000, 100)]);
     let unknown = Journal::for_lane('z').sell(DAY, &[("tv", 1000, 100)]);

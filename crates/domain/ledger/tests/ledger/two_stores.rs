@@ -8,12 +8,13 @@ use ledger::{
     CLUSTER_VERSION, ExceptionKind, Fact, Outcome, Proposal, StoreId, StoreView, Transfer, Wallet,
 };
 use model::*;
-use money::{Currency, Rate};
-use promotions::{CompiledBook, PromotionFile};
+use money::Rate;
 use sale::{Context, DecideError, Lookups, Need, Reservations, StoreQueries};
+use testkit::assert_refused;
+use testkit::register::promotion_book;
 use testkit::syntax::{command, parse_terminal_response};
 
-use crate::fixtures::{DAY, Journal, TestStore, employee, fixed_time, item, lane};
+use crate::fixtures::{DAY, Journal, TestStore, employee, fixed_time, item, lane, register_fact};
 
 const A: usize = 0;
 const B: usize = 1;
@@ -134,8 +135,7 @@ impl Shop {
     }
 
     fn with_context<T>(&self, lookups: Option<&Lookups>, f: impl FnOnce(&Context<'_>) -> T) -> T {
-        let promotions = PromotionFile::parse(PROMOTIONS).unwrap();
-        let book = CompiledBook::compile(&promotions, Currency::USD).unwrap();
+        let book = promotion_book(PROMOTIONS);
         let view = self.ledger.view();
         let shares = self.wallet.spendable_shares(0);
         f(&Context {
@@ -158,8 +158,7 @@ impl Shop {
     }
 
     fn write(&mut self, fact: Fact) {
-        let entries = vec![self.journal.write(fact)];
-        self.ledger.apply(&Proposal::Ingest { entries });
+        self.ledger.ingest(&[self.journal.write(fact)]);
     }
 
     fn record(&mut self, events: Vec<Event>) {
@@ -168,8 +167,7 @@ impl Shop {
                 self.wallet.spend(drawn, 0);
             }
             sale::evolve(&mut self.register, &event);
-            let request = None;
-            self.write(Fact::Register { event, request });
+            self.write(register_fact(event));
         }
     }
 
@@ -421,15 +419,13 @@ fn the_selling_store_refuses_a_void_after_a_return_elsewhere_without_asking() {
     let radio = chain.sell(A, "scan radio / cash");
     chain.sell(B, &format!("return {radio} 1 / cash"));
     chain.is_down = true;
-    let refusal = chain.submit(A, &format!("void receipt {radio} mistake"));
-    assert!(
-        matches!(refusal, Err(Refusal::NotVoidable { .. })),
-        "{refusal:?}"
+    assert_refused!(
+        chain.submit(A, &format!("void receipt {radio} mistake")),
+        NotVoidable
     );
-    let refusal = chain.submit(A, &format!("return {radio} 1"));
-    assert!(
-        matches!(refusal, Err(Refusal::AlreadyReturned { .. })),
-        "{refusal:?}"
+    assert_refused!(
+        chain.submit(A, &format!("return {radio} 1")),
+        AlreadyReturned
     );
     chain.check(&[("cash", 9_900)]);
 }
@@ -439,10 +435,9 @@ fn a_voucher_that_one_store_accepted_is_refused_in_the_other() {
     let mut chain = Chain::open();
     chain.sell(A, "scan lamp / with voucher V-2200 22 / cash");
     chain.run(B, "scan lamp");
-    let refusal = chain.submit(B, "with voucher V-2200 22");
-    assert!(
-        matches!(refusal, Err(Refusal::VoucherAtOtherStore { .. })),
-        "{refusal:?}"
+    assert_refused!(
+        chain.submit(B, "with voucher V-2200 22"),
+        VoucherAtOtherStore
     );
 
     // A voucher that was taken out of a sale moves on, and the first store no longer grants it.
@@ -470,10 +465,9 @@ fn a_refused_void_reserves_nothing() {
     let mut chain = Chain::open();
     let both = chain.sell(A, "scan lamp / scan radio / cash");
     chain.run(B, &format!("return {both} 1"));
-    let refusal = chain.submit(A, &format!("void receipt {both} mistake"));
-    assert!(
-        matches!(refusal, Err(Refusal::ReceiptAtOtherStore { .. })),
-        "{refusal:?}"
+    assert_refused!(
+        chain.submit(A, &format!("void receipt {both} mistake")),
+        ReceiptAtOtherStore
     );
     chain.run(B, "void sale");
     chain.sell(B, &format!("return {both} 2 / cash"));
@@ -488,18 +482,10 @@ fn the_store_that_begins_to_pay_first_refunds_the_item() {
     chain.run(A, &format!("return {radio} 1 / with card"));
     // Not even a manager can accept this, because the other store has answered.
     for text in ["with card", "risk with card"] {
-        let refusal = chain.submit(B, text);
-        assert!(
-            matches!(refusal, Err(Refusal::ReceiptAtOtherStore { .. })),
-            "{refusal:?}"
-        );
+        assert_refused!(chain.submit(B, text), ReceiptAtOtherStore);
     }
     chain.sell(A, "cash");
-    let refusal = chain.submit(B, "with card");
-    assert!(
-        matches!(refusal, Err(Refusal::AlreadyReturned { .. })),
-        "{refusal:?}"
-    );
+    assert_refused!(chain.submit(B, "with card"), AlreadyReturned);
     chain.check(&[("card", 5_000), ("cash", 4_900)]);
 }
 
@@ -520,11 +506,7 @@ fn a_return_while_the_selling_store_is_unreachable_is_a_capped_and_recorded_risk
     assert_eq!(totals[&catalog::ResourceKind::Refund].risked_minor, 99_000);
     // The daily limit is 1,000.00.
     chain.run(B, &format!("return {radios} 1 x 1"));
-    let refusal = chain.submit(B, "risk cash");
-    assert!(
-        matches!(refusal, Err(Refusal::OtherStoreUnreachable { .. })),
-        "{refusal:?}"
-    );
+    assert_refused!(chain.submit(B, "risk cash"), OtherStoreUnreachable);
     chain.run(B, "void sale");
 
     chain.sell(A, &format!("return {radios} 1 x 2 / cash"));
@@ -638,12 +620,10 @@ fn a_receipt_that_only_head_office_has_is_refunded_once() {
     chain.run(A, "return 2-000001 1");
     // The lane restarts, and forgets head office's response.
     chain.shops[A].remote.clear();
-    let refusal = chain.submit(A, "cash");
-    assert!(matches!(refusal, Err(Refusal::NotConfirmed { .. })));
+    assert_refused!(chain.submit(A, "cash"), NotConfirmed);
     chain.shops[A].remote = remote;
     chain.sell(A, "cash");
-    let refusal = chain.submit(A, "return 2-000001 1");
-    assert!(matches!(refusal, Err(Refusal::AlreadyReturned { .. })));
+    assert_refused!(chain.submit(A, "return 2-000001 1"), AlreadyReturned);
     assert_eq!(chain.refunds["cash"], 5_000);
 }
 
@@ -662,17 +642,17 @@ fn a_number_that_a_clone_also_issued_needs_the_barcode_or_a_manager() {
     if let Event::Sale(SaleEvent::Completed { receipt, .. }) = &mut event {
         **receipt = cloned.clone();
     }
-    let request = None;
-    let entry = shop
-        .journal
-        .clone()
-        .write(Fact::Register { event, request });
+    let entry = shop.journal.clone().write(register_fact(event));
     shop.write(Fact::Salvaged { entry });
 
-    let refusal = chain.submit(A, &format!("scan {}", cloned.barcode()));
-    assert!(matches!(refusal, Err(Refusal::ReceiptFromCopy { .. })));
-    let refusal = chain.submit(A, &format!("return {number} 1"));
-    assert!(matches!(refusal, Err(Refusal::ReceiptNumberShared { .. })));
+    assert_refused!(
+        chain.submit(A, &format!("scan {}", cloned.barcode())),
+        ReceiptFromCopy
+    );
+    assert_refused!(
+        chain.submit(A, &format!("return {number} 1")),
+        ReceiptNumberShared
+    );
     chain.sell(A, &format!("return {barcode} 1 x 1 / cash"));
     chain.sell(A, &format!("risk return {number} 1 x 1 / cash"));
 }

@@ -1,20 +1,16 @@
 //! Tests for voided receipts and how they appear in reports.
 
-use ledger::{Entry, Proposal};
-use model::{
-    BusinessDay, CartId, OverrideReason, PostVoid, Receipt, ReturnBasis, ReturnOrigin, Sales, Sum,
-    Tender, voucher_key,
-};
+use ledger::Entry;
+use model::{OverrideReason, PostVoid, Receipt, Sales, Sum, Tender, voucher_key};
 
-use crate::fixtures::{DAY, Journal, TestStore, completed_fact, lane, line_total, receipt, usd};
+use crate::fixtures::{
+    DAY, Journal, TestStore, business_day, cart_id, lane, line_total, one_lane, receipt,
+    return_origin, usd,
+};
 
 /// Returns a receipt for two milks totaling 1.98, paid with voucher V-1.
 pub fn sale_receipt() -> Receipt {
-    let cart = CartId {
-        lane: lane('a'),
-        number: 1,
-    };
-    let mut receipt = receipt(cart, DAY, &[("milk", 2000, 198)]);
+    let mut receipt = receipt(cart_id('a', 1), DAY, &[("milk", 2000, 198)]);
     receipt.id = "1-000001".into();
     receipt.totals.lines = vec![line_total(1, usd(198))];
     receipt.tenders = vec![voucher(198)];
@@ -35,17 +31,7 @@ pub fn void_receipt() -> Receipt {
     let mut void = sale_receipt();
     void.id = "2-000001".into();
     void.cart.lane = lane('b');
-    void.lines[0].detail.returned = Some(Box::new(ReturnOrigin {
-        basis: ReturnBasis::Receipted {
-            receipt: "1-000001".into(),
-            line: 1,
-        },
-        funding: Default::default(),
-        cost: line_total(1, usd(-198)),
-        reason: "wrong".to_owned(),
-        restock: true,
-        gift: false,
-    }));
+    void.lines[0].detail.returned = Some(return_origin("1-000001", line_total(1, usd(-198))));
     void.totals.lines = vec![line_total(1, usd(-198))];
     void.totals.gross = usd(-198);
     void.totals.total = usd(-198);
@@ -67,13 +53,12 @@ pub fn void_receipt() -> Receipt {
 fn a_void_fully_reverses_its_receipt_in_either_order() {
     let mut a = Journal::for_lane('a');
     let mut b = Journal::for_lane('b');
-    let sold = a.write(completed_fact(sale_receipt()));
-    let void = b.write(completed_fact(void_receipt()));
+    let sold = a.complete(sale_receipt());
+    let void = b.complete(void_receipt());
     let check = |entries: [&Entry; 2]| {
         let mut store = TestStore::with_lanes("ab");
         for entry in entries {
-            let entries = vec![entry.clone()];
-            store.apply(&Proposal::Ingest { entries });
+            store.ingest(std::slice::from_ref(entry));
         }
         let view = store.view();
         let record = view.receipt("1-000001").unwrap().unwrap();
@@ -91,15 +76,13 @@ fn a_void_fully_reverses_its_receipt_in_either_order() {
 
 #[test]
 fn reports_list_voids_separately_from_sales() {
-    let mut store = TestStore::with_lanes("a");
-    let mut a = Journal::for_lane('a');
+    let (mut store, mut a) = one_lane();
     let mut back = void_receipt();
     back.cart.lane = lane('a');
     for receipt in [sale_receipt(), back] {
-        let entries = vec![a.write(completed_fact(receipt))];
-        store.apply(&Proposal::Ingest { entries });
+        store.ingest(&[a.complete(receipt)]);
     }
-    let day = DAY.parse::<BusinessDay>().unwrap();
+    let day = business_day();
     let (_, tally) = &store.view().tallies(&day).unwrap()[0];
     let voids = Sum {
         count: 1,

@@ -1,23 +1,18 @@
 //! Tests of the end of a business day, of prices in a sale that is resumed later, and of return periods.
 
 use catalog::BookVersion;
-use model::Refusal;
-use money::{Currency, Rate};
-use promotions::{CompiledBook, PromotionFile};
+use money::Rate;
+use testkit::assert_refused;
 use testkit::totals::assert_receipt_balances;
 
-use crate::fixture::{Lane, usd};
+use crate::fixture::{Lane, promotion_book, usd};
 
 const MANAGER: &str = "in 103 7391";
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 
 fn last_day(lane: &Lane) -> String {
-    lane.register.last_receipt.as_ref().unwrap().day.to_string()
-}
-
-fn refusal(lane: &mut Lane, command: &str) -> String {
-    lane.submit(command).unwrap_err().to_string()
+    lane.receipt().day.to_string()
 }
 
 #[test]
@@ -28,10 +23,7 @@ fn a_day_that_nobody_closes_ends_at_the_cutoff() {
         lane.run("scan yogurt / cash");
         assert_eq!(last_day(&lane), expected);
     }
-    assert!(matches!(
-        lane.submit("void receipt 3-000001 mistake"),
-        Err(Refusal::NotVoidable { .. })
-    ));
+    assert_refused!(lane.submit("void receipt 3-000001 mistake"), NotVoidable);
     lane.run("open day");
 }
 
@@ -43,10 +35,7 @@ fn only_the_current_day_or_the_next_can_be_opened() {
         "open day 2026-11-29",
         "close store 2026-11-28",
     ] {
-        assert!(
-            refusal(&mut lane, command).contains("not the current business day"),
-            "{command}"
-        );
+        lane.assert_refusal_says(command, "not the current business day");
     }
     lane.run("open day 2026-11-28 / scan yogurt / cash");
     assert_eq!(last_day(&lane), "2026-11-28");
@@ -56,14 +45,8 @@ fn only_the_current_day_or_the_next_can_be_opened() {
 fn a_closed_day_accepts_no_sales_or_voids() {
     let mut lane = Lane::after("in 103 7391 / scan yogurt / cash / close store / scan coat / cash");
     assert_eq!(last_day(&lane), "2026-11-28");
-    assert!(matches!(
-        lane.submit("void receipt 3-000001 mistake"),
-        Err(Refusal::NotVoidable { .. })
-    ));
-    assert!(matches!(
-        lane.submit("close store"),
-        Err(Refusal::StoreClosed { .. })
-    ));
+    assert_refused!(lane.submit("void receipt 3-000001 mistake"), NotVoidable);
+    assert_refused!(lane.submit("close store"), StoreClosed);
 }
 
 #[test]
@@ -104,8 +87,7 @@ fn lane_with_one_day_sale() -> Lane {
         needs = [{ spend = "1.00", items = ["book"] }]
     "#;
     let mut lane = Lane::after(MANAGER);
-    lane.promotions =
-        CompiledBook::compile(&PromotionFile::parse(text).unwrap(), Currency::USD).unwrap();
+    lane.promotions = promotion_book(text);
     lane
 }
 
@@ -125,8 +107,8 @@ fn a_resumed_sale_prices_new_items_at_current_prices() {
         lane.run(&format!("{before} / suspend"));
         lane.now.unix_ms += 8 * DAY_MS;
         lane.run(&format!("resume S3-1 / {after} / cash"));
-        let receipt = lane.register.last_receipt.unwrap();
-        assert_receipt_balances(&receipt);
+        let receipt = lane.receipt();
+        assert_receipt_balances(receipt);
         assert_eq!(
             receipt.totals.total,
             usd(expected),
@@ -140,8 +122,7 @@ fn a_resumed_sale_keeps_an_old_price_only_for_its_own_items() {
     let mut lane = Lane::after("in 103 7391 / scan bread / suspend");
     lane.reference.bread_before.push((BookVersion(6), usd(300)));
     lane.reference.version = BookVersion(6);
-    let mut items = lane.reference.items.iter_mut();
-    items.find(|item| item.id.0 == "bread").unwrap().price = usd(400);
+    lane.item_mut("bread").price = usd(400);
     lane.run("resume S3-1 / scan bread");
     let totals = lane.totals();
     assert_eq!(totals.total, usd(700));
@@ -181,7 +162,8 @@ fn a_return_after_the_return_period_needs_a_manager() {
         let command = format!("return 3-000001 {line}");
         if is_late {
             assert!(
-                refusal(&mut lane, &command).contains("A later return needs a manager"),
+                lane.refusal(&command)
+                    .contains("A later return needs a manager"),
                 "{days}"
             );
             lane.run(&format!("103: {command}"));

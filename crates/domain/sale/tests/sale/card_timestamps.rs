@@ -1,29 +1,12 @@
 //! A terminal's timestamp is stored with the payment, so it must not carry card data.
 
-use model::{CardApproval, CardTransaction};
-use money::{Currency, Money};
+use testkit::journals::card_approval;
 
 #[test]
 fn a_card_number_in_a_timestamp_is_discarded() {
     let stored = |time: &str| {
-        let approval = CardApproval {
-            amount: Money::from_minor(100, Currency::USD),
-            tip: None,
-            transaction: CardTransaction {
-                id: "7".to_owned(),
-                time: time.to_owned(),
-            },
-            brand: None,
-            last_four: None,
-            token: None,
-            approval_code: None,
-            offline: false,
-            charge_at: None,
-            slip: Vec::new(),
-            customer_slip: Vec::new(),
-            signature: false,
-            cash_back: None,
-        };
+        let mut approval = card_approval(100, "7");
+        approval.transaction.time = time.to_owned();
         approval.sanitized().transaction.time
     };
     // Exactly one of the ten check digits makes a card number.

@@ -3,7 +3,6 @@
 use catalog::BookVersion;
 use model::{CART_LINES_MAX, CartEvent, Event, Refusal, Register, SaleEvent, SessionEvent};
 use money::Unit;
-use testkit::syntax::format_event;
 
 use crate::fixture::Lane;
 
@@ -11,12 +10,7 @@ use crate::fixture::Lane;
 /// events are separated by `/`.
 #[track_caller]
 pub fn check(given: &str, when: &str, then: &str) {
-    let mut lane = Lane::after(given);
-    let events = match lane.submit(when) {
-        Ok(events) => events,
-        Err(refusal) => panic!("refused: {refusal}"),
-    };
-    let got: Vec<String> = events.iter().map(format_event).collect();
+    let got = Lane::after(given).events_of(when);
     assert_eq!(got.join(" / "), then, "{given} / {when}");
 }
 
@@ -358,7 +352,7 @@ fn splits_a_total_above_the_cash_tender_limit() {
     refuse(expensive, "cash", "more cash than a drawer holds");
     let mut lane = Lane::after(expensive);
     lane.run("cash 100000 / cash 100000 / cash");
-    let receipt = lane.register.last_receipt.unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.tenders.len(), 3);
     assert_eq!(receipt.change.minor(), 0);
 }
@@ -426,10 +420,7 @@ fn a_cart_keeps_the_prices_of_its_first_scan() {
     };
     assert_eq!(price_of_bread(lane.submit("scan bread").unwrap()), 280);
     lane.run("cash");
-    assert_eq!(
-        lane.register.last_receipt.as_ref().unwrap().book,
-        BookVersion(4)
-    );
+    assert_eq!(lane.receipt().book, BookVersion(4));
     assert_eq!(price_of_bread(lane.submit("scan bread").unwrap()), 300);
 }
 
@@ -438,7 +429,7 @@ fn numbers_receipts_and_carts_sequentially() {
     let mut lane = Lane::after("in 101 7391");
     for number in 1..=3 {
         lane.run("scan yogurt / void sale / scan yogurt / cash");
-        let receipt = lane.register.last_receipt.as_ref().unwrap();
+        let receipt = lane.receipt();
         assert_eq!(receipt.id, format!("3-{number:06}"));
         assert_eq!(receipt.cart.number, 2 * number);
     }
@@ -450,7 +441,7 @@ fn receipt_records_the_sale_details() {
     let mut lane =
         Lane::after("in 102 7391 / open b-9 / customer 700 / scan yogurt / scan 4011 x 1");
     lane.run("void 1 / price 2 1.00 / cash 5");
-    let receipt = lane.register.last_receipt.unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.store_name, "Corner shop");
     assert_eq!(receipt.lane_name, "Lane 3");
     assert_eq!(

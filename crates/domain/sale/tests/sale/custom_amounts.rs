@@ -2,6 +2,7 @@
 
 use catalog::Role;
 use model::Refusal;
+use testkit::assert_refused;
 use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, usd};
@@ -10,17 +11,12 @@ const NEEDS_SUPERVISOR: Refusal = Refusal::NotAllowed {
     needs: Role::Supervisor,
 };
 
-fn archive(lane: &mut Lane, id: &str) {
-    let mut items = lane.reference.items.iter_mut();
-    items.find(|item| item.id.0 == id).unwrap().archived = true;
-}
-
 #[test]
 fn a_cashier_sells_a_custom_amount_without_a_catalog() {
     let mut lane = Lane::after("in 101 7391");
     lane.reference.items.clear();
     lane.run("custom 4.50 x 2 code 5901234123457 in wine tax none / custom 1.00 tax none / cash");
-    let receipt = lane.register.last_receipt.clone().unwrap();
+    let receipt = lane.receipt().clone();
     assert_receipt_balances(&receipt);
     assert_eq!(receipt.totals.total, usd(1000));
     let lines = receipt.lines.iter();
@@ -32,10 +28,10 @@ fn a_cashier_sells_a_custom_amount_without_a_catalog() {
 #[test]
 fn a_custom_amount_is_returned_for_what_was_paid() {
     let mut lane = Lane::after("in 102 7391 / custom 4.50 / cash");
-    let sold = lane.register.last_receipt.clone().unwrap();
+    let sold = lane.receipt().clone();
     assert!(sold.totals.tax_added.minor() > 0);
     lane.run(&format!("return {} 1 / cash", sold.id));
-    let refund = lane.register.last_receipt.clone().unwrap();
+    let refund = lane.receipt().clone();
     assert_eq!(refund.totals.total, -sold.totals.total);
     assert_eq!(refund.stock_moves().count(), 0);
 }
@@ -56,7 +52,7 @@ fn a_price_above_the_limit_needs_a_supervisor() {
 #[test]
 fn a_custom_amount_never_takes_the_code_of_a_known_item() {
     let mut lane = Lane::after("in 103 7391");
-    archive(&mut lane, "cola");
+    lane.item_mut("cola").archived = true;
     // A recalled item, an age-restricted one, an archived one in two forms, and a recalled lot.
     for code in [
         "soup",
@@ -73,8 +69,7 @@ fn a_custom_amount_never_takes_the_code_of_a_known_item() {
             "{code}: {refusal}"
         );
     }
-    let misread = lane.submit("custom 1.00 code 96385075").unwrap_err();
-    assert!(matches!(misread, Refusal::BadCode { .. }), "{misread}");
+    assert_refused!(lane.submit("custom 1.00 code 96385075"), BadCode);
 }
 
 #[test]
@@ -102,8 +97,7 @@ fn a_custom_amount_obeys_age_limits_and_sales_bans() {
     lane.run("age 21 / custom 9.00 in wine age 21");
     let ban = toml::from_str("goods = { departments = ['wine'] }").unwrap();
     lane.reference.settings.not_sold.push(ban);
-    let refusal = lane.submit("custom 9.00 in wine").unwrap_err();
-    assert!(matches!(refusal, Refusal::NotSoldNow { .. }));
+    assert_refused!(lane.submit("custom 9.00 in wine"), NotSoldNow);
     assert_eq!(
         lane.submit("custom 9.00 in toys"),
         Err(Refusal::UnknownDepartment)
@@ -113,9 +107,8 @@ fn a_custom_amount_obeys_age_limits_and_sales_bans() {
 #[test]
 fn an_archived_item_can_be_returned_but_not_sold() {
     let mut lane = Lane::after("in 102 7391 / scan yogurt / cash");
-    let sold = lane.register.last_receipt.clone().unwrap();
-    archive(&mut lane, "yogurt");
-    let refusal = lane.submit("scan yogurt").unwrap_err();
-    assert!(matches!(refusal, Refusal::ItemArchived { .. }));
+    let sold = lane.receipt().clone();
+    lane.item_mut("yogurt").archived = true;
+    assert_refused!(lane.submit("scan yogurt"), ItemArchived);
     lane.run(&format!("return {} 1 / cash", sold.id));
 }

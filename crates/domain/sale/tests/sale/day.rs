@@ -49,8 +49,7 @@ fn permissions_are_configurable() {
         ("line 1 x 2", "needs a supervisor"),
         ("void sale", "needs a manager"),
     ] {
-        let refusal = lane.submit(command).unwrap_err().to_string();
-        assert!(refusal.contains(message), "{command}: {refusal}");
+        lane.assert_refusal_says(command, message);
     }
     lane.run("102: void 1 / 103: void sale");
 }
@@ -81,7 +80,7 @@ fn stores_notes_but_refuses_card_numbers() {
     refuse(MILK, "note card 4111 1111 1111 1111", "card number");
     refuse(ADA, "note hello", "no open sale");
     let lane = Lane::after("in 101 7391 / scan 4006381333931 / note collect at five / cash");
-    let receipt = lane.register.last_receipt.unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.detail.notes, ["collect at five"]);
 }
 
@@ -117,7 +116,7 @@ fn resumes_a_partly_paid_sale() {
     let suspended = "in 101 7391 / scan 4006381333931 / cash 1 / suspend / scan yogurt / cash";
     let mut lane = Lane::after(suspended);
     lane.run("scan S3-1-00000000 / cash 1.15");
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.totals.total.minor(), 215);
     assert_eq!(receipt.tenders.len(), 2);
     assert_eq!(receipt.cart.number, 1);
@@ -129,7 +128,7 @@ fn resumes_a_sale_on_another_lane() {
     let mut second = Lane::after("in 102 7391");
     second.shared = first.shared;
     second.run("resume S3-1 / cash");
-    let receipt = second.register.last_receipt.unwrap();
+    let receipt = second.receipt();
     assert_eq!(receipt.totals.total.minor(), 215);
     assert_eq!(receipt.cashier_name, "Barbara");
 }
@@ -198,8 +197,10 @@ fn drawer_count_reports_over_and_short() {
     lane.run("scan 4006381333931 / cash 20 / drop 50 / pay in 5 change / pay out 1.15 stamps");
     // The drawer should hold 56.00: 100.00 at opening + 2.15 sale − 50.00 drop + 5.00 paid in − 1.15 paid
     // out.
-    let events = lane.submit("count 50x1 5x1 1x1").unwrap();
-    assert_eq!(format_event(&events[0]), "counted 56.00 of 56.00");
+    assert_eq!(
+        lane.events_of("count 50x1 5x1 1x1")[0],
+        "counted 56.00 of 56.00"
+    );
     assert_eq!(lane.register.drawer, None);
     let sums = lane.register.period.as_ref();
     assert_eq!(sums.expected_cash_minor(), 5600);
@@ -221,8 +222,7 @@ fn hides_the_expected_drawer_contents() {
 fn drawer_can_be_restricted_to_its_assigned_cashier() {
     let mut lane = Lane::after("in 102 7391 / drawer 100 / assign 101 / scan 4006381333931");
     lane.reference.settings.drawer_per_cashier = true;
-    let refusal = lane.submit("cash").unwrap_err().to_string();
-    assert_eq!(refusal, "The drawer is assigned to 101.");
+    assert_eq!(lane.refusal("cash"), "The drawer is assigned to 101.");
     lane.run("void sale / assign 102 / scan 4006381333931 / cash");
 }
 
@@ -275,9 +275,8 @@ fn closes_the_store_despite_missing_lanes() {
         totals: None,
     });
     lane.shared.lanes = lanes.collect();
-    let events = lane.submit("close store").unwrap();
     assert_eq!(
-        format_event(&events[0]),
+        lane.events_of("close store")[0],
         "store closed 2026-11-27 by 103, 0 unreplicated, lane 1 Closed, lane 2 Open, lane 3 Missing"
     );
 }
@@ -288,21 +287,16 @@ fn sales_before_the_cutoff_belong_to_the_previous_day() {
     lane.reference.settings.day_starts_at_hour = 6;
     lane.run("scan yogurt / cash");
     // It is 5 a.m. and the business day starts at 6 a.m., so the sale belongs to the previous day.
-    assert_eq!(
-        lane.register.last_receipt.unwrap().day.to_string(),
-        "2026-11-26"
-    );
+    assert_eq!(lane.receipt().day.to_string(), "2026-11-26");
 }
 
 #[test]
 fn a_z_report_ends_a_period() {
     let mut lane = Lane::after("in 103 7391 / scan yogurt / cash / scan book / cash");
-    let events = lane.submit("z").unwrap();
-    assert_eq!(format_event(&events[0]), "Z 1: 2 receipts, 1170");
+    assert_eq!(lane.events_of("z")[0], "Z 1: 2 receipts, 1170");
     assert_eq!(*lane.register.period, Tally::default());
     lane.run("scan yogurt / cash");
-    let events = lane.submit("z").unwrap();
-    assert_eq!(format_event(&events[0]), "Z 2: 1 receipts, 100");
+    assert_eq!(lane.events_of("z")[0], "Z 2: 1 receipts, 100");
     refuse(MILK, "103: z", "A sale is open");
 }
 
@@ -325,7 +319,7 @@ fn report_includes_every_total() {
     lane.run("scan yogurt x 3 / scan 036000291452 x 2 / scan book / price 4 10.70 / cash 50");
     lane.run("scan yogurt / void 1 / void sale / no sale change");
     let sums = lane.register.period.as_ref();
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     let total = receipt.totals.total.minor();
     assert_eq!((sums.receipts.count, sums.receipts.amount), (1, total));
     assert_eq!(sums.hours["05"].amount, total);
@@ -404,8 +398,10 @@ fn handing_back_the_payments_of_a_sale_that_was_taken_over_is_a_refund() {
     for command in ["take back", "untender 1", "void sale"] {
         assert!(lane.submit(command).is_err(), "{command}");
     }
-    let events = lane.submit("102: take back").unwrap();
-    assert_eq!(format_event(&events[1]), "refunded cash 4.00 by 102");
+    assert_eq!(
+        lane.events_of("102: take back")[1],
+        "refunded cash 4.00 by 102"
+    );
     assert_eq!(lane.register.period.expected_cash_minor(), -400);
 }
 

@@ -2,12 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use model::{Receipt, Tender, points_key};
-use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
+use model::{Tender, points_key};
 use sale::refund_options;
 
-use crate::fixture::{Lane, usd};
+use crate::fixture::{Lane, promotion_book, usd};
 
 const EBT: &str = "tenders.ebt.only.items = ['yogurt', 'gift']";
 /// Loads gift card G-1 on receipt 3-000001.
@@ -21,15 +19,6 @@ fn lane_with(settings: &str, commands: &str) -> Lane {
     lane
 }
 
-fn last_receipt(lane: &Lane) -> &Receipt {
-    lane.register.last_receipt.as_ref().unwrap()
-}
-
-#[track_caller]
-fn refusal(lane: &mut Lane, command: &str) -> String {
-    lane.submit(command).expect_err(command).to_string()
-}
-
 /// Runs `returns`, and then refunds the sale with whichever tenders the register offers first. Before each one, it
 /// checks that a cent more in cash than the register offers is refused. Describes the refunds by tender.
 #[track_caller]
@@ -39,7 +28,7 @@ fn refund(lane: &mut Lane, returns: &str) -> String {
         let options = refund_options(&lane.register, &lane.context());
         let cash = options.iter().find(|option| option.kind == "cash");
         let too_much = cash.map_or(usd(0), |option| option.amount) + usd(1);
-        refusal(lane, &format!("cash {too_much}"));
+        lane.refusal(&format!("cash {too_much}"));
         lane.run(match options[0].kind.as_str() {
             "cash" => "cash",
             "card" => BY_CARD,
@@ -51,7 +40,7 @@ fn refund(lane: &mut Lane, returns: &str) -> String {
         });
     }
     let mut sums = BTreeMap::new();
-    for tender in &last_receipt(lane).tenders {
+    for tender in &lane.receipt().tenders {
         *sums.entry(tender.kind()).or_insert(usd(0)) -= tender.amount();
     }
     Vec::from_iter(sums.iter().map(|(kind, sum)| format!("{kind} {sum}"))).join(", ")
@@ -78,7 +67,7 @@ fn gift_card_value_does_not_move_to_a_bank_card() {
     let sales = format!("scan yogurt / sell gift at 99 / {BY_CARD} / sell gift at 99");
     let lane = &mut lane_with("", &format!("{GIFT_CARD} / {sales} / with gift-card G-1"));
     lane.run("return 3-000002 1 / return 3-000003 1");
-    refusal(lane, "with card 1.01");
+    lane.refusal("with card 1.01");
     assert_eq!(refund(lane, ""), "card 1.00, gift-card 99.00");
 }
 
@@ -92,7 +81,7 @@ fn funding_survives_any_number_of_exchanges_without_earlier_receipts() {
         let mut latest = "3-000002 1".to_owned();
         for _ in 0..25 {
             lane.run(&format!("return {latest} / sell gift at 99 / cash"));
-            let id = last_receipt(lane).id.to_string();
+            let id = lane.receipt().id.to_string();
             lane.shared.receipts.retain(|other, _| *other == id);
             latest = format!("{id} 2");
         }
@@ -129,8 +118,10 @@ fn the_cash_limit_without_a_receipt_holds_through_an_exchange() {
 #[test]
 fn a_gift_receipt_does_not_turn_ebt_into_store_credit() {
     let lane = &mut lane_with(EBT, "sell gift at 40 / with ebt / return G3-000001 1");
-    let refused = refusal(lane, "with credit -");
-    assert_eq!(refused, "40.00 must be refunded with EBT first.");
+    assert_eq!(
+        lane.refusal("with credit -"),
+        "40.00 must be refunded with EBT first."
+    );
     assert_eq!(refund(lane, ""), "ebt 40.00");
 }
 
@@ -140,14 +131,14 @@ fn a_vouchers_restrictions_hold_through_exchanges() {
     let lane = &mut lane_with(rule, "sell gift at 50 / with voucher V-1 50");
     lane.run("return 3-000001 1 / sell gift at 50 / cash / return 3-000002 2 / scan lamp");
     assert_eq!(
-        refusal(lane, "cash"),
+        lane.refusal("cash"),
         "Items paid for by voucher cannot be exchanged for these items."
     );
     lane.run("void 2 / sell gift-card at 50 no G-2");
-    refusal(lane, "cash");
+    lane.refusal("cash");
     // The voucher's value can pay for another item, but then a second voucher has nothing to pay for.
     lane.run("void 3 / scan lamp / sell gift at 50");
-    refusal(lane, "with voucher V-2 1");
+    lane.refusal("with voucher V-2 1");
     lane.run("cash");
     assert_eq!(refund(lane, "return 3-000003 4"), "cash 50.00");
     assert_eq!(refund(lane, "return 3-000003 5"), "store-credit 50.00");
@@ -161,7 +152,7 @@ fn a_gift_card_does_not_make_room_for_a_voucher_on_an_excluded_item() {
         "scan lamp / sell gift at 5 / sell gift-card at 20 no G-1",
     );
     lane.run("with voucher V-1 5");
-    refusal(lane, "with voucher V-2 1");
+    lane.refusal("with voucher V-2 1");
 }
 
 #[test]
@@ -197,7 +188,7 @@ fn a_gift_card_sale_consumes_cash_first() {
 #[test]
 fn an_ordinary_receipt_stores_no_funding() {
     let lane = lane_with("", &format!("scan lamp / scan pen / cash 20 / {BY_CARD}"));
-    assert_eq!(last_receipt(&lane).detail.funding, None);
+    assert_eq!(lane.receipt().detail.funding, None);
 }
 
 #[test]
@@ -207,7 +198,7 @@ fn a_refusal_names_the_store_credit_that_a_gift_needs() {
         "return G3-000001 1 / return 3-000001 2 / {BY_CARD}"
     ));
     assert_eq!(
-        refusal(lane, "cash"),
+        lane.refusal("cash"),
         "1.00 must be refunded with store credit first."
     );
 }
@@ -222,8 +213,7 @@ fn gift_cards_and_account_payments_do_not_dilute_points() {
         let lane = &mut lane_with("", "");
         let file = "schema = 1\n[[promotion]]\nid = 'p'\nname = 'p'\n\
                     points_per = { points = 1, spend = '1.00' }\nitems = ['gift']";
-        let file = PromotionFile::parse(file).unwrap();
-        lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
+        lane.promotions = promotion_book(file);
         lane.run(&format!(
             "sell gift x 3 at 33 / customer 700 / {other} / cash"
         ));
@@ -261,7 +251,7 @@ fn an_approved_discount_does_not_grow_with_the_sale() {
 fn an_approved_override_does_not_extend_to_more_units() {
     for approved in ["102: price 1 46", "102: tax 1 standard wrong"] {
         let lane = &mut Lane::after(&format!("in 101 7391 / scan lamp x 2 / {approved}"));
-        assert_eq!(refusal(lane, "line 1 x 50"), "That needs a supervisor.");
+        assert_eq!(lane.refusal("line 1 x 50"), "That needs a supervisor.");
         lane.run("line 1 x 1 / 102: line 1 x 3");
     }
 }
@@ -292,15 +282,10 @@ fn a_settled_card_deposit_is_refunded_when_the_order_is_canceled() {
 fn store_credit_of_a_suspended_refund_is_named_after_its_own_receipt() {
     let lane = &mut lane_with("", "scan lamp / cash / scan lamp / cash");
     let labels = |lane: &Lane| {
-        Vec::from_iter(
-            last_receipt(lane)
-                .tenders
-                .iter()
-                .map(|tender| match tender {
-                    Tender::StoreCredit { number, .. } => number.store_credit_label(),
-                    other => panic!("{other:?}"),
-                }),
-        )
+        Vec::from_iter(lane.receipt().tenders.iter().map(|tender| match tender {
+            Tender::StoreCredit { number, .. } => number.store_credit_label(),
+            other => panic!("{other:?}"),
+        }))
     };
     lane.run("return 3-000001 1 / with credit - 20 / suspend / return 3-000002 1 / with credit -");
     assert_eq!(labels(lane), ["C3-000003"]);
@@ -316,11 +301,11 @@ fn a_gift_receipt_does_not_lift_the_restrictions_of_a_custom_tender() {
     let rule = format!("custom_tenders = ['WIC']\ntenders.'{kind}'.only.items = ['gift']");
     let sale = "sell gift at 50 / with custom WIC";
     let lane = &mut lane_with(&rule, &format!("{sale} / return G3-000001 1 / scan lamp"));
-    refusal(lane, "cash");
+    lane.refusal("cash");
     lane.run("void 2");
-    refusal(lane, "with credit -");
+    lane.refusal("with credit -");
     lane.run("with custom WIC");
-    assert_eq!(last_receipt(lane).tenders[0].amount(), usd(-5000));
+    assert_eq!(lane.receipt().tenders[0].amount(), usd(-5000));
 }
 
 #[test]

@@ -2,11 +2,10 @@
 //! items and cash back.
 
 use catalog::{Import, Record};
-use model::{Receipt, Refusal};
-use promotions::{CompiledBook, PromotionFile};
-use testkit::totals::assert_receipt_balances;
+use model::Refusal;
+use promotions::CompiledBook;
 
-use crate::fixture::Lane;
+use crate::fixture::{Lane, promotion_book};
 
 const SCREWS: &str = "item_id,description,department,price,sold_by,tax\nscrew,Screw,x,0.035,each,food\nfuel,Fuel,x,1.759,l,food";
 
@@ -42,15 +41,6 @@ fn import(lane: &mut Lane, file: &str) {
     }
 }
 
-#[track_caller]
-fn paid(lane: &mut Lane, commands: &str) -> Receipt {
-    lane.run(commands);
-    assert!(lane.register.cart.is_none(), "{commands}");
-    let receipt = *lane.register.last_receipt.clone().unwrap();
-    assert_receipt_balances(&receipt);
-    receipt
-}
-
 /// Returns the total and each authority's tax in the X report.
 fn report(lane: &Lane) -> String {
     let tally = &lane.register.period;
@@ -70,7 +60,7 @@ fn a_rate_that_a_column_names_twice_is_charged_once() {
     ] {
         let file =
             format!("Token,Item Name,SKU,Category,Price,{column}\nT1,Pen,P1,Office,100.00,Y");
-        let receipt = paid(&mut lane_with("", &[&file]), "scan P1 / cash");
+        let receipt = lane_with("", &[&file]).complete_sale("scan P1 / cash");
         assert_eq!(receipt.totals.total.to_string(), "105.00", "{column}");
     }
 }
@@ -90,13 +80,13 @@ fn imported_taxes_are_reported_by_authority() {
         ),
     ] {
         let mut lane = lane_with("", &[&file]);
-        paid(&mut lane, "scan P1 / scan B1 / cash");
+        lane.complete_sale("scan P1 / scan B1 / cash");
         assert_eq!(
             report(&lane),
             "13598, GST 5%: 600, QST 9.975%: 998",
             "{file}"
         );
-        let receipt = paid(&mut lane, "scan G1 / cash");
+        let receipt = lane.complete_sale("scan G1 / cash");
         assert_eq!(receipt.totals.tax_added.to_string(), "0.17", "{file}");
     }
 }
@@ -111,10 +101,10 @@ fn a_compound_tax_is_levied_on_earlier_taxes_and_refunded_exactly() {
         let taxes = format!("tax_id,included,parts\nmeal,{included},Service 10; VAT 8 compound");
         let items = format!("item_id,description,department,price,tax\nM,Meal,x,{price},meal");
         let mut lane = lane_with(settings, &[&taxes, &items]);
-        let receipt = paid(&mut lane, "scan M x 2 / cash");
+        let receipt = lane.complete_sale("scan M x 2 / cash");
         assert_eq!(receipt.totals.taxes[0].rate.to_string(), "18.8%");
         assert_eq!(report(&lane), "11880, Service 10%: 1000, VAT 8%: 880");
-        paid(&mut lane, &format!("return {} 1 x 1 / cash", receipt.id));
+        lane.complete_sale(&format!("return {} 1 x 1 / cash", receipt.id));
         assert_eq!(report(&lane), "5940, Service 10%: 500, VAT 8%: 440");
     }
 }
@@ -142,7 +132,7 @@ fn a_setting_chooses_how_tax_is_rounded() {
             };
             assert_eq!(["A", "B", "C", "D"].map(tax), expected, "{settings}");
             lane.run("scan A / cash");
-            let receipt = lane.register.last_receipt.unwrap();
+            let receipt = lane.receipt();
             assert_eq!(receipt.totals.total.minor(), 123 + expected[0]);
         }
     }
@@ -157,17 +147,17 @@ fn fractional_prices_are_rounded_once_per_line() {
             .to_string(),
         "1.759"
     );
-    let receipt = paid(&mut lane, "scan screw x 200 / scan fuel x 10 / cash");
+    let receipt = lane.complete_sale("scan screw x 200 / scan fuel x 10 / cash");
     let amounts = receipt
         .totals
         .lines
         .iter()
         .map(|line| line.extended.to_string());
     assert_eq!(Vec::from_iter(amounts), ["7.00", "17.59"]);
-    let refund = paid(&mut lane, &format!("return {} 1 x 100 / cash", receipt.id));
+    let refund = lane.complete_sale(&format!("return {} 1 x 100 / cash", receipt.id));
     assert_eq!(refund.totals.total.to_string(), "-3.50");
     assert_eq!(refund.lines[0].exact_price().to_string(), "0.035");
-    let overridden = paid(&mut lane, "scan screw x 200 / price 1 0.03 / cash");
+    let overridden = lane.complete_sale("scan screw x 200 / price 1 0.03 / cash");
     assert_eq!(overridden.totals.total.to_string(), "6.00");
 }
 
@@ -192,9 +182,8 @@ fn promotions_apply_to_fractional_prices() {
         let file = format!(
             "schema = 1\n[[promotion]]\nid = 'p'\nname = 'P'\ndepartments = ['x']\n{promotion}"
         );
-        let file = PromotionFile::parse(&file).unwrap();
-        lane.promotions = CompiledBook::compile(&file, money::Currency::USD).unwrap();
-        let receipt = paid(&mut lane, &format!("scan {scan} / cash"));
+        lane.promotions = promotion_book(&file);
+        let receipt = lane.complete_sale(&format!("scan {scan} / cash"));
         assert_eq!(receipt.totals.total.to_string(), expected, "{promotion}");
     }
 }
@@ -216,18 +205,21 @@ fn an_archived_item_can_only_be_returned_until_it_is_restored() {
             "",
             &["item_id,description,department,price,tax\nSO1,Soap,x,2.00,food"],
         );
-        let receipt = paid(&mut lane, "scan SO1 / cash");
+        let receipt = lane.complete_sale("scan SO1 / cash");
         import(&mut lane, archive);
         import(&mut lane, "item_id,price\nSO1,3.00");
         assert!(
             matches!(lane.submit("scan SO1"), Err(Refusal::ItemArchived { .. })),
             "{archive}"
         );
-        let refund = paid(&mut lane, &format!("return {} 1 / cash", receipt.id));
+        let refund = lane.complete_sale(&format!("return {} 1 / cash", receipt.id));
         assert_eq!(refund.totals.total.to_string(), "-2.00");
         import(&mut lane, restore);
         assert_eq!(
-            paid(&mut lane, "scan SO1 / cash").totals.total.to_string(),
+            lane.complete_sale("scan SO1 / cash")
+                .totals
+                .total
+                .to_string(),
             "3.00"
         );
     }
@@ -236,10 +228,7 @@ fn an_archived_item_can_only_be_returned_until_it_is_restored() {
 #[test]
 fn cash_back_leaves_the_drawer_and_is_not_a_surcharge() {
     let mut lane = lane_with("", &["item_id,description,price,tax\nT1,Tea,4.00,food"]);
-    let receipt = paid(
-        &mut lane,
-        "drawer 100.00 / scan T1 / with card / terminal gives 20.00",
-    );
+    let receipt = lane.complete_sale("drawer 100.00 / scan T1 / with card / terminal gives 20.00");
     let tender = &receipt.tenders[0];
     assert_eq!((tender.amount().minor(), tender.surcharge()), (400, None));
     let tally = &lane.register.period;
@@ -250,18 +239,18 @@ fn cash_back_leaves_the_drawer_and_is_not_a_surcharge() {
     assert_eq!(lane.register.drawer.as_ref().unwrap().cash_minor, 8000);
 
     // A void reverses the whole charge, so the customer hands the cash back.
-    paid(
-        &mut lane,
-        &format!("void receipt {} mistake / terminal approves", receipt.id),
-    );
+    lane.complete_sale(&format!(
+        "void receipt {} mistake / terminal approves",
+        receipt.id
+    ));
     assert_eq!(lane.register.period.expected_cash_minor(), 10_000);
 
     // A return refunds only the purchase.
-    let receipt = paid(&mut lane, "scan T1 / with card / terminal gives 20.00");
-    let refund = paid(
-        &mut lane,
-        &format!("return {} 1 / with card / terminal approves", receipt.id),
-    );
+    let receipt = lane.complete_sale("scan T1 / with card / terminal gives 20.00");
+    let refund = lane.complete_sale(&format!(
+        "return {} 1 / with card / terminal approves",
+        receipt.id
+    ));
     assert_eq!(refund.tenders[0].amount().minor(), -400);
     assert_eq!(lane.register.period.expected_cash_minor(), 8000);
 }

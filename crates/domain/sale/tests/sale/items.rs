@@ -1,7 +1,6 @@
 //! Tests of items with special rules: open prices, serial numbers, linked items, kits and tare weights.
 
 use model::{CartEvent, Command, Event, ItemCommand, Refusal};
-use testkit::syntax::format_event;
 use testkit::totals::assert_receipt_balances;
 
 use crate::commands::refuse;
@@ -11,8 +10,7 @@ use crate::fixture::Lane;
 #[track_caller]
 fn check(commands: &str, last: &str, expected: &[&str]) {
     let mut lane = Lane::after(&format!("in 102 7391 / open / {commands}"));
-    let events = lane.submit(last).unwrap();
-    let shown: Vec<String> = events.iter().map(format_event).collect();
+    let shown = lane.events_of(last);
     assert_eq!(shown, expected, "{commands} / {last}");
 }
 
@@ -84,18 +82,17 @@ fn prompts_for_and_records_a_serial_number() {
         &["line 1: 1 phone at 299.00"],
     );
     let mut lane = Lane::after("in 102 7391 / sell phone no SN-1 / cash");
-    let receipt = lane.register.last_receipt.clone().unwrap();
+    let receipt = lane.receipt().clone();
     let serial = receipt.lines[0].detail.marks.serial.as_deref();
     assert_eq!(serial, Some("SN-1"));
     for (command, expected) in [
         ("return 3-000001 1", "needs its serial number"),
         ("return 3-000001 1 no SN-2", "a different serial number"),
     ] {
-        let message = lane.submit(command).unwrap_err().to_string();
-        assert!(message.contains(expected), "{message}");
+        lane.assert_refusal_says(command, expected);
     }
     lane.run("return 3-000001 1 no SN-1 / cash");
-    let back = lane.register.last_receipt.clone().unwrap();
+    let back = lane.receipt().clone();
     assert_eq!(back.lines[0].detail.marks.serial.as_deref(), Some("SN-1"));
     assert_eq!(back.totals.total, -receipt.totals.total);
 }
@@ -141,10 +138,10 @@ fn linked_items_are_added_and_voided_together() {
         ],
     );
     let mut lane = Lane::after("in 102 7391 / scan water x 2 / cash");
-    assert_receipt_balances(lane.register.last_receipt.as_ref().unwrap());
+    assert_receipt_balances(lane.receipt());
     // The bottle can be returned separately.
     lane.run("return 3-000001 2 x 1 / cash");
-    let back = lane.register.last_receipt.as_ref().unwrap();
+    let back = lane.receipt();
     assert_eq!(back.totals.total.minor(), -25);
 }
 
@@ -154,15 +151,14 @@ fn linked_items_count_toward_the_line_limit() {
     for _ in 0..model::CART_LINES_MAX - 1 {
         lane.run("scan yogurt");
     }
-    let message = lane.submit("scan water").unwrap_err().to_string();
-    assert!(message.contains("the most a sale can have"), "{message}");
+    lane.assert_refusal_says("scan water", "the most a sale can have");
     lane.run("scan yogurt");
 }
 
 #[test]
 fn kit_line_records_its_components() {
     let mut lane = Lane::after("in 102 7391 / scan hamper x 2 / cash");
-    let receipt = lane.register.last_receipt.clone().unwrap();
+    let receipt = lane.receipt().clone();
     assert_eq!(receipt.lines.len(), 1);
     let parts: Vec<(&str, i64)> = receipt.lines[0]
         .detail

@@ -2,7 +2,7 @@
 
 use catalog::{Item, ItemId, KitPart, SellingOptions};
 use model::{Event, LimitedResource, Refusal, StockEvent};
-use testkit::syntax::format_event;
+use testkit::assert_refused;
 use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, usd};
@@ -56,14 +56,8 @@ fn a_nested_kit_checks_age_and_recalls_and_takes_100_cans_to_76() {
         (stock(&lane, "wine"), stock(&lane, "six")),
         (Some(76_000), None)
     );
-    assert!(matches!(
-        lane.submit("scan pallet"),
-        Err(Refusal::Recalled { .. })
-    ));
-    assert!(matches!(
-        lane.submit("scan loop"),
-        Err(Refusal::KitInvalid { .. })
-    ));
+    assert_refused!(lane.submit("scan pallet"), Recalled);
+    assert_refused!(lane.submit("scan loop"), KitInvalid);
 }
 
 #[test]
@@ -72,8 +66,7 @@ fn receiving_two_six_packs_adds_twelve_cans_at_a_sixth_of_the_cost() {
         ("six", 600, &[("wine", 6)]),
         ("duo", 1000, &[("wine", 1), ("yogurt", 3)]),
     ]);
-    let events = lane.submit("stock receive six x 2 at 5.00").unwrap();
-    let shown = Vec::from_iter(events.iter().map(format_event));
+    let shown = lane.events_of("stock receive six x 2 at 5.00");
     assert_eq!(shown, ["+12000 of wine at 0.8333 by 103, received, -"]);
     // The wine is 12.00 of the regular price of 15.00.
     let costs = lane
@@ -94,33 +87,20 @@ fn receiving_two_six_packs_adds_twelve_cans_at_a_sixth_of_the_cost() {
 #[test]
 fn a_kit_records_the_serial_numbers_of_its_components() {
     let mut lane = lane_with(&[("pair", 50_000, &[("phone", 2), ("yogurt", 1)])]);
-    assert!(matches!(
-        lane.submit("scan pair"),
-        Err(Refusal::SerialNeeded { .. })
-    ));
+    assert_refused!(lane.submit("scan pair"), SerialNeeded);
     for wrong in ["A1", "A1,a1"] {
-        let refusal = lane.submit(&format!("sell pair no {wrong}"));
-        assert!(
-            matches!(refusal, Err(Refusal::KitSerials { .. })),
-            "{refusal:?}"
-        );
+        assert_refused!(lane.submit(&format!("sell pair no {wrong}")), KitSerials);
     }
     lane.run("sell pair no A1,b2");
-    assert!(matches!(
-        lane.submit("sell phone no B2"),
-        Err(Refusal::DuplicateSerial { .. })
-    ));
+    assert_refused!(lane.submit("sell phone no B2"), DuplicateSerial);
     lane.run("cash");
     let units = ["A1", "B2"].map(|serial| LimitedResource::Serial {
         item: "phone".into(),
         serial: serial.to_owned(),
     });
-    let receipt = lane.register.last_receipt.clone().unwrap();
+    let receipt = lane.receipt().clone();
     assert_eq!(receipt.lines[0].serialized_items(), units);
-    assert!(matches!(
-        lane.submit("return 3-000001 1 no A1"),
-        Err(Refusal::SerialMismatch { .. })
-    ));
+    assert_refused!(lane.submit("return 3-000001 1 no A1"), SerialMismatch);
     lane.run("return 3-000001 1 no B2,A1 / cash");
 }
 
@@ -131,14 +111,9 @@ fn a_kit_of_9_00_is_taxed_as_5_40_of_food_and_3_60_of_beer() {
         ("beer", 400, &[]),
         ("menu", 900, &[("meal", 1), ("beer", 1)]),
     ]);
-    let meal = lane
-        .reference
-        .items
-        .iter_mut()
-        .find(|item| item.id.0 == "meal");
-    meal.unwrap().tax = "local".into();
+    lane.item_mut("meal").tax = "local".into();
     let taxes = |lane: &Lane| {
-        let receipt = lane.register.last_receipt.clone().unwrap();
+        let receipt = lane.receipt().clone();
         assert_receipt_balances(&receipt);
         let taxes = receipt.totals.taxes.iter();
         Vec::from_iter(

@@ -2,11 +2,10 @@
 
 use model::Receipt;
 use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
 use sale::{price_cart, unavailable_promotions};
 use testkit::syntax::format_event;
 
-use crate::fixture::Lane;
+use crate::fixture::{Lane, promotion_book};
 
 /// Four promotions with limits:
 ///
@@ -49,14 +48,8 @@ limit = { customer_day = 2 }
 
 fn lane() -> Lane {
     let mut lane = Lane::after("in 102 7391");
-    let file = PromotionFile::parse(LIMITED).unwrap();
-    lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
+    lane.promotions = promotion_book(LIMITED);
     lane
-}
-
-fn events_of(lane: &mut Lane, command: &str) -> Vec<String> {
-    let events = lane.submit(command).unwrap();
-    events.iter().map(format_event).collect()
 }
 
 fn discount(lane: &Lane) -> i64 {
@@ -73,7 +66,7 @@ fn buy(lane: &mut Lane, commands: &str) -> i64 {
 fn pay(lane: &mut Lane, command: &str) -> Receipt {
     let mut cart = lane.register.cart.clone().unwrap();
     lane.run(command);
-    let receipt = lane.register.last_receipt.as_deref().unwrap();
+    let receipt = lane.receipt();
     cart.lines.clone_from(&receipt.lines);
     cart.terms = receipt.detail.terms.clone();
     let totals = price_cart(&cart, &lane.promotions, receipt.priced_at, Currency::USD);
@@ -108,14 +101,14 @@ fn rechecks_limits_on_every_change_and_at_payment() {
             .redeemed_elsewhere
             .insert("first-50".into(), times);
     };
-    assert_eq!(events_of(&mut lane, "scan 4006381333931").len(), 2);
-    let events_shown = events_of(&mut lane, "scan bread");
+    assert_eq!(lane.events_of("scan 4006381333931").len(), 2);
+    let events_shown = lane.events_of("scan bread");
     assert_eq!(events_shown[1..], ["left first-50 50 given"]);
     // No event is needed while the remaining limit is more than the sale could use.
     elsewhere(&mut lane, 40);
-    assert_eq!(events_of(&mut lane, "scan bread").len(), 1);
+    assert_eq!(lane.events_of("scan bread").len(), 1);
     elsewhere(&mut lane, 49);
-    let events_shown = events_of(&mut lane, "scan 4006381333931");
+    let events_shown = lane.events_of("scan 4006381333931");
     assert_eq!(events_shown[1..], ["left first-50 1 given"]);
     assert_eq!(discount(&lane), 200);
     elsewhere(&mut lane, 50);
@@ -240,8 +233,7 @@ limit = { customer_day = 5 }
 #[test]
 fn points_and_coupons_are_limited_as_well() {
     let mut lane = Lane::after("in 102 7391");
-    let file = PromotionFile::parse(GIFTS).unwrap();
-    lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
+    lane.promotions = promotion_book(GIFTS);
     let mut gets = |commands: &str| {
         lane.run(commands);
         let totals = pay(&mut lane, "cash").totals;

@@ -4,6 +4,7 @@ use model::{
     Command, Event, LockReason, Pin, Refusal, ReturnCommand, ReturnedLine, SessionCommand,
     SessionEvent,
 };
+use testkit::assert_refused;
 use testkit::syntax::format_event;
 
 use crate::fixture::Lane;
@@ -39,12 +40,9 @@ fn a_locked_register_refuses_everything_but_signing_in() {
 fn whoever_unlocks_is_signed_in_and_continues_the_sale() {
     let mut lane = Lane::after("in 103 7391 / scan book / lock / in 101 7391");
     assert_eq!(cashier(&lane), "Ada");
-    assert!(matches!(
-        lane.submit("price 1 1.00"),
-        Err(Refusal::NotAllowed { .. })
-    ));
+    assert_refused!(lane.submit("price 1 1.00"), NotAllowed);
     lane.run("cash");
-    assert_eq!(lane.register.last_receipt.unwrap().cashier.0, "101");
+    assert_eq!(lane.receipt().cashier.0, "101");
 }
 
 #[test]
@@ -76,10 +74,7 @@ fn manager_access_covers_office_work_under_the_managers_name() {
         matches!(&events[0], Event::Drawer(model::DrawerEvent::ReportedZ { by, .. }) if by.0 == "103")
     );
     assert_eq!(cashier(&lane), "Ada");
-    assert!(matches!(
-        lane.submit("manager 101 7391"),
-        Err(Refusal::NotAllowed { .. })
-    ));
+    assert_refused!(lane.submit("manager 101 7391"), NotAllowed);
     assert_eq!(lane.submit("manager 103 2222"), Err(Refusal::WrongPin));
     assert!(!lane.register.wrong_pins.is_empty());
 }
@@ -87,19 +82,13 @@ fn manager_access_covers_office_work_under_the_managers_name() {
 #[test]
 fn manager_access_never_covers_a_sale() {
     let mut lane = Lane::after("in 101 7391 / scan book / manager 103 7391");
-    assert!(matches!(
-        lane.submit("price 1 1.00"),
-        Err(Refusal::NotAllowed { .. })
-    ));
+    assert_refused!(lane.submit("price 1 1.00"), NotAllowed);
 }
 
 #[test]
 fn manager_access_never_covers_a_pay_out() {
     let mut lane = Lane::after("in 102 7391 / drawer 200 / out / in 101 7391 / manager 103 7391");
-    assert!(matches!(
-        lane.submit("pay out 80 why"),
-        Err(Refusal::NotAllowed { .. })
-    ));
+    assert_refused!(lane.submit("pay out 80 why"), NotAllowed);
 }
 
 #[test]
@@ -118,7 +107,7 @@ fn manager_access_ends_when_the_cashier_moves_on() {
     }
     let mut lane = Lane::after("in 101 7391 / manager 103 7391");
     lane.reference.former_employees.insert("103".into());
-    assert!(matches!(lane.submit("z"), Err(Refusal::NotAllowed { .. })));
+    assert_refused!(lane.submit("z"), NotAllowed);
 }
 
 #[test]

@@ -9,8 +9,8 @@ mod commands;
 mod custom_amounts;
 mod day;
 mod duplicates;
-mod fixture;
 mod funding;
+mod import_files;
 mod imported;
 mod items;
 mod kits;
@@ -32,3 +32,5 @@ mod signing;
 mod taxes;
 mod tenders;
 mod terms;
+
+use testkit::register as fixture;

@@ -1,11 +1,8 @@
 //! End-to-end tests of realistic promotions at the register.
 
-use model::Receipt;
-use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
 use testkit::totals::assert_totals_add_up;
 
-use crate::fixture::{Lane, usd};
+use crate::fixture::{Lane, promotion_book, usd};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
@@ -19,8 +16,7 @@ fn store(promotions: &[&str]) -> Lane {
         );
     }
     let mut lane = Lane::after("in 102 7391");
-    lane.promotions =
-        CompiledBook::compile(&PromotionFile::parse(&text).unwrap(), Currency::USD).unwrap();
+    lane.promotions = promotion_book(&text);
     lane.reference.bread_before.clear();
     for item in &mut lane.reference.items {
         item.price = usd(if item.id.0 == "milk" { 500 } else { 1000 });
@@ -28,15 +24,11 @@ fn store(promotions: &[&str]) -> Lane {
     lane
 }
 
-fn receipt(lane: &Lane) -> &Receipt {
-    lane.register.last_receipt.as_ref().unwrap()
-}
-
 #[track_caller]
 fn pays(lane: &mut Lane, commands: &str, cents: i64) {
     lane.run(&format!("{commands} / cash"));
-    assert_totals_add_up(&receipt(lane).totals);
-    assert_eq!(receipt(lane).totals.total.minor(), cents, "{commands}");
+    assert_totals_add_up(&lane.receipt().totals);
+    assert_eq!(lane.receipt().totals.total.minor(), cents, "{commands}");
 }
 
 #[test]
@@ -62,7 +54,7 @@ fn one_coupon_applies_to_one_unit() {
     let lane = &mut store(&["amount_off = 0.75; items = ['book']; coupon = 'C'"]);
     pays(lane, "scan book x 20 / scan C", 19_925);
     pays(lane, "scan book x 2 / scan C:1 / scan C:2 / scan C:3", 1850);
-    let coupons = receipt(lane).detail.coupons_used.iter();
+    let coupons = lane.receipt().detail.coupons_used.iter();
     let discounts = Vec::from_iter(coupons.map(|coupon| coupon.discount_minor));
     assert_eq!(discounts, [75, 75]);
 }
@@ -147,17 +139,13 @@ fn printed_coupons_expire_and_cannot_be_guessed() {
         "total_amount_off = 5; coupon = 'B'",
     ]);
     pays(lane, "scan book x 15", 15_000);
-    let printed = receipt(lane).detail.coupons_printed.iter();
+    let printed = lane.receipt().detail.coupons_printed.iter();
     let codes: Vec<String> = printed
         .map(|coupon| coupon.to_presented().to_string())
         .collect();
     assert_eq!(codes.len(), 3);
     let refused = |lane: &mut Lane, code: &str, expected: &str| {
-        let message = lane
-            .submit(&format!("scan {code}"))
-            .unwrap_err()
-            .to_string();
-        assert!(message.contains(expected), "{code}: {message}");
+        lane.assert_refusal_says(&format!("scan {code}"), expected);
     };
     for guess in ["B", "B:3-000001", "B:3-000001-AAAAAAAA"] {
         refused(lane, guess, "no record");
@@ -167,12 +155,7 @@ fn printed_coupons_expire_and_cannot_be_guessed() {
         "scan book x 3 / scan {} / return 3-000001 1 x 1",
         codes[2].to_lowercase()
     ));
-    assert!(
-        lane.submit("cash")
-            .unwrap_err()
-            .to_string()
-            .contains("were returned")
-    );
+    lane.assert_refusal_says("cash", "were returned");
     lane.run("void sale");
     pays(lane, "return 3-000001 1 x 1", -1000);
     refused(lane, &codes[2], "were returned");
@@ -197,7 +180,8 @@ fn adds_a_free_gift_while_it_is_earned() {
         ("scan book x 2 / void 2 / scan book", 3000, 0),
     ] {
         pays(lane, commands, cents);
-        let lines = receipt(lane)
+        let lines = lane
+            .receipt()
             .lines
             .iter()
             .filter(|line| line.item.0 == "yogurt");

@@ -24,26 +24,25 @@ fn lane_with_remote_receipt() -> Lane {
     lane
 }
 
-fn refused(lane: &mut Lane, command: &str) -> String {
-    let refusal = lane.submit(command).unwrap_err();
-    refusal.to_string()
-}
-
 #[test]
 fn refunds_another_stores_items_once() {
     let mut lane = lane_with_remote_receipt();
-    let message = refused(&mut lane, "scan 3R1K7QG00000000");
-    assert_eq!(message, format!("That is receipt {OTHER_STORE_RECEIPT}."));
+    assert_eq!(
+        lane.refusal("scan 3R1K7QG00000000"),
+        format!("That is receipt {OTHER_STORE_RECEIPT}.")
+    );
     lane.run(&format!("return {OTHER_STORE_RECEIPT} 3 / cash"));
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.totals.total, usd(-1070));
     let (of, taken) = receipt.portions_taken().pop_first().unwrap();
     assert_eq!(
         (of.as_str(), taken.value_minor()),
         (OTHER_STORE_RECEIPT, 1070)
     );
-    let again = refused(&mut lane, &format!("return {OTHER_STORE_RECEIPT} 3"));
-    assert!(again.contains("only 0 can still be returned"), "{again}");
+    lane.assert_refusal_says(
+        &format!("return {OTHER_STORE_RECEIPT} 3"),
+        "only 0 can still be returned",
+    );
     // This store's receipt with the same number is unaffected.
     lane.run("return 3-000001 3 / cash");
 }
@@ -59,8 +58,10 @@ fn reports_that_head_office_is_unreachable() {
         .insert(OTHER_STORE_RECEIPT.to_owned());
     for command in ["scan", "return"] {
         let line = if command == "return" { " 3" } else { "" };
-        let message = refused(&mut lane, &format!("{command} {OTHER_STORE_RECEIPT}{line}"));
-        assert_eq!(message, unreachable_message);
+        assert_eq!(
+            lane.refusal(&format!("{command} {OTHER_STORE_RECEIPT}{line}")),
+            unreachable_message
+        );
     }
     // This store's own items can still be returned.
     lane.shared.unanswered.insert("3-000001".to_owned());
@@ -104,10 +105,12 @@ fn refunds_another_stores_gift_card_as_store_credit() {
         balance: usd(0),
     }];
     lane.run(&format!("return {OTHER_STORE_RECEIPT} 3"));
-    let message = refused(&mut lane, "cash");
-    assert_eq!(message, "10.70 must be refunded with store credit first.");
+    assert_eq!(
+        lane.refusal("cash"),
+        "10.70 must be refunded with store credit first."
+    );
     lane.run("with credit -");
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.tenders[0].kind(), "store-credit");
 }
 
@@ -116,9 +119,8 @@ fn refuses_a_receipt_in_another_currency() {
     let mut lane = lane_with_remote_receipt();
     let sold = lane.shared.receipts.get_mut(OTHER_STORE_RECEIPT).unwrap();
     sold.receipt.change = Money::zero(Currency::EUR);
-    let message = refused(&mut lane, &format!("return {OTHER_STORE_RECEIPT} 3"));
     assert_eq!(
-        message,
+        lane.refusal(&format!("return {OTHER_STORE_RECEIPT} 3")),
         format!("Receipt {OTHER_STORE_RECEIPT} is from another store.")
     );
 }
@@ -129,9 +131,8 @@ fn refusal_names_the_store_that_issued_the_credit() {
     let sold = lane.shared.receipts.get_mut(OTHER_STORE_RECEIPT).unwrap();
     sold.receipt.store_name = "Harbour Street Market".to_owned();
     lane.run("scan book");
-    let message = refused(&mut lane, &format!("with credit C{OTHER_STORE_RECEIPT}"));
     assert_eq!(
-        message,
+        lane.refusal(&format!("with credit C{OTHER_STORE_RECEIPT}")),
         "Store credit C3-000001 is from another store: Harbour Street Market."
     );
 }
@@ -140,6 +141,8 @@ fn refusal_names_the_store_that_issued_the_credit() {
 fn refuses_a_void_during_a_return_at_another_store() {
     let mut lane = lane_with_remote_receipt();
     lane.shared.elsewhere.insert("3-000001".to_owned());
-    let message = refused(&mut lane, "void receipt 3-000001 wrong sale");
-    assert!(message.contains("another store is processing"), "{message}");
+    lane.assert_refusal_says(
+        "void receipt 3-000001 wrong sale",
+        "another store is processing",
+    );
 }

@@ -6,6 +6,7 @@ use model::{
     TenderCommand,
 };
 use sale::{decide_without_fetching, refund_options};
+use testkit::assert_refused;
 
 use crate::fixture::{Lane, usd};
 
@@ -185,14 +186,8 @@ fn a_standalone_card_obeys_the_rules_for_cards() {
         Err(Refusal::UseStandaloneTerminal { amount })
     );
     lane.run("with standalone 1");
-    assert!(matches!(
-        lane.submit("with card 1"),
-        Err(Refusal::TenderTooLarge { .. })
-    ));
-    assert!(matches!(
-        lane.submit("with custom Venmo 2"),
-        Err(Refusal::OverTender { .. })
-    ));
+    assert_refused!(lane.submit("with card 1"), TenderTooLarge);
+    assert_refused!(lane.submit("with custom Venmo 2"), OverTender);
 }
 
 #[test]
@@ -217,10 +212,7 @@ fn a_refund_goes_back_to_the_external_tender_that_paid() {
     lane.reference.settings.custom_tenders.remove(0);
     lane.terminal = Some("T1");
     assert_eq!(refund_kinds(&lane), ["standalone-card 1.00"]);
-    assert!(matches!(
-        lane.submit("cash"),
-        Err(Refusal::RefundFirst { .. })
-    ));
+    assert_refused!(lane.submit("cash"), RefundFirst);
     let amount = usd(-100);
     assert_eq!(
         lane.submit("with card"),
@@ -250,10 +242,7 @@ fn a_custom_tender_pays_for_a_gift_card_only_with_approval() {
         lane.submit("with voucher V1 5"),
         Err(Refusal::NotForGiftCards)
     );
-    assert!(matches!(
-        lane.submit("with custom Venmo"),
-        Err(Refusal::NotAllowed { .. })
-    ));
+    assert_refused!(lane.submit("with custom Venmo"), NotAllowed);
     lane.run("102: with custom Venmo");
     assert_eq!(lane.register.cart, None);
 }

@@ -111,7 +111,7 @@ fn receipts_balance() {
         "scan 4006381333931 / cash 1 / take back / void 1 / scan book / cash 50",
     ] {
         let lane = Lane::after(&format!("in 101 7391 / {commands}"));
-        assert_receipt_balances(lane.register.last_receipt.as_ref().unwrap());
+        assert_receipt_balances(lane.receipt());
     }
 }
 
@@ -120,7 +120,7 @@ fn prices_are_fixed_when_payment_begins() {
     let mut lane = Lane::after("in 101 7391 / scan yogurt x 3 / cash 1");
     lane.now.unix_ms += 86_400_000;
     lane.run("cash");
-    let receipt = lane.register.last_receipt.unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.totals.total, usd(250));
     assert!(lane.now.unix_ms - receipt.priced_at.unix_ms > 86_000_000);
 }
@@ -133,7 +133,7 @@ fn price_can_be_recomputed_from_the_receipt() {
          scan 2112345006789 x 2 / scan 036000291452 x 3 / scan lamp / scan 96385074 / off 5% dented",
     );
     lane.run("cash");
-    let receipt = lane.register.last_receipt.as_deref().unwrap();
+    let receipt = lane.receipt();
     assert_eq!(receipt.totals.promotions.len(), 5);
     let cart = Cart {
         offers: Vec::new(),

@@ -1,9 +1,7 @@
 //! Tests of real-world problems: scanners, currencies, restricted items and wrong clocks.
 
-use catalog::{Gtin, Item, ItemCode};
-use model::Receipt;
+use catalog::{Gtin, ItemCode};
 use money::{Money, Unit};
-use testkit::totals::assert_receipt_balances;
 
 use crate::fixture::{Lane, at, usd};
 
@@ -13,27 +11,10 @@ fn lane_with(settings: &str) -> Lane {
     lane
 }
 
-fn item<'a>(lane: &'a mut Lane, id: &str) -> &'a mut Item {
-    lane.reference
-        .items
-        .iter_mut()
-        .find(|item| item.id.0 == id)
-        .unwrap()
-}
-
 #[track_caller]
 fn refused(lane: &mut Lane, command: &str, expected: &str) {
     let refusal = format!("{:?}", lane.submit(command).expect_err(command));
     assert!(refusal.contains(expected), "{command}: {refusal}");
-}
-
-#[track_caller]
-fn paid(lane: &mut Lane, commands: &str) -> Receipt {
-    lane.run(commands);
-    assert!(lane.register.cart.is_none());
-    let receipt = *lane.register.last_receipt.clone().unwrap();
-    assert_receipt_balances(&receipt);
-    receipt
 }
 
 #[test]
@@ -50,7 +31,7 @@ fn finds_items_despite_keyboard_layout_padding_or_truncation() {
         "0003600029145",
         "0000036000291452",
     ] {
-        let receipt = paid(&mut lane, &format!("scan {code} / cash"));
+        let receipt = lane.complete_sale(&format!("scan {code} / cash"));
         assert_eq!(receipt.lines[0].item.0, "cola", "{code}");
     }
     refused(&mut lane, "scan 036000291453", "WrongCheckDigit");
@@ -71,7 +52,7 @@ fn refuses_recalled_and_expired_lots_with_any_separator() {
             if gs == "¬" { "BadCode" } else { "Recalled" },
         );
         refused(&mut lane, &scan("L8", "17200101"), "Expired");
-        let receipt = paid(&mut lane, &scan("L77", "17271231 / cash"));
+        let receipt = lane.complete_sale(&scan("L77", "17271231 / cash"));
         assert_eq!(receipt.lines[0].detail.marks.lot.as_deref(), Some("L77"));
     }
     refused(
@@ -85,11 +66,13 @@ fn refuses_recalled_and_expired_lots_with_any_separator() {
 fn exact_code_takes_precedence_over_a_label() {
     let mut lane = lane_with("");
     let code = format!("211234500199{}", Gtin::check_digit(211_234_500_199));
-    item(&mut lane, "yogurt")
+    lane.item_mut("yogurt")
         .codes
         .push(ItemCode::Gtin(Gtin::parse(&code).unwrap()));
     assert_eq!(
-        paid(&mut lane, &format!("scan {code} / cash")).totals.total,
+        lane.complete_sale(&format!("scan {code} / cash"))
+            .totals
+            .total,
         usd(100)
     );
 }
@@ -98,12 +81,9 @@ fn exact_code_takes_precedence_over_a_label() {
 fn limits_scale_with_the_currency() {
     let mut lane = lane_with("currency = 'IDR'");
     let rupiah = lane.reference.settings.currency;
-    item(&mut lane, "book").price = Money::parse("75000", rupiah).unwrap();
+    lane.item_mut("book").price = Money::parse("75000", rupiah).unwrap();
     lane.run("scan book / scan book / cash 200000");
-    assert_eq!(
-        lane.register.last_receipt.unwrap().change.minor(),
-        5_000_000
-    );
+    assert_eq!(lane.receipt().change.minor(), 5_000_000);
     assert_eq!(
         lane.reference
             .settings
@@ -120,19 +100,17 @@ fn ebt_pays_for_eligible_items_without_tax() {
     let mut lane = lane_with(SNAP);
     lane.run("scan 4006381333931 / scan pen");
     refused(&mut lane, "with ebt 2.00", "left: 1.99");
-    assert_eq!(paid(&mut lane, "with ebt / cash").totals.total, usd(309));
-    let part = paid(&mut lane, "scan 4006381333931 / with ebt 0.99 / cash");
+    assert_eq!(lane.complete_sale("with ebt / cash").totals.total, usd(309));
+    let part = lane.complete_sale("scan 4006381333931 / with ebt 0.99 / cash");
     assert_eq!(part.totals.tax_added, usd(8));
-    let undone = paid(
-        &mut lane,
-        "scan 4006381333931 / cash 0.10 / with ebt 1 / untender 2 / cash",
-    );
+    let undone =
+        lane.complete_sale("scan 4006381333931 / cash 0.10 / with ebt 1 / untender 2 / cash");
     assert_eq!(undone.totals.total, usd(215));
     lane.run("return 3-000001 2");
     refused(&mut lane, "with ebt", "NotForRefunds");
     lane.run("cash / return 3-000001 1");
     refused(&mut lane, "cash", "RefundFirst");
-    assert_eq!(paid(&mut lane, "with ebt").totals.total, usd(-199));
+    assert_eq!(lane.complete_sale("with ebt").totals.total, usd(-199));
 }
 
 #[test]
@@ -147,19 +125,19 @@ fn restricted_tenders_do_not_pay_for_the_same_items_twice() {
 #[test]
 fn exchange_cannot_turn_ebt_or_a_gift_into_cash() {
     let mut lane = lane_with(SNAP);
-    paid(&mut lane, "scan yogurt / with ebt");
-    paid(&mut lane, "return 3-000001 1 / scan yogurt / cash");
+    lane.complete_sale("scan yogurt / with ebt");
+    lane.complete_sale("return 3-000001 1 / scan yogurt / cash");
     lane.run("return 3-000002 2 / scan pen");
     refused(&mut lane, "cash", "RestrictedExchange");
     lane.run("void 2");
     refused(&mut lane, "cash", "RefundFirst");
-    assert_eq!(paid(&mut lane, "with ebt").totals.total, usd(-100));
+    assert_eq!(lane.complete_sale("with ebt").totals.total, usd(-100));
 
-    paid(&mut lane, "scan book / cash");
-    paid(&mut lane, "return G3-000004 1 / scan book / cash");
+    lane.complete_sale("scan book / cash");
+    lane.complete_sale("return G3-000004 1 / scan book / cash");
     lane.run("return 3-000005 2");
     refused(&mut lane, "cash", "RefundFirst");
-    paid(&mut lane, "with credit -");
+    lane.complete_sale("with credit -");
 }
 
 #[test]
@@ -172,11 +150,11 @@ fn tender_restrictions_apply_to_kit_components() {
 #[test]
 fn voucher_card_and_serial_numbers_are_case_insensitive() {
     let mut lane = lane_with("");
-    paid(&mut lane, "scan yogurt / with voucher ab12 1");
-    paid(&mut lane, "sell card-25 no g-1 / cash");
+    lane.complete_sale("scan yogurt / with voucher ab12 1");
+    lane.complete_sale("sell card-25 no g-1 / cash");
     lane.run("scan yogurt");
     refused(&mut lane, "with voucher AB12 1", "VoucherUsed");
-    paid(&mut lane, "with gift-card G-1");
+    lane.complete_sale("with gift-card G-1");
     lane.run("sell phone no sn1");
     refused(&mut lane, "sell phone no SN1", "DuplicateSerial");
 }
@@ -203,7 +181,7 @@ fn refuses_items_during_banned_hours() {
     lane.now = sunday(25);
     refused(&mut lane, "cash", "NotSoldNow");
     lane.now = sunday(30);
-    paid(&mut lane, "cash");
+    lane.complete_sale("cash");
     // Paying one cent while the item may still be sold does not let the customer pay the rest during
     // restricted hours.
     lane.run("age 21 / scan 96385074 / cash 0.01");
@@ -215,11 +193,11 @@ fn refuses_items_during_banned_hours() {
 fn sells_by_the_meter_liter_or_hour() {
     for unit in [Unit::Meter, Unit::Liter, Unit::Hour] {
         let mut lane = lane_with("");
-        let cloth = item(&mut lane, "book");
+        let cloth = lane.item_mut("book");
         (cloth.sold_by, cloth.price) = (unit, usd(1200));
         refused(&mut lane, "scan book", "MeasureNeeded");
         assert_eq!(
-            paid(&mut lane, "scan book x 0.6 / cash").totals.total,
+            lane.complete_sale("scan book x 0.6 / cash").totals.total,
             usd(720)
         );
     }
@@ -228,10 +206,7 @@ fn sells_by_the_meter_liter_or_hour() {
 #[test]
 fn a_surcharge_is_not_a_tip() {
     let mut lane = lane_with("");
-    paid(
-        &mut lane,
-        "scan yogurt / with card / terminal approves 1.03",
-    );
+    lane.complete_sale("scan yogurt / with card / terminal approves 1.03");
     let tally = &lane.register.period;
     assert_eq!((tally.tips.count, tally.surcharges.count), (0, 1));
 }
@@ -264,7 +239,7 @@ fn order_is_booked_on_the_day_it_is_picked_up() {
     lane.run("scan pen / customer 701 / keep order");
     lane.now = at(3 * 24 * 3600);
     assert_eq!(
-        paid(&mut lane, "resume S3-1 / cash").day.to_string(),
+        lane.complete_sale("resume S3-1 / cash").day.to_string(),
         "2026-11-30"
     );
 }

@@ -2,13 +2,11 @@
 
 use catalog::BookVersion;
 use model::Refusal;
-use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
 use sale::repriced_total;
 use testkit::syntax::format_event;
 use testkit::totals::assert_receipt_balances;
 
-use crate::fixture::{Lane, usd};
+use crate::fixture::{Lane, promotion_book, usd};
 
 /// Runs `commands` under price book 5, then publishes book 6 with the given price for bread and, optionally,
 /// new promotions.
@@ -23,10 +21,7 @@ fn lane_with(commands: &str, bread: i64, promotions: Option<&str>) -> Lane {
         item.price = usd(bread);
     }
     lane.reference.version = BookVersion(6);
-    lane.newest = promotions.map(|text| {
-        let file = PromotionFile::parse(&format!("schema = 1\n{text}")).unwrap();
-        CompiledBook::compile(&file, Currency::USD).unwrap()
-    });
+    lane.newest = promotions.map(|text| promotion_book(&format!("schema = 1\n{text}")));
     lane
 }
 
@@ -102,8 +97,7 @@ fn reprices_at_payment_if_the_total_drops() {
         ),
     ] {
         let mut lane = lane_with(given, price, promotions);
-        let events = lane.submit(when).unwrap();
-        let repriced: Vec<String> = events.iter().map(format_event).collect();
+        let repriced = lane.events_of(when);
         let repriced = repriced.iter().find(|event| event.starts_with("repriced"));
         assert_eq!(
             repriced.map_or("", String::as_str),
@@ -117,7 +111,7 @@ fn reprices_at_payment_if_the_total_drops() {
 fn receipt_records_the_repriced_book_and_prices() {
     let mut lane = lane_with("scan bread / scan yogurt", 400, Some(HALF_PRICE));
     lane.run("cash");
-    let receipt = lane.register.last_receipt.clone().unwrap();
+    let receipt = lane.receipt().clone();
     assert_eq!(receipt.book, BookVersion(6));
     assert_eq!(receipt.totals.total, usd(250));
     assert_eq!(receipt.lines[0].unit_price, usd(400));
@@ -130,19 +124,18 @@ fn partly_paid_sale_keeps_its_prices() {
         Err("Payment has started: 1.00 of 3.00 is paid.".to_owned())
     });
     lane.run("cash");
-    assert_eq!(lane.register.last_receipt.unwrap().totals.total, usd(300));
+    assert_eq!(lane.receipt().totals.total, usd(300));
 }
 
 #[test]
 fn refunds_the_original_price_after_a_price_change() {
     let mut lane = Lane::after("in 102 7391 / scan bread / cash");
-    let receipt = lane.register.last_receipt.clone().unwrap();
+    let receipt = lane.receipt().clone();
     lane.run(&format!("return {} 1", receipt.id));
     lane.reference.version = BookVersion(6);
-    let bread = lane.reference.items.iter_mut().find(|i| i.id.0 == "bread");
-    bread.unwrap().price = usd(100);
+    lane.item_mut("bread").price = usd(100);
     lane.run("cash");
-    let back = lane.register.last_receipt.unwrap();
+    let back = lane.receipt();
     assert_eq!(back.totals.total, usd(-300));
 }
 
@@ -166,8 +159,7 @@ fn reprices_a_quote_only_after_it_expires() {
         let given = format!("scan bread / scan yogurt / {kept}");
         let mut lane = lane_with(&given, 350, None);
         lane.now.unix_ms += days * DAY_MS;
-        let events = lane.submit("resume S3-1").unwrap();
-        let shown: Vec<String> = events.iter().map(format_event).collect();
+        let shown = lane.events_of("resume S3-1");
         let expected: Vec<&str> = ["S3-1 goes on, 2 lines"]
             .into_iter()
             .chain(expected)
@@ -210,8 +202,7 @@ fn lane_in_first_window(commands: &str) -> Lane {
     let first = format!("{}-{}", clock(0), clock(10));
     let second = format!("{}-{}", clock(10), clock(70));
     let hours = HOURS.replace("FIRST", &first).replace("SECOND", &second);
-    let file = PromotionFile::parse(&hours).unwrap();
-    lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
+    lane.promotions = promotion_book(&hours);
     lane.run(commands);
     lane
 }
@@ -272,7 +263,7 @@ fn keeps_timed_promotions_from_the_first_scan_unless_the_total_drops() {
             shown.iter().any(|event| event == expected),
             "{given}, {when}: {shown:?}"
         );
-        let receipt = lane.register.last_receipt.as_deref().unwrap();
+        let receipt = lane.receipt();
         assert_eq!(receipt.totals.total, usd(total), "{given}, {when}");
         assert_receipt_balances(receipt);
     }

@@ -38,8 +38,8 @@ fn supports_even_and_uneven_exchanges() {
     assert_eq!(total("return 3-000001 3 / scan book"), 0);
     assert_eq!(total("return 3-000001 1 x 1 / scan yogurt"), 17);
     let lane = Lane::after(&format!("{SOLD} / return 3-000001 3 / scan book / cash"));
-    let receipt = lane.register.last_receipt.unwrap();
-    assert_receipt_balances(&receipt);
+    let receipt = lane.receipt();
+    assert_receipt_balances(receipt);
     assert_eq!(receipt.totals.total.minor(), 0);
 }
 
@@ -48,7 +48,7 @@ fn cash_refund_comes_out_of_the_drawer() {
     let mut lane = Lane::after(&format!("in 102 7391 / drawer 50 / out / {SOLD}"));
     let before = lane.register.drawer.as_ref().unwrap().cash_minor;
     lane.run("return 3-000001 3 / cash");
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     assert_receipt_balances(receipt);
     assert_eq!(receipt.totals.total.minor(), -1070);
     let after = lane.register.drawer.as_ref().unwrap().cash_minor;
@@ -87,11 +87,7 @@ fn voided_return_line_does_not_hide_another_lanes_return() {
         "{SOLD} / scan book x 10 / cash / {back} x 9 / {back} x 1 / void 1 / {back} x 9"
     ));
     return_elsewhere(&mut lane, "return 3-000002 1 x 9");
-    let refusal = lane.submit("cash").unwrap_err().to_string();
-    assert!(
-        refusal.contains("only 1 can still be returned"),
-        "{refusal}"
-    );
+    lane.assert_refusal_says("cash", "only 1 can still be returned");
 }
 
 #[test]
@@ -126,8 +122,8 @@ fn a_return_with_a_card_refund_can_finish_after_another_lane_returned_the_item()
     ));
     return_elsewhere(&mut lane, refund);
     lane.run("cash");
-    let receipt = lane.register.last_receipt.unwrap();
-    assert_receipt_balances(&receipt);
+    let receipt = lane.receipt();
+    assert_receipt_balances(receipt);
     assert_eq!(receipt.totals.total.minor(), -1070);
 }
 
@@ -150,7 +146,7 @@ fn a_return_is_valued_from_what_other_lanes_have_left() {
                     assert!(refusal.to_string().contains(text), "{refusal}")
                 }
                 (Ok(_), Ok(minor)) => {
-                    let receipt = lane.register.last_receipt.unwrap();
+                    let receipt = lane.receipt();
                     assert_eq!(receipt.totals.total.minor(), minor);
                 }
                 (result, _) => panic!("{meanwhile}: {result:?}"),
@@ -185,8 +181,10 @@ fn invalid_returns_get_a_specific_message() {
     for item in &mut lane.reference.items {
         item.selling.not_returnable = item.id.0 == "book";
     }
-    let message = lane.submit("return 3-000001 3").unwrap_err().to_string();
-    assert_eq!(message, "book cannot be returned.");
+    assert_eq!(
+        lane.refusal("return 3-000001 3"),
+        "book cannot be returned."
+    );
 }
 
 #[test]
@@ -241,7 +239,7 @@ proptest! {
             sale.push_str(" / off 7% dented");
         }
         lane.run(&format!("in 102 7391 / customer 700 / {sale} / cash"));
-        let sold = lane.register.last_receipt.clone().unwrap();
+        let sold = lane.receipt().clone();
         let mut left: Vec<(u32, i64)> = sold
             .lines
             .iter()
@@ -285,7 +283,7 @@ fn pay_out(lane: &mut Lane, back: &mut [i64; 4]) -> i64 {
         return 0;
     }
     lane.run("cash");
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     assert_receipt_balances(receipt);
     assert_totals_add_up(&receipt.totals);
     receipt

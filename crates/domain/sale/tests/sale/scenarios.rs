@@ -2,41 +2,12 @@
 //! format. After each scenario, the register must equal the fold of its journal.
 
 use catalog::Settings;
-use model::{Event, PriceCheck, Refusal, Register, Totals};
-use sale::evolve;
-use testkit::scenario::{File, SaleScript, ScenarioTarget, format_failure, load_all, run};
+use testkit::scenario::{File, SaleScript, format_failure, load_all, run};
 
 use crate::fixture::Lane;
 
 /// The minimum number of scenarios, to catch files that fail to load.
 const SCENARIOS_MIN: usize = 150;
-
-impl ScenarioTarget for Lane {
-    fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
-        Lane::submit(self, text)
-    }
-
-    fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
-        Lane::price_check(self, code)
-    }
-
-    fn register(&self) -> Register {
-        self.register.clone()
-    }
-
-    fn totals(&self) -> Option<Totals> {
-        self.register.cart.as_ref().map(|_| Lane::totals(self))
-    }
-
-    fn invariant_violation(&self) -> Option<String> {
-        let mut folded = Register::default();
-        self.journal
-            .iter()
-            .for_each(|event| evolve(&mut folded, event));
-        let differs = self.register != folded;
-        differs.then(|| "the register is not the fold of its journal".to_owned())
-    }
-}
 
 fn run_on_register(scenario: &SaleScript) -> Vec<String> {
     let mut lane = Lane::new();

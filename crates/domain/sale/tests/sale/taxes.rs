@@ -172,7 +172,7 @@ fn exempt_customer_pays_no_added_tax() {
     );
     let mut lane = lane(TaxRounding::Line, false);
     lane.run("scan 4006381333931 / customer 702 / cash");
-    let receipt = lane.register.last_receipt.clone().unwrap();
+    let receipt = lane.receipt().clone();
     assert_receipt_balances(&receipt);
     let certificate = receipt.detail.terms.customer_snapshot.exemption.as_deref();
     assert_eq!(certificate, Some("EX-17"));
@@ -278,9 +278,9 @@ fn reports_show_tax_per_authority() {
 fn return_refunds_the_tax_of_each_authority() {
     let mut lane = lane(TaxRounding::Invoice, false);
     lane.run("scan pen x 7 / scan pen / cash");
-    let sold = lane.register.last_receipt.clone().unwrap();
+    let sold = lane.receipt().clone();
     lane.run("return 3-000001 1 x 3 / return 3-000001 2 / return 3-000001 1 x 4 / cash");
-    let back = lane.register.last_receipt.clone().unwrap();
+    let back = lane.receipt().clone();
     assert_receipt_balances(&back);
     let of = |totals: &Totals| {
         let parts = totals.taxes.iter().flat_map(|tax| &tax.parts);

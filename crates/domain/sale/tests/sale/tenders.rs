@@ -2,6 +2,7 @@
 
 use catalog::{ForeignRate, OfflineRule, PointsValue, ResourceKind};
 use model::{CartEvent, Event, Refusal, Tender};
+use testkit::assert_refused;
 use testkit::syntax::format_event;
 use testkit::totals::assert_receipt_balances;
 
@@ -26,7 +27,7 @@ fn swiss(commands: &str) -> Lane {
 /// Asserts the last receipt's tenders and change.
 #[track_caller]
 fn paid(lane: &Lane, expected: &str) {
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     assert_receipt_balances(receipt);
     let parts = receipt
         .tenders
@@ -60,7 +61,7 @@ fn overpayment_rules_depend_on_the_tender() {
     lane.run("with voucher V-1 10");
     // A voucher's excess value is forfeited, but its face value is recorded.
     paid(&lane, "voucher 2.15; change 0.00");
-    let receipt = lane.register.last_receipt.as_ref().unwrap();
+    let receipt = lane.receipt();
     assert!(matches!(&receipt.tenders[0], Tender::Voucher { face, .. } if face.minor() == 1000));
     check(MILK, "with voucher V-1 1", "due 2.15 / voucher 1.00");
     refuse(MILK, "with voucher V-1 0", "No amount was tendered");
@@ -95,10 +96,8 @@ fn gives_change_for_foreign_cash_in_local_currency() {
     paid(&lane, "foreign-cash 12.50; change 10.35");
     refuse(MILK, "with eur 10", "EUR is not accepted here");
     let mut lane = swiss(MILK);
-    let message = lane.submit("with eur").unwrap_err().to_string();
-    assert!(message.contains("Enter the amount tendered"), "{message}");
-    let message = lane.submit("with eur 0").unwrap_err().to_string();
-    assert!(message.contains("cannot be accepted"), "{message}");
+    lane.assert_refusal_says("with eur", "Enter the amount tendered");
+    lane.assert_refusal_says("with eur 0", "cannot be accepted");
     lane.run("with eur 1 / cash 1");
     paid(
         &lane,
@@ -181,19 +180,19 @@ fn issues_and_spends_store_credit() {
     lane.run("scan yogurt / with credit C3-000002-00000000");
     paid(&lane, "store-credit 1.00; change 0.00");
     lane.run("scan yogurt x 2");
-    let message = lane
-        .submit("with credit C3-000002-00000000 1.51")
-        .unwrap_err()
-        .to_string();
-    assert_eq!(message, "The store credit balance is 1.50.");
+    assert_eq!(
+        lane.refusal("with credit C3-000002-00000000 1.51"),
+        "The store credit balance is 1.50."
+    );
     lane.run("with credit C3-000002-00000000 1");
-    let message = lane
-        .submit("with credit C3-000002-00000000 0.60")
-        .unwrap_err()
-        .to_string();
-    assert_eq!(message, "The store credit balance is 0.50.");
-    let message = lane.submit("with credit C3-9").unwrap_err().to_string();
-    assert_eq!(message, "There is no store credit C3-9.");
+    assert_eq!(
+        lane.refusal("with credit C3-000002-00000000 0.60"),
+        "The store credit balance is 0.50."
+    );
+    assert_eq!(
+        lane.refusal("with credit C3-9"),
+        "There is no store credit C3-9."
+    );
     lane.run("with credit C3-000002-00000000 0.50 / cash");
     paid(
         &lane,
@@ -219,7 +218,7 @@ fn lane_without_a_terminal_refuses_only_cards() {
     lane.terminal = None;
     assert_eq!(lane.submit("untender 1"), Err(Refusal::NoTerminal));
     lane.run("cash");
-    assert_eq!(lane.register.last_receipt.unwrap().tenders.len(), 2);
+    assert_eq!(lane.receipt().tenders.len(), 2);
 }
 
 #[test]
@@ -231,10 +230,7 @@ fn offline_lane_refuses_points() {
     };
     lane.run("in 101 7391 / scan book / customer 701 / cash / scan bread / customer 701");
     lane.is_offline = true;
-    assert!(matches!(
-        lane.submit("with points"),
-        Err(Refusal::RiskNeeded { .. })
-    ));
+    assert_refused!(lane.submit("with points"), RiskNeeded);
     lane.is_offline = false;
     lane.run("with points");
 }
@@ -301,7 +297,7 @@ fn returning_to_a_business_day_does_not_renew_its_risk_limit() {
     let mut lane = Lane::after("in 101 7391 / sell card-25 no G-1 / cash");
     lane.reference.settings.offline.risk_max_minor = Some(500);
     (lane.is_offline, lane.is_risk_accepted) = (true, true);
-    let today = lane.register.last_receipt.as_ref().unwrap().day;
+    let today = lane.receipt().day;
     for round in 1..=3 {
         for day in [today, today.next()] {
             lane.register.day = Some(day);

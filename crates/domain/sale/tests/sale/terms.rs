@@ -1,27 +1,26 @@
 //! Tests of everything that affects promotions apart from the lines: coupons, manual discounts, customer,
 //! location and the quoted tender.
 
-use model::{Receipt, Totals};
-use money::Currency;
-use promotions::{CompiledBook, PromotionFile};
+use model::Totals;
 use sale::price_cart;
 use testkit::syntax::format_event;
 use testkit::totals::{assert_receipt_balances, assert_totals_add_up};
 
-use crate::fixture::{Lane, usd};
+use crate::fixture::{Lane, promotion_book, usd};
+
+/// Returns the events of a command, or its refusal message.
+fn outcome(lane: &mut Lane, command: &str) -> String {
+    match lane.submit(command) {
+        Ok(events) => Vec::from_iter(events.iter().map(format_event)).join(" / "),
+        Err(refusal) => refusal.to_string(),
+    }
+}
 
 /// Runs `before`, then asserts that the events or the refusal message of `command` contain `expected`.
 #[track_caller]
 fn check(before: &str, command: &str, expected: &str) {
     let mut lane = Lane::after(before);
-    let output = match lane.submit(command) {
-        Ok(events) => events
-            .iter()
-            .map(format_event)
-            .collect::<Vec<_>>()
-            .join(" / "),
-        Err(refusal) => refusal.to_string(),
-    };
+    let output = outcome(&mut lane, command);
     assert!(output.contains(expected), "'{command}': {output}");
 }
 
@@ -37,10 +36,6 @@ fn check_discounts(commands: &str, expected: &[(&str, i64)]) -> Totals {
         .collect();
     assert_eq!(got, expected, "{commands}");
     totals
-}
-
-fn receipt(lane: &Lane) -> &Receipt {
-    lane.register.last_receipt.as_ref().unwrap()
 }
 
 const BOOK: &str = "in 101 7391 / scan book";
@@ -128,21 +123,23 @@ fn manufacturer_coupon_requires_its_qualifying_purchase() {
     // With two coupons but only one qualifying purchase, the customer keeps the second coupon.
     let mut lane = Lane::after("in 101 7391 / scan 036000291452");
     lane.run(&format!("{scan_coupon} / {scan_coupon} / cash"));
-    assert_receipt_balances(receipt(&lane));
-    assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
-    assert!(receipt(&lane).detail.coupons_used[0].requirements.is_some());
+    assert_receipt_balances(lane.receipt());
+    assert_eq!(lane.receipt().detail.coupons_used.len(), 1);
+    assert!(lane.receipt().detail.coupons_used[0].requirements.is_some());
 }
 
 #[test]
 fn single_use_coupon_is_redeemed_once_and_only_if_it_applies() {
     let mut lane = Lane::after("in 101 7391 / scan book / scan SPRING:7 / cash");
-    assert_eq!(receipt(&lane).detail.coupons_used.len(), 1);
-    assert_receipt_balances(receipt(&lane));
+    assert_eq!(lane.receipt().detail.coupons_used.len(), 1);
+    assert_receipt_balances(lane.receipt());
     lane.run("scan book");
-    let refused = lane.submit("scan SPRING:7").unwrap_err().to_string();
-    assert_eq!(refused, "The coupon SPRING:7 was used on receipt 3-000001.");
+    assert_eq!(
+        lane.refusal("scan SPRING:7"),
+        "The coupon SPRING:7 was used on receipt 3-000001."
+    );
     lane.run("scan SPRING:8 / void 1 / scan yogurt / cash");
-    assert_eq!(receipt(&lane).detail.coupons_used, []);
+    assert_eq!(lane.receipt().detail.coupons_used, []);
     lane.run("scan book / scan SPRING:8");
 }
 
@@ -173,9 +170,9 @@ fn manual_discounts_are_limited_by_role() {
     );
     check_discounts("scan book / off 5% dented / on 1", &[]);
     let lane = Lane::after("in 101 7391 / scan book / 102: off 20% damaged / cash");
-    assert_eq!(receipt(&lane).totals.discount, usd(214));
-    assert_eq!(receipt(&lane).detail.terms.discounts[0].by.0, "102");
-    assert_receipt_balances(receipt(&lane));
+    assert_eq!(lane.receipt().totals.discount, usd(214));
+    assert_eq!(lane.receipt().detail.terms.discounts[0].by.0, "102");
+    assert_receipt_balances(lane.receipt());
 }
 
 #[test]
@@ -212,7 +209,7 @@ fn promotions_depend_on_customer_and_location() {
     lane.run("cash / customer 701 / scan 4011 x 1");
     assert_eq!(lane.totals().discount, usd(0));
     let points = Lane::after("in 101 7391 / scan book / cash");
-    assert_eq!(receipt(&points).totals.points_total(), 7);
+    assert_eq!(points.receipt().totals.points_total(), 7);
 }
 
 #[test]
@@ -251,7 +248,7 @@ fn tender_discount_must_be_quoted_before_payment() {
         "account 9.70 / receipt",
     );
     let lane = Lane::after(&format!("{quoted} / with account"));
-    assert_receipt_balances(receipt(&lane));
+    assert_receipt_balances(lane.receipt());
 }
 
 /// The price for a tender is quoted before payment, but a card's brand is not known until the terminal
@@ -270,19 +267,11 @@ tender = "TENDER"
     // A book costs 10.70, and the discount is 1.07.
     let check = |tender: &str, commands: &str, expected: &str| {
         let mut lane = Lane::after("in 101 7391 / customer 700");
-        let file = PromotionFile::parse(&OFF.replace("TENDER", tender)).unwrap();
-        lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
+        lane.promotions = promotion_book(&OFF.replace("TENDER", tender));
         lane.run("scan book");
         let (before, last) = commands.rsplit_once(" / ").unwrap();
         lane.run(before);
-        let output = match lane.submit(last) {
-            Ok(events) => events
-                .iter()
-                .map(format_event)
-                .collect::<Vec<_>>()
-                .join(" / "),
-            Err(refusal) => refusal.to_string(),
-        };
+        let output = outcome(&mut lane, last);
         assert!(output.contains(expected), "{tender}, {commands}: {output}");
         lane
     };
@@ -319,14 +308,13 @@ tender = "TENDER"
         "quote our-card / with card / terminal approves",
         expected_events,
     );
-    let refused = lane.submit("cash").unwrap_err().to_string();
     assert_eq!(
-        refused,
+        lane.refusal("cash"),
         "The total in cash is 10.70, but the customer was told 9.63."
     );
     lane.run("take back / quote / cash");
-    assert_eq!(receipt(&lane).totals.total, usd(1070));
-    assert_receipt_balances(receipt(&lane));
+    assert_eq!(lane.receipt().totals.total, usd(1070));
+    assert_receipt_balances(lane.receipt());
 }
 
 #[test]
@@ -347,7 +335,7 @@ fn receipt_terms_reproduce_the_price() {
     );
     let cart = lane.register.cart.clone().unwrap();
     lane.run("cash");
-    let receipt = receipt(&lane);
+    let receipt = lane.receipt();
     let mut again = cart.clone();
     again.lines.clone_from(&receipt.lines);
     again.terms = receipt.detail.terms.clone();
@@ -358,8 +346,7 @@ fn receipt_terms_reproduce_the_price() {
 
 #[test]
 fn promotions_depend_on_purchase_history() {
-    let file = PromotionFile::parse(
-        r#"
+    let promotions = r#"
 schema = 1
 
 [[promotion]]
@@ -369,15 +356,13 @@ percent_off = 100
 items = ["yogurt"]
 limit = { basket = 1 }
 who = { bought = { units = 3, items = ["yogurt", "cheese"] } }
-"#,
-    )
-    .unwrap();
+"#;
     let mut lane = Lane::after("in 102 7391");
-    lane.promotions = CompiledBook::compile(&file, Currency::USD).unwrap();
+    lane.promotions = promotion_book(promotions);
     let mut buy = |commands: &str| {
         lane.run(commands);
         lane.run("cash");
-        let receipt = receipt(&lane);
+        let receipt = lane.receipt();
         let bought = receipt.detail.terms.customer_snapshot.bought.iter();
         let bought: Vec<(&str, u32)> = bought.map(|(item, n)| (item.0.as_str(), *n)).collect();
         let bought = bought

@@ -3,14 +3,14 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use model::{CustomerEvent, DrawerEvent, Event, LocalTime};
+use model::{CustomerEvent, DrawerEvent, Event};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
 use crate::office::TestHq;
 use crate::receipts::{Branch, line};
 use crate::sharing::load_card;
-use crate::test_store::TestStore;
+use crate::test_store::{TIME, TestStore};
 
 /// Reads a feed to its end in small pages, and advances `cursor`.
 async fn read(office: &TestHq, feed: &str, cursor: &mut Option<String>) -> Vec<Value> {
@@ -71,10 +71,7 @@ async fn each_feed_has_its_own_events_without_bearer_codes() {
         receipt.detail.secret = Some("9XW2M4TB".to_owned());
     })
     .await;
-    let at = LocalTime {
-        unix_ms: 1_795_773_600_000,
-        offset_minutes: 0,
-    };
+    let at = TIME;
     let reason = || "requested".to_owned();
     let by = || "101".into();
     let erased = CustomerEvent::CustomerErased {

@@ -11,8 +11,9 @@ use hq::{
 };
 use hq_http::send_alert;
 use ledger::{Entry, EntryBody, Fact, Hlc};
-use model::{DrawerEvent, Event, LocalTime, SaleEvent, Sum, Tally};
+use model::{DrawerEvent, Event, LocalTime, Sum, Tally};
 use serde_json::{Value, json};
+use testkit::journals::{completed_fact, register_fact};
 use wire::{HqHeartbeat, HqStoreProfile, LaneFault, LanePresence, LaneVitals};
 
 use crate::office::TestHq;
@@ -115,29 +116,12 @@ impl Chain {
     }
 
     fn event(&self, store: &mut TestStore, lane: usize, event: Event) {
-        self.write(
-            store,
-            lane,
-            Fact::Register {
-                event,
-                request: None,
-            },
-        );
+        self.write(store, lane, register_fact(event));
     }
 
     fn sell(&self, store: &mut TestStore, lane: usize, minor: i64) {
-        let receipt = Box::new(receipt(
-            store.lane(lane),
-            store.lanes[lane].1.next_seq,
-            DAY,
-            minor,
-        ));
-        let cart = receipt.cart;
-        self.event(
-            store,
-            lane,
-            Event::Sale(SaleEvent::Completed { cart, receipt }),
-        );
+        let receipt = receipt(store.lane(lane), store.lanes[lane].1.next_seq, DAY, minor);
+        self.write(store, lane, completed_fact(receipt));
     }
 
     /// Closes a lane's day, after a Z report with this count and total if there is one.

@@ -1,14 +1,11 @@
 //! Tests that one store can refund another store's sale and that nothing is refunded twice.
 
-use catalog::TaxId;
 use hq_http::HttpHqLink;
-use ledger::{CartId, Fact, Seq, StoreId, Transfer};
-use model::{
-    Event, Line, LineData, LinePortion, LineTax, LineTotal, Portion, Receipt, ReceiptCode,
-    ReturnBasis, ReturnOrigin, SaleEvent,
-};
-use money::{Currency, Money, Quantity, Rate};
+use ledger::{CartId, Seq, StoreId, Transfer};
+use model::{Event, Line, LinePortion, Portion, Receipt, ReceiptCode, SaleEvent};
+use money::Rate;
 use sync::HqLink;
+use testkit::journals::{line_total, register_fact, return_origin, usd};
 use wire::{HqCustody, HqReservationRequest};
 
 use crate::office::TestHq;
@@ -16,10 +13,6 @@ use crate::sharing::{exchange, transfer};
 use crate::test_store::{DAY, TestStore, receipt};
 
 const NUMBER: &str = "1-000001";
-
-pub fn usd(minor: i64) -> Money {
-    Money::from_minor(minor, Currency::USD)
-}
 
 /// Returns `pieces` units of the first line, at 1.00 each.
 fn portion(pieces: i64) -> Portion {
@@ -36,55 +29,15 @@ fn portion(pieces: i64) -> Portion {
 /// Builds a line that sells `pieces` units. If `of` names a receipt, the units are returned against that
 /// receipt instead.
 pub fn line(pieces: i64, of: Option<&str>) -> Line {
-    let returned = of.map(|receipt| {
-        Box::new(ReturnOrigin {
-            basis: ReturnBasis::Receipted {
-                receipt: receipt.into(),
-                line: 1,
-            },
-            funding: model::ReturnFunding {
-                taken: portion(pieces),
-                funds: Vec::new(),
-            },
-            cost: LineTotal {
-                line: 1,
-                extended: usd(-100 * pieces),
-                discount: usd(0),
-                deposit: usd(0),
-                tax: usd(0),
-                promotions: Vec::new(),
-                tax_detail: Default::default(),
-                units: Vec::new(),
-            },
-            reason: "does not fit".to_owned(),
-            restock: true,
-            gift: false,
-        })
-    });
-    Line::from(LineData {
-        number: 1,
-        item: "milk".into(),
-        code: "milk".to_owned(),
-        description: "Milk".to_owned(),
-        department: "dairy".into(),
-        brand: None,
-        quantity: Quantity::each(pieces),
-        unit_price: usd(100),
-        deposit: None,
-        tax: LineTax {
-            id: TaxId::from("none"),
-            name: "None".to_owned(),
-            rate: Rate::ZERO,
-            included: false,
-            parts: Vec::new(),
-        },
-        price_override: None,
-        voided: false,
-        detail: model::LineDetail {
-            returned,
-            ..Default::default()
-        },
-    })
+    let mut line = testkit::journals::line(1, "milk", pieces * 1000, usd(100));
+    line.tax.rate = Rate::ZERO;
+
+    if let Some(receipt) = of {
+        let mut origin = return_origin(receipt, line_total(1, usd(-100 * pieces)));
+        origin.funding.taken = portion(pieces);
+        line.detail.returned = Some(origin);
+    }
+    line
 }
 
 /// A store with one lane and a link to head office.
@@ -136,20 +89,17 @@ impl Branch {
     }
 
     pub async fn commit(&mut self, office: &TestHq, event: Event) {
-        let request = None;
-        self.store.commit(0, Fact::Register { event, request });
+        self.store.commit(0, register_fact(event));
         office.deliver(&self.store.full_batch()).await;
     }
 
     /// Completes the open sale with the receipt number `id` and uploads it immediately.
     async fn complete_sale(&mut self, office: &TestHq, id: &str, line: Line) {
-        let cart = self.cart();
-        let mut receipt = receipt(cart.lane, cart.number, DAY, 0);
-        receipt.id = id.into();
-        receipt.lines = vec![line];
-        let receipt = Box::new(receipt);
-        self.commit(office, Event::Sale(SaleEvent::Completed { cart, receipt }))
-            .await;
+        let fill = |receipt: &mut Receipt| {
+            receipt.id = id.into();
+            receipt.lines = vec![line];
+        };
+        self.sell(office, fill).await;
     }
 
     /// Looks up a receipt. Returns the bytes of its journal entry, the quantity returned in other stores, and

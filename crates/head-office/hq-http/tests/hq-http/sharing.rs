@@ -4,14 +4,16 @@ use std::time::Duration;
 
 use hq::HqError;
 use ledger::{Decision, Fact, Transfer};
-use model::{CustomerEvent, Event, LocalTime, PresentedCoupon, Receipt, Tender};
+use model::{CustomerEvent, Event, PresentedCoupon, Receipt, Tender};
 use reqwest::Method;
 use serde_json::json;
 use sync::HqLink;
+use testkit::journals::usd;
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::office::TestHq;
-use crate::receipts::{Branch, line, usd};
+use crate::receipts::{Branch, line};
+use crate::test_store::TIME;
 
 const CARD: &str = "USD/gift:GC-1";
 
@@ -38,6 +40,11 @@ pub fn exchange(sent: Vec<Transfer>, received: Vec<Transfer>) -> HqReservationRe
 }
 
 impl Branch {
+    async fn sell_card(&mut self, office: &TestHq, number: &str, minor: i64) {
+        self.sell(office, |receipt| load_card(receipt, number, minor))
+            .await;
+    }
+
     async fn call(&self, request: HqReservationRequest) -> HqReservationResponse {
         let response = self.link.request_reservations(self.id(), request);
         response.await.unwrap()
@@ -53,8 +60,7 @@ impl Branch {
     /// is something to respond with: `asker` requests a card that this store has sold for the purpose.
     async fn report(&mut self, office: &TestHq, asker: &Branch, request: HqReservationRequest) {
         let number = format!("SPARE-{}", self.id().0[0]);
-        self.sell(office, |receipt| load_card(receipt, &number, 1))
-            .await;
+        self.sell_card(office, &number, 1).await;
         asker.request(&format!("USD/gift:{number}")).await;
         self.call(request).await;
     }
@@ -103,8 +109,7 @@ impl Branch {
 async fn a_request_wakes_the_holder_and_its_answer_wakes_the_requester() {
     let office = TestHq::open().await;
     let [mut a, b, _] = Branch::three(&office).await;
-    a.sell(&office, |receipt| load_card(receipt, "GC-1", 5_000))
-        .await;
+    a.sell_card(&office, "GC-1", 5_000).await;
     let wait = || exchange(Vec::new(), Vec::new());
     let holder = async {
         assert_eq!(a.call(wait()).await.outgoing, transfer(CARD, &b, 0));
@@ -138,9 +143,7 @@ async fn a_store_cannot_hand_over_more_than_it_gained() {
     assert_eq!(b.incoming(&office).await, []);
 
     // It can hand over what it has sold, but only once.
-    thief
-        .sell(&office, |receipt| load_card(receipt, "GC-1", 500))
-        .await;
+    thief.sell_card(&office, "GC-1", 500).await;
     assert!(b.request(CARD).await);
     assert!(c.request(CARD).await);
     let again = transfer(CARD, &c, i64::MAX);
@@ -153,14 +156,12 @@ async fn a_store_cannot_hand_over_more_than_it_gained() {
 async fn a_transfer_waits_for_a_late_upload_and_can_then_be_passed_on() {
     let office = TestHq::open().await;
     let [mut a, mut b, c] = Branch::three(&office).await;
-    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
-        .await;
+    a.sell_card(&office, "GC-1", 500).await;
     assert!(b.request(CARD).await);
     let sent = exchange(transfer(CARD, &b, 800), Vec::new());
     a.report(&office, &c, sent).await;
     assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 500));
-    a.sell(&office, |receipt| load_card(receipt, "GC-1", 300))
-        .await;
+    a.sell_card(&office, "GC-1", 300).await;
     assert_eq!(b.incoming(&office).await, transfer(CARD, &a, 800));
 
     assert!(c.request(CARD).await);
@@ -174,8 +175,7 @@ async fn a_transfer_waits_for_a_late_upload_and_can_then_be_passed_on() {
 async fn a_store_cannot_answer_or_confirm_for_others_or_in_advance() {
     let office = TestHq::open().await;
     let [mut a, mut b, mut thief] = Branch::three(&office).await;
-    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
-        .await;
+    a.sell_card(&office, "GC-1", 500).await;
     assert!(b.request(CARD).await);
     let forged = || exchange(transfer(CARD, &b, 500), transfer(CARD, &a, 500));
     for victim in [&a, &b] {
@@ -201,8 +201,7 @@ async fn transfers_are_rebuilt_from_the_journals() {
     let [mut a, mut b, c] = Branch::three(&office).await;
     // The balance went back and forth 1,000 times before it was sent to the third store.
     b.journal_sent(&office, transfer(CARD, &a, 500_000)).await;
-    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
-        .await;
+    a.sell_card(&office, "GC-1", 500).await;
     a.journal_sent(&office, transfer(CARD, &b, 500_000)).await;
     a.journal_sent(&office, transfer(CARD, &c, 500)).await;
     assert_eq!(c.incoming(&office).await, [], "nobody has asked for it");
@@ -230,10 +229,7 @@ async fn the_points_of_merged_customers_can_be_handed_over_once() {
         into: "900".into(),
         reason: "duplicate".to_owned(),
         by: "101".into(),
-        at: LocalTime {
-            unix_ms: 1_795_773_600_000,
-            offset_minutes: 0,
-        },
+        at: TIME,
     };
     a.commit(&office, Event::Customer(merge)).await;
     for balance in ["USD/points:900", "USD/points:500001"] {
@@ -251,8 +247,7 @@ async fn the_points_of_merged_customers_can_be_handed_over_once() {
 async fn a_store_can_guess_only_so_many_gift_cards_per_hour() {
     let office = TestHq::open().await;
     let [mut a, thief, _] = Branch::three(&office).await;
-    a.sell(&office, |receipt| load_card(receipt, "GC-1", 500))
-        .await;
+    a.sell_card(&office, "GC-1", 500).await;
     let hq = office.running.hq();
     let request = |balance| HqReservationRequest::RequestBalance(balance);
     let guess = |balance| hq.handle_reservations(thief.id(), request(balance), 1);
@@ -421,10 +416,7 @@ async fn a_day_that_closes_before_its_stock_is_reported_has_no_supplement() {
         unreplicated_receipts: 0,
         books: Some(Box::new(closed.clone())),
         by: "101".into(),
-        at: LocalTime {
-            unix_ms: 1_795_773_600_000,
-            offset_minutes: 0,
-        },
+        at: TIME,
     };
     a.commit(&office, Event::Drawer(close)).await;
     let books = office.running.hq().books(a.id(), None, None).await.unwrap();

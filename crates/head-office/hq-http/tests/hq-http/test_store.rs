@@ -1,13 +1,16 @@
 //! A test fixture that generates a store's journal entries.
 
-use catalog::{BookVersion, EmployeeId};
 use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, StoreId};
-use model::{CartId, Event, LocalTime, Receipt, SaleEvent, Tender, Totals};
-use money::{Currency, Money};
+use model::{CartId, LocalTime, Receipt, Tender};
+use testkit::journals::{completed_fact, usd};
 use wire::{HqBatch, HqLane, HqRoster, PackedEntries};
 
 use crate::office::{lane_key, secret_key};
 
+pub const TIME: LocalTime = LocalTime {
+    unix_ms: 1_795_773_600_000,
+    offset_minutes: 0,
+};
 pub const DAY: &str = "2026-11-27";
 
 /// A test store, with its lanes and its committed entries in global order.
@@ -18,50 +21,17 @@ pub struct TestStore {
     pub committed: Vec<Entry>,
 }
 
-fn usd(minor: i64) -> Money {
-    Money::from_minor(minor, Currency::USD)
-}
-
 pub fn receipt(lane: LaneId, number: u64, day: &str, minor: i64) -> Receipt {
-    let at = LocalTime {
-        unix_ms: 1_795_773_600_000,
-        offset_minutes: 0,
-    };
-    let zero = usd(0);
-    Receipt {
-        id: format!("1-{number:06}").into(),
-        cart: CartId { lane, number },
-        lane_name: "Lane".to_owned(),
-        store_name: "Shop".to_owned(),
-        cashier: EmployeeId::from("101"),
-        cashier_name: "Ada".to_owned(),
-        customer: None,
-        day: day.parse().unwrap(),
-        opened_at: at,
-        priced_at: at,
-        book: BookVersion(1),
-        reference: None,
-        lines: Vec::new(),
-        totals: Totals {
-            lines: Vec::new(),
-            promotions: Vec::new(),
-            taxes: Vec::new(),
-            gross: usd(minor),
-            discount: zero,
-            deposits: zero,
-            tax_added: zero,
-            tax_included: zero,
-            total: usd(minor),
-            points: Vec::new(),
-            next_coupons: Vec::new(),
-            gifts: Default::default(),
-        },
-        tenders: vec![Tender::Cash {
-            amount: usd(minor + 5),
-        }],
-        change: usd(5),
-        detail: Default::default(),
-    }
+    let mut receipt = testkit::journals::receipt(CartId { lane, number }, day, &[]);
+    receipt.opened_at = TIME;
+    receipt.priced_at = TIME;
+    receipt.totals.gross = usd(minor);
+    receipt.totals.total = usd(minor);
+    receipt.tenders = vec![Tender::Cash {
+        amount: usd(minor + 5),
+    }];
+    receipt.change = usd(5);
+    receipt
 }
 
 impl TestStore {
@@ -109,16 +79,7 @@ impl TestStore {
     pub fn sell(&mut self, lane: usize, day: &str, minor: i64) {
         let number = self.committed.len() as u64;
         let receipt = receipt(self.lane(lane), number, day, minor);
-        self.commit(
-            lane,
-            Fact::Register {
-                event: Event::Sale(SaleEvent::Completed {
-                    cart: receipt.cart,
-                    receipt: Box::new(receipt),
-                }),
-                request: None,
-            },
-        );
+        self.commit(lane, completed_fact(receipt));
     }
 
     /// Commits `count` sales, rotating through the lanes. The amounts are $1.00, $1.01 and so on.

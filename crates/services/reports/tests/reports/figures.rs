@@ -13,10 +13,10 @@ use reports::{
     OutageSubject, ReceiptClass, ReceiptCriteria, ReportFilter, RowRange, SalesGroup, SalesRow,
     TrailCriteria,
 };
+use testkit::journals::{self, DAY, TestStore, usd};
+use testkit::register::Lane;
 use testkit::scenario::{self, ScenarioTarget};
 
-use crate::journals::{self, DAY, TestStore, usd};
-use crate::register::Lane;
 use crate::shop::{SCOPE, Shop, TempReports};
 
 impl ScenarioTarget for Shop {

@@ -6,10 +6,10 @@ use hq::HeadOffice;
 use ledger::{Ed25519LaneKey, LaneId, StoreId};
 use reports::ReportScope;
 use storage::FileDisk;
+use testkit::journals::{DAY, Journal, STORE, lane};
 use testkit::postgres::PostgresCluster;
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
 
-use crate::journals::{DAY, Journal, STORE, lane};
 use crate::shop::{SCOPE, Shop, TempReports, assert_same, everything};
 
 fn key(store: StoreId, lane: LaneId) -> Ed25519LaneKey {

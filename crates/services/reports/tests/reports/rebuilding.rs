@@ -1,8 +1,8 @@
 //! Tests that the rows depend only on the journals.
 
 use reports::ReportFile;
+use testkit::journals::STORE;
 
-use crate::journals::STORE;
 use crate::shop::{Shop, TempReports, assert_same};
 
 #[test]

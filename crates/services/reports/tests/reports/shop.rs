@@ -6,9 +6,8 @@ use reports::{
     ReceiptClass, ReceiptCriteria, ReportDb, ReportError, ReportFile, ReportFilter, ReportScope,
     RowRange, SalesGroup, SalesRanking, TrailCriteria,
 };
-
-use crate::journals::{Journal, STORE};
-use crate::register::Lane;
+use testkit::journals::{Journal, STORE, register_fact};
+use testkit::register::Lane;
 
 pub const SCOPE: ReportScope = ReportScope::Store(STORE);
 
@@ -23,13 +22,7 @@ pub struct Shop {
 impl Shop {
     pub fn new() -> Shop {
         let mut lane = Lane::new();
-        let yogurt = lane
-            .reference
-            .items
-            .iter()
-            .find(|item| item.id.0 == "yogurt")
-            .unwrap()
-            .clone();
+        let yogurt = lane.item_mut("yogurt").clone();
         lane.reference.items.push(catalog::Item {
             id: "roll".into(),
             codes: vec![catalog::ItemCode::parse("roll").unwrap()],
@@ -53,13 +46,7 @@ impl Shop {
 
     pub fn flush(&mut self, journal: usize) {
         for event in std::mem::take(&mut self.lane.journal) {
-            self.write(
-                journal,
-                Fact::Register {
-                    event,
-                    request: None,
-                },
-            );
+            self.write(journal, register_fact(event));
         }
     }
 

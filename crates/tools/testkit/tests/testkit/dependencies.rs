@@ -148,7 +148,10 @@ const MAY_USE: [(&str, &[&str]); 16] = [
             "api", "money", "i18n", "catalog", "model", "devices", "raster",
         ],
     ),
-    ("testkit", &["money", "catalog", "model"]),
+    (
+        "testkit",
+        &["money", "catalog", "model", "promotions", "sale", "ledger"],
+    ),
 ];
 
 struct Workspace {

@@ -1,22 +1,36 @@
 //! Test fixtures: an in-memory store, and journals for its lanes.
 
+use std::collections::BTreeSet;
+
 use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
 use ledger::{
-    CLUSTER_VERSION, Edit, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, LaneId, MemoryTables,
-    Outcome, Proposal, StoreId, StoreView, apply, compute_hash, stored_hash,
+    CLUSTER_VERSION, ClosingRecord, Edit, Entry, EntryBody, Epoch, EpochCause, ExceptionKind, Fact,
+    Head, Hlc, LaneId, LaneSignature, MemoryTables, Outcome, Proposal, StoreId, StoreView, Table,
+    Tables, apply, compute_hash, stored_hash,
 };
 use model::{
-    CartId, Event, Line, LineData, LineTax, LineTotal, LocalTime, Receipt, SaleEvent, Tender,
-    Totals,
+    BusinessDay, CardApproval, CardTransaction, CartId, Event, Line, LineData, LineTax, LineTotal,
+    LocalTime, Receipt, ReturnBasis, ReturnOrigin, SaleEvent, Tender, Totals,
 };
 use money::{Currency, Money, Quantity, Rate, Unit};
 
 pub const STORE: StoreId = StoreId([0x5a; 16]);
+pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 pub const DAY: &str = "2026-11-27";
 
 /// Returns the lane id for a letter such as `a` or `b`.
 pub fn lane(letter: char) -> LaneId {
     LaneId([letter as u8; 16])
+}
+
+pub fn cart_id(letter: char, number: u64) -> CartId {
+    let lane = lane(letter);
+    CartId { lane, number }
+}
+
+/// Returns [`DAY`] as a business day.
+pub fn business_day() -> BusinessDay {
+    DAY.parse().unwrap()
 }
 
 pub fn usd(minor: i64) -> Money {
@@ -66,6 +80,11 @@ impl TestStore {
         Outcome::decode(&outcome.encode()).unwrap()
     }
 
+    pub fn ingest(&mut self, entries: &[Entry]) {
+        let entries = entries.to_vec();
+        self.apply(&Proposal::Ingest { entries });
+    }
+
     pub fn view(&self) -> StoreView<'_> {
         StoreView::new(&self.tables)
     }
@@ -82,12 +101,92 @@ impl TestStore {
         ledger::apply_edit(&mut self.tables, self.index, edit, now_ms).unwrap()
     }
 
+    pub fn closing_record(&self) -> ClosingRecord {
+        self.view().closing_record(self.index).unwrap()
+    }
+
+    /// Starts the next epoch as lane 1, and returns it.
+    pub fn begin_epoch(&mut self, cause: EpochCause) -> Epoch {
+        let epoch = Epoch::of(self.index).next(1);
+        self.index = epoch.base();
+        assert_eq!(self.apply(&Proposal::BeginEpoch(cause)), Outcome::Done);
+        epoch
+    }
+
+    pub fn finish_replay(&mut self, entries: &[Entry]) {
+        let entries = entries.to_vec();
+        let proof = Vec::new();
+        self.apply(&Proposal::Replay { entries, proof });
+        assert_eq!(self.apply(&Proposal::EndReplay), Outcome::Done);
+    }
+
+    /// Writes a fact to `journal` and applies it.
+    pub fn ingest_fact(&mut self, journal: &mut Journal, fact: Fact) {
+        self.ingest(&[journal.write(fact)]);
+    }
+
+    /// Copies the store's decisions into `journal`, as the leader does.
+    pub fn journal_decisions(&mut self, journal: &mut Journal) {
+        for decision in self.view().unjournaled_decisions().unwrap() {
+            self.ingest_fact(journal, Fact::Decided(decision));
+        }
+        assert_eq!(self.view().unjournaled_decisions().unwrap(), []);
+    }
+
+    pub fn missing(&self) -> BTreeSet<LaneId> {
+        self.view().missing_lanes().unwrap()
+    }
+
+    pub fn ingest_signed(&mut self, mut entries: Vec<Entry>) {
+        for entry in &mut entries {
+            entry.signature = Some(LaneSignature([1; 64]));
+        }
+        self.ingest(&entries);
+    }
+
+    pub fn seal_on_day(&self, day: u64) -> Option<Proposal> {
+        self.view()
+            .next_seal(fixed_time().unix_ms + day * DAY_MS, DAY_MS)
+            .unwrap()
+    }
+
+    pub fn seal_until(&mut self, day: u64) {
+        while let Some(seal) = self.seal_on_day(day) {
+            assert_eq!(self.apply(&seal), Outcome::Done);
+        }
+    }
+
+    /// Seals everything but open sales.
+    pub fn seal_all(&mut self) {
+        self.seal_until(1000);
+    }
+
+    pub fn row_count(&self, table: Table) -> usize {
+        self.tables.scan(table, &[], usize::MAX).unwrap().len()
+    }
+
+    pub fn first_exception_message(&self) -> String {
+        let list = self.view().exception_list().unwrap();
+        list[0].message.to_string()
+    }
+
     /// Returns the kind of each exception, with the lane and sequence number of its entry.
     pub fn exceptions(&self) -> Vec<(ExceptionKind, Option<(LaneId, u64)>)> {
         let list = self.view().exception_list().unwrap();
         assert_eq!(list.len() as u64, self.view().exception_count().unwrap());
         list.iter().map(|e| (e.kind, e.lane.zip(e.seq))).collect()
     }
+}
+
+/// Returns a store and the journal of its only lane, `a`.
+pub fn one_lane() -> (TestStore, Journal) {
+    (TestStore::with_lanes("a"), Journal::for_lane('a'))
+}
+
+/// Returns a store and the journals of its lanes `a` and `b`.
+pub fn two_lanes() -> (TestStore, Journal, Journal) {
+    let store = TestStore::with_lanes("ab");
+    (store, Journal::for_lane('a'), Journal::for_lane('b'))
 }
 
 /// Returns the commands that create a store with one lane per letter.
@@ -191,6 +290,11 @@ impl Journal {
         entry
     }
 
+    /// Writes the completion of a sale.
+    pub fn complete(&mut self, receipt: Receipt) -> Entry {
+        self.write(completed_fact(receipt))
+    }
+
     /// Writes a sale. Each line is an item id, a quantity in thousandths and an amount in cents.
     pub fn sell(&mut self, day: &str, lines: &[(&str, i64, i64)]) -> Entry {
         let number = self.head.next_seq;
@@ -206,14 +310,18 @@ impl Journal {
     }
 }
 
-pub fn completed_fact(receipt: Receipt) -> Fact {
+pub fn register_fact(event: Event) -> Fact {
     Fact::Register {
-        event: Event::Sale(SaleEvent::Completed {
-            cart: receipt.cart,
-            receipt: Box::new(receipt),
-        }),
+        event,
         request: None,
     }
+}
+
+pub fn completed_fact(receipt: Receipt) -> Fact {
+    register_fact(Event::Sale(SaleEvent::Completed {
+        cart: receipt.cart,
+        receipt: Box::new(receipt),
+    }))
 }
 
 /// Replaces a receipt's change with the cash tender that makes its tenders add up to its total.
@@ -273,6 +381,43 @@ pub fn line_total(line: u32, extended: Money) -> LineTotal {
         promotions: Vec::new(),
         tax_detail: Default::default(),
         units: Vec::new(),
+    }
+}
+
+/// Returns the origin of a restocked return against the first line of `receipt`.
+pub fn return_origin(receipt: &str, cost: LineTotal) -> Box<ReturnOrigin> {
+    Box::new(ReturnOrigin {
+        basis: ReturnBasis::Receipted {
+            receipt: receipt.into(),
+            line: 1,
+        },
+        funding: Default::default(),
+        cost,
+        reason: "does not fit".to_owned(),
+        restock: true,
+        gift: false,
+    })
+}
+
+/// Returns an online approval of the transaction `id`, without any optional details.
+pub fn card_approval(minor: i64, id: &str) -> CardApproval {
+    CardApproval {
+        amount: usd(minor),
+        tip: None,
+        transaction: CardTransaction {
+            id: id.to_owned(),
+            time: "2026-11-27T10:00:00Z".to_owned(),
+        },
+        brand: None,
+        last_four: None,
+        token: None,
+        approval_code: None,
+        offline: false,
+        charge_at: None,
+        slip: Vec::new(),
+        customer_slip: Vec::new(),
+        signature: false,
+        cash_back: None,
     }
 }
 

@@ -1,4 +1,4 @@
-//! A test fixture: a small store with one register. The same data is also in `tests/shop`, as files that a
+//! A test fixture: a small store with one register. The same data is also in `testkit/shop`, as files that a
 //! real lane can import. Commands use the syntax of `testkit::syntax`.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,9 +6,8 @@ use std::sync::Arc;
 
 use catalog::{
     Attributes, BookVersion, Customer, CustomerDetail, CustomerId, Department, DepartmentId,
-    Employee, EmployeeId, Import, Item, ItemCode, ItemId, KitChoice, KitPart, Recall, Record,
-    Reference, Role, SellingOptions, Settings, TaxCategory, TaxHoliday, TaxId, TaxPart,
-    TaxThreshold, Tier,
+    Employee, EmployeeId, Item, ItemCode, ItemId, KitChoice, KitPart, Recall, Reference, Role,
+    SellingOptions, Settings, TaxCategory, TaxHoliday, TaxId, TaxPart, TaxThreshold, Tier,
 };
 use model::{
     BusinessDay, CardRequest, Cart, CartEvent, Command, CustomerEvent, DrawerEvent, Event,
@@ -22,7 +21,11 @@ use sale::{
     Context, DecideError, Lookups, Need, Reservations, StoreQueries, decide, evolve,
     handle_card_response, handle_offline_charge, price_cart, price_check, refusal_events,
 };
-use testkit::syntax::{command, parse_offline_charge, parse_terminal_response};
+
+pub use crate::journals::usd;
+use crate::scenario::ScenarioTarget;
+use crate::syntax::{command, format_event, parse_offline_charge, parse_terminal_response};
+use crate::totals::assert_receipt_balances;
 
 pub const LANE: LaneId = LaneId([0xa0; 16]);
 /// The id of the test store, chosen so that its receipt numbers end in the store mark `K7QF`.
@@ -31,7 +34,7 @@ pub const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0,
 const PROMOTIONS: &str = include_str!("../shop/promotions.toml");
 
 /// The store's reference data as import files.
-const FILES: [&str; 6] = [
+pub const FILES: [&str; 6] = [
     include_str!("../shop/taxes.csv"),
     include_str!("../shop/departments.csv"),
     include_str!("../shop/items.csv"),
@@ -40,8 +43,21 @@ const FILES: [&str; 6] = [
     include_str!("../shop/recalls.csv"),
 ];
 
-pub fn usd(minor: i64) -> Money {
-    Money::from_minor(minor, Currency::USD)
+/// Asserts that a result is the given variant of [`Refusal`].
+#[macro_export]
+macro_rules! assert_refused {
+    ($result:expr, $variant:ident) => {
+        match $result {
+            Err(model::Refusal::$variant { .. }) => {}
+            other => panic!("expected {}, got {other:?}", stringify!($variant)),
+        }
+    };
+}
+
+/// Compiles a promotion file with prices in dollars.
+pub fn promotion_book(text: &str) -> CompiledBook {
+    let file = PromotionFile::parse(text).unwrap();
+    CompiledBook::compile(&file, Currency::USD).unwrap()
 }
 
 pub fn at(second: u64) -> LocalTime {
@@ -67,19 +83,10 @@ pub struct TestCatalog {
 
 fn item(id: &str, code: &str, unit: Unit, minor: i64, tax: &str) -> Item {
     Item {
-        id: ItemId::from(id),
         description: id.to_owned(),
-        department: DepartmentId::from("grocery"),
-        brand: None,
         sold_by: unit,
-        price: usd(minor),
         tax: TaxId::from(tax),
-        age_min: None,
-        deposit: None,
-        codes: vec![ItemCode::parse(code).unwrap()],
-        selling: Default::default(),
-        archived: false,
-        price_excess: 0,
+        ..crate::journals::item(id, minor, &[code])
     }
 }
 
@@ -434,9 +441,7 @@ impl FakeStoreState {
             _ => {}
         }
     }
-}
 
-impl FakeStoreState {
     fn apply_receipt(&mut self, receipt: &Receipt) {
         self.unreplicated_receipts += 1;
         for (of, taken) in receipt.portions_taken() {
@@ -702,13 +707,18 @@ pub struct HeadOffice {
     pub receipts: BTreeMap<String, SoldReceipt>,
 }
 
+impl Default for Lane {
+    fn default() -> Lane {
+        Lane::new()
+    }
+}
+
 impl Lane {
     pub fn new() -> Lane {
-        let file = PromotionFile::parse(PROMOTIONS).unwrap();
         Lane {
             shared: FakeStoreState::default(),
             reference: TestCatalog::new(),
-            promotions: CompiledBook::compile(&file, Currency::USD).unwrap(),
+            promotions: promotion_book(PROMOTIONS),
             newest: None,
             is_offline: false,
             is_risk_accepted: false,
@@ -736,6 +746,45 @@ impl Lane {
                 panic!("'{text}' was refused: {refusal}");
             }
         }
+    }
+
+    /// Runs commands that complete a sale, and returns the receipt after checking that it balances.
+    #[track_caller]
+    pub fn complete_sale(&mut self, commands: &str) -> Receipt {
+        self.run(commands);
+        assert!(self.register.cart.is_none(), "{commands}");
+        assert_receipt_balances(self.receipt());
+        self.receipt().clone()
+    }
+
+    /// Executes a command that must succeed, and describes its events.
+    #[track_caller]
+    pub fn events_of(&mut self, command: &str) -> Vec<String> {
+        let events = self.submit(command).expect(command);
+        events.iter().map(format_event).collect()
+    }
+
+    /// Executes a command that must be refused, and returns the message.
+    #[track_caller]
+    pub fn refusal(&mut self, command: &str) -> String {
+        self.submit(command).expect_err(command).to_string()
+    }
+
+    #[track_caller]
+    pub fn assert_refusal_says(&mut self, command: &str, words: &str) {
+        let message = self.refusal(command);
+        assert!(message.contains(words), "{command}: {message}");
+    }
+
+    /// Returns the latest receipt.
+    #[track_caller]
+    pub fn receipt(&self) -> &Receipt {
+        self.register.last_receipt.as_ref().expect("a receipt")
+    }
+
+    pub fn item_mut(&mut self, id: &str) -> &mut Item {
+        let mut items = self.reference.items.iter_mut();
+        items.find(|item| item.id.0 == id).expect(id)
     }
 
     /// Executes a command and journals the resulting events, including those of a refusal.
@@ -865,41 +914,29 @@ impl Lane {
     }
 }
 
-/// The import files that end-to-end tests use match the in-memory fixture.
-#[test]
-fn import_files_match_the_fixture() {
-    let catalog_data = TestCatalog::new();
-    let mut found = BTreeSet::new();
-    for text in FILES {
-        let pins = Box::new(str::to_owned);
-        for record in Import::new(text.as_bytes(), None, Currency::USD, pins) {
-            match record.unwrap() {
-                Record::Item(mut item) => {
-                    let known = catalog_data.item(&item.id).unwrap();
-                    // The import files do not list an item's own id among its codes, so copy it from the fixture.
-                    let own = ItemCode::Internal(item.id.0.clone());
-                    if known.codes.contains(&own) {
-                        item.codes.push(own);
-                    }
-                    assert_eq!(item, known);
-                    found.insert(item.id);
-                }
-                // The fixture has no departments, because the register only passes their ids through.
-                Record::Department(_) => {}
-                Record::Tax(tax) => assert_eq!(Some(&tax), catalog_data.tax(&tax.id).as_ref()),
-                Record::Employee(who) => {
-                    assert_eq!(Some(&who), catalog_data.employee(&who.id).as_ref())
-                }
-                Record::Customer(who) => {
-                    assert_eq!(Some(&who), catalog_data.customer(&who.id).as_ref())
-                }
-                Record::Recall(recall) => {
-                    assert_eq!(Some(&recall), catalog_data.recall(&recall.item).as_ref());
-                }
-                other => panic!("{other:?}"),
-            }
-        }
+impl ScenarioTarget for Lane {
+    fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
+        Lane::submit(self, text)
     }
-    let all: BTreeSet<ItemId> = catalog_data.items.into_iter().map(|item| item.id).collect();
-    assert_eq!(found, all);
+
+    fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
+        Lane::price_check(self, code)
+    }
+
+    fn register(&self) -> Register {
+        self.register.clone()
+    }
+
+    fn totals(&self) -> Option<Totals> {
+        self.register.cart.as_ref().map(|_| Lane::totals(self))
+    }
+
+    fn invariant_violation(&self) -> Option<String> {
+        let mut folded = Register::default();
+        self.journal
+            .iter()
+            .for_each(|event| evolve(&mut folded, event));
+        let differs = self.register != folded;
+        differs.then(|| "the register is not the fold of its journal".to_owned())
+    }
 }
