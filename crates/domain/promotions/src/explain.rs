@@ -6,8 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use money::{Money, Quantity, Unit};
-use schemars::JsonSchema;
+use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::book::{ActionKind, CompiledBook, CompiledSelector, PromotionScope};
@@ -16,44 +15,17 @@ use crate::evaluate::{Outcome, filter_by_conditions, price_with_candidates};
 use crate::manual_discounts::RefusedManualDiscount;
 use crate::solver::{SetOffer, Shape};
 use crate::state::State;
-use crate::{Basket, Instant, Pricing, PromotionId, Shopper};
+use crate::{
+    Basket, Explanation, Hint, Instant, Pricing, PromotionId, PromotionVerdict, Shopper, Shortfall,
+};
 
 /// The maximum number of rejected promotions to reprice individually, to show how much less each would have
 /// saved.
 const REPRICED_MAX: usize = 1_000;
-const LISTED_LINES_MAX: usize = 3;
 
 const HINTS_MAX: usize = 3;
 /// A hint is shown only if at most this many units are missing.
 const HINT_UNITS_MAX: i64 = 3;
-
-/// A promotion that the customer would get by buying a little more.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct Hint {
-    pub promotion: PromotionId,
-    pub name: String,
-    pub shortfall: Shortfall,
-}
-
-/// The additional purchase needed to qualify for a promotion.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "missing", rename_all = "kebab-case")]
-pub enum Shortfall {
-    Units { units: i64 },
-    Different { items: i64 },
-    Amount { amount: Money },
-}
-
-impl std::fmt::Display for Hint {
-    /// Formats the hint like `Add 1 more: 3 yogurts for 2.50`.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self.shortfall {
-            Shortfall::Units { units } => write!(f, "Add {units} more: {}", self.name),
-            Shortfall::Different { items } => write!(f, "Add {items} different: {}", self.name),
-            Shortfall::Amount { amount } => write!(f, "Spend {amount} more: {}", self.name),
-        }
-    }
-}
 
 /// Returns up to three promotions that the basket almost qualifies for. Those missing the fewest units come
 /// first, followed by those missing the smallest spend. `is_applied` identifies the promotions that the
@@ -68,9 +40,11 @@ pub fn hints(
     if book.currency() != Some(basket.currency) {
         return Vec::new();
     }
+
     let state = State::new(book, basket, PromotionScope::All);
     let whole: i64 = state.cells.iter().map(|cell| cell.now * cell.count).sum();
     let mut near: Vec<((i64, i64), Hint)> = Vec::new();
+
     // Also consider a promotion if the basket has the items that it requires but not the items that it
     // discounts.
     let needing = state.classes.iter();
@@ -78,9 +52,14 @@ pub fn hints(
         .flat_map(|class| book.candidates_by_requirement(&class.keys))
         .collect();
     let met = book.merge_candidates(state.candidates().chain(&needing), PromotionScope::All);
+
     for index in filter_by_conditions(book, met, (basket, customer, at)) {
         let compiled = book.promotion(index);
-        let missing = deficit(book, index, &state, customer).filter(|_| !is_applied(&compiled.id));
+        let missing = deficit(book, index, &state, customer);
+        if missing.is_none() || is_applied(&compiled.id) {
+            continue;
+        }
+
         let (rank, shortfall) = match missing {
             Some(Deficit::Units(units)) if units <= HINT_UNITS_MAX => {
                 ((units, 0), Shortfall::Units { units })
@@ -95,10 +74,12 @@ pub fn hints(
             }
             _ => continue,
         };
+
         // A basket with none of the promotion's items is not close to qualifying.
         if !compiled.any_selector(|select| state.unit_count(select) > 0) {
             continue;
         }
+
         let hint = Hint {
             promotion: compiled.id.clone(),
             name: compiled.name.clone(),
@@ -106,6 +87,7 @@ pub fn hints(
         };
         near.push((rank, hint));
     }
+
     near.sort_by(|(a, one), (b, other)| (a, &one.promotion).cmp(&(b, &other.promotion)));
     near.truncate(HINTS_MAX);
     near.into_iter().map(|(_, hint)| hint).collect()
@@ -118,155 +100,6 @@ pub struct ExplainedPricing {
     pub verdicts: Vec<PromotionVerdict>,
     /// The manual discounts that exceed the role's limit.
     pub refused_manual_discounts: Vec<RefusedManualDiscount>,
-}
-
-/// The outcome for one promotion.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct PromotionVerdict {
-    pub promotion: PromotionId,
-    pub name: String,
-    pub why: Explanation,
-}
-
-/// The units of a line that a promotion discounted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct DiscountedLine {
-    pub line: u32,
-    /// The number of units. A weighed line counts as 1.
-    pub units: i64,
-    /// The total discount on these units.
-    pub off: Money,
-}
-
-/// The reason that a promotion was or was not applied.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(tag = "verdict", rename_all = "kebab-case")]
-pub enum Explanation {
-    /// The promotion discounted these units, awarded points or issued a coupon.
-    Applied {
-        amount: Money,
-        points: i64,
-        to: Vec<DiscountedLine>,
-        /// The part of the discount lost to a cap or a floor price.
-        withheld: Option<Money>,
-    },
-    /// The promotion is not active now. `until` is the store-local time at which it next starts, or `None` if
-    /// it does not start within about two years.
-    Inactive {
-        until: Option<String>,
-    },
-    NotForThisCustomer,
-    WrongLocation,
-    /// The required coupon was not presented.
-    NeedsCoupon {
-        coupon: String,
-    },
-    /// The sale must be paid with this tender.
-    NeedsTender {
-        tender: String,
-    },
-    /// The promotion has reached its limit.
-    LimitReached,
-    /// This many more units are needed.
-    ShortOfUnits {
-        units: i64,
-    },
-    /// This many more different items are needed.
-    ShortOfDistinctItems {
-        items: i64,
-    },
-    ShortOfGrams {
-        grams: i64,
-    },
-    ShortOfPounds {
-        thousandths: i64,
-    },
-    /// The customer must spend this much more.
-    ShortOfAmount {
-        amount: Money,
-    },
-    /// The promotion is blocked by an exclusive promotion, or by one that comes earlier in the same group.
-    Blocked {
-        by: PromotionId,
-    },
-    /// Other promotions save `gain` more on the same units.
-    Beaten {
-        by: Vec<PromotionId>,
-        gain: Money,
-    },
-    /// The promotion would give no discount.
-    NothingToGain,
-    /// The promotion was not chosen. Its discount was not computed, because there were too many rejected
-    /// promotions to reprice.
-    NotChosen,
-}
-
-impl PromotionVerdict {
-    pub fn is_applied(&self) -> bool {
-        matches!(self.why, Explanation::Applied { .. })
-    }
-}
-
-impl std::fmt::Display for PromotionVerdict {
-    /// Formats the verdict like `Soup, 4 for 7.00 (soup-4-for-7): add 1 more to get it`.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} ({}): {}", self.name, self.promotion, self.why)
-    }
-}
-
-impl std::fmt::Display for Explanation {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        match self {
-            Explanation::Applied {
-                amount,
-                points,
-                to,
-                withheld,
-            } => {
-                write!(f, "applied, {amount} off")?;
-                match to.len() {
-                    0 => {}
-                    1..=LISTED_LINES_MAX => {
-                        let one = |to: &DiscountedLine| format!("{} of line {}", to.units, to.line);
-                        let all: Vec<String> = to.iter().map(one).collect();
-                        write!(f, " {}", all.join(", "))?;
-                    }
-                    lines => write!(f, " {lines} lines")?,
-                }
-                if *points > 0 {
-                    write!(f, ", {points} points")?;
-                }
-                match withheld {
-                    Some(more) => write!(f, ", {more} more withheld by a cap or a floor price"),
-                    None => Ok(()),
-                }
-            }
-            Explanation::Inactive { until: Some(until) } => write!(f, "not active until {until}"),
-            Explanation::Inactive { until: None } => f.write_str("over"),
-            Explanation::NotForThisCustomer => f.write_str("not for this customer"),
-            Explanation::WrongLocation => f.write_str("not valid at this location"),
-            Explanation::NeedsCoupon { coupon } => write!(f, "needs the coupon {coupon}"),
-            Explanation::NeedsTender { tender } => write!(f, "must be paid with {tender}"),
-            Explanation::LimitReached => f.write_str("limit reached"),
-            Explanation::ShortOfUnits { units } => write!(f, "add {units} more to get it"),
-            Explanation::ShortOfDistinctItems { items } => {
-                write!(f, "add {items} more different items to get it")
-            }
-            Explanation::ShortOfGrams { grams } => write!(f, "add {grams} g more to get it"),
-            Explanation::ShortOfPounds { thousandths } => {
-                let weight = Quantity::from_milli(*thousandths, Unit::Pound);
-                write!(f, "add {weight} more to get it")
-            }
-            Explanation::ShortOfAmount { amount } => write!(f, "spend {amount} more to get it"),
-            Explanation::Blocked { by } => write!(f, "blocked by {by}"),
-            Explanation::Beaten { by, gain } => {
-                let by: Vec<String> = by.iter().map(ToString::to_string).collect();
-                write!(f, "{} is better by {gain}", by.join(", "))
-            }
-            Explanation::NothingToGain => f.write_str("would give no discount"),
-            Explanation::NotChosen => f.write_str("other promotions were chosen"),
-        }
-    }
 }
 
 /// Prices a basket like `evaluate`, and explains every promotion that may apply to its lines.
@@ -283,6 +116,7 @@ pub fn explain(
             refused_manual_discounts: Vec::new(),
         };
     }
+
     let state = State::new(book, basket, PromotionScope::All);
     let met = book.merge_candidates(state.candidates(), PromotionScope::All);
     let unmet_conditions: BTreeMap<usize, Option<UnmetCondition>> = met
@@ -294,12 +128,14 @@ pub fn explain(
             )
         })
         .collect();
+
     let candidates: Vec<usize> = unmet_conditions
         .iter()
         .filter(|(index, unmet)| unmet.is_none() && !book.summary(**index).dominated)
         .map(|(index, _)| *index)
         .collect();
     let outcome = price_with_candidates(book, (basket, customer, at), &candidates);
+
     let explainer = Explainer {
         book,
         basket,
@@ -310,6 +146,7 @@ pub fn explain(
         by_promotion: outcome.discounts_by_promotion(),
         exclusive: outcome.exclusive,
     };
+
     let mut tries = 0;
     let mut verdicts = Vec::with_capacity(met.len());
     for (index, unmet) in &unmet_conditions {
@@ -324,6 +161,7 @@ pub fn explain(
             why: explanation,
         });
     }
+
     ExplainedPricing {
         verdicts,
         refused_manual_discounts: outcome.refused.clone(),
@@ -345,6 +183,7 @@ pub fn refused_manual_discounts(
             .map(|discount| RefusedManualDiscount { discount, left })
             .collect();
     }
+
     let met = book.merge_candidates(
         State::new(book, basket, PromotionScope::Undominated).candidates(),
         PromotionScope::Undominated,
@@ -411,13 +250,16 @@ impl Explainer<'_> {
                 withheld: withheld.map(|minor| self.money(minor)),
             };
         }
+
         if let Some(by) = self.exclusive.filter(|by| *by != index) {
             let by = self.book.promotion(by).id.clone();
             return Explanation::Blocked { by };
         }
+
         if let Some(short) = deficit(self.book, index, &outcome.state, self.customer) {
             return self.explain_deficit(short);
         }
+
         *tries += 1;
         if *tries <= REPRICED_MAX {
             self.explain_loss(index)
@@ -451,9 +293,11 @@ impl Explainer<'_> {
         if worth == 0 {
             return Explanation::NothingToGain;
         }
+
         if let Some(explanation) = self.explain_loss_in_group(index, &lines) {
             return explanation;
         }
+
         let mut by = BTreeSet::new();
         let mut got = 0;
         for (other, other_lines) in &self.by_promotion {
@@ -466,6 +310,7 @@ impl Explainer<'_> {
                 by.insert(*other);
             }
         }
+
         let named = by.into_iter().filter(|other| *other < self.book.len());
         Explanation::Beaten {
             by: named
@@ -488,6 +333,7 @@ impl Explainer<'_> {
         let group = self.book.promotion(index).mixed?;
         let is_other =
             |other: usize| other != index && self.book.promotion(other).mixed == Some(group);
+
         let given = self.by_promotion.iter();
         let given = given.filter(|(other, _)| **other < self.book.len());
         let by = given.filter(|(other, off)| {
@@ -497,6 +343,7 @@ impl Explainer<'_> {
             .map(|(other, _)| self.book.promotion(*other).id.clone())
             .collect();
         let first = by.first()?.clone();
+
         let cells = self.state.cells.iter();
         let cells = cells.filter(|cell| lines.contains_key(&self.state.line(cell).line));
         let met: BTreeSet<usize> = cells
@@ -510,6 +357,7 @@ impl Explainer<'_> {
         }
         let instead =
             price_with_candidates(self.book, (self.basket, self.customer, self.at), &instead);
+
         let off = |lines: &BTreeMap<usize, BTreeMap<u32, i64>>| -> i64 {
             let of_book = lines.range(..self.book.len());
             of_book.flat_map(|(_, lines)| lines.values()).sum()
@@ -541,6 +389,7 @@ fn deficit(
             first_deficit(&action.needs, state).or_else(|| action_deficit(&action.kind, state))
         })
     };
+
     let stamps = compiled
         .stamp_progress(state, customer)
         .filter(|(stamps, full)| stamps < full);
@@ -585,6 +434,7 @@ fn set_deficit(offer: &SetOffer, parts: &[CompiledSelector], state: &State<'_>) 
                     None => needed.push((select, units)),
                 }
             }
+
             let needed = needed.into_iter();
             let deficit = needed.map(|(select, units)| (units - state.unit_count(select)).max(0));
             let deficit: i64 = deficit.sum();

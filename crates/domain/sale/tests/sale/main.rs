@@ -9,8 +9,8 @@ mod commands;
 mod custom_amounts;
 mod day;
 mod duplicates;
-mod fixture;
 mod funding;
+mod import_files;
 mod imported;
 mod items;
 mod kits;
@@ -31,3 +31,5 @@ mod scenarios;
 mod taxes;
 mod tenders;
 mod terms;
+
+use testkit::register as fixture;

@@ -11,8 +11,9 @@ use hq::{
 };
 use hq_http::send_alert;
 use ledger::{Entry, EntryBody, Fact, Hlc};
-use model::{DrawerEvent, Event, LocalTime, SaleEvent, Sum, Tally};
+use model::{DrawerEvent, Event, LocalTime, Sum, Tally};
 use serde_json::{Value, json};
+use testkit::journals::{completed_fact, register_fact};
 use wire::{HqHeartbeat, HqStoreProfile, LaneFault, LanePresence, LaneVitals};
 
 use crate::office::TestHq;
@@ -115,29 +116,12 @@ impl Chain {
     }
 
     fn event(&self, store: &mut TestStore, lane: usize, event: Event) {
-        self.write(
-            store,
-            lane,
-            Fact::Register {
-                event,
-                request: None,
-            },
-        );
+        self.write(store, lane, register_fact(event));
     }
 
     fn sell(&self, store: &mut TestStore, lane: usize, minor: i64) {
-        let receipt = Box::new(receipt(
-            store.lane(lane),
-            store.lanes[lane].1.next_seq,
-            DAY,
-            minor,
-        ));
-        let cart = receipt.cart;
-        self.event(
-            store,
-            lane,
-            Event::Sale(SaleEvent::Completed { cart, receipt }),
-        );
+        let receipt = receipt(store.lane(lane), store.lanes[lane].1.next_seq, DAY, minor);
+        self.write(store, lane, completed_fact(receipt));
     }
 
     /// Closes a lane's day, after a Z report with this count and total if there is one.
@@ -303,8 +287,10 @@ async fn a_quiet_store_is_told_apart_from_a_silent_or_closed_one() {
     chain.report(&mut store, |it| it.unsent_sales = 1).await;
     assert_eq!(chain.health().await.activity, StoreCondition::Selling);
     assert_eq!(chain.health().await.unsent_sales, 0);
-    let fall_behind =
-        |it: &mut HqHeartbeat| (it.unsent_sales, it.lanes[0].1) = (1, running(9, &[]));
+    let fall_behind = |it: &mut HqHeartbeat| {
+        it.unsent_sales = 1;
+        it.lanes[0].1 = running(9, &[]);
+    };
     chain.report(&mut store, fall_behind).await;
     assert_eq!(chain.health().await.unsent_sales, 1);
     chain.now_ms += HOUR;
@@ -550,7 +536,8 @@ async fn lasting_faults_raise_alerts_and_a_forged_heartbeat_is_bounded() {
     let mut messages = Vec::new();
     for _ in 0..4 {
         let forge = |it: &mut HqHeartbeat| {
-            (it.time_zone, it.day_starts_at_hour) = ("Nowhere".to_owned(), 200);
+            it.time_zone = "Nowhere".to_owned();
+            it.day_starts_at_hour = 200;
             it.lanes[0].1 = LanePresence::Running(LaneVitals {
                 release: "\u{1b}x".repeat(1_000),
                 next_seq: 2,

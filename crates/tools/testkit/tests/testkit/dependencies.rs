@@ -29,8 +29,8 @@ pub const PURE: [&str; 8] = [
     "money",
     "i18n",
     "catalog",
-    "promotions",
     "model",
+    "promotions",
     "sale",
     "ledger",
     "wire",
@@ -193,7 +193,10 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "api", "money", "i18n", "catalog", "model", "devices", "raster",
         ],
     ),
-    ("testkit", &["platform", "money", "catalog", "model"]),
+    (
+        "testkit",
+        &["platform", "money", "catalog", "model", "promotions", "sale", "ledger"],
+    ),
 ];
 
 struct Member {
