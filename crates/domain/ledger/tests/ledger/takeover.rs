@@ -76,11 +76,15 @@ fn declined() -> CardResponse {
 }
 
 impl Sale {
-    fn from_steps(steps: &str) -> Sale {
-        let mut sale = Sale {
+    fn new() -> Sale {
+        Sale {
             store: TestStore::with_lanes("abc"),
             journals: ['a', 'b', 'c'].map(Journal::for_lane),
-        };
+        }
+    }
+
+    fn from_steps(steps: &str) -> Sale {
+        let mut sale = Sale::new();
         steps.split(" / ").for_each(|step| sale.step(step));
         sale
     }
@@ -196,6 +200,18 @@ impl Sale {
         Some(charge)
     }
 
+    /// Makes lane `c` salvage every entry of a forked journal.
+    fn salvage(&mut self, fork: Journal) {
+        for entry in fork.entries {
+            let fact = Fact::Salvaged { entry };
+            self.store.ingest_fact(&mut self.journals[2], fact);
+        }
+    }
+
+    fn open_kinds(&self) -> Vec<ExceptionKind> {
+        Vec::from_iter(self.open_exceptions().into_iter().map(|(kind, _)| kind))
+    }
+
     fn open_exceptions(&self) -> Vec<(ExceptionKind, String)> {
         let list = self.store.view().exception_list().unwrap().into_iter();
         list.filter(|one| one.settled.is_none())
@@ -298,10 +314,7 @@ fn card_events(response: Option<CardResponse>) -> Vec<Event> {
 #[test]
 fn reports_the_card_payments_of_a_lane_that_never_returns() {
     let check = |paid: &str, is_requested: bool, takeover: Option<&str>, expected: &[&str]| {
-        let mut sale = Sale {
-            store: TestStore::with_lanes("abc"),
-            journals: ['a', 'b', 'c'].map(Journal::for_lane),
-        };
+        let mut sale = Sale::new();
         let resumed = SaleEvent::Resumed {
             ticket: "ticket".to_owned(),
             open: cart(0, paid),
@@ -358,12 +371,8 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
             }
             fork.complete(paid);
         }
-        for entry in fork.entries {
-            sale.store
-                .ingest(&[sale.journals[2].write(Fact::Salvaged { entry })]);
-        }
-        let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
-        assert_eq!(kinds, expected, "{events:?}");
+        sale.salvage(fork);
+        assert_eq!(sale.open_kinds(), expected, "{events:?}");
     };
     let charged = card_events(Some(approved("x")));
     check(&charged[..1], false, &[ExceptionKind::CardInDoubt]);
@@ -392,12 +401,8 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
             });
             fork.write(register_fact(event));
         }
-        for entry in fork.entries {
-            sale.store
-                .ingest(&[sale.journals[2].write(Fact::Salvaged { entry })]);
-        }
-        let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
-        assert_eq!(kinds, expected);
+        sale.salvage(fork);
+        assert_eq!(sale.open_kinds(), expected);
     };
     check(None, &[CardInDoubt, SoldOnClone]);
     check(Some(approved("r")), &[SoldOnClone]);
@@ -420,10 +425,7 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
             amount,
         },
     ];
-    let mut sale = Sale {
-        store: TestStore::with_lanes("abc"),
-        journals: ['a', 'b', 'c'].map(Journal::for_lane),
-    };
+    let mut sale = Sale::new();
     let finish = |sale: &mut Sale, lane: usize, receipt| {
         sale.store.ingest(&[sale.journals[lane].complete(receipt)]);
     };
@@ -456,16 +458,12 @@ fn a_sale_finished_twice_is_not_reported_as_overspending() {
         one.change = usd(0);
         finish(&mut sale, lane, one);
     }
-    let kinds = Vec::from_iter(sale.open_exceptions().into_iter().map(|(kind, _)| kind));
-    assert_eq!(kinds, [ExceptionKind::FinishedTwice]);
+    assert_eq!(sale.open_kinds(), [ExceptionKind::FinishedTwice]);
 }
 
 #[test]
 fn a_second_receipt_is_reported_even_if_the_first_is_sealed() {
-    let mut sale = Sale {
-        store: TestStore::with_lanes("abc"),
-        journals: ['a', 'b', 'c'].map(Journal::for_lane),
-    };
+    let mut sale = Sale::new();
     let finish = |later: u64, id: &str| {
         let mut cart = cart(0, "").id;
         cart.number += later;

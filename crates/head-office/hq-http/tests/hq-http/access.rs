@@ -8,9 +8,8 @@ use hq_http::{OperatorClient, OperatorError, totp_code};
 use ledger::StoreId;
 use reqwest::Method;
 use serde_json::{Value, json};
-use wire::{HqLaneKeys, HqStoreProfile};
 
-use crate::office::TestHq;
+use crate::office::{TestHq, store_profile};
 
 const PASSWORD: &str = "correct horse battery";
 const DAY_MS: u64 = 86_400_000;
@@ -196,12 +195,7 @@ async fn a_token_cannot_be_unlimited() {
 async fn a_regional_token_reaches_only_its_own_stores() {
     let office = TestHq::open().await;
     for (id, region) in [(1, "north"), (2, "south"), (3, "")] {
-        let profile = HqStoreProfile {
-            store: StoreId([id; 16]),
-            currency: "USD".to_owned(),
-            time_zone: "UTC".to_owned(),
-            lanes: HqLaneKeys::default(),
-        };
+        let profile = store_profile(StoreId([id; 16]), Vec::new());
         let enrolled = office
             .running
             .hq()

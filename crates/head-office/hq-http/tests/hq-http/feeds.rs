@@ -7,7 +7,7 @@ use model::{CustomerEvent, DrawerEvent, Event};
 use reqwest::StatusCode;
 use serde_json::{Value, json};
 
-use crate::office::TestHq;
+use crate::office::{TestHq, store_profile};
 use crate::receipts::{Branch, line};
 use crate::sharing::load_card;
 use crate::test_store::{TIME, TestStore};
@@ -129,12 +129,7 @@ async fn a_regional_token_reads_only_its_own_stores() {
     let mut stores = [1, 2].map(|id| TestStore::new(id, 1));
     let hq = office.running.hq();
     for (store, region) in stores.iter_mut().zip(["North", "South"]) {
-        let profile = wire::HqStoreProfile {
-            store: store.store,
-            currency: "USD".to_owned(),
-            time_zone: "UTC".to_owned(),
-            lanes: wire::HqLaneKeys::default(),
-        };
+        let profile = store_profile(store.store, Vec::new());
         let enrolled = hq.enroll_directly(region, region, profile, 1);
         enrolled.await.unwrap();
         store.sell_some(1);

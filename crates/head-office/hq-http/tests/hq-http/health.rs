@@ -10,7 +10,7 @@ use hq::{
     DestinationSummary, HeadOffice, NoticeBody, StoreCondition, StoreHealthSummary,
 };
 use hq_http::send_alert;
-use ledger::{Entry, EntryBody, Fact, Hlc};
+use ledger::Fact;
 use model::{DrawerEvent, Event, LocalTime, Sum, Tally};
 use serde_json::{Value, json};
 use testkit::journals::{completed_fact, register_fact};
@@ -101,18 +101,7 @@ impl Chain {
     }
 
     fn write(&self, store: &mut TestStore, lane: usize, fact: Fact) {
-        let (lane, head) = &mut store.lanes[lane];
-        let entry = Entry::from_body(&EntryBody {
-            v: 1,
-            store: store.store,
-            lane: lane.lane,
-            seq: head.next_seq,
-            prev: head.hash,
-            hlc: Hlc::default().tick(self.now_ms),
-            fact,
-        });
-        *head = entry.check_follows(store.store, head).unwrap();
-        store.committed.push(entry);
+        store.commit_at(lane, 1, self.now_ms, fact);
     }
 
     fn event(&self, store: &mut TestStore, lane: usize, event: Event) {

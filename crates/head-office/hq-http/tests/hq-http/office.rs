@@ -39,6 +39,18 @@ pub fn lane_key(store: StoreId, lane: LaneId) -> HqLaneKey {
     HqLaneKey { lane, peer }
 }
 
+pub fn store_profile(store: StoreId, active: Vec<HqLaneKey>) -> HqStoreProfile {
+    HqStoreProfile {
+        store,
+        currency: "USD".to_owned(),
+        time_zone: "UTC".to_owned(),
+        lanes: HqLaneKeys {
+            active,
+            retired: Vec::new(),
+        },
+    }
+}
+
 pub fn now_ms() -> u64 {
     u64::try_from(jiff::Timestamp::now().as_millisecond()).unwrap()
 }
@@ -83,16 +95,7 @@ impl TestHq {
     /// Returns the link of a store's first lane. The store is enrolled on first use.
     pub async fn link(&self, store: StoreId) -> HttpHqLink {
         let hq = self.running.hq();
-        let lanes = HqLaneKeys {
-            active: vec![lane_key(store, SIGNING_LANE)],
-            retired: Vec::new(),
-        };
-        let profile = HqStoreProfile {
-            store,
-            currency: "USD".to_owned(),
-            time_zone: "UTC".to_owned(),
-            lanes,
-        };
+        let profile = store_profile(store, vec![lane_key(store, SIGNING_LANE)]);
         let name = format!("Shop {}", store.short());
         match hq.enroll_directly(&name, "", profile, 1).await {
             Ok(()) | Err(HqError::Conflict(_)) => self.unenrolled_link(store, SIGNING_LANE),

@@ -13,9 +13,9 @@ use money::Currency;
 use reqwest::Method;
 use serde_json::{Value, json};
 use sync::{HqLink, HqLinkError};
-use wire::{HqChunkSource, HqLaneKeys, HqPublication, HqStoreProfile};
+use wire::{HqChunkSource, HqPublication};
 
-use crate::office::{TestHq, now_ms};
+use crate::office::{TestHq, now_ms, store_profile};
 
 const ONE: StoreId = StoreId([1; 16]);
 const TWO: StoreId = StoreId([2; 16]);
@@ -134,12 +134,7 @@ async fn received(office: &TestHq, store: StoreId, mut after: u64) -> Vec<String
 }
 
 async fn enroll_late(office: &TestHq, store: StoreId, region: &str) {
-    let profile = HqStoreProfile {
-        store,
-        currency: "USD".to_owned(),
-        time_zone: "UTC".to_owned(),
-        lanes: HqLaneKeys::default(),
-    };
+    let profile = store_profile(store, Vec::new());
     let hq = office.running.hq();
     hq.enroll_directly("Late", region, profile, now_ms() + 1)
         .await

@@ -8,9 +8,9 @@ use reqwest::Method;
 use serde_json::Value;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::TcpStream;
-use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile, MESSAGE_BYTES_MAX};
+use wire::{HqLaneKey, MESSAGE_BYTES_MAX};
 
-use crate::office::{TestHq, config};
+use crate::office::{TestHq, config, store_profile};
 
 /// This is shorter than the server's own timeouts, so that they cannot make a test pass.
 const PATIENCE: Duration = Duration::from_secs(20);
@@ -52,15 +52,7 @@ async fn enroll(office: &TestHq, id: u8) -> RequestSigner {
         lane: LaneId([1; 16]),
         peer: signer.peer().to_owned(),
     };
-    let profile = HqStoreProfile {
-        store: StoreId([id; 16]),
-        currency: "USD".to_owned(),
-        time_zone: "UTC".to_owned(),
-        lanes: HqLaneKeys {
-            active: vec![key],
-            retired: Vec::new(),
-        },
-    };
+    let profile = store_profile(StoreId([id; 16]), vec![key]);
     let enrolled = office.running.hq().enroll_directly("Shop", "", profile, 1);
     enrolled.await.unwrap();
     signer

@@ -61,6 +61,12 @@ impl TestStore {
 
     /// Like [`TestStore::commit`], but with the cluster version `v`.
     pub fn commit_with_version(&mut self, lane: usize, v: u16, fact: Fact) {
+        let now_ms = TIME.unix_ms + self.committed.len() as u64;
+        self.commit_at(lane, v, now_ms, fact);
+    }
+
+    /// Like [`TestStore::commit_with_version`], but with the timestamp `now_ms`.
+    pub fn commit_at(&mut self, lane: usize, v: u16, now_ms: u64, fact: Fact) {
         let (lane, head) = &mut self.lanes[lane];
         let entry = Entry::from_body(&EntryBody {
             v,
@@ -68,7 +74,7 @@ impl TestStore {
             lane: lane.lane,
             seq: head.next_seq,
             prev: head.hash,
-            hlc: Hlc::default().tick(1_795_773_600_000 + self.committed.len() as u64),
+            hlc: Hlc::default().tick(now_ms),
             fact,
         });
         *head = entry.check_follows(self.store, head).unwrap();

@@ -16,6 +16,12 @@ fn open(dir: &TestDir) -> StateDb {
     state
 }
 
+fn open_with_snapshots(dir: &TestDir) -> (StateDb, Snapshots) {
+    let disk = dir.disk();
+    let (state, _) = StateDb::open(disk.clone()).unwrap();
+    (state, Snapshots::open(disk).unwrap())
+}
+
 /// Writes `rows` rows with the value `index`, and sets the applied index to `index`.
 fn apply(writer: &mut StateWriter, index: u64, rows: u32) {
     let value = index.to_be_bytes();
@@ -171,14 +177,11 @@ fn all_hash(reader: &StateReader) -> String {
 fn a_long_read_does_not_block_installing_a_snapshot() {
     let here = TestDir::new();
     let there = TestDir::new();
-    let here_disk = here.disk();
-    let there_disk = there.disk();
-    let (mut from, _) = StateDb::open(here_disk.clone()).unwrap();
-    let (mut to, _) = StateDb::open(there_disk.clone()).unwrap();
+    let (mut from, snapshots) = open_with_snapshots(&here);
+    let (mut to, received) = open_with_snapshots(&there);
     apply(&mut from.writer, 40, 30);
     apply(&mut to.writer, 3, 10);
-    let snapshot = Snapshots::open(here_disk).unwrap().build(&from.reader);
-    let received = Snapshots::open(there_disk).unwrap();
+    let snapshot = snapshots.build(&from.reader);
     let file = transfer(&snapshot.unwrap(), &received).unwrap();
     received.adopt(&file).unwrap();
     let read = to.reader.read(|tables| {
@@ -198,12 +201,8 @@ fn a_long_read_does_not_block_installing_a_snapshot() {
 fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
     let here = TestDir::new();
     let there = TestDir::new();
-    let here_disk = here.disk();
-    let there_disk = there.disk();
-    let (mut from, _) = StateDb::open(here_disk.clone()).unwrap();
-    let (mut to, _) = StateDb::open(there_disk.clone()).unwrap();
-    let snapshots = Snapshots::open(here_disk).unwrap();
-    let received = Snapshots::open(there_disk.clone()).unwrap();
+    let (mut from, snapshots) = open_with_snapshots(&here);
+    let (mut to, received) = open_with_snapshots(&there);
     apply(&mut from.writer, 40, 30_000);
     apply(&mut to.writer, 3, 10);
 
@@ -233,13 +232,12 @@ fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
         file.read_private("members").unwrap(),
         Some(40_u64.to_be_bytes().to_vec())
     );
-    drop((to, reader, received, file, there_disk));
+    drop((to, reader, received, file));
 
     // Both the state and its snapshot survive a restart.
-    let disk = there.disk();
-    let (to, _) = StateDb::open(disk.clone()).unwrap();
+    let (to, received) = open_with_snapshots(&there);
     assert_eq!(all_hash(&to.reader), hash);
-    let kept = Snapshots::open(disk).unwrap().current().unwrap();
+    let kept = received.current().unwrap();
     assert_eq!(kept.seal(), snapshot.seal());
     let offline = OfflineState::open(&there.path).unwrap();
     assert_eq!(offline.applied_index().unwrap(), 40);
@@ -256,9 +254,7 @@ fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
 #[test]
 fn rejects_a_snapshot_that_does_not_match_its_seal() {
     let dir = TestDir::new();
-    let disk = dir.disk();
-    let (mut state, _) = StateDb::open(disk.clone()).unwrap();
-    let snapshots = Snapshots::open(disk).unwrap();
+    let (mut state, snapshots) = open_with_snapshots(&dir);
     apply(&mut state.writer, 5, 2000);
     let snapshot = snapshots.build(&state.reader).unwrap();
     let chunk = snapshot.open_rows().unwrap().read_chunk(None).unwrap();
@@ -314,9 +310,7 @@ fn only_adopted_snapshots_count_and_the_newest_is_kept() {
 #[test]
 fn a_snapshot_being_sent_is_never_overwritten() {
     let dir = TestDir::new();
-    let disk = dir.disk();
-    let (mut state, _) = StateDb::open(disk.clone()).unwrap();
-    let snapshots = Snapshots::open(disk).unwrap();
+    let (mut state, snapshots) = open_with_snapshots(&dir);
     let mut held = Vec::new();
     for index in 1..=4 {
         apply(&mut state.writer, index, 10);
