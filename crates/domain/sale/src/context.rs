@@ -210,6 +210,7 @@ impl Context<'_> {
         can_pay: bool,
     ) -> Result<(), Refusal> {
         let name = resource.display_name();
+
         if self.request_from_chain(resource, !can_pay) && !can_pay {
             let resource = name.localize(self.reference.settings().locale());
             return Err(Refusal::BalanceAtOtherStore { what: resource });
@@ -228,9 +229,13 @@ impl Context<'_> {
     /// Requests a receipt from head office by its typed or scanned code. A receipt that this store issued and
     /// still holds needs no request.
     pub(crate) fn request_receipt(&self, text: &str) {
-        let Some(lookups) = self.lookups.filter(|_| ReceiptCode::parse(text).is_some()) else {
+        let Some(lookups) = self.lookups else {
             return;
         };
+        if ReceiptCode::parse(text).is_none() {
+            return;
+        }
+
         let id = ReceiptCode::to_local_id(text, self.store);
         if ReceiptCode::is_from_other_store(&id)
             || self.queries.receipt(&id).is_none()
@@ -253,10 +258,8 @@ impl Context<'_> {
     /// Requests the customer's points from other stores, so that this store can deduct the points that the
     /// receipt earned.
     pub(crate) fn request_points(&self, receipt: &Receipt) {
-        if let Some(customer) = receipt
-            .customer
-            .as_ref()
-            .filter(|_| receipt.totals.points_total() > 0)
+        if let Some(customer) = &receipt.customer
+            && receipt.totals.points_total() > 0
         {
             self.request_from_chain(LimitedResource::Points(customer.clone()), false);
         }

@@ -49,14 +49,17 @@ fn authenticate_and_decide(register: &Register, command: &Command, ctx: &Context
     if let Command::Session(SessionCommand::SignIn { employee, pin }) = command {
         return lock::sign_in(register, employee, pin, ctx);
     }
+
     if register.locked {
         return Err(Refusal::Locked);
     }
+
     let cashier = match command {
         Command::Session(SessionCommand::SignOut) => register.cashier.as_ref(),
         _ => employees::active_cashier(register, ctx),
     };
     let cashier = cashier.ok_or(Refusal::NotSignedIn)?;
+
     match command {
         Command::Session(SessionCommand::Approved {
             employee,
@@ -90,6 +93,8 @@ pub(crate) fn decide_as(
     command: &Command,
     ctx: &Context<'_>,
 ) -> Decision {
+    debug_assert!(!register.locked, "a locked register only accepts a sign-in");
+
     if let Some(refusal) = card::refuse_while_in_flight(register, command) {
         return Err(refusal);
     }
@@ -98,6 +103,7 @@ pub(crate) fn decide_as(
     {
         return Err(Refusal::TakenOver { lane });
     }
+
     match (command, &register.training) {
         (Command::Session(SessionCommand::ConfirmDate { day, time }), _) => {
             crate::session::date::confirm_date(operator, day, time, ctx)
@@ -131,6 +137,7 @@ pub(crate) fn decide_on_register(
         crate::evolve(register.to_mut(), &moved);
         events.push(moved);
     }
+
     let mut decided = decide_on_open_sale(&register, operator, command, ctx)?;
     if let Some(repriced) = kept_prices::update_for_new_items(&register, &decided, ctx) {
         crate::evolve(register.to_mut(), &repriced);
@@ -138,6 +145,7 @@ pub(crate) fn decide_on_register(
         let book = ctx.latest_book;
         decided = decide_on_open_sale(&register, operator, command, &Context { book, ..*ctx })?;
     }
+
     events.append(&mut decided);
     Ok(events)
 }
@@ -152,6 +160,7 @@ fn decide_on_open_sale(
         reservations: Reservations::with_daily_risk(register, ctx),
         ..*ctx
     };
+
     let events = dispatch(register, operator, command, ctx)?;
     crate::session::date::check_date_certain(&events, ctx)?;
     let events = crate::cart::free_gifts::append_gift_events(register, events, ctx);
@@ -615,11 +624,13 @@ pub(crate) fn execute_approved(
         reason: granted.reason,
         lane: granted.lane,
     });
+
     let mut events = if training::applies_to(register, command) {
         vec![training::wrap(approval)]
     } else {
         vec![approval]
     };
+
     let operator = Operator {
         cashier,
         approver: Some(granted.approver),
@@ -638,6 +649,7 @@ pub(crate) fn decide_in_training(
     if has_external_effects(command) {
         return Err(Refusal::InTraining);
     }
+
     let ctx = Context {
         terminal: None,
         in_training: true,
@@ -645,6 +657,10 @@ pub(crate) fn decide_in_training(
         ..*ctx
     };
     let events = decide_on_register(&training.register, operator, command, &ctx)?;
+    debug_assert!(
+        !events.iter().any(|event| matches!(event, Event::Card(_))),
+        "training never uses the card terminal"
+    );
     Ok(events.into_iter().map(wrap).collect())
 }
 
@@ -662,6 +678,7 @@ pub(crate) fn decide_at_risk(
         by: operator.id(),
         reason: require_reason(reason)?,
     };
+
     let reservations = Reservations {
         risked_by: Some(&by),
         ..ctx.reservations
@@ -675,6 +692,7 @@ pub(crate) fn decide_at_risk(
             ..*ctx
         },
     )?;
+
     // Refuse any other command, so that approving a risk cannot be used to approve something else.
     let is_risky = |event: &Event| match event {
         Event::Sale(SaleEvent::Resumed { .. }) => true,

@@ -25,6 +25,7 @@ pub fn evolve(register: &mut Register, event: &Event) {
         register.manager = None;
     }
     crate::payment::prepayments::evolve(register, event);
+
     match event {
         Event::Session(event) => evolve_session(register, event),
         Event::Sale(event) => evolve_sale(register, event),
@@ -81,6 +82,7 @@ fn evolve_session(register: &mut Register, event: &SessionEvent) {
         role: *role,
         since: *at,
     };
+
     match event {
         SessionEvent::SignedIn {
             employee,
@@ -95,7 +97,10 @@ fn evolve_session(register: &mut Register, event: &SessionEvent) {
             register.wrong_pins.record_failure(employee, *at)
         }
         SessionEvent::SignedOut { .. } => set_cashier(register, None),
-        SessionEvent::Locked { .. } => (register.locked, register.manager) = (true, None),
+        SessionEvent::Locked { .. } => {
+            register.locked = true;
+            register.manager = None;
+        }
         SessionEvent::Unlocked { by, .. } => {
             register.wrong_pins.reset(by);
             register.locked = false;
@@ -125,7 +130,9 @@ fn set_cashier(register: &mut Register, cashier: Option<Cashier>) {
     if let Some(training) = &mut register.training {
         training.register.cashier.clone_from(&cashier);
     }
-    (register.cashier, register.locked, register.manager) = (cashier, false, None);
+    register.cashier = cashier;
+    register.locked = false;
+    register.manager = None;
 }
 
 /// Applies events that open or close a cart.
@@ -244,11 +251,13 @@ fn update_totals(register: &mut Register, event: &Event) {
     if Tally::counts(event) {
         Arc::make_mut(&mut register.period).add(event);
     }
+
     let uncounted = &mut register.uncounted;
     let (cash_minor, others) = match &mut register.drawer {
         Some(drawer) => (&mut drawer.cash_minor, &mut drawer.others),
         None => (&mut uncounted.cash_minor, &mut uncounted.others),
     };
+
     let dated = event.postings();
     let postings = dated.iter().flat_map(|dated| &dated.postings);
     for (account, debit) in postings.flat_map(Posting::debits) {
@@ -495,6 +504,7 @@ pub(crate) fn count_risks(risked: &mut Option<DayRisk>, event: &Event) {
         };
         risked.insert(today).open.extend_from_slice(&risk.taken);
     }
+
     let Some(risked) = risked else { return };
     match event {
         Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) => {

@@ -51,6 +51,7 @@ fn compare(file: &str, found: &[u8], copy: Option<&[u8]>) -> Comparison {
     let Some((before, bytes)) = body.split_first_chunk::<4>() else {
         return Comparison::CopyDamaged;
     };
+
     let flipped = found.iter().zip(bytes).map(|(a, b)| (a ^ b).count_ones());
     if found == bytes && to_pages(&body) != copy {
         Comparison::CopyDamaged
@@ -83,6 +84,7 @@ pub fn read_checked(disk: &dyn Disk, file: &str) -> Result<Option<Vec<u8>>, Disk
             return Ok(None);
         };
         let copy = disk.read(&copy_name(file))?;
+
         let (repaired, bytes) = match compare(file, &found, copy.as_deref()) {
             Comparison::Same => return Ok(Some(found)),
             _ if exclusive.is_none() => {
@@ -104,6 +106,8 @@ pub fn read_checked(disk: &dyn Disk, file: &str) -> Result<Option<Vec<u8>>, Disk
                 (write_copy(disk, file, &found, &found), found)
             }
         };
+
+        debug_assert!(exclusive.is_some(), "a repair excludes concurrent writes");
         if let Err(error) = repaired {
             tracing::warn!(%error, "failed to repair {file}");
         }

@@ -20,6 +20,7 @@ pub(crate) fn verify_row(
         }
         ValueRef::Null | ValueRef::Real(_) | ValueRef::Text(_) | ValueRef::Blob(_) => false,
     };
+
     if is_valid {
         Ok(())
     } else {

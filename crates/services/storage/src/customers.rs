@@ -102,6 +102,7 @@ impl CustomerDb {
                 .map_or(Ok(None), |file| disk.read(file))
                 .map(Option::unwrap_or_default)
         });
+
         let mut records = Vec::new();
         ::checksums::salvage_records(database?, log?, &mut |row| {
             // SQLite may omit the high bytes of a number.
@@ -111,6 +112,7 @@ impl CustomerDb {
                 records.extend(CustomerRecord::from_bytes(bytes).ok());
             }
         });
+
         records
             .chunks(SALVAGE_RECORDS_MAX)
             .try_for_each(|page| self.merge(page.to_vec()))
@@ -127,6 +129,7 @@ impl CustomerDb {
             buckets: watch::Sender::new(Vec::new()),
             database,
         }));
+
         let digests = db.query("SELECT bucket, digest FROM customer", [], |row| {
             Ok((row.get::<_, u32>(0)?, row.get::<_, i64>(1)?))
         });
@@ -142,6 +145,7 @@ impl CustomerDb {
             }
             digests => digests?,
         };
+
         let mut buckets = vec![0; CUSTOMER_BUCKETS];
         for (bucket, digest) in digests {
             buckets[bucket as usize % CUSTOMER_BUCKETS] ^= digest.cast_unsigned();
@@ -273,6 +277,7 @@ impl CustomerDb {
         let sql = "SELECT change, record, digest FROM customer
                    WHERE sent_generation < ?1 AND (sent_generation, id) > (?2, ?3)
                    ORDER BY sent_generation, id LIMIT ?4";
+
         let sent = to_sql(after.map_or(0, CustomerRecord::sent_generation));
         let id = after.map_or("", |record| &record.id.0).as_bytes();
         let params = params![to_sql(generation.max(1)), sent, id, to_sql(limit)];
@@ -344,6 +349,7 @@ impl CustomerDb {
     ) -> Result<(), StorageError> {
         let writer = lock(&self.0.writer);
         let mut changes = Vec::new();
+
         transact(&self.0.database, &writer, |connection| {
             if let Some((name, value)) = note {
                 self.execute(connection, SET_NOTE, params![name, value])?;
@@ -354,6 +360,7 @@ impl CustomerDb {
             }
             Ok::<_, StorageError>(())
         })?;
+
         self.0.buckets.send_if_modified(|buckets| {
             for (bucket, difference) in &changes {
                 buckets[*bucket] ^= difference;
@@ -374,6 +381,7 @@ impl CustomerDb {
                 let columns = |row: &rusqlite::Row<'_>| Ok((row.get(0)?, row.get::<_, i64>(1)?));
                 statement.query_row([id.as_bytes()], columns).optional()
             });
+
         let found = found.map_err(|error| self.write_error(&error))?;
         found
             .map(|(bytes, digest)| Ok((self.decode(bytes, digest)?, digest.cast_unsigned())))
@@ -395,6 +403,7 @@ impl CustomerDb {
                 return Ok(None);
             }
         }
+
         let mut related = Vec::from_iter(record.merged_into().iter().map(|id| id.0.clone()));
         let aliases = connection
             .prepare_cached(ALIASES)
@@ -407,6 +416,7 @@ impl CustomerDb {
         for id in related {
             others.extend(self.load(connection, &id)?.map(|(other, _)| other));
         }
+
         if record.is_erased() || others.iter().any(CustomerRecord::is_erased) {
             record.erase();
             others.retain(|other| !other.is_erased());
@@ -416,11 +426,16 @@ impl CustomerDb {
                 self.execute(connection, SET_NOTE, params![SCRUB_NOTE, [0_u8; 0]])?;
             }
         }
+
         let id = record.id.0.as_bytes();
         let bytes = record.to_bytes();
         let bucket = bucket_of(id);
         let digest = short_digest(&bytes);
         let (phone, email) = contact_keys(&record);
+        debug_assert!(
+            !record.is_erased() || (phone.is_none() && email.is_none()),
+            "an erased customer leaves no details in the indexes"
+        );
         let sent = to_sql(record.sent_generation());
         self.execute(
             connection,
@@ -436,10 +451,12 @@ impl CustomerDb {
                 bytes
             ],
         )?;
+
         for target in record.merged_into() {
             let sql = "REPLACE INTO alias (target, id) VALUES (?1, ?2)";
             self.execute(connection, sql, [target.0.as_bytes(), id])?;
         }
+
         Ok(Some((bucket, digest ^ old.map_or(0, |(_, old)| old))))
     }
 
@@ -471,10 +488,13 @@ fn to_sql(number: impl TryInto<i64>) -> i64 {
 }
 
 fn contact_keys(record: &CustomerRecord) -> (Option<String>, Option<String>) {
-    let customer = record
-        .customer()
-        .filter(|_| record.merged_into().is_empty());
-    customer.map_or((None, None), |it| (it.phone_key(), it.email_key()))
+    if record.merged_into().is_empty()
+        && let Some(customer) = record.customer()
+    {
+        (customer.phone_key(), customer.email_key())
+    } else {
+        (None, None)
+    }
 }
 
 #[cfg(test)]

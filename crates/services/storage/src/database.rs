@@ -191,11 +191,13 @@ pub fn open(
         must_restart_wal: Arc::default(),
         closing: Arc::default(),
     };
+
     let mut opened = database.open_or_create();
     if opened.is_err() {
         disk.retry_with_reserve(&mut || opened = database.open_or_create());
     }
     let (connection, quarantined) = opened?;
+
     let connection = database.attach(connection);
     database.prepare_writer(&connection, limits)?;
     if kind.durability == Durability::EachCommit {
@@ -206,6 +208,7 @@ pub fn open(
             restarted => restarted?,
         }
     }
+
     if let Some(quarantined) = &quarantined {
         tracing::error!("{quarantined}");
     }
@@ -254,6 +257,7 @@ impl Database {
                 OpenOutcome::Damaged(reason) => reason,
             },
         };
+
         let quarantined = self.quarantine(reason)?;
         match self.try_open(OpenFlags::SQLITE_OPEN_CREATE)? {
             OpenOutcome::Empty(connection) => Ok((self.initialize(connection)?, Some(quarantined))),
@@ -270,6 +274,7 @@ impl Database {
         {
             return Ok(true);
         }
+
         if !self.kind.has_page_checksums || self.kind.durability != Durability::EachCommit {
             return Ok(false);
         }
@@ -286,6 +291,7 @@ impl Database {
         let Status::Check(seen) = status else {
             return Ok(None);
         };
+
         let verdict = connection.query_row("PRAGMA integrity_check(1)", [], |row| {
             row.get::<_, String>(0)
         });
@@ -297,6 +303,7 @@ impl Database {
                 Ok(verdict.lines().last().map(str::to_owned))
             }
         });
+
         match damage {
             Ok(None) => {
                 tracing::warn!(
@@ -326,6 +333,7 @@ impl Database {
                         .query_row("SELECT count(*) FROM sqlite_schema", [], |row| row.get(0))?;
                 Ok((connection, application_id, version, tables))
             });
+
         let known = self.kind.schema_version;
         match found {
             Ok((connection, 0, 0, 0)) => Ok(OpenOutcome::Empty(connection)),
@@ -365,6 +373,7 @@ impl Database {
             schema,
             ..
         } = self.kind;
+
         connection
             .pragma_update(None, "synchronous", "EXTRA")
             .and_then(|()| connection.pragma_update(None, "journal_mode", "WAL"))
@@ -376,6 +385,7 @@ impl Database {
                 ))
             })
             .map_err(|error| self.commit_error(&error))?;
+
         self.set_status(&Status::Created)?;
         Ok(connection)
     }
@@ -389,6 +399,7 @@ impl Database {
             Durability::EachCommit => failpoints::instead("commits-not-synced", "OFF", "FULL"),
             Durability::AtCheckpoint => "NORMAL",
         };
+
         let prepare = || -> rusqlite::Result<String> {
             connection.pragma_update(None, "synchronous", synchronous)?;
             connection.pragma_update(None, "cache_size", -i64::from(self.kind.cache_kib))?;
@@ -400,6 +411,7 @@ impl Database {
             }
             connection.pragma_query_value(None, "journal_mode", |row| row.get(0))
         };
+
         match prepare() {
             Ok(mode) if mode == "wal" => {
                 if self.kind.durability == Durability::EachCommit {
@@ -560,6 +572,7 @@ impl Database {
             crate::journal::salvage::announce_quarantine(&*self.disk)?;
         }
         self.set_status(&Status::Quarantining(reason.clone()))?;
+
         let quarantine_file = |suffix: &str| {
             let file = format!("{}{suffix}", self.file());
             match self.disk.quarantine(&file) {
@@ -570,11 +583,13 @@ impl Database {
                 Err(error) => Err(error),
             }
         };
+
         let moved_to = quarantine_file("")?;
         let log_moved_to = quarantine_file("-wal")?;
         quarantine_file("-shm")?;
         self.disk
             .remove(&format!("{}{BROKEN_LOG_SUFFIX}", self.file()))?;
+
         Ok(QuarantinedFile {
             file: self.file().to_owned(),
             moved_to,
@@ -773,6 +788,7 @@ fn transact_dyn(
         database.restart_wal(connection)?;
         database.must_restart_wal.store(false, Ordering::Relaxed);
     }
+
     run_cached(connection, "BEGIN IMMEDIATE")
         .map_err(|error| database.classify_error("write", &error))?;
     let outcome = if !write() {
@@ -782,12 +798,14 @@ fn transact_dyn(
     } else {
         run_cached(connection, "COMMIT").map_err(|error| database.commit_error(&error))
     };
+
     // Roll back if the transaction is still open. After some errors, such as a full disk, SQLite has already
     // rolled it back.
     if !connection.is_autocommit() {
         run_cached(connection, "ROLLBACK")
             .map_err(|error| database.classify_error("undo", &error))?;
     }
+    debug_assert!(connection.is_autocommit(), "no transaction is left open");
     outcome
 }
 
@@ -827,6 +845,7 @@ impl Checkpointer {
                 }
             }),
         );
+
         Ok(Checkpointer {
             wake,
             pages: 0,

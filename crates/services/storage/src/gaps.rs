@@ -43,6 +43,7 @@ impl Gaps {
             key.clone_into(&mut gap.from);
             gap.from.push(0);
         }
+        debug_assert!(!self.contains(table, key), "no gap hides a written row");
     }
 }
 

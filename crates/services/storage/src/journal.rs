@@ -118,6 +118,7 @@ impl Journal {
             commits: watch::Sender::new(0),
             database,
         });
+
         let (replicas, mut queue) = mpsc::channel(QUEUE_REQUESTS_MAX);
         let writer = Arc::new(tokio::sync::Mutex::new(Writer {
             store,
@@ -126,6 +127,7 @@ impl Journal {
             checkpointer: Checkpointer::start(&shared.database)?,
             shared: shared.clone(),
         }));
+
         let replica_writer = writer.clone();
         disk.spawn_worker(
             "journal",
@@ -140,6 +142,7 @@ impl Journal {
                 }
             }),
         );
+
         let journal = Journal {
             replicas,
             writer,
@@ -217,6 +220,7 @@ impl Journal {
             });
             return Ok(fitting.cloned().collect());
         }
+
         self.read(lane, from, entries_max, bytes_max)
     }
 
@@ -302,9 +306,11 @@ impl Shared {
                 Ok(None)
             };
         };
+
         if !is_gapless(entries, from) {
             return missing(from);
         }
+
         // The last entry is verified against its successor, or against the lane's head if it has none.
         let end = lock(&self.heads).get(&last.lane).copied();
         let end = end.filter(|end| end.next_seq == last.seq + 1);
@@ -316,6 +322,7 @@ impl Shared {
         if end.is_none() && next.is_none() && self.is_missing(reader, lane, last.seq + 1)? {
             return missing(last.seq + 1);
         }
+
         let followers = entries[1..].iter().chain(&next);
         let mut pairs = entries.iter().zip(followers);
         let flaw = pairs.find_map(|(entry, follower)| {
@@ -348,6 +355,7 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
     let mut rows = select.query([])?;
     let mut before: Option<Entry> = None;
     let bases = sealed::bases(connection)?;
+
     while let Some(row) = rows.next()? {
         let entry = entry_from_row(LaneId(row.get(3)?), row)?;
         let previous = before.take().filter(|previous| previous.lane == entry.lane);
@@ -358,6 +366,7 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
             before = Some(entry);
             continue;
         }
+
         let follows = entry
             .store_id()
             .and_then(|store| entry.check_follows(store, &end));
@@ -366,6 +375,7 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
         }
         before = Some(entry);
     }
+
     Ok(None)
 }
 
@@ -413,6 +423,7 @@ impl Writer {
                 (reply, held)
             })
             .collect();
+
         let written = self.commit(group).await;
         // The caller may have dropped the receiver.
         for (reply, held) in replies {
@@ -425,17 +436,27 @@ impl Writer {
         if entries.is_empty() {
             return Ok(());
         }
+        debug_assert!(
+            entries
+                .iter()
+                .all(|entry| entry.seq < heads[&entry.lane].next_seq),
+            "the heads cover every committed entry"
+        );
+
         if !failpoints::every(9, "journal-acknowledged-unwritten") {
             self.write(&entries)?;
         }
+
         // Update the writer's heads before awaiting, because the entries are already in the file and this
         // future may be canceled.
         let before = std::mem::replace(&mut self.heads, heads.clone());
         self.shared.database.wait_for_flush().await;
+
         let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
         lock(&self.shared.tails).extend(&before, entries, &heads);
         *lock(&self.shared.heads) = heads;
         self.shared.commits.send_modify(|commits| *commits += 1);
+
         let shared = &self.shared;
         self.checkpointer
             .record_commit(bytes, &shared.database, &self.connection);
@@ -475,9 +496,9 @@ impl Writer {
             if entry.seq == next {
                 match self.check_entry(group, &entry) {
                     Ok(head) => {
-                        entry
-                            .signature
-                            .take_if(|_| failpoints::is("signature-not-stored"));
+                        if failpoints::is("signature-not-stored") {
+                            entry.signature = None;
+                        }
                         group.heads.insert(lane, head);
                         group.entries.push(entry);
                     }
@@ -487,6 +508,7 @@ impl Writer {
                     }
                 }
             }
+
             let head = group.heads.get(&lane).copied().unwrap_or_default();
             wanted.insert(lane, head.next_seq);
         }
@@ -502,6 +524,7 @@ impl Writer {
         if self.heads.get(&lane) != Some(&end) || keep.next_seq >= end.next_seq {
             return Ok(false);
         }
+
         let mut heads = self.heads.clone();
         if keep == Head::default() {
             heads.remove(&lane)
@@ -511,6 +534,7 @@ impl Writer {
         // Update the heads first, so that they never refer to entries missing from the file. See
         // `Shared::is_missing`.
         *lock(&self.shared.heads) = heads.clone();
+
         let database = &self.shared.database;
         let forgotten = database::transact(database, &self.connection, |connection| {
             connection
@@ -528,6 +552,7 @@ impl Writer {
             *lock(&self.shared.heads) = self.heads.clone();
             return Err(error);
         }
+
         self.heads = heads;
         self.shared.database.wait_for_flush().await;
         self.shared.commits.send_modify(|commits| *commits += 1);
@@ -546,6 +571,7 @@ impl Writer {
                 insert.execute(row).map(|_| ())
             })
         };
+
         database::transact(database, &self.connection, |connection| {
             insert(connection).map_err(|error| database.commit_error(&error))
         })
@@ -558,6 +584,7 @@ pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
         connection.prepare("SELECT lane FROM entry WHERE lane > ?1 ORDER BY lane LIMIT 1")?;
     let mut last = connection
         .prepare("SELECT seq, bytes, NULL FROM entry WHERE lane = ?1 ORDER BY seq DESC LIMIT 1")?;
+
     let mut heads = sealed::bases(connection)?;
     let mut after: Vec<u8> = Vec::new();
     while let Some(lane) = next_lane
@@ -569,6 +596,7 @@ pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
         heads.insert(lane, head_after(&entry));
         after = lane.0.to_vec();
     }
+
     Ok(heads)
 }
 
@@ -584,6 +612,7 @@ pub(crate) fn read(
     )?;
     let limit = i64::try_from(entries_max).unwrap_or(i64::MAX);
     let mut rows = select.query(params![&lane.0[..], from, limit])?;
+
     let mut entries: Vec<Entry> = Vec::new();
     let mut bytes_total = 0;
     while let Some(row) = rows.next()? {
@@ -594,6 +623,7 @@ pub(crate) fn read(
         }
         entries.push(entry);
     }
+
     Ok(entries)
 }
 
@@ -628,6 +658,7 @@ pub fn sign_stored_journal(
 ) -> Result<(), StorageError> {
     const PAGE_ENTRIES: usize = 10_000;
     const PAGE_BYTES: usize = 4 * 1024 * 1024;
+
     let (database, connection, _) = database::open(disk, &JOURNAL, DatabaseLimits::default())?;
     let mut from = 1;
     loop {
@@ -637,6 +668,7 @@ pub fn sign_stored_journal(
             return Ok(());
         };
         from = next;
+
         sign_entries(store, lane, signer, &mut page);
         database::transact(&database, &connection, |connection| {
             let update = "UPDATE entry SET signature = ?3 WHERE lane = ?1 AND seq = ?2";

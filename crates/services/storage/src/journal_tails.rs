@@ -33,6 +33,7 @@ impl JournalTails {
     ) {
         self.0
             .retain(|lane, tail| before.get(lane) == Some(&tail.end));
+
         for entry in entries {
             let tail = self.0.entry(entry.lane).or_default();
             tail.end = after[&entry.lane];

@@ -85,6 +85,7 @@ impl OfflineJournal {
             entries_max,
             bytes_max,
         };
+
         sealed::read_through(limits, &|left| {
             if let Some(id) =
                 self.query(|connection| sealed::locate_pruned(connection, lane, left.from))?
@@ -94,6 +95,7 @@ impl OfflineJournal {
                     .get_or_load(&id, || self.read_segment_file(&id))
                     .map(PageSource::Sealed);
             }
+
             let rows = self.query(|connection| {
                 journal::read(
                     connection,
@@ -126,6 +128,7 @@ impl OfflineJournal {
             }
             stored => return stored.map(Some),
         };
+
         match entries {
             Ok(entries) if !entries.is_empty() => {
                 sealed::repack(entries[0].store_id()?, id, entries)
@@ -176,6 +179,7 @@ impl ReadOnly {
             vfs: None,
         };
         let file = location.path.display().to_string();
+
         let flags = OpenFlags::SQLITE_OPEN_READ_ONLY | OpenFlags::SQLITE_OPEN_NO_MUTEX;
         let opened = kind.connect(&location, flags).and_then(|connection| {
             let header = |name| connection.pragma_query_value(None, name, |row| row.get(0));
@@ -184,6 +188,7 @@ impl ReadOnly {
             connection.execute_batch("BEGIN; SELECT count(*) FROM sqlite_schema")?;
             Ok((connection, ids))
         });
+
         match opened {
             Ok((connection, ids)) if ids == (kind.application_id, kind.schema_version) => {
                 Ok(ReadOnly { file, connection })

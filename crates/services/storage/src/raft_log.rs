@@ -106,6 +106,7 @@ impl RaftLogDb {
             reader: Mutex::new(database.connect_reader()?),
             database: database.clone(),
         });
+
         let (writes, mut queue) = mpsc::channel(QUEUE_WRITES_MAX);
         let mut writer = Writer {
             checkpointer: Checkpointer::start(&database)?,
@@ -117,18 +118,22 @@ impl RaftLogDb {
             failed: None,
             retry,
         };
+
         disk.spawn_worker(
             "raft-log",
             Box::pin(async move {
                 let mut group = Vec::with_capacity(GROUP_WRITES_MAX);
-                while writer.purge_while(|| queue.is_empty() && !queue.is_closed())
-                    && queue.recv_many(&mut group, GROUP_WRITES_MAX).await > 0
-                {
+                loop {
+                    writer.purge_while(|| queue.is_empty() && !queue.is_closed());
+                    if queue.recv_many(&mut group, GROUP_WRITES_MAX).await == 0 {
+                        break;
+                    }
                     writer.commit(&mut group).await;
                 }
                 writer.flush();
             }),
         );
+
         Ok((RaftLogDb { writes, shared }, quarantined))
     }
 
@@ -181,6 +186,7 @@ impl RaftLogDb {
                 "SELECT idx, bytes, checksum FROM log WHERE idx >= ?1 AND idx < ?2 ORDER BY idx",
             )?;
             let mut rows = select.query(params![range.start.max(purged), end])?;
+
             let mut entries: Vec<(u64, Vec<u8>)> = Vec::new();
             let mut bytes_total = 0;
             while let Some(row) = rows.next()? {
@@ -191,12 +197,14 @@ impl RaftLogDb {
                         "its entries before {index} are missing"
                     )));
                 }
+
                 bytes_total += bytes.len();
                 if bytes_total > bytes_max && !entries.is_empty() {
                     break;
                 }
                 entries.push((index, bytes.to_vec()));
             }
+
             Ok(entries)
         })
     }
@@ -239,6 +247,7 @@ fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String
     let purged = purged_to(connection)?;
     let mut entries = connection.prepare("SELECT idx, bytes, checksum FROM log ORDER BY idx")?;
     let mut rows = entries.query([])?;
+
     let mut before: Option<u64> = None;
     while let Some(row) = rows.next()? {
         let (index, _) = checked_entry(row)?;
@@ -250,6 +259,7 @@ fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String
             return Ok(Some(format!("its entries before {index} are missing")));
         }
     }
+
     Ok(None)
 }
 
@@ -297,6 +307,7 @@ impl Writer {
             }
             callbacks.push(done);
         }
+
         let outcome = match &self.failed {
             Some(error) => Err(error.clone()),
             None if writes.is_empty() => Ok(()),
@@ -305,12 +316,14 @@ impl Writer {
         if let Err(error) = &outcome {
             self.failed = Some(error.clone());
         }
+
         if !writes.is_empty() {
             self.database.wait_for_flush().await;
         }
         for done in callbacks {
             done(outcome.clone());
         }
+
         let bytes = writes.iter().map(write_size_bytes).sum();
         self.checkpointer
             .record_commit(bytes, &self.database, &self.connection);
@@ -327,6 +340,11 @@ impl Writer {
     }
 
     fn write(&mut self, writes: &[RaftWrite]) -> Result<(), StorageError> {
+        debug_assert!(
+            self.failed.is_none(),
+            "a write after a failure would leave a hole in the log"
+        );
+
         let database = &self.database;
         let lazy = &self.lazy;
         database::transact(database, &self.connection, |connection| {
@@ -335,6 +353,7 @@ impl Writer {
                 .and_then(|()| writes.iter().try_for_each(|write| apply(connection, write)))
                 .map_err(|error| database.commit_error(&error))
         })?;
+
         self.lazy.clear();
         self.purging |= writes
             .iter()
@@ -342,8 +361,8 @@ impl Writer {
         Ok(())
     }
 
-    /// Deletes purged entries in batches for as long as `idle` returns true. Always returns true.
-    fn purge_while(&mut self, idle: impl Fn() -> bool) -> bool {
+    /// Deletes purged entries in batches for as long as `idle` returns true.
+    fn purge_while(&mut self, idle: impl Fn() -> bool) {
         while self.purging && self.failed.is_none() && idle() {
             let database = &self.database;
             let removed = database::transact(database, &self.connection, |connection| {
@@ -359,7 +378,6 @@ impl Writer {
                 }
             }
         }
-        true
     }
 
     /// Writes any pending lazy values before the worker exits.

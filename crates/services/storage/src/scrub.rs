@@ -63,12 +63,14 @@ impl PageScrub {
                 });
             }
         };
+
         Err(StorageError::Damaged { file, reason })
     }
 
     fn find_damage(&mut self, disk: &dyn Disk, file: &str) -> rusqlite::Result<Option<String>> {
         let flags = OpenFlags::SQLITE_OPEN_READ_WRITE | OpenFlags::SQLITE_OPEN_NO_MUTEX;
         let connection = connect(&disk.sqlite_location(file), flags)?;
+
         for index in self.next..self.next + STEP_PAGES {
             self.next = index + 1;
             match check_page(&connection, index)? {
@@ -87,6 +89,7 @@ impl PageScrub {
                 PageCondition::Good | PageCondition::Damaged => {}
             }
         }
+
         Ok(None)
     }
 }

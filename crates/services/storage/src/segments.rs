@@ -78,16 +78,18 @@ pub struct Segment {
 impl Segment {
     /// Compresses consecutive entries of one journal, which must fit in one batch for head office.
     pub fn pack(store: StoreId, mut entries: Vec<Entry>) -> Result<Segment, StorageError> {
-        let (Some(first), Some(last)) = (entries.first(), entries.last()) else {
+        let Some((first, last)) = entries.first().zip(entries.last()) else {
             let file = SEGMENTS_FOLDER.to_owned();
             let reason = "it has no entries".to_owned();
             return Err(StorageError::BadSegment { file, reason });
         };
+
         let id = SegmentId {
             lane: first.lane,
             first_seq: first.seq,
             end: crate::journal::head_after(last),
         };
+
         thin_signatures(&mut entries);
         let packed = PackedEntries::pack(store, &entries).map_err(|error| id.unusable(error))?;
         Segment::from_bytes(store, id, packed.as_bytes().to_vec())
@@ -101,6 +103,7 @@ impl Segment {
     ) -> Result<Segment, StorageError> {
         let packed = PackedEntries::from_bytes(bytes);
         let entries = packed.unpack(store).map_err(|error| id.unusable(error))?;
+
         let first = entries.first().filter(|first| first.seq == id.first_seq);
         let mut head = crate::journal::head_after(
             first.ok_or_else(|| id.unusable("its first entry is missing"))?,
@@ -113,6 +116,7 @@ impl Segment {
         if head != id.end || entries.iter().any(|entry| entry.lane != id.lane) {
             return Err(id.unusable("it does not match its hash"));
         }
+
         Ok(Segment {
             id,
             packed: Arc::new(packed),
@@ -191,6 +195,7 @@ impl Segments {
         let Some(bytes) = self.disk.read(&file)? else {
             return Ok(None);
         };
+
         let note = |what: String| note_repair(&*self.disk, SEGMENTS_FOLDER, &what);
         match Segment::from_file(*id, &bytes) {
             Ok((segment, is_corrected)) => {

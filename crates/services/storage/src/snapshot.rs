@@ -96,6 +96,7 @@ impl Snapshots {
                 location: disk.sqlite_location(file),
             })
         });
+
         let mut current: Option<SnapshotFile> = None;
         for slot in &slots {
             let newest = current.as_ref().map(|file| file.seal.applied_index);
@@ -106,6 +107,7 @@ impl Snapshots {
                 current = Some(SnapshotFile { slot, seal });
             }
         }
+
         Ok(Snapshots(Arc::new(Shared {
             disk,
             slots,
@@ -160,10 +162,12 @@ impl Snapshots {
         source
             .execute("VACUUM INTO ?1", [path])
             .map_err(|error| state.database().classify_error("copy", &error))?;
+
         let connection = slot
             .open(OpenFlags::SQLITE_OPEN_READ_WRITE)
             .map_err(|error| slot.bad_snapshot_error(error))?;
         edit(&connection).map_err(|error| slot.write_error(&error))?;
+
         // The copy includes the row checksums, so corruption in the state is caught here instead of
         // spreading.
         let seal = compute_seal(&connection).map_err(|error| {
@@ -173,6 +177,7 @@ impl Snapshots {
                 slot.bad_snapshot_error(error)
             }
         })?;
+
         make_durable(&connection).map_err(|error| slot.write_error(&error))?;
         Ok(SnapshotFile { slot, seal })
     }
@@ -191,6 +196,7 @@ impl Snapshots {
             Ok(connection)
         };
         let connection = begin().map_err(|error| slot.bad_snapshot_error(error))?;
+
         Ok(IncomingSnapshot {
             slot,
             connection,
@@ -207,6 +213,7 @@ impl Snapshots {
             if read_seal(&connection)?.is_some() {
                 return Ok(());
             }
+
             connection.execute_batch("PRAGMA synchronous = EXTRA")?;
             let SnapshotSeal {
                 applied_index,
@@ -221,6 +228,7 @@ impl Snapshots {
                 .map(|_| ())
         };
         write().map_err(|error| file.slot.write_error(&error))?;
+
         let mut current = lock(&self.0.current);
         let newest = current.as_ref().map(|kept| kept.seal.applied_index);
         if newest <= Some(file.seal.applied_index) {
@@ -238,6 +246,7 @@ impl Snapshots {
         let Some(file) = self.current() else {
             return Ok(());
         };
+
         match progress.step(&*self.0.disk, file.slot.file) {
             Err(StorageError::Damaged { .. })
                 if state.applied_index()? >= file.seal.applied_index =>
@@ -287,6 +296,12 @@ impl Snapshots {
             file: "a snapshot".to_owned(),
             reason: "too many are being sent or received".to_owned(),
         })?;
+
+        debug_assert!(
+            self.current()
+                .is_none_or(|current| current.slot.file != slot.file),
+            "the newest snapshot is retained"
+        );
         for suffix in ["-journal", "-wal", "-shm", ""] {
             self.0.disk.remove(&format!("{}{suffix}", slot.file))?;
         }
@@ -355,12 +370,14 @@ impl SnapshotFile {
                 Failed::Reading(error)
             }
         }
+
         let mut digest = Digest::default();
         let copied = state::for_each_row(&self.connect()?, None, |table, key, value| {
             digest.add(table, key, value);
             copy(table, key, value).map_err(Failed::Copying)?;
             Ok(ControlFlow::Continue(()))
         });
+
         match copied {
             Ok(()) if digest.seal() == self.seal => Ok(()),
             Ok(()) => Err(self.seal_mismatch()),
@@ -401,6 +418,7 @@ impl SnapshotRows {
             bytes: Vec::with_capacity(SNAPSHOT_CHUNK_BYTES),
             last: None,
         };
+
         let after = after.map(|(table, key)| (*table, key.as_slice()));
         state::for_each_row(&self.connection, after, |table, key, value| {
             write_row(&mut chunk.bytes, table, key, value);
@@ -415,6 +433,12 @@ impl SnapshotRows {
             })
         })
         .map_err(|error: rusqlite::Error| self.file.slot.bad_snapshot_error(error))?;
+
+        debug_assert_eq!(
+            chunk.last.is_none(),
+            chunk.bytes.is_empty(),
+            "only the final, empty chunk has no last row"
+        );
         Ok(chunk)
     }
 }
@@ -450,8 +474,10 @@ impl IncomingSnapshot {
             }
             self.connection.execute_batch("COMMIT")
         };
+
         let rows = read_rows(chunk).ok_or_else(unreadable)?;
         insert(&rows).map_err(|error| self.slot.bad_snapshot_error(error))?;
+
         for row in &rows {
             self.digest.add(row.table, row.key, row.value);
         }
@@ -470,6 +496,7 @@ impl IncomingSnapshot {
                 .slot
                 .bad_snapshot_error("it does not match the sender's seal"));
         }
+
         make_durable(&self.connection).map_err(|error| self.slot.bad_snapshot_error(error))?;
         Ok(SnapshotFile {
             slot: self.slot,
@@ -571,6 +598,7 @@ fn read_seal(connection: &Connection) -> rusqlite::Result<Option<SnapshotSeal>> 
     if !has_table {
         return Ok(None);
     }
+
     connection
         .query_row("SELECT applied_index, rows, hash FROM seal", [], |row| {
             Ok(SnapshotSeal {

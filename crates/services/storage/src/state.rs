@@ -129,6 +129,7 @@ impl StateWriter {
                 row.get::<_, i64>("checkpointed")?,
             ))
         });
+
         match done {
             Ok((pages, done)) if pages == done => Ok(()),
             Ok(_) => Err(self
@@ -225,6 +226,7 @@ impl Tables for StateTransaction<'_> {
     }
 
     fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
+        debug_assert_ne!(table as u8, PRIVATE_TABLE, "the ledger has no private rows");
         self.view.gaps.get_mut().record_write(table as u8, key);
         self.attempt("write", |connection| {
             put(connection, table as u8, key, value)
@@ -379,6 +381,7 @@ fn walk<E: From<rusqlite::Error>>(
             (table, key),
         ),
     };
+
     let mut select = connection.prepare_cached(select)?;
     let mut rows = select.query(params)?;
     while let Some(row) = rows.next()? {
@@ -436,6 +439,7 @@ fn get_with_gaps(
     if gaps.contains(table, key) {
         return Ok(None);
     }
+
     let mut found = None;
     let mut next = None;
     let visit = |in_table: u8, at: &[u8], value: &[u8]| {
@@ -447,6 +451,7 @@ fn get_with_gaps(
         Ok::<_, rusqlite::Error>(ControlFlow::Break(()))
     };
     walk(connection, ScanStart::At(table, key), visit)?;
+
     if found.is_none() {
         if neighbors == NeighborCheck::BothSides {
             check_before(connection, table, key)?;
@@ -467,6 +472,7 @@ pub(crate) fn scan(
     if neighbors == NeighborCheck::BothSides {
         check_before(connection, table, from)?;
     }
+
     let mut rows: Vec<Row> = Vec::new();
     let visit = |in_table: u8, key: &[u8], value: &[u8]| {
         if in_table != table || rows.len() >= limit {
@@ -541,10 +547,10 @@ pub(crate) fn applied_index(
 
 /// Returns the applied index if this is the row that stores it.
 pub(crate) fn parse_applied_index(table: u8, key: &[u8], value: &[u8]) -> Option<u64> {
-    let is_applied_row = table == PRIVATE_TABLE && key == APPLIED_INDEX_KEY.as_bytes();
-    is_applied_row
-        .then(|| value.try_into().ok().map(u64::from_be_bytes))
-        .flatten()
+    if table != PRIVATE_TABLE || key != APPLIED_INDEX_KEY.as_bytes() {
+        return None;
+    }
+    value.try_into().ok().map(u64::from_be_bytes)
 }
 
 /// A cloneable reader for the state. Clones share a small connection pool.
@@ -602,16 +608,19 @@ impl StateReader {
             Some(connection) => connection,
             None => database.connect_reader()?,
         };
+
         let failed = |error: rusqlite::Error| database.classify_error("read", &error);
         run_cached(&connection, "BEGIN").map_err(failed)?;
         let view = View::new(database, &connection);
         read(&view);
+
         // If any read failed, return its error instead of the closure's result. Do not reuse the connection,
         // because SQLite may have ended its transaction.
         if let Some(error) = view.failed.into_inner() {
             return Err(error);
         }
         run_cached(&connection, "COMMIT").map_err(failed)?;
+
         let mut idle = lock(&self.0.idle);
         if idle.len() < IDLE_READERS_MAX {
             idle.push(connection);

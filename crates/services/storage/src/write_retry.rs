@@ -51,6 +51,7 @@ impl WriteRetry {
                 ..
             }
         );
+
         match &self.clock {
             Some(clock) if is_retryable && !self.is_given_up() => {
                 tracing::error!("{error}. The write will be retried until it succeeds");

@@ -19,6 +19,7 @@ pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> 
     if began_in_time || ctx.reference.settings().not_sold.is_empty() {
         return Ok(());
     }
+
     for line in cart
         .live_lines()
         .filter(|line| line.detail.returned.is_none())
@@ -28,6 +29,7 @@ pub(crate) fn check_cart(cart: &Cart, ctx: &Context<'_>) -> Result<(), Refusal> 
             check_item(&part, ctx)?;
         }
     }
+
     Ok(())
 }
 
@@ -44,6 +46,7 @@ fn check_not_banned(
         let description = description.to_owned();
         return Err(Refusal::NotSoldNow { description });
     }
+
     Ok(())
 }
 
@@ -58,6 +61,7 @@ fn is_in_force(ban: &SalesBan, now: LocalTime) -> bool {
                 .iter()
                 .any(|day| day == weekday || date.ends_with(day))
     };
+
     // Times in hh:mm format can be compared as strings.
     let today = now.to_civil().date();
     let time = &*now.format_time();

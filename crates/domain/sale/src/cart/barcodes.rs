@@ -31,6 +31,7 @@ pub(crate) fn find_code(code: &str, ctx: &Context<'_>) -> Result<CodeMatch, Refu
         Ok(found) => return Ok(found),
         Err(refusal) => refusal,
     };
+
     if ctx
         .queries
         .customer(ctx.reference, &CustomerId::from(code))
@@ -38,6 +39,7 @@ pub(crate) fn find_code(code: &str, ctx: &Context<'_>) -> Result<CodeMatch, Refu
     {
         return Err(refusal);
     }
+
     let layouts = &ctx.reference.settings().embedded_codes;
     find_exact(code, layouts, ctx)
         .or_else(|refusal| find_corrected(code, layouts, ctx).unwrap_or(Err(refusal)))
@@ -63,17 +65,20 @@ fn find_corrected(
         Ok(CodeMatch::Item(found)) => Some(found),
         _ => None,
     });
+
     if let Some(first) = items.next() {
         let is_only = items.all(|other| other.item.id == first.item.id);
         return is_only.then_some(Ok(CodeMatch::Item(first)));
     }
+
     let meant = retyped.iter().find(|meant| Gtin::parse(meant).is_ok())?;
     let is_garbled = !code.contains(|c: char| c.is_ascii_digit());
-    is_garbled.then(|| {
-        Err(Refusal::ScannerLayout {
-            meant: meant.clone(),
-        })
-    })
+    if !is_garbled {
+        return None;
+    }
+
+    let meant = meant.clone();
+    Some(Err(Refusal::ScannerLayout { meant }))
 }
 
 fn find_exact(
@@ -89,6 +94,7 @@ fn find_exact(
     if let Some(presented) = terms::find_coupon(ctx.book, code) {
         return Ok(CodeMatch::Coupon(Coupon::InBook(presented)));
     }
+
     let settings = ctx.reference.settings();
     let rules = CodeRules {
         layouts,
@@ -103,10 +109,12 @@ fn find_exact(
         ScannedCode::Item(scanned) => scanned,
         ScannedCode::Coupon(coupon) => return Ok(CodeMatch::Coupon(Coupon::Standard(coupon))),
     };
+
     let item = ctx.reference.item_by_code(&scanned.code);
     let item = item.ok_or_else(|| Refusal::UnknownCode {
         scanned: display_code(code),
     })?;
+
     // If the item is sold by the piece, refuse a scale label that contains a weight. A manufacturer's code is
     // accepted, because it may state the weight of the pack.
     if matches!(scanned.code, ItemCode::Embedded(_))
@@ -116,6 +124,7 @@ fn find_exact(
         let description = item.description;
         return Err(Refusal::LabelNotForPieces { description });
     }
+
     Ok(CodeMatch::Item(Box::new(FoundItem {
         quantity: scanned.weight.or(scanned.count),
         price: scanned.price,

@@ -44,6 +44,7 @@ pub(crate) fn sell(
     // Drop a gift card's number instead of refusing it. A refusal would let anyone test numbers without a trace.
     let kept = code.zip(scanned);
     let (code, scanned) = kept.filter(|(code, _)| !has_balance(code, ctx)).unzip();
+
     let department = args.department.map(|id| {
         let found = ctx.reference.department(id);
         found.ok_or(Refusal::UnknownDepartment)
@@ -55,6 +56,7 @@ pub(crate) fn sell(
             (DepartmentId::OTHER.into(), name.to_owned())
         }
     };
+
     let price = parse_amount(args.price, Money::zero(settings.currency))?;
     let mut found = FoundItem::from_item(Item {
         id: CUSTOM_AMOUNT_ID.into(),
@@ -78,8 +80,10 @@ pub(crate) fn sell(
         price_excess: 0,
     });
     if let Some(scanned) = scanned {
-        (found.marks, found.read_as) = (scanned.marks, Some(scanned.code.to_printed()));
+        found.marks = scanned.marks;
+        found.read_as = Some(scanned.code.to_printed());
     }
+
     let details = ScanDetails {
         quantity: args.quantity,
         price: Some(args.price),
@@ -87,6 +91,7 @@ pub(crate) fn sell(
     };
     // Ask for an approval last, so that it is not wasted on a command that is refused for another reason.
     let events = add_item(register, found, code.unwrap_or_default(), &details, ctx)?;
+
     operator.require(Permission::CustomAmount, ctx)?;
     if price > settings.custom_amount_limit() {
         operator.require(Permission::OverridePrice, ctx)?;
@@ -129,6 +134,7 @@ fn parse_unused(code: &str, is_weighed: bool, ctx: &Context<'_>) -> Result<Scann
     if is_card_or_ticket(code, ctx) || code == CUSTOM_AMOUNT_ID {
         return Err(Refusal::NotAnItemCode);
     }
+
     match find_code(code, ctx) {
         Err(Refusal::UnknownCode { .. }) => {}
         Err(refusal) => return Err(refusal),
@@ -140,6 +146,7 @@ fn parse_unused(code: &str, is_weighed: bool, ctx: &Context<'_>) -> Result<Scann
             });
         }
     }
+
     let settings = ctx.reference.settings();
     let rules = CodeRules {
         layouts: if is_weighed {

@@ -30,6 +30,7 @@ pub(crate) fn append_gift_events(
     {
         return events;
     }
+
     let before = Register {
         cart: register.cart.clone(),
         ..Register::default()
@@ -43,6 +44,7 @@ pub(crate) fn append_gift_events(
     else {
         return events;
     };
+
     for gift in cart.live_lines().filter(|line| line.detail.free_gift) {
         let scanned = sold_lines(&cart, &gift.item).count() > 1;
         if scanned || !is_free(after.clone(), gift.number, None, (book, ctx)) {
@@ -54,6 +56,7 @@ pub(crate) fn append_gift_events(
             events.push(voided);
         }
     }
+
     for gift in book.gifts() {
         let has = |register: &Register| {
             register
@@ -70,6 +73,7 @@ pub(crate) fn append_gift_events(
             events.push(added);
         }
     }
+
     events
 }
 
@@ -89,6 +93,7 @@ fn earned_gift(
         .as_ref()?
         .live_lines()
         .find(|line| line.detail.returned.is_none())?;
+
     let one = ScanDetails {
         quantity: Some("1"),
         ..ScanDetails::default()
@@ -98,13 +103,16 @@ fn earned_gift(
     let [Event::Cart(CartEvent::LineAdded { line, .. })] = events.as_mut_slice() else {
         return None;
     };
+
     line.detail.free_gift = true;
     let number = line.number;
     let mut with = register.clone();
     evolve(&mut with, &events[0]);
-    events
-        .pop()
-        .filter(|_| is_free(with, number, Some(promotion), (book, ctx)))
+    if is_free(with, number, Some(promotion), (book, ctx)) {
+        events.pop()
+    } else {
+        None
+    }
 }
 
 /// Whether the promotion `by` makes at least one unit on a line free. If `by` is `None`, any promotion
@@ -122,7 +130,8 @@ fn is_free(
     {
         evolve(&mut register, &Event::Cart(limits));
     }
-    let (Some(cart), Some(currency)) = (&register.cart, book.currency()) else {
+
+    let Some((cart, currency)) = register.cart.as_ref().zip(book.currency()) else {
         return false;
     };
     let mut lines = cart

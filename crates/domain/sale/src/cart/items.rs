@@ -29,7 +29,9 @@ pub(crate) fn apply_details(
 
 /// Applies a lot number entered by the cashier. Refuses a lot-tracked item that has no lot number.
 pub(crate) fn lot(found: &mut FoundItem, code: &str, typed: Option<&str>) -> Result<(), Refusal> {
-    if let (None, Some(typed)) = (&found.marks.lot, typed) {
+    if found.marks.lot.is_none()
+        && let Some(typed) = typed
+    {
         found.marks.lot = Some(parse_number(typed)?);
     }
     if found.item.selling.by_lot && found.marks.lot.is_none() {
@@ -87,9 +89,11 @@ fn serial(
     };
     let is_gift_card = found.item.selling.gift_card;
     found.marks.serial.clone_from(&serial);
+
     if !found.item.selling.ask_serial && !is_gift_card {
         return Ok(());
     }
+
     let description = || found.item.description.clone();
     let Some(serial) = serial else {
         let scanned = code.to_owned();
@@ -106,6 +110,7 @@ fn serial(
             }
         });
     };
+
     check_one_unit(found, details)?;
     check_not_in_cart(&found.item, serial, cart)
 }
@@ -127,6 +132,7 @@ fn kit_serials(
             description,
         });
     };
+
     let serials: Vec<String> = entered
         .split(',')
         .map(parse_number)
@@ -135,6 +141,7 @@ fn kit_serials(
         return Err(Refusal::KitSerials { description });
     }
     check_one_unit(found, details)?;
+
     let mut seen = std::collections::BTreeSet::new();
     for (unit, serial) in units.iter().zip(&serials) {
         if !seen.insert((&unit.id, serial.to_ascii_uppercase())) {
@@ -142,6 +149,7 @@ fn kit_serials(
         }
         check_not_in_cart(unit, serial.clone(), cart)?;
     }
+
     found.marks.serial = Some(serials.join(","));
     Ok(())
 }
@@ -152,9 +160,11 @@ fn check_one_unit(found: &FoundItem, details: &ScanDetails<'_>) -> Result<(), Re
         let quantity = Quantity::parse(text, Unit::Each);
         quantity == Ok(Quantity::ONE)
     });
-    (fixed && typed)
-        .then_some(())
-        .ok_or_else(single_unit_refusal)
+    if fixed && typed {
+        Ok(())
+    } else {
+        Err(single_unit_refusal())
+    }
 }
 
 fn check_not_in_cart(item: &Item, serial: String, cart: Option<&Cart>) -> Result<(), Refusal> {
@@ -206,6 +216,7 @@ pub(crate) fn check_serial_matches(
     let Some(serial) = &source.detail.marks.serial else {
         return Ok(());
     };
+
     // A kit's numbers may be given in any order.
     let sorted = |text: &str| {
         let mut numbers =
@@ -213,6 +224,7 @@ pub(crate) fn check_serial_matches(
         numbers.sort();
         numbers
     };
+
     match named {
         Some(named) if sorted(named) == sorted(serial) => Ok(()),
         Some(_) => Err(Refusal::SerialMismatch {
@@ -274,14 +286,17 @@ pub(crate) fn package_quantity(
     regular_price: Money,
 ) -> Option<Quantity> {
     let paid_for = || {
-        let by_weight = item.sold_by.is_measured() && regular_price.minor() > 0;
+        if !item.sold_by.is_measured() || regular_price.minor() <= 0 {
+            return None;
+        }
         let milli = i128::from(price.minor()) * 1000 + i128::from(regular_price.minor()) / 2;
-        let milli = by_weight.then(|| milli / i128::from(regular_price.minor()))?;
+        let milli = milli / i128::from(regular_price.minor());
         Some(Quantity::from_milli(
             i64::try_from(milli).ok()?,
             item.sold_by,
         ))
     };
+
     let package_quantity = encoded.or_else(paid_for)?;
     let is_some = (1..=money::MILLI_MAX).contains(&package_quantity.milli());
     (is_some && package_quantity.milli() != 1000).then_some(package_quantity)

@@ -33,6 +33,7 @@ fn invalid(kit: &Item) -> Refusal {
 fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<NestedPart>, Refusal> {
     let mut queue = parts.to_vec();
     let mut found = Vec::new();
+
     while let Some(part) = queue.get(found.len()).cloned() {
         let item = ctx.reference.item(&part.item);
         if let Some(item) = &item {
@@ -47,6 +48,7 @@ fn expand(kit: &Item, parts: &[KitPart], ctx: &Context<'_>) -> Result<Vec<Nested
         }
         found.push(NestedPart { part, item });
     }
+
     Ok(found)
 }
 
@@ -98,6 +100,7 @@ pub(crate) fn serialized_units(
             units.extend(std::iter::repeat_n(item, count));
         }
     }
+
     if kit.selling.ask_serial && !units.is_empty() {
         units.insert(0, kit.clone());
     }
@@ -125,12 +128,14 @@ pub(crate) fn taxes(
             None => taxes.push(KitTax { tax, weight }),
         }
     }
+
     // A component without tax fits either kind of price.
     let is_taxed = |one: &&KitTax| one.tax.rate.millionths() > 0;
     let kinds = BTreeSet::from_iter(taxes.iter().filter(is_taxed).map(|one| one.tax.included));
     if taxes.is_empty() || kinds.len() > 1 || taxes.len() > SellingOptions::PARTS_MAX {
         return Ok((line_tax(item, ctx)?, Vec::new()));
     }
+
     taxes.sort_by_key(|one| !is_taxed(&one));
     let first = taxes[0].tax.clone();
     Ok((first, if taxes.len() > 1 { taxes } else { Vec::new() }))
@@ -147,6 +152,7 @@ pub(crate) fn chosen_items(
     let choices = &item.selling.choices;
     let mut remaining: Vec<u32> = choices.iter().map(|choice| choice.pieces).collect();
     let mut chosen_items = Vec::new();
+
     for code in codes {
         let found = find_item(code.trim(), ctx)?;
         let place = choices
@@ -166,6 +172,7 @@ pub(crate) fn chosen_items(
         }
         chosen_items.push(found);
     }
+
     match choices
         .iter()
         .zip(remaining)

@@ -33,6 +33,7 @@ pub(crate) fn decide(
             let cart = editable_cart(register)?;
             let found = items::check_not_linked(find_line(cart, *line)?)?;
             operator.require(Permission::VoidLine, ctx)?;
+
             let linked = items::linked_lines(cart, *line);
             let voided = [found].into_iter().chain(linked).map(|line| line.number);
             let cart = cart.id;
@@ -63,9 +64,11 @@ fn set_quantity(
     let cart = editable_cart(register)?;
     let found = items::check_not_linked(sold_line(cart, line)?)?;
     operator.require(Permission::ChangeQuantity, ctx)?;
+
     let quantity = parse_quantity(quantity, found.quantity.unit())?;
     let quantity = items::net_weight(quantity, found.detail.tare_grams)?;
     items::check_single_unit(found, quantity, ctx)?;
+
     // An override was allowed for the units on the line at the time, so more units need the same authority.
     if quantity.milli() > found.quantity.milli() {
         if found.price_override.is_some() {
@@ -78,6 +81,7 @@ fn set_quantity(
             operator.require(Permission::OverrideTax, ctx)?;
         }
     }
+
     let reason = match reason {
         Some(reason) => Some(Box::new(OverrideReason {
             by: operator.id(),
@@ -89,6 +93,7 @@ fn set_quantity(
         }
         None => None,
     };
+
     let linked = items::linked_lines(cart, line);
     let linked = linked.map(|line| (line, items::linked_quantity(found, quantity)));
     let changed = [(found, quantity)].into_iter().chain(linked);
@@ -118,11 +123,14 @@ fn override_price(
     let found = sold_line(cart, line)?;
     gift_cards::check_price_editable(found)?;
     operator.require(Permission::OverridePrice, ctx)?;
+
     let unit_price = parse_amount(unit_price, found.unit_price)?;
     check_line_cost(found.quantity, unit_price, found.deposit).map_err(Refusal::bad_amount)?;
+
     let regular = regular_price(cart, found, ctx).for_quantity(found.quantity, Rounding::HalfUp);
     let off = regular - unit_price.for_quantity(found.quantity, Rounding::HalfUp);
     operator.check_limit(off, |limits| limits.price_off_minor, ctx)?;
+
     Ok(vec![Event::Cart(CartEvent::PriceOverridden {
         cart: cart.id,
         line,
@@ -136,9 +144,12 @@ fn override_price(
 
 /// Returns a line's regular price per piece or kilogram.
 fn regular_price(cart: &Cart, line: &Line, ctx: &Context<'_>) -> UnitPrice {
+    if line.price_override.is_none() {
+        return line.exact_price();
+    }
+
     let item = ctx.reference.item(&line.item);
-    let regular = item.filter(|_| line.price_override.is_some());
-    let regular = regular.map(|item| ctx.reference.price_at(&item, cart.book));
+    let regular = item.map(|item| ctx.reference.price_at(&item, cart.book));
     // An open-price item has no regular price, so use the line's current price.
     let regular = regular.filter(|regular| !regular.ceiling.is_zero());
     regular.unwrap_or(line.exact_price())
@@ -155,9 +166,11 @@ fn override_tax(
     let cart = editable_cart(register)?;
     sold_line(cart, line)?;
     operator.require(Permission::OverrideTax, ctx)?;
+
     let tax = ctx.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {
         tax: tax.to_string(),
     })?;
+
     Ok(vec![Event::Cart(CartEvent::TaxOverridden {
         cart: cart.id,
         line,
@@ -178,6 +191,7 @@ fn add_note(register: &Register, line: Option<u32>, text: &str) -> Decision {
     if notes.len() >= NOTES_MAX {
         return Err(Refusal::bad_note(Reason::TooManyNotes(NOTES_MAX)));
     }
+
     let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
     if text.is_empty() {
         return Err(Refusal::bad_note(Reason::NoteEmpty));
@@ -185,6 +199,7 @@ fn add_note(register: &Register, line: Option<u32>, text: &str) -> Decision {
     if catalog::code_contains_card_data(&text) {
         return Err(Refusal::bad_note(Reason::CardNumber));
     }
+
     Ok(vec![Event::Cart(CartEvent::NoteAdded {
         cart: cart.id,
         line,

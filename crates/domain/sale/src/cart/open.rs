@@ -1,14 +1,34 @@
 //! Opens a cart and checks whether the open cart can be changed.
 
 use model::{
-    Cart, CartId, CartPhase, CustomerSnapshot, Event, Line, PostVoid, Refusal, Register, SaleEvent,
-    SaleSite, Terms, truncate_text,
+    CART_LINES_MAX, Cart, CartId, CartPhase, CustomerSnapshot, Event, Line, PostVoid, Refusal,
+    Register, SaleEvent, SaleSite, Terms, truncate_text,
 };
 use money::Money;
 
 use crate::Context;
 use crate::context::Decision;
 use crate::operations::day;
+
+pub(crate) fn next_cart_id(register: &Register, ctx: &Context<'_>) -> CartId {
+    CartId {
+        lane: ctx.lane,
+        number: register.carts + 1,
+    }
+}
+
+/// Returns the number of the next line. Refuses if the open cart is full or its payment has begun.
+pub(crate) fn next_line_number(register: &Register) -> Result<u32, Refusal> {
+    if register.cart.is_none() {
+        return Ok(1);
+    }
+
+    let lines = editable_cart(register)?.lines.len();
+    if lines >= CART_LINES_MAX {
+        return Err(Refusal::CartFull { lines });
+    }
+    Ok(u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX"))
+}
 
 /// Returns the event that opens a cart, either for a sale or for voiding a receipt.
 pub(crate) fn open_cart(
@@ -17,11 +37,10 @@ pub(crate) fn open_cart(
     voids: Option<Box<PostVoid>>,
     ctx: &Context<'_>,
 ) -> Event {
+    debug_assert!(register.cart.is_none(), "a register has one open cart");
+
     Event::Sale(SaleEvent::CartOpened {
-        cart: CartId {
-            lane: ctx.lane,
-            number: register.carts + 1,
-        },
+        cart: next_cart_id(register, ctx),
         book: ctx.reference.version(),
         day: day::today(register, ctx),
         at: ctx.now,
@@ -53,10 +72,7 @@ pub(crate) fn with_cart_events(
         },
         None => {
             let opened = open_cart(register, None, None, ctx);
-            let events = events(CartId {
-                lane: ctx.lane,
-                number: register.carts + 1,
-            });
+            let events = events(next_cart_id(register, ctx));
             Ok([opened].into_iter().chain(events).collect())
         }
     }
@@ -94,15 +110,13 @@ pub(crate) fn scratch_cart(register: &Register, lines: Vec<Line>, ctx: &Context<
         Some(cart) => cart.terms.place.clone(),
         None => SaleSite::from_settings(&ctx.reference.settings(), ctx.lane_number),
     };
+
     Cart {
         offers: Vec::new(),
         reservations: Vec::new(),
         takeovers: 0,
         refused_scans: Vec::new(),
-        id: CartId {
-            lane: ctx.lane,
-            number: register.carts + 1,
-        },
+        id: next_cart_id(register, ctx),
         book: open.map_or(ctx.reference.version(), |cart| cart.book),
         day: day::today(register, ctx),
         opened_at: open.map_or(ctx.now, |cart| cart.promotion_time(ctx.now)),

@@ -40,6 +40,7 @@ fn dismissals(register: &Register, code: Option<&str>) -> Vec<Event> {
     let Some(cart) = &register.cart else {
         return Vec::new();
     };
+
     let code = code.map(|code| display_code(code.trim()));
     let scans = cart.refused_scans.iter();
     scans

@@ -11,7 +11,7 @@ use crate::Context;
 use crate::cart::barcodes::{CodeMatch, Coupon, display_code, find_code};
 use crate::cart::custom_amounts::untaxed;
 use crate::cart::items::{FoundItem, ScanDetails, linked_quantity};
-use crate::cart::open::{refuse_if_paying, with_cart_events};
+use crate::cart::open::{next_line_number, with_cart_events};
 use crate::cart::{items, kits};
 use crate::context::Decision;
 use crate::input::{check_line_cost, parse_quantity};
@@ -23,13 +23,9 @@ pub(crate) fn scan(
     details: &ScanDetails<'_>,
     ctx: &Context<'_>,
 ) -> Decision {
-    if let Some(refusal) = register.cart.as_ref().and_then(refuse_if_paying) {
-        return Err(refusal);
-    }
-    let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
-    if lines >= CART_LINES_MAX {
-        return Err(Refusal::CartFull { lines });
-    }
+    // Refuse a cart that cannot take a line before looking up the code.
+    next_line_number(register)?;
+
     let code = code.trim();
     let found = match find_code(code, ctx)? {
         CodeMatch::Item(found) => *found,
@@ -40,6 +36,7 @@ pub(crate) fn scan(
             return Err(Refusal::bad_quantity(Reason::CouponsOneByOne));
         }
     };
+
     add_item(register, found, code, details, ctx)
 }
 
@@ -53,18 +50,22 @@ pub(crate) fn add_item(
 ) -> Decision {
     let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
     let cart = register.cart.as_ref();
+
     let linked = linked(&found.item, ctx)?;
     items::lot(&mut found, code, details.lot)?;
     let chosen = kits::chosen_items(&found.item, code, details.chosen, ctx)?;
     let all = [&found].into_iter().chain(&linked).chain(&chosen);
     let parts = kits::nested_parts(all.clone(), ctx)?;
+
     for found in all.chain(&parts) {
         check_sellable(found, ctx)?;
         crate::cart::bans::check_item(&found.item, ctx)?;
         check_age(found, code, cart)?;
     }
+
     found.kit = items::kit_parts(&found.item.selling, &chosen);
     items::apply_details(&mut found, code, details, cart, ctx)?;
+
     let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let line = build_line(found, code, number, details.quantity, cart, ctx)?;
     let mut added = vec![line];
@@ -75,6 +76,7 @@ pub(crate) fn add_item(
     if lines + added.len() > CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
+
     with_cart_events(register, ctx, |cart| {
         let lines = added.into_iter();
         lines
@@ -125,6 +127,7 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(),
             description: description(),
         });
     }
+
     // ISO dates can be compared as strings.
     let is_past = |day: &&String| **day < ctx.now.business_day().to_string();
     if let Some(expires) = found.marks.expires.as_ref().filter(is_past) {
@@ -133,6 +136,7 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(),
             expires: expires.clone(),
         });
     }
+
     let best_before = found.marks.best_before.as_ref();
     if let Some(best_before) = best_before.filter(is_past)
         && ctx.reference.settings().past_best_before == PastBestBefore::Refuse
@@ -142,6 +146,7 @@ pub(crate) fn check_sellable(found: &FoundItem, ctx: &Context<'_>) -> Result<(),
             best_before: best_before.clone(),
         });
     }
+
     let is_covered = |recall: &catalog::Recall| {
         let mut lots = found.read_as.iter().flat_map(|code| possible_lots(code));
         recall.covers_lot(found.marks.lot.as_deref())
@@ -173,27 +178,35 @@ pub(crate) fn build_line(
         read_as,
         kit,
     } = found;
-    let cart = cart.filter(|_| !failpoints::is("price-not-pinned"));
+    let cart = failpoints::instead("price-not-pinned", None, cart);
     let pinned = cart.map_or(ctx.reference.version(), |cart| cart.book);
     let regular_price = ctx.reference.price_at(&item, pinned);
+
     let fixed = fixed.and_then(|fixed| fixed.convert_to(item.sold_by));
     // An item with a price label is sold as one piece at that price, regardless of its unit and quantity.
     let unit = price.map_or(item.sold_by, |_| Unit::Each);
     let unit_price = price.or(typed_price).map_or(regular_price, Into::into);
     let package_quantity =
         price.and_then(|price| items::package_quantity(&item, fixed, price, regular_price.ceiling));
-    let fixed = fixed.filter(|_| price.is_none());
+    let fixed = if price.is_none() { fixed } else { None };
     let (quantity, tare_grams) = resolve_quantity(&item, unit, fixed, quantity, code, ctx)?;
+
     let pieces = package_quantity.and_then(Quantity::pieces).unwrap_or(1);
     let deposit = item.deposit.map(|deposit| deposit.times(pieces));
     check_line_cost(quantity, unit_price.ceiling, deposit).map_err(Refusal::bad_quantity)?;
-    let gift_card = marks.serial.take_if(|_| item.selling.gift_card);
+
+    let gift_card = if item.selling.gift_card {
+        marks.serial.take()
+    } else {
+        None
+    };
     let serial_items = match marks.serial {
         Some(_) => kits::serialized_units(&item, &kit, ctx)?,
         None => Vec::new(),
     };
     let kit = kits::flatten(&item, &kit, ctx)?;
     let (tax, kit_taxes) = kits::taxes(&item, &kit, ctx)?;
+
     Ok(Line::from(LineData {
         number,
         item: item.id,
@@ -261,6 +274,7 @@ fn resolve_quantity(
         let gross = parse_quantity(gross, unit)?;
         Ok((items::net_weight(gross, tare_grams)?, tare_grams))
     };
+
     match (fixed, typed) {
         // A weight embedded in a code is already net.
         (Some(fixed), None) => Ok((fixed, 0)),

@@ -45,6 +45,11 @@ fn suspend_events(
     mut cart: Cart,
     ctx: &Context<'_>,
 ) -> Vec<Event> {
+    debug_assert!(
+        register.cards.in_flight.is_none(),
+        "a sale is frozen while a card request is in flight"
+    );
+
     let ticket_number = ticket(register, ctx);
     cart.ticket_secret = Some(secret(&format!("slip {ticket_number}"), ctx));
     vec![Event::Sale(SaleEvent::Suspended {
@@ -74,12 +79,14 @@ pub(crate) fn save_document(
         (DocumentKind::Order, _) if cart.customer.is_none() => return Err(Refusal::CustomerNeeded),
         _ => {}
     }
+
     let until = until.map(|day| match day.parse::<BusinessDay>() {
         Ok(day) if day >= cart.day => Ok(day),
         _ => Err(Refusal::BadDay {
             day: day.to_owned(),
         }),
     });
+
     let currency = ctx.reference.settings().currency;
     let totals = price_cart(cart, ctx.book, ctx.now, currency);
     let mut saved = cart.clone();
@@ -100,10 +107,11 @@ pub(crate) fn resume_scanned(
     ctx: &Context<'_>,
 ) -> Decision {
     let events = resume(register, operator, code, ctx)?;
-    split_ticket_barcode(code.trim())
-        .1
-        .map(|_| events)
-        .ok_or(Refusal::InvalidBarcode)
+    let (_, secret) = split_ticket_barcode(code.trim());
+    if secret.is_none() {
+        return Err(Refusal::InvalidBarcode);
+    }
+    Ok(events)
 }
 
 pub(crate) fn resume(
@@ -116,6 +124,7 @@ pub(crate) fn resume(
         return Err(Refusal::SaleOpen);
     }
     operator.require(Permission::Resume, ctx)?;
+
     let (ticket, secret) = split_ticket_barcode(ticket.trim());
     let open: Option<Cart> = ctx.queries.suspended_sale(ticket);
     let mut open = open.ok_or_else(|| Refusal::UnknownTicket {
@@ -126,8 +135,10 @@ pub(crate) fn resume(
     }
     let currency = ctx.reference.settings().currency;
     open.validate(currency).map_err(invalid_sale)?;
+
     let document = open.document.take();
     update_taxes(&mut open, ctx);
+
     let today = day::today(register, ctx);
     let is_expired = |document: &SavedDocument| {
         let is_quote = document.kind == DocumentKind::Quote;
@@ -135,6 +146,7 @@ pub(crate) fn resume(
     };
     let repriced = document.filter(|document| is_expired(document));
     let repriced = repriced.and_then(|document| reprice::reprice_event(&open, document.due, ctx));
+
     // Book the sale on the day it is completed, because its original day may be closed.
     open.day = today;
     let mut events = vec![Event::Sale(SaleEvent::Resumed {
@@ -154,6 +166,7 @@ fn update_taxes(cart: &mut Cart, ctx: &Context<'_>) {
     if refuse_if_paying(cart).is_some() {
         return;
     }
+
     let lines = cart.lines.iter_mut();
     for line in lines.filter(|line| line.detail.returned.is_none()) {
         let line = &mut **line;

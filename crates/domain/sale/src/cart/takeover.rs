@@ -27,6 +27,7 @@ pub(crate) fn take_over(
         return Err(Refusal::SaleOpen);
     }
     operator.require(Permission::TakeOver, ctx)?;
+
     // Fetch the lane's latest entries before requesting a reservation.
     let is_current = ctx.request_journal(lane);
     let open = ctx
@@ -36,6 +37,7 @@ pub(crate) fn take_over(
     let open = open.ok_or(Refusal::NoSaleAtLane { lane })?;
     let currency = ctx.reference.settings().currency;
     open.validate(currency).map_err(invalid_sale)?;
+
     let OpenSale {
         from,
         mut cart,
@@ -50,6 +52,7 @@ pub(crate) fn take_over(
     if failpoints::is("takeover-drops-tenders") {
         cart.tenders.clear();
     }
+
     let mut events = vec![Event::Sale(SaleEvent::Resumed {
         ticket: takeover_id.clone(),
         open: Box::new(cart),
@@ -57,7 +60,9 @@ pub(crate) fn take_over(
         by: operator.id(),
         at: ctx.now,
     })];
-    if let Some(request) = card.filter(|_| !failpoints::is("takeover-forgets-the-card")) {
+    if let Some(request) = card
+        && !failpoints::is("takeover-forgets-the-card")
+    {
         let number = request
             .inherited
             .as_ref()
@@ -83,23 +88,23 @@ pub(crate) fn take_over(
             }));
         }
     }
+
     Ok(events)
 }
 
 /// Returns the number of the lane that has taken over this register's sale.
 pub(crate) fn taken_over_by(register: &Register, ctx: &Context<'_>) -> Option<u32> {
-    ctx.queries
-        .taken_over_by(register.cart.as_ref()?)
-        .filter(|_| !failpoints::is("old-lane-not-fenced"))
+    let lane = ctx.queries.taken_over_by(register.cart.as_ref()?);
+    failpoints::instead("old-lane-not-fenced", None, lane)
 }
 
 /// Gives up a sale that another lane has taken over. Does nothing while a card request is in flight.
 pub fn surrender_sale(register: &Register, ctx: &Context<'_>) -> Vec<Event> {
-    let taken = register
-        .cart
-        .as_ref()
-        .zip(taken_over_by(register, ctx))
-        .filter(|_| register.cards.in_flight.is_none());
+    if register.cards.in_flight.is_some() {
+        return Vec::new();
+    }
+
+    let taken = register.cart.as_ref().zip(taken_over_by(register, ctx));
     Vec::from_iter(taken.map(|(cart, to)| {
         Event::Sale(SaleEvent::Surrendered {
             open: Box::new(cart.clone()),
@@ -116,7 +121,10 @@ pub fn reverse_stray_charge(
     stray: &StrayCharge,
     ctx: &Context<'_>,
 ) -> Decision {
-    ctx.terminal.ok_or(Refusal::NoTerminal)?;
+    if ctx.terminal.is_none() {
+        return Err(Refusal::NoTerminal);
+    }
+
     let StrayCharge { cart, card } = stray.clone();
     let request = Box::new(CardRequest {
         number: register.cards.last_number + 1,

@@ -64,6 +64,7 @@ impl<'a> StockClerk<'a> {
             Some(lines),
             self.ctx,
         )?;
+
         for event in &mut events {
             if let Event::Stock(model::StockEvent::TransferRecorded { is_new, .. }) = event {
                 *is_new = false;

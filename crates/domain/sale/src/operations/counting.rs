@@ -26,6 +26,7 @@ fn add_row(pile: &mut DrawerCount, row: &CountedCash) -> Result<(), Refusal> {
             value: row.value.clone(),
         }));
     }
+
     pile.counted += value.times(i64::from(row.pieces));
     pile.pieces.push((value, row.pieces));
     pile.pieces
@@ -48,6 +49,7 @@ pub(crate) fn count_drawer(
     if counted.len() > DENOMINATIONS_MAX {
         return Err(Refusal::bad_amount(Reason::CountTooLong(DENOMINATIONS_MAX)));
     }
+
     let settings = ctx.reference.settings();
     let mut own = DrawerCount::new(settings.currency, drawer.cash_minor);
     let mut others = BTreeMap::new();
@@ -56,6 +58,7 @@ pub(crate) fn count_drawer(
             others.insert(kind, DrawerCount::new(currency, *expected));
         }
     }
+
     for row in counted {
         match parse_drawer_key(row.kind.as_deref(), drawer, &settings)? {
             None => add_row(&mut own, row)?,
@@ -65,6 +68,7 @@ pub(crate) fn count_drawer(
             }
         }
     }
+
     Ok(vec![Event::Drawer(DrawerEvent::DrawerCounted {
         pieces: own.pieces,
         counted: own.counted,

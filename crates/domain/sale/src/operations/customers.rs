@@ -12,7 +12,7 @@ use model::{
 };
 
 use crate::Context;
-use crate::cart::open::{editable_cart, with_cart};
+use crate::cart::open::{editable_cart, next_cart_id, with_cart};
 use crate::context::Decision;
 use crate::payment::accounts;
 use crate::session::employees::{Operator, require_reason};
@@ -47,10 +47,7 @@ fn find_customer(customer: &CustomerId, ctx: &Context<'_>) -> Result<Customer, R
 }
 
 fn set_customer(register: &Register, customer: &CustomerId, ctx: &Context<'_>) -> Decision {
-    let next = CartId {
-        lane: ctx.lane,
-        number: register.carts + 1,
-    };
+    let next = next_cart_id(register, ctx);
     let cart = register.cart.as_ref().map_or(next, |cart| cart.id);
     let event = set_customer_event(customer, cart, ctx)?;
     with_cart(register, ctx, |_| event)
@@ -64,6 +61,7 @@ pub(crate) fn set_customer_event(
     let found = find_customer(customer, ctx)?;
     // Prefetch points held by other stores, so that they are available when the customer pays.
     ctx.request_from_chain(LimitedResource::Points(found.id.clone()), false);
+
     let (history, bought) = crate::returns::history::look_up_history(&found.id, ctx.book, ctx);
     let detail = &found.detail;
     let customer_snapshot = CustomerSnapshot {
@@ -100,6 +98,7 @@ pub(crate) fn set_by_card(register: &Register, code: &str, ctx: &Context<'_>) ->
 fn unset_customer(register: &Register) -> Decision {
     let cart = editable_cart(register)?;
     let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoCustomer)?;
+
     let is_their_return = |line: &Line| {
         let back = line.unreceipted_return();
         back.is_some_and(|back| {
@@ -109,6 +108,7 @@ fn unset_customer(register: &Register) -> Decision {
                 }
         })
     };
+
     if cart.live_lines().any(is_their_return) {
         Err(Refusal::ReturnLine)
     } else {
@@ -131,6 +131,7 @@ fn create(
         Some(id) => CustomerId(validate_number(&id.0)?),
         None => next_free_number(register, ctx, &is_used),
     };
+
     if known(&id) {
         return Err(Refusal::CustomerExists {
             customer: id.to_string(),
@@ -140,11 +141,13 @@ fn create(
             customer: id.to_string(),
         });
     }
+
     let mut customer = Customer::new(id);
     check_field_permissions(operator, fields.keys(), ctx)?;
     set_fields(&mut customer, fields)?;
     // The name is required.
     set_field(&mut customer.clone(), CustomerField::Name, &customer.name)?;
+
     let values = CustomerField::ALL.map(|field| (field, customer.field_text(field)));
     Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
         fields: values
@@ -168,6 +171,7 @@ fn edit(
     let before = find_customer(customer, ctx)?;
     let mut after = before.clone();
     set_fields(&mut after, fields)?;
+
     let values: BTreeMap<CustomerField, String> = CustomerField::ALL
         .into_iter()
         .map(|field| (field, after.field_text(field)))
@@ -177,6 +181,7 @@ fn edit(
         return Err(Refusal::CustomerUnchanged { name: before.name });
     }
     check_field_permissions(operator, values.keys(), ctx)?;
+
     Ok(vec![Event::Customer(CustomerEvent::CustomerSaved {
         base: BTreeMap::new(),
         customer: before.id,
@@ -195,6 +200,7 @@ fn merge(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(Permission::MergeCustomers, ctx)?;
+
     let from = find_customer(from, ctx)?;
     let into = find_customer(into, ctx)?;
     if from.id == into.id {
@@ -203,6 +209,7 @@ fn merge(
         });
     }
     check_not_in_sale(register, &from.id)?;
+
     Ok(vec![Event::Customer(CustomerEvent::CustomersMerged {
         reason: require_reason(&from.withhold_from(&into.withhold_from(reason)))?,
         from: from.id,
@@ -223,6 +230,7 @@ fn erase(
     let found = find_customer(customer, ctx)?;
     check_not_in_sale(register, &found.id)?;
     accounts::check_nothing_owed(&found.id, ctx)?;
+
     Ok(vec![Event::Customer(CustomerEvent::CustomerErased {
         reason: require_reason(&found.withhold_from(reason))?,
         customer: found.id,
@@ -257,6 +265,7 @@ fn check_field_permissions<'f>(
             Permission::EditCustomer
         }
     });
+
     let actions: BTreeSet<Permission> = actions.chain([Permission::EditCustomer]).collect();
     actions
         .into_iter()
@@ -286,10 +295,10 @@ fn set_field(customer: &mut Customer, field: CustomerField, text: &str) -> Resul
 /// Validates a customer number, using the same rules as a customer import.
 fn validate_number(text: &str) -> Result<String, Refusal> {
     let text = text.trim();
-    let is_valid = CustomerId::from(text).is_valid();
-    is_valid
-        .then(|| truncate_text(text))
-        .ok_or(Refusal::BadNumber)
+    if !CustomerId::from(text).is_valid() {
+        return Err(Refusal::BadNumber);
+    }
+    Ok(truncate_text(text))
 }
 
 /// Returns this lane's next unused customer number, such as `K3-12-K7QF`. The lane number and the store's mark

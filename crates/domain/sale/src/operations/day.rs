@@ -61,6 +61,7 @@ pub fn day_to_close(register: &Register, now: LocalTime, settings: &Settings) ->
             let day = now.business_day_starting_at(hour.max(NIGHT_ENDS_AT_HOUR));
             day.max(first).min(last)
         });
+
     let known = sold.max(register.day);
     known.unwrap_or_else(|| now.business_day_starting_at(hour))
 }
@@ -83,10 +84,12 @@ pub(crate) fn open_day(
     if register.day == Some(today) {
         return Err(Refusal::DayOpen { day: today });
     }
+
     let day = day.map_or(Ok(today), parse_day)?;
     if day != today && day != by_clock(ctx).next() {
         return Err(Refusal::DayNotCurrent { day, today });
     }
+
     Ok(vec![Event::Drawer(DrawerEvent::DayOpened {
         day,
         by: operator.id(),
@@ -107,6 +110,7 @@ pub(crate) fn close_day(
     if register.drawer.is_some() {
         return Err(Refusal::DrawerOpen);
     }
+
     Ok(vec![Event::Drawer(DrawerEvent::DayClosed {
         day,
         unreplicated_receipts: ctx.queries.unreplicated_receipts(),
@@ -127,6 +131,7 @@ pub(crate) fn close_store(
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
+
     let today = by_clock(ctx);
     // Closing cannot be undone, so a store that closes after midnight must not end the day that has just begun.
     let hour = ctx.reference.settings().day_starts_at_hour;
@@ -135,12 +140,14 @@ pub(crate) fn close_store(
     let sold = register.first_sale_day.or(last_sale_day);
     let default = sold.map_or(today, |day| day.max(earliest).min(today));
     let day = day.map_or(Ok(default), parse_day)?;
+
     if day > today {
         return Err(Refusal::DayNotCurrent { day, today });
     }
     if ctx.queries.is_store_closed(&day) {
         return Err(Refusal::StoreClosed { day });
     }
+
     Ok(vec![Event::Drawer(DrawerEvent::StoreClosed {
         lanes: ctx.queries.lane_day_statuses(&day),
         books: ctx.queries.books_at_close(&day).map(Box::new),

@@ -23,15 +23,15 @@ pub(crate) fn check_assigned(
     operator: &Operator<'_>,
     settings: &Settings,
 ) -> Result<(), Refusal> {
-    let drawer = register.drawer.as_ref();
-    match drawer.filter(|_| settings.drawer_per_cashier) {
-        Some(drawer) if drawer.assigned != operator.cashier.employee => {
-            Err(Refusal::DrawerNotAssigned {
-                employee: drawer.assigned.to_string(),
-            })
-        }
-        _ => Ok(()),
+    if settings.drawer_per_cashier
+        && let Some(drawer) = &register.drawer
+        && drawer.assigned != operator.cashier.employee
+    {
+        return Err(Refusal::DrawerNotAssigned {
+            employee: drawer.assigned.to_string(),
+        });
     }
+    Ok(())
 }
 
 pub(crate) fn open_drawer(
@@ -44,6 +44,7 @@ pub(crate) fn open_drawer(
     if register.drawer.is_some() {
         return Err(Refusal::DrawerOpen);
     }
+
     Ok(vec![Event::Drawer(DrawerEvent::DrawerOpened {
         float: parse_movement_amount(float, ctx.reference.settings().currency)?,
         day: super::day::today(register, ctx),
@@ -62,10 +63,12 @@ pub(crate) fn assign(
     if register.drawer.is_none() {
         return Err(Refusal::NoDrawer);
     }
+
     let found = ctx.reference.employee(employee).filter(|found| !found.left);
     let found = found.ok_or_else(|| Refusal::UnknownEmployee {
         employee: employee.to_string(),
     })?;
+
     Ok(vec![Event::Drawer(DrawerEvent::DrawerAssigned {
         employee: found.id,
         by: operator.id(),
@@ -84,6 +87,7 @@ pub(crate) fn no_sale(
         return Err(Refusal::SaleOpen);
     }
     check_assigned(register, operator, &ctx.reference.settings())?;
+
     Ok(vec![Event::Drawer(DrawerEvent::NoSale {
         reason: require_reason(reason)?,
         by: operator.id(),
@@ -105,9 +109,11 @@ pub(crate) fn move_cash(
         CashMovement::PayOut => (Permission::PayOut, require_reason(reason)?),
     };
     operator.require(action, ctx)?;
+
     let drawer = register.drawer.as_ref().ok_or(Refusal::NoDrawer)?;
     let settings = ctx.reference.settings();
     check_assigned(register, operator, &settings)?;
+
     let amount = parse_movement_amount(amount, settings.currency)?;
     if amount.is_zero() {
         return Err(Refusal::bad_amount(Reason::ZeroMovement));
@@ -115,6 +121,7 @@ pub(crate) fn move_cash(
     if movement == CashMovement::PayOut {
         operator.check_limit(amount, |limits| limits.pay_out_minor, ctx)?;
     }
+
     let out = movement != CashMovement::PayIn;
     // Refusing an amount that exceeds the drawer's contents reveals those contents, so do it only if the
     // cashier is allowed to see them. For other cashiers, the drawer count will catch any typo.
@@ -122,6 +129,7 @@ pub(crate) fn move_cash(
     if out && may_see_balance && amount.minor() > drawer.cash_minor {
         return Err(Refusal::bad_amount(Reason::MoreThanInDrawer(amount)));
     }
+
     Ok(vec![Event::Drawer(DrawerEvent::CashMoved {
         movement,
         amount,
@@ -148,12 +156,15 @@ pub(crate) fn drop_to_safe(
     let Some((kind, currency)) = named else {
         return move_cash(register, operator, CashMovement::Drop, amount, "", ctx);
     };
+
     operator.require(Permission::CashDrop, ctx)?;
     check_assigned(register, operator, &settings)?;
+
     let amount = parse_movement_amount(amount, currency)?;
     if amount.is_zero() {
         return Err(Refusal::bad_amount(Reason::ZeroMovement));
     }
+
     Ok(vec![Event::Drawer(DrawerEvent::TenderDropped {
         kind,
         amount,
@@ -172,6 +183,7 @@ pub(crate) fn report_z(
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
+
     let mut report = register.period.as_ref().clone();
     // If this report needed approval, count that approval in the period that the report closes.
     report.approvals += u64::from(operator.approver.is_some());
@@ -205,15 +217,17 @@ pub(crate) fn parse_drawer_key(
     if matches!(kind, "check" | "voucher") {
         return Ok(Some((kind.to_owned(), settings.currency)));
     }
+
     let mut accepted = settings
         .foreign_cash
         .iter()
         .map(|rate| rate.currency.code());
     // The drawer may still hold a currency that the store no longer accepts.
     let is_known = accepted.any(|code| code == kind) || drawer.others.contains_key(kind);
-    let currency = kind.parse().ok().filter(|_| is_known);
-    let currency = currency.ok_or_else(|| Refusal::CurrencyNotAccepted {
+    if is_known && let Ok(currency) = kind.parse() {
+        return Ok(Some((kind.to_owned(), currency)));
+    }
+    Err(Refusal::CurrencyNotAccepted {
         currency: kind.chars().take(3).collect(),
-    })?;
-    Ok(Some((kind.to_owned(), currency)))
+    })
 }

@@ -87,8 +87,9 @@ pub(super) fn stocked_parts(
     let FoundItem { item, marks, .. } = found;
     let lot_of = |part: &Item| {
         let by_lot = part.selling.by_lot || item.selling.by_lot;
-        marks.lot.clone().filter(|_| by_lot)
+        if by_lot { marks.lot.clone() } else { None }
     };
+
     if !item.selling.is_kit() {
         let lot = lot_of(&item);
         return Ok(vec![StockedPart {
@@ -97,6 +98,7 @@ pub(super) fn stocked_parts(
             quantity,
         }]);
     }
+
     let mut parts = Vec::new();
     for part in kits::flatten(&item, &item.selling.kit, ctx)? {
         let missing = || Refusal::UnknownCode {
@@ -108,12 +110,15 @@ pub(super) fn stocked_parts(
             let error = QuantityError::OutOfRange(model::format_milli(milli));
             return Err(Refusal::bad_quantity(error));
         }
-        parts.extend((!stocked.selling.fee).then(|| StockedPart {
-            lot: lot_of(&stocked),
-            quantity: Quantity::from_milli(milli, stocked.sold_by),
-            item: stocked,
-        }));
+        if !stocked.selling.fee {
+            parts.push(StockedPart {
+                lot: lot_of(&stocked),
+                quantity: Quantity::from_milli(milli, stocked.sold_by),
+                item: stocked,
+            });
+        }
     }
+
     Ok(parts)
 }
 
@@ -139,6 +144,7 @@ fn part_costs(cost: UnitCost, quantity: Quantity, parts: &[StockedPart]) -> Vec<
             1
         })
     };
+
     let weights = parts
         .iter()
         .map(|part| weight(part) * i128::from(part.quantity.milli()));
@@ -164,17 +170,21 @@ pub(crate) fn move_stock(
     ctx: &Context<'_>,
 ) -> Decision {
     operator.require(operation.permission(), ctx)?;
+
     let code = args.code.trim();
     let text = args.quantity.trim();
     let mut found = find_stocked(code, ctx)?;
     items::lot(&mut found, code, args.lot)?;
+
     let currency = ctx.reference.settings().currency;
     let cost = args.cost.map(|cost| {
-        let is_delivery = matches!(operation, StockOperation::Receive { .. });
-        let cost = UnitCost::parse(cost, currency).filter(|_| is_delivery);
-        cost.ok_or(Refusal::BadCost)
+        if !matches!(operation, StockOperation::Receive { .. }) {
+            return Err(Refusal::BadCost);
+        }
+        UnitCost::parse(cost, currency).ok_or(Refusal::BadCost)
     });
     let cost = cost.transpose()?;
+
     let (operation, sign, text) = match operation {
         StockOperation::Count => return count(operator, found, (code, text), ctx),
         StockOperation::Receive { reference } => {
@@ -188,13 +198,16 @@ pub(crate) fn move_stock(
             (StockOperation::Adjust { reason }, sign, text)
         }
     };
+
     let quantity = parse_quantity(text, found.item.sold_by)?;
     let parts = stocked_parts(found, quantity, ctx)?;
     require_lots(&parts, code)?;
+
     let costs = cost.map_or(Vec::new(), |cost| part_costs(cost, quantity, &parts));
     if !costs.iter().all(|cost| cost.is_valid()) {
         return Err(Refusal::BadCost);
     }
+
     let events = parts.into_iter().enumerate().map(|(at, part)| {
         Event::Stock(StockEvent::StockMoved {
             operation: operation.clone(),
@@ -221,16 +234,19 @@ fn count(
         let description = item.description;
         return Err(Refusal::KitStock { description });
     }
+
     let is_zero = text.contains('0') && text.chars().all(|c| matches!(c, '0' | '.'));
     let milli = if is_zero {
         0
     } else {
         parse_quantity(text, item.sold_by)?.milli()
     };
-    let lot = marks.lot.filter(|_| item.selling.by_lot);
+
+    let lot = if item.selling.by_lot { marks.lot } else { None };
     let mut seen = ctx.queries.journal_ends();
     seen.truncate(COUNT_LANES_MAX);
     let stock = ctx.queries.stock();
+
     Ok(vec![Event::Stock(StockEvent::StockCounted {
         count: ShelfCount {
             milli,

@@ -33,6 +33,7 @@ pub(super) fn decide_numbered(
 ) -> Decision {
     use StockTransferStage::{Received, Requested, Shipped};
     operator.require(Permission::TransferStock, ctx)?;
+
     let own = ChainStore {
         store: ctx.store,
         name: truncate_text(&ctx.reference.settings().store_name),
@@ -40,6 +41,7 @@ pub(super) fn decide_numbered(
     let mark = ctx.store.mark();
     let lane = ctx.lane_number;
     let number = format!("T-{mark}-{lane}-{serial}");
+
     let (mut transfer, stage) = match action {
         StockTransferAction::Request { from } => (
             StockTransfer::new(number, find_store(from, ctx)?, own),
@@ -53,6 +55,7 @@ pub(super) fn decide_numbered(
         StockTransferAction::Receive { number } => (waiting(number, Shipped, ctx)?, Received),
         StockTransferAction::ReceiveNote { codes } => (read_note(codes, ctx)?, Received),
     };
+
     let mut lines = match entered {
         Some(entered) => parse_lines(entered, &transfer, stage, ctx)?,
         None if stage == Shipped => parse_lines(&as_entered(&transfer), &transfer, stage, ctx)?,
@@ -62,10 +65,12 @@ pub(super) fn decide_numbered(
     if (is_new && lines.is_empty()) || lines.len() > StockTransfer::LINES_MAX {
         return Err(Refusal::TransferLines);
     }
+
     for line in &mut lines {
         let cost = ctx.queries.stock().average_cost(&line.item);
-        line.cost = cost.filter(|_| stage == Shipped);
+        line.cost = if stage == Shipped { cost } else { None };
     }
+
     let at_ms = ctx.now.unix_ms;
     let step = match stage {
         Requested => &mut transfer.requested,
@@ -74,6 +79,7 @@ pub(super) fn decide_numbered(
     };
     *step = Some(StockTransferStep { at_ms, lines });
     transfer.validate().map_err(|_| Refusal::TransferLines)?;
+
     Ok(vec![Event::Stock(StockEvent::TransferRecorded {
         transfer: Box::new(transfer),
         is_new,
@@ -90,8 +96,10 @@ fn find_store(text: &str, ctx: &Context<'_>) -> Result<ChainStore, Refusal> {
     }
     let mut stores = ctx.queries.stock().chain_stores();
     stores.retain(|one| one.name.to_lowercase() == wanted || one.store.to_string() == wanted);
-    let only = stores.pop().filter(|_| stores.is_empty());
-    only.ok_or_else(|| Refusal::UnknownStore {
+    if stores.len() == 1 {
+        return Ok(stores.remove(0));
+    }
+    Err(Refusal::UnknownStore {
         store: truncate_text(text.trim()),
     })
 }
@@ -116,19 +124,23 @@ fn waiting(
 
 fn read_note(codes: &[String], ctx: &Context<'_>) -> Result<StockTransfer, Refusal> {
     let mut scans = DeliveryNoteScans::default();
-    let are_codes = codes.iter().all(|code| scans.add(code));
-    let note = scans.transfer().filter(|_| are_codes);
-    let note = note.ok_or(Refusal::BadDeliveryNote)?;
+    if !codes.iter().all(|code| scans.add(code)) {
+        return Err(Refusal::BadDeliveryNote);
+    }
+    let note = scans.transfer().ok_or(Refusal::BadDeliveryNote)?;
+
     if note.to.store != ctx.store {
         return Err(Refusal::TransferForOtherStore {
             number: note.number,
             store: note.to.name,
         });
     }
+
     let known = ctx.queries.stock().transfer_by_number(&note.number);
     if known.is_some_and(|known| known.from.store != note.from.store) {
         return Err(Refusal::BadDeliveryNote);
     }
+
     // The copy that came through head office is authoritative, because anyone can print a QR code.
     match waiting(&note.number, StockTransferStage::Shipped, ctx) {
         Err(Refusal::UnknownTransfer { .. }) => Ok(note),
@@ -154,6 +166,7 @@ fn parse_lines(
     if entered.len() > StockTransfer::LINES_MAX {
         return Err(Refusal::TransferLines);
     }
+
     let mut lines = Vec::new();
     for EnteredStockLine {
         code,
@@ -171,8 +184,11 @@ fn parse_lines(
             });
             continue;
         }
+
         let mut found = find_stocked(code, ctx)?;
-        if let (None, Some(lot)) = (&found.marks.lot, lot) {
+        if found.marks.lot.is_none()
+            && let Some(lot) = lot
+        {
             found.marks.lot = Some(parse_number(lot)?);
         }
         let quantity = parse_quantity(quantity, found.item.sold_by)?;
@@ -181,6 +197,7 @@ fn parse_lines(
         if stage != StockTransferStage::Requested {
             require_lots(&parts, code)?;
         }
+
         lines.extend(parts.into_iter().map(|part| StockTransferLine {
             item: part.item.id,
             lot: part.lot,
@@ -188,5 +205,6 @@ fn parse_lines(
             cost: None,
         }));
     }
+
     Ok(lines)
 }

@@ -53,6 +53,7 @@ pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Te
     if cart.live_lines().any(|line| line.detail.account.is_some()) {
         return Err(Refusal::AccountPaymentOnAccount);
     }
+
     if let Some(limit) = ctx.reference.settings().account_limit_minor
         && !amount.is_negative()
     {
@@ -63,6 +64,7 @@ pub(crate) fn charge(cart: &Cart, amount: Money, ctx: &Context<'_>) -> Result<Te
             });
         }
     }
+
     Ok(Tender::Account { customer, amount })
 }
 
@@ -78,6 +80,7 @@ pub(crate) fn add_payment(
     if lines >= CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
+
     let in_sale = cart.live_lines();
     let in_sale = in_sale.filter(|line| line.detail.account.as_ref() == Some(customer));
     let in_sale = in_sale.fold(0, |sum: i64, line| {
@@ -85,6 +88,7 @@ pub(crate) fn add_payment(
     });
     let owed = amount_owed(None, customer, ctx).saturating_sub(in_sale);
     let owed = Money::from_minor(owed, ctx.reference.settings().currency);
+
     let amount = match amount {
         Some(text) => parse_amount(text, owed)?,
         None => owed,
@@ -93,6 +97,7 @@ pub(crate) fn add_payment(
         return Err(Refusal::NothingOwed);
     }
     check_line_cost(Quantity::ONE, amount, None).map_err(Refusal::bad_amount)?;
+
     let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let line = payment_line(number, customer, amount, ctx.reference.settings().language);
     with_cart(register, ctx, |cart| {

@@ -68,12 +68,18 @@ pub(crate) fn pay(
     amount: Option<&str>,
     ctx: &Context<'_>,
 ) -> Decision {
+    debug_assert!(
+        register.cards.in_flight.is_none(),
+        "a sale has one card request in flight at a time"
+    );
+
     if register.cart.as_ref().is_some_and(voids::can_continue) {
         return voids::next_step(register, operator, ctx);
     }
     if external::needs_standalone(register, ctx) {
         return external::refer_to_standalone(register, operator, amount, ctx);
     }
+
     let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
     let paying = PaymentState::begin(register, "card", ctx)?;
     let left = paying.remaining_due();
@@ -82,6 +88,7 @@ pub(crate) fn pay(
     } else {
         charge_operation(&paying, tip, amount, ctx)?
     };
+
     let request = card_request(register, operator, paying.cart.id, terminal, operation, ctx);
     let mut events = paying.into_events();
     events.push(Event::Card(CardEvent::CardRequested { request }));
@@ -99,6 +106,7 @@ fn charge_operation(
         Some(text) => parse_amount(text, left)?,
         None => paying.payable_amount("card")?,
     };
+
     if amount.is_zero() {
         return Err(Refusal::bad_amount(Reason::NothingToCharge));
     }
@@ -106,6 +114,7 @@ fn charge_operation(
         return Err(Refusal::OverTender { left });
     }
     paying.check_tender_rules("card", amount)?;
+
     let tip = tip.map(|text| parse_amount(text, left)).transpose()?;
     let tip = tip.filter(|tip| !tip.is_zero());
     if tip.is_some() && !ctx.reference.settings().tips {
@@ -114,6 +123,7 @@ fn charge_operation(
     if tip.is_some_and(|tip| tip > amount) {
         return Err(Refusal::bad_amount(Reason::TipTooLarge));
     }
+
     Ok(CardOperation::Pay { amount, tip })
 }
 
@@ -136,11 +146,14 @@ fn refund_operation(
         Some((&charge.terminal, source, original, min_amount(most, owed)))
     });
     let (terminal, source, original, most) = charged.ok_or(Refusal::NoCardToRefund)?;
+
     let amount = amount.map_or(Ok(most), |text| parse_amount(text, owed))?;
     if amount.is_zero() || amount > most {
         return Err(Refusal::bad_amount(Reason::CardRefundOutOfRange(most)));
     }
+    debug_assert!(amount <= owed, "a refund never exceeds what is owed");
     refunds.check_allowed(RefundMethod::Card, amount)?;
+
     Ok(CardOperation::Refund {
         amount,
         tip: None,
@@ -163,6 +176,7 @@ pub(crate) fn void(
     let Tender::Card { amount, card } = cart.tenders.get(place)? else {
         return None;
     };
+
     // There is no charge to reverse.
     if card.approval.charge_at.is_some() {
         return None;
@@ -173,12 +187,14 @@ pub(crate) fn void(
     if amount.is_negative() {
         return Some(Err(Refusal::CardRefunded));
     }
+
     let operation = CardOperation::Reverse {
         amount: card.approval.amount,
         original: card.approval.transaction.clone(),
         tender: Some(number),
         source: None,
     };
+
     // A sale that came from another lane was charged at that lane's terminal.
     let mut request = card_request(register, operator, cart.id, terminal, operation, ctx);
     request.terminal.clone_from(&card.terminal);
@@ -211,6 +227,7 @@ pub(crate) fn cancel(register: &Register, operator: &Operator<'_>, ctx: &Context
             amount: open.request.operation.amount(),
         });
     }
+
     Ok(vec![Event::Card(CardEvent::CardCanceled {
         number: open.request.number,
         by: operator.id(),
@@ -237,6 +254,7 @@ pub(crate) fn defer(
             amount: open.request.operation.amount(),
         })?;
     operator.require(Permission::DeferCard, ctx)?;
+
     Ok(vec![Event::Card(CardEvent::CardDeferred {
         request: Box::new(open.request.clone()),
         unknown_reason: unknown_reason.clone(),
@@ -261,6 +279,7 @@ pub fn handle_card_response(
     let request = &pending.request;
     let open = register.cards.in_flight.as_ref();
     let late = open.is_none_or(|open| open.request.number != number);
+
     let response = match response.clone() {
         CardResponse::Unknown { .. } if late || pending.unknown_reason.is_some() => {
             return Ok(Vec::new());
@@ -268,6 +287,7 @@ pub fn handle_card_response(
         response => normalize_response(register, pending, late, response, ctx),
     };
     let (response, charged) = decline_wrong_brand(register, request, late, response, ctx);
+
     let mut events = vec![Event::Card(CardEvent::CardResponded {
         request: Box::new(request.clone()),
         response: response.clone(),
@@ -277,8 +297,10 @@ pub fn handle_card_response(
     if let Some(approval) = charged.filter(|approval| approval.charge_at.is_none()) {
         events.extend(reverse_late_charge(register, request, &approval, ctx));
     }
+
     match (response, &request.operation) {
         (CardResponse::Approved { approval }, _) if approval.charge_at.is_some() => {
+            debug_assert!(!late, "a late offline approval is declined");
             events.extend(on_approved(register, request, *approval, ctx)?);
             return Ok(offline::reserve_or_decline(register, request, events, ctx));
         }
@@ -312,6 +334,7 @@ pub fn handle_card_response(
         }
         _ => {}
     }
+
     Ok(events)
 }
 
@@ -375,7 +398,11 @@ fn brand_mismatch(
     ctx: &Context<'_>,
 ) -> Option<String> {
     let cart = register.cart.as_ref()?;
-    let quoted = terms::quoted_brand(cart).filter(|_| ctx.book.depends_on_tenders())?;
+    if !ctx.book.depends_on_tenders() {
+        return None;
+    }
+
+    let quoted = terms::quoted_brand(cart)?;
     let brand = approval.brand.as_deref()?;
     let pays = matches!(request.operation, CardOperation::Pay { .. });
     let differs = pays && normalize_brand(brand) != normalize_brand(quoted);
@@ -408,14 +435,16 @@ fn on_approved(
             ..
         } => {
             let extra = tip.unwrap_or(Money::zero(amount.currency()));
-            approval.tip =
-                tip.and_then(|_| voids::find_card_tender(source.as_ref()?, ctx)?.1.tip());
-            approval.cash_back = tip.and_then(|_| {
-                voids::find_card_tender(source.as_ref()?, ctx)?
-                    .1
-                    .approval
-                    .cash_back
-            });
+            let original = if tip.is_some()
+                && let Some(source) = source
+            {
+                voids::find_card_tender(source, ctx)
+            } else {
+                None
+            };
+            approval.tip = original.as_ref().and_then(|(_, card)| card.tip());
+            approval.cash_back = original.and_then(|(_, card)| card.approval.cash_back);
+
             let refunded = min_amount(approval.amount - extra, *amount);
             (-refunded, source.clone())
         }
@@ -441,6 +470,7 @@ fn on_approved(
             return Ok(paid_back(register, request, tender.unwrap_or(0), ctx));
         }
     };
+
     let tender = Tender::Card {
         amount,
         card: Box::new(CardPayment {
@@ -478,6 +508,7 @@ fn paid(register: &Register, request: &CardRequest, tender: Tender, ctx: &Contex
         cashier: register.cashier.as_ref().unwrap_or(&requester),
         approver: None,
     };
+
     let mut events = apply_accepted_tenders(register, &operator, vec![tender], ctx)?;
     match takeover::taken_over_by(register, ctx) {
         // Another lane took over the sale, so do not complete it. Keep the tender, so that the store can
@@ -501,6 +532,7 @@ fn next_void_step(
     let mut after = register.clone();
     let each = events.iter();
     each.for_each(|event| crate::evolve(&mut after, event));
+
     if after.cart.as_ref().is_some_and(voids::can_continue) {
         voids::next_step(&after, operator, ctx).unwrap_or_default()
     } else {
@@ -537,6 +569,7 @@ fn reverse_late_charge(
     let CardOperation::Pay { .. } = request.operation else {
         return Vec::new();
     };
+
     let operation = CardOperation::Reverse {
         amount: approval.amount,
         original: approval.transaction.clone(),

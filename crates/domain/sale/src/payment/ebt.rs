@@ -54,6 +54,7 @@ pub(crate) fn payable_minor(
         .iter()
         .map(|one| (one.rule_kind(), one.amount().minor()));
     let payments = Vec::from_iter(brought.chain(tendered));
+
     let used: BTreeSet<&str> = payments.iter().map(|(kind, _)| *kind).collect();
     let mut groups = vec![vec![kind]];
     for other in used {
@@ -65,6 +66,7 @@ pub(crate) fn payable_minor(
             groups.extend(larger);
         }
     }
+
     // A line that a tender may never pay for must not make room for it on an excluded item.
     let may_pay = |kind: &str, line: &Line| {
         let is_barred = match kind {
@@ -74,6 +76,7 @@ pub(crate) fn payable_minor(
         };
         !is_barred && restriction(settings, kind).is_some_and(|rule| allows(rule, line, reference))
     };
+
     let left = |group: &Vec<&str>| {
         let lines = cart.live_lines().zip(&totals.lines);
         let sold = lines.filter(|(line, _)| line.detail.returned.is_none());
@@ -99,6 +102,7 @@ pub(crate) fn ebt_tender(
             && line.detail.returned.is_none()
     });
     eligible.sort_by_key(|(line, _)| Reverse(line.tax.rate));
+
     let zero = Money::zero(max.currency());
     let mut amount = zero;
     let mut lines = Vec::new();
@@ -110,5 +114,7 @@ pub(crate) fn ebt_tender(
             lines.push((line.number, part));
         }
     }
+
+    debug_assert!(amount.is_zero() || amount <= max, "EBT never gives change");
     Tender::Ebt { amount, lines }
 }

@@ -27,6 +27,7 @@ pub(crate) fn check_accepted(with: &PaymentMethod, settings: &Settings) -> Resul
             !settings.disabled_tenders.contains(with.kind()),
         ),
     };
+
     if is_accepted {
         Ok(())
     } else {
@@ -57,6 +58,7 @@ pub(crate) fn refer_to_standalone(
 ) -> Decision {
     let with = PaymentMethod::StandaloneCard;
     let events = pay_with(register, operator, &with, amount, ctx)?;
+
     let tendered = events.iter().find_map(|event| match event {
         Event::Cart(CartEvent::Tendered { tender, .. }) => Some(tender.amount()),
         _ => None,
@@ -73,6 +75,8 @@ pub(crate) fn refund(
     refunds: &RefundPlan,
     settings: &Settings,
 ) -> Result<Tender, Refusal> {
+    debug_assert!(amount.minor() > 0, "the amount to refund is positive");
+
     let tender = match with {
         PaymentMethod::Custom { name } => Tender::Custom {
             kind: custom_tender_kind(name),
@@ -80,6 +84,7 @@ pub(crate) fn refund(
         },
         _ => Tender::StandaloneCard { amount: -amount },
     };
+
     let source = refunds.source(tender.properties().refund, amount);
     match source {
         Some(source) if source.origin.rule_kind() == tender.rule_kind() => Ok(tender),

@@ -41,6 +41,7 @@ struct Flow {
 impl Flow {
     fn pay(&mut self, fund: usize, line: usize, minor: i64) {
         self.unpaid[line] -= minor;
+        debug_assert!(self.unpaid[line] >= 0, "no line is paid for twice");
         *self.paid[line].entry(fund).or_default() += minor;
         self.paid[line].retain(|_, minor| *minor > 0);
     }
@@ -53,6 +54,7 @@ impl Flow {
             self.pay(fund, line, minor);
             left -= minor;
         }
+
         while left > 0
             && let Some(path) = self.find_path(fund)
         {
@@ -66,6 +68,7 @@ impl Flow {
             }
             left -= minor;
         }
+
         left
     }
 
@@ -88,6 +91,7 @@ impl Flow {
                 }
             }
         }
+
         None
     }
 }
@@ -133,6 +137,7 @@ fn assign<'a>(
     lines.retain(|(_, value)| *value > 0);
     lines.sort_by_key(|(line, _)| !line.is_non_merchandise());
     funds.sort_by_key(|fund| (fund.line.is_none(), spending_order(&fund.origin)));
+
     let allowed = |fund: &Fund| {
         let is_allowed = |line: &Line| match fund.line {
             Some(number) => line.number == number,
@@ -145,17 +150,22 @@ fn assign<'a>(
         unpaid: lines.iter().map(|(_, value)| *value).collect(),
         paid: vec![BTreeMap::new(); lines.len()],
     };
+
     let left = (funds.iter().enumerate()).map(|(place, fund)| flow.spend(place, fund.minor));
     let left: Vec<i64> = left.collect();
     let is_blocked = [&left, &flow.unpaid]
         .iter()
         .all(|all| all.iter().any(|minor| *minor > 0));
+
     // A manager may have approved an exception, or the rules may have changed since payment began. The money
     // has moved by then, so it pays for whatever is unpaid.
     flow.allowed.fill(Vec::from_iter(0..lines.len()));
-    for (place, minor) in left.into_iter().enumerate().filter(|_| is_blocked) {
-        flow.spend(place, minor);
+    if is_blocked {
+        for (place, minor) in left.into_iter().enumerate() {
+            flow.spend(place, minor);
+        }
     }
+
     let mut used = Vec::new();
     for ((line, _), paid) in lines.iter().zip(flow.paid) {
         for (place, minor) in paid {
@@ -167,6 +177,7 @@ fn assign<'a>(
             part.add_to(&mut used);
         }
     }
+
     funds.retain(|fund| fund.minor > 0);
     FundAssignment {
         used,
@@ -207,6 +218,7 @@ pub(crate) fn check_exchange(
     {
         return Ok(());
     }
+
     let sold = || {
         cart.live_lines()
             .filter(|line| line.detail.returned.is_none())
@@ -234,26 +246,27 @@ pub(crate) fn for_receipt(receipt: &Receipt, reference: &dyn Reference) -> Optio
     {
         return None;
     }
+
     if failpoints::is("exchange-forgets-origin") {
         (funds.iter_mut()).for_each(|fund| fund.origin = FundOrigin::Cash);
     }
+
     for mut fund in payments.iter().cloned() {
         // An EBT tender names its lines, because it determined their tax.
-        let tenders = receipt
-            .tenders
-            .iter()
-            .filter(|_| fund.origin == FundOrigin::Ebt);
-        let covered = tenders.filter_map(|tender| match tender {
-            Tender::Ebt { lines, .. } => Some(lines),
-            _ => None,
-        });
-        for (line, amount) in covered.flatten().collect::<Vec<_>>() {
-            let mut part = fund.split_off(amount.minor());
-            part.line = Some(*line);
-            part.add_to(&mut funds);
+        for tender in &receipt.tenders {
+            if fund.origin == FundOrigin::Ebt
+                && let Tender::Ebt { lines, .. } = tender
+            {
+                for (line, amount) in lines {
+                    let mut part = fund.split_off(amount.minor());
+                    part.line = Some(*line);
+                    part.add_to(&mut funds);
+                }
+            }
         }
         fund.add_to(&mut funds);
     }
+
     let used = assign(funds, receipt.sold_lines(), reference).used;
     (used != payments).then_some(used)
 }

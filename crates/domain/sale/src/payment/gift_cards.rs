@@ -41,6 +41,7 @@ pub(crate) fn spend(
         let can_pay = here > 0 && amount.is_none();
         ctx.request_balance(LimitedResource::GiftCard(number.clone()), can_pay)?;
     }
+
     let held = held?;
     let held = failpoints::instead("gift-card-never-empty", due, held);
     let amount = amount.unwrap_or(min_amount(held, due));
@@ -49,6 +50,7 @@ pub(crate) fn spend(
             left: Money::from_minor(here.max(0), held.currency()),
         });
     }
+
     Ok(Tender::GiftCard {
         number,
         amount,
@@ -69,6 +71,7 @@ pub(crate) fn refund(
         ctx.request_balance(LimitedResource::GiftCard(number.clone()), false)?;
     }
     let held = held?;
+
     Ok(Tender::GiftCard {
         number,
         amount,

@@ -34,6 +34,7 @@ pub(crate) fn pay_with(
         paying.check_tender_rules(with.rule_kind(), tender.amount())?;
         paying.apply_tenders(register, operator, vec![tender], ctx)
     };
+
     // Like `pay`, but first parses and validates an amount in the store's currency.
     let spend = |build: &dyn Fn(&mut PaymentState<'_>, TenderAmounts) -> Built| {
         pay(&|paying| {
@@ -41,6 +42,7 @@ pub(crate) fn pay_with(
             build(paying, amounts)
         })
     };
+
     match with {
         PaymentMethod::Card { tip } => card::pay(register, operator, tip.as_deref(), amount, ctx),
         PaymentMethod::ForeignCash { currency } => pay(&|paying| {
@@ -111,6 +113,7 @@ fn tender_amounts(
     if amount.is_zero() {
         return Err(Refusal::bad_amount(Reason::ZeroTender));
     }
+
     let max = paying.max_tender(with.rule_kind());
     if amount > max && !matches!(with, PaymentMethod::Voucher { .. }) {
         return Err(Refusal::OverTender { left: max });
@@ -119,6 +122,7 @@ fn tender_amounts(
     if max.is_zero() {
         return Err(Refusal::bad_amount(Reason::NothingToCharge));
     }
+
     Ok(TenderAmounts {
         requested,
         left,
@@ -149,6 +153,7 @@ fn refund(
         | PaymentMethod::Check { .. }
         | PaymentMethod::Card { .. } => return Err(Refusal::NotForRefunds),
     };
+
     let owed = -paying.remaining_due();
     let refunds = paying.refund_plan(ctx);
     let amount = match amount {
@@ -162,6 +167,7 @@ fn refund(
         return Err(Refusal::bad_amount(Reason::ZeroTender));
     }
     refunds.check_allowed(method, amount)?;
+
     let source = refunds.source(method, amount).map(|fund| fund.origin);
     let tender = match with {
         PaymentMethod::GiftCard { number } => {
@@ -190,5 +196,6 @@ fn refund(
             amount: -amount,
         },
     };
+
     paying.apply_tenders(register, operator, vec![tender], ctx)
 }

@@ -42,6 +42,11 @@ pub(crate) fn accept_or_decline(
     approval: Box<CardApproval>,
     ctx: &Context<'_>,
 ) -> CardResponse {
+    debug_assert!(
+        approval.charge_at.is_some(),
+        "declining is safe only for a card that was not charged"
+    );
+
     let settings = ctx.reference.settings();
     match check_limits(register, request, &approval, &settings.offline_cards) {
         Ok(()) => CardResponse::Approved { approval },
@@ -60,6 +65,7 @@ fn check_limits(
     let CardOperation::Pay { amount, tip } = &request.operation else {
         return Err(String::new());
     };
+
     let requested = tip.map_or(*amount, |tip| *amount + tip);
     let brand = approval.brand.as_deref().unwrap_or_default();
     let floor = limits.floor_limit_minor(brand);
@@ -71,6 +77,7 @@ fn check_limits(
         let floor = Money::from_minor(floor, requested.currency());
         return Err(format!(": the offline limit for {brand} is {floor}"));
     }
+
     let (payments, sum) = uncharged_totals(register);
     let sum = Money::from_minor(sum.saturating_add(requested.minor()), requested.currency());
     // `reserve_or_decline` enforces the limit across lanes. This check enforces it for a single lane, even
@@ -94,6 +101,7 @@ pub(crate) fn reserve_or_decline(
         reservations: Reservations::with_daily_risk(register, ctx),
         ..*ctx
     };
+
     gate::reserve_resources(register, events, ctx).unwrap_or_else(|_| {
         let reason = "the acquirer cannot be reached: the store has reached its limit for offline \
              payments"
@@ -129,6 +137,7 @@ pub fn handle_offline_charge(
     let own = register.cards.uncharged.get(&payment.card.number);
     let own = own.filter(|own| own.source == payment.source);
     let payment = own.unwrap_or(payment);
+
     let response = match response.clone() {
         CardResponse::Approved { approval } => CardResponse::Approved {
             approval: Box::new(approval.sanitized()),
@@ -146,6 +155,7 @@ pub fn handle_offline_charge(
             }
         }
     };
+
     Ok(vec![Event::Card(CardEvent::CardCharged {
         payment: Box::new(payment.clone()),
         response,

@@ -34,9 +34,11 @@ fn customer_and_value(
     ctx: &Context<'_>,
 ) -> Result<(CustomerId, PointsValue), Refusal> {
     let worth = ctx.reference.settings().points.clone();
-    let customer = cart.customer.as_ref().map(|(id, _)| id.clone());
-    let customer = customer.filter(|_| worth.value_minor > 0 && worth.is_valid());
-    Ok((customer.ok_or(Refusal::NoPoints)?, worth))
+    let (customer, _) = cart.customer.as_ref().ok_or(Refusal::NoPoints)?;
+    if worth.value_minor <= 0 || !worth.is_valid() {
+        return Err(Refusal::NoPoints);
+    }
+    Ok((customer.clone(), worth))
 }
 
 /// Returns a customer's points as far as this lane knows, minus what the open sale has spent.
@@ -64,6 +66,7 @@ pub(crate) fn spend(
     let (customer, worth) = customer_and_value(cart, ctx)?;
     let step = i64::from(worth.step);
     let available = balance(cart, &customer, ctx);
+
     let steps = match amount {
         Some(amount) if amount.minor() % worth.value_minor != 0 => {
             let one = Money::from_minor(worth.value_minor, due.currency());
@@ -72,6 +75,7 @@ pub(crate) fn spend(
         Some(amount) => amount.minor() / worth.value_minor,
         None => (due.minor() / worth.value_minor).min(available / step),
     };
+
     let points = steps.saturating_mul(step);
     if steps <= 0 || points > available {
         if due.minor() >= worth.value_minor {
@@ -82,10 +86,16 @@ pub(crate) fn spend(
             step: worth.step,
         });
     }
+
+    let minor = steps.saturating_mul(worth.value_minor);
+    debug_assert!(
+        minor <= amount.unwrap_or(due).minor(),
+        "points never pay more than was asked for"
+    );
     Ok(Tender::Points {
         customer,
         points,
-        amount: Money::from_minor(steps.saturating_mul(worth.value_minor), due.currency()),
+        amount: Money::from_minor(minor, due.currency()),
         balance: available - points,
     })
 }
@@ -99,10 +109,12 @@ pub(crate) fn refund(
     source: Option<FundOrigin>,
     ctx: &Context<'_>,
 ) -> Result<Tender, Refusal> {
-    let (customer, points) = match source.filter(|_| !ctx.in_training) {
+    debug_assert!(amount.is_negative(), "a refund is a negative tender");
+
+    let (customer, points) = match source {
         Some(FundOrigin::Points {
             customer, points, ..
-        }) => (customer, -points),
+        }) if !ctx.in_training => (customer, -points),
         _ => {
             let (customer, worth) = customer_and_value(cart, ctx)?;
             let step = i64::from(worth.step);
@@ -110,6 +122,7 @@ pub(crate) fn refund(
             (customer, points.minor())
         }
     };
+
     Ok(Tender::Points {
         balance: balance(cart, &customer, ctx).saturating_sub(points),
         customer,

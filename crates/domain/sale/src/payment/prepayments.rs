@@ -49,7 +49,11 @@ pub(crate) fn refund_event(
 ) -> Option<Event> {
     let tenders = affected(register, number);
     let tenders = Vec::from_iter(tenders.map(|tender| (tender.kind().to_owned(), tender.amount())));
-    let cart = register.cart.as_ref().filter(|_| !tenders.is_empty())?;
+    if tenders.is_empty() {
+        return None;
+    }
+    let cart = register.cart.as_ref()?;
+
     let cashier = register.cashier.as_ref().map(|cashier| &cashier.employee);
     Some(Event::Drawer(DrawerEvent::PrepaymentRefunded {
         cart: cart.id,
@@ -80,6 +84,7 @@ pub(crate) fn evolve(register: &mut Register, event: &Event) {
         let cashier = register.cashier.as_ref();
         cashier.is_none_or(|cashier| cashier.employee != *employee)
     };
+
     register.prepaid_tenders = match event {
         Event::Sale(SaleEvent::Resumed { open, .. }) => open.tenders.len(),
         Event::Session(SessionEvent::SignedIn { employee, .. }) if is_other(employee) => {

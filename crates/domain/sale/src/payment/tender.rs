@@ -75,10 +75,12 @@ impl<'a> PaymentState<'a> {
         if cart.tenders.len() >= TENDERS_MAX {
             return Err(Refusal::bad_amount(Reason::TooManyTenders(TENDERS_MAX)));
         }
+
         ctx.request_return_data(cart);
         let valued = recheck_returns(cart, ctx)?;
         let settings = ctx.reference.settings();
         crate::cart::bans::check_cart(cart, ctx)?;
+
         let (mut cart, book, mut events) = match cart.phase {
             CartPhase::Paying { .. } => (Cow::Borrowed(cart), ctx.book, Vec::new()),
             CartPhase::Selling => {
@@ -87,11 +89,14 @@ impl<'a> PaymentState<'a> {
                 (quoted.cart, quoted.book, quoted.events)
             }
         };
-        if let Some(valued) = valued.filter(|_| cart.phase == CartPhase::Selling) {
+        if let Some(valued) = valued
+            && cart.phase == CartPhase::Selling
+        {
             register::evolve_cart(cart.to_mut(), &valued);
             events.push(Event::Cart(valued));
         }
         terms::check_price_for_tender(&cart, book, tender, settings.currency, ctx)?;
+
         let (at, due, totals) = match cart.phase {
             CartPhase::Paying { at, due } => (at, due, None),
             CartPhase::Selling => {
@@ -111,6 +116,7 @@ impl<'a> PaymentState<'a> {
                 (ctx.now, totals.total, Some(totals))
             }
         };
+
         Ok(PaymentState {
             book,
             totals,
@@ -197,6 +203,7 @@ impl<'a> PaymentState<'a> {
         let totals = self.compute_totals();
         let payable = self.payable_amount(EBT_TENDER_KIND)?;
         let mut max = min_amount(requested.unwrap_or(payable), payable);
+
         // Removing tax lowers the amount due. EBT never gives change, so the tender may then have to shrink.
         // A smaller tender leaves more of the sale taxed, which raises the amount due again, so the second
         // attempt always fits.
@@ -206,6 +213,7 @@ impl<'a> PaymentState<'a> {
             if amount.is_zero() || requested.is_some_and(|requested| requested > amount) {
                 return Err(not_eligible(EBT_TENDER_KIND, amount));
             }
+
             self.set_ebt_coverage(register::ebt_by_line(
                 self.cart.tenders.iter().chain([&tender]),
             ));
@@ -225,10 +233,12 @@ impl<'a> PaymentState<'a> {
         let Some(rule) = self.settings.tenders.get(tender) else {
             return Ok(());
         };
+
         let payable = self.payable_amount(tender)?;
         if min_amount(amount, left) > payable {
             return Err(not_eligible(tender, payable));
         }
+
         let minor = |minor| Money::from_minor(minor, left.currency());
         let tender = tender.to_owned();
         let counts = min_amount(amount, left);
@@ -236,6 +246,7 @@ impl<'a> PaymentState<'a> {
             let least = minor(rule.min_minor);
             return Err(Refusal::TenderTooSmall { tender, least });
         }
+
         let same = self.cart.tenders.iter().filter(|t| t.rule_kind() == tender);
         let before = same.fold(0_i64, |sum, t| sum.saturating_add(t.amount().minor()));
         let max = rule.max_minor.unwrap_or(i64::MAX).saturating_sub(before);
@@ -243,6 +254,7 @@ impl<'a> PaymentState<'a> {
             let left = minor(max.max(0));
             return Err(Refusal::TenderTooLarge { tender, left });
         }
+
         if rule.whole && amount < left {
             return Err(Refusal::TenderMustCoverTotal { tender, left });
         }
@@ -287,6 +299,7 @@ impl<'a> PaymentState<'a> {
                 tenders.push(Tender::Rounding { amount });
             }
         }
+
         let mut all = self.cart.tenders.clone();
         let mut paid = self.already_paid;
         for tender in tenders {
@@ -297,6 +310,7 @@ impl<'a> PaymentState<'a> {
             }));
             all.push(tender);
         }
+
         let settled = if self.due.is_negative() {
             paid <= self.due
         } else {
@@ -311,6 +325,7 @@ impl<'a> PaymentState<'a> {
                 receipt: Box::new(receipt),
             }));
         }
+
         Ok(self.events)
     }
 
@@ -322,15 +337,22 @@ impl<'a> PaymentState<'a> {
         change: Money,
         ctx: &Context<'_>,
     ) -> Receipt {
+        debug_assert!(
+            self.due.is_negative() || !change.is_negative(),
+            "only a fully paid sale gets a receipt"
+        );
+
         let cart = self.cart.as_ref();
         let priced = || price_cart(cart, self.book, self.at, self.settings.currency);
         let totals = self.totals.take().unwrap_or_else(priced);
+
         let id = receipt_id(register, ctx);
         let at = cart.promotion_time(self.at);
         let coupons_printed =
             crate::pricing::printed_coupons::issue(&id, (cart, &totals), (self.book, at), ctx);
         let coupons_used = terms::used_coupons(cart, self.book, &totals, self.settings.currency);
         let secret = (!register.is_training).then(|| lookup::secret(&format!("receipt {id}"), ctx));
+
         Receipt {
             id,
             cart: cart.id,
@@ -385,6 +407,7 @@ pub(crate) fn check_sale(
         if cart.is_none_or(|cart| cart.id != expect.cart) {
             return Err(Refusal::OtherSale);
         }
+
         // Starting the payment can reprice the sale, so compare with the balance after that.
         let due = match PaymentState::in_progress(register, ctx) {
             Some(paying) => paying.remaining_due(),
@@ -394,6 +417,7 @@ pub(crate) fn check_sale(
             return Err(Refusal::TotalChanged { due });
         }
     }
+
     cart.map_or(Ok(()), crate::cart::refused_scans::check_none)
 }
 
@@ -447,6 +471,7 @@ pub(crate) fn tender_cash(
 ) -> Decision {
     let paying = PaymentState::begin(register, "cash", ctx)?;
     drawer::check_assigned(register, operator, &paying.settings)?;
+
     let left = paying.remaining_due();
     let to_pay = round_to_cash(left, &paying.settings);
     let amount = match amount {
@@ -457,6 +482,7 @@ pub(crate) fn tender_cash(
             if left.is_negative() { -given } else { given }
         }
     };
+
     check_cash(amount, left, to_pay)?;
     if left.is_negative() {
         // If the cash refund was rounded up, check only the unrounded amount against what may be refunded.
@@ -467,6 +493,7 @@ pub(crate) fn tender_cash(
     } else {
         paying.check_tender_rules("cash", amount)?
     }
+
     let settles = if left.is_negative() {
         amount <= to_pay
     } else {
@@ -516,11 +543,13 @@ pub(crate) fn foreign_cash_tender(
     let rate = rate.ok_or_else(|| Refusal::CurrencyNotAccepted {
         currency: currency.chars().take(3).collect(),
     })?;
+
     let text = amount.ok_or_else(|| bad(Reason::ForeignAmountNeeded))?;
     let given = Money::parse(text, rate.currency).map_err(Refusal::bad_amount)?;
     if given.minor() <= 0 || given.minor() > rate.currency.approx_minor_for_usd(CASH_DOLLARS_MAX) {
         return Err(Refusal::bad_amount(Reason::ForeignAmountOutOfRange(given)));
     }
+
     let amount = rate.convert(given, paying.settings.currency);
     let amount = amount.ok_or_else(|| bad(Reason::NoRate))?;
     Ok(Tender::ForeignCash {
@@ -540,10 +569,12 @@ pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decis
     if !exists {
         return Err(Refusal::NoSuchTender { number });
     }
+
     let mut events = vec![Event::Cart(CartEvent::TenderVoided {
         cart: cart.id,
         number,
     })];
+
     let kept = (1..)
         .zip(&cart.tenders)
         .filter(|(place, _)| *place != number);
@@ -555,6 +586,7 @@ pub(crate) fn void(register: &Register, number: u32, ctx: &Context<'_>) -> Decis
         paying.set_ebt_coverage(covered);
         events.push(paying.amount_due_event());
     }
+
     Ok(events)
 }
 

@@ -52,6 +52,7 @@ pub(crate) fn check_voucher(
     if pays_for_gift_card(cart, voucher, left) {
         return Err(Refusal::NotForGiftCards);
     }
+
     let tenders = cart.tenders.iter().chain([voucher]);
     let vouchers = tenders.filter(|tender| matches!(tender, Tender::Voucher { .. }));
     let vouchers = sum(vouchers.map(|tender| tender.amount().minor()));

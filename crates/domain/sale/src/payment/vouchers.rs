@@ -32,6 +32,7 @@ pub(crate) fn spend_voucher(
             receipt,
         });
     }
+
     Ok(Tender::Voucher {
         number,
         face,
@@ -47,11 +48,13 @@ fn parse_store_credit(text: &str, ctx: &Context<'_>) -> Result<BearerCode, Refus
     let Some(issuer) = ReceiptCode::from_store_credit(&label) else {
         return Ok(code);
     };
+
     let full = code.expose();
     let note = BearerCode::from(&full[..full.len() - issuer.mark.map_or(0, |mark| mark.len() + 1)]);
     let Some(receipt) = issuer.other_store_code(ctx.store) else {
         return Ok(note);
     };
+
     ctx.request_remote_receipt(&receipt);
     // If the receipt is unknown, use the four-character store mark from the code in place of the store's
     // name.
@@ -79,12 +82,14 @@ pub(crate) fn spend_credit(
     let known = known.ok_or_else(|| Refusal::UnknownCredit {
         number: number.expose().to_owned(),
     })?;
+
     let here = cart.tenders.iter().map(|tender| match tender {
         Tender::StoreCredit { number: n, amount } if *n == number => amount.minor(),
         _ => 0,
     });
     let left = here.fold(known, i64::saturating_sub);
     let left = Money::from_minor(left, due.currency());
+
     let amount = amount.unwrap_or(min_amount(left, due));
     if amount > left || amount.minor() <= 0 {
         return Err(Refusal::InsufficientCredit { left });

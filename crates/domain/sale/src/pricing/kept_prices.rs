@@ -43,14 +43,17 @@ pub(crate) fn update_for_new_items(
     {
         return None;
     }
+
     let then = cart.promotion_time(ctx.now).into();
     if ctx.reference.version() <= cart.book && !ctx.book.may_change_between(then, ctx.now.into()) {
         return None;
     }
+
     let settings = ctx.reference.settings();
     let before = price_cart(cart, ctx.book, ctx.now, settings.currency);
     let (mut newer, prices) = reprice::with_latest_prices(cart, ctx.reference, ctx.now);
     let price = |cart: &Cart| price_cart(cart, ctx.latest_book, ctx.now, settings.currency);
+
     let kept = Box::new(KeptPrices {
         name: i18n::register::EARLIER_PRICE
             .localize(settings.locale())
@@ -62,6 +65,7 @@ pub(crate) fn update_for_new_items(
         lines: increases(&before, &price(&newer)),
     });
     newer.terms.kept_prices = Some(kept.clone());
+
     Some(Event::Cart(CartEvent::Repriced {
         cart: cart.id,
         book: newer.book,
@@ -82,11 +86,18 @@ fn increases(before: &Totals, after: &Totals) -> BTreeMap<u32, (i64, i64)> {
     if increase <= 0 {
         return BTreeMap::new();
     }
+
     let weights = Vec::from_iter(changes.iter().map(|change| *change.max(&0)));
     let shares = apportion(
         Money::from_minor(increase, after.total.currency()),
         &weights,
     );
+
+    debug_assert!(
+        shares.iter().map(|share| share.minor()).sum::<i64>() == increase,
+        "the discounts make up for the whole increase"
+    );
+
     let lines = after.lines.iter().zip(shares);
     let kept =
         lines.map(|(total, share)| (total.line, (share.minor(), (total.net() - share).minor())));
@@ -119,19 +130,27 @@ pub(crate) fn apply<'a>(
         times,
         funded_by: None,
     };
+
     let discounted = lines.filter_map(|total| {
         // A current promotion may have lowered the price already, and the two do not add up.
         let (most, price) = *kept.lines.get(&total.line)?;
         let minor = most.min(total.net().minor() - price.max(0));
-        (minor > 0).then(|| {
-            let amount = Money::from_minor(minor, total.extended.currency());
-            total.discount += amount;
-            total.promotions.push(discount(amount, 0));
-            // The discount applies to the line as a whole, so its units no longer have prices of their own.
-            total.units.clear();
-            amount
-        })
+        if minor <= 0 {
+            return None;
+        }
+
+        let amount = Money::from_minor(minor, total.extended.currency());
+        total.discount += amount;
+        debug_assert!(
+            !total.net().is_negative(),
+            "a discount never exceeds the price"
+        );
+        total.promotions.push(discount(amount, 0));
+        // The discount applies to the line as a whole, so its units no longer have prices of their own.
+        total.units.clear();
+        Some(amount)
     });
+
     let sum = discounted.reduce(|sum, amount| sum + amount)?;
     Some(discount(sum, 1))
 }

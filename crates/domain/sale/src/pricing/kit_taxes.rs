@@ -19,6 +19,7 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
     if !lines.iter().any(|(line, _)| is_split(line)) {
         return tax::assess_tax(cart, lines, at);
     }
+
     let mut renumbered = cart.clone();
     let mut parts = Vec::new();
     let mut owners = Vec::new();
@@ -34,14 +35,17 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
             owners.push(owner);
         }
     }
+
     let mut assessed = Vec::from_iter(parts.iter().map(|(part, total)| (part, total.clone())));
     tax::assess_tax(&renumbered, &mut assessed, at);
+
     for ((part, taxed), owner) in assessed.into_iter().zip(owners) {
         let (line, total) = &mut lines[owner];
         if !is_split(line) {
             *total = taxed;
             continue;
         }
+
         let mut taxes = Vec::new();
         add_tax(&mut taxes, part, &taxed);
         total.tax += taxed.tax;
@@ -66,22 +70,22 @@ fn split(
     if !is_split(line) {
         return vec![(line.clone(), total.clone(), ebt_paid)];
     }
+
     let taxes = &line.detail.kit_taxes;
     let weights = taxes
         .iter()
         .map(|one| i64::try_from(one.weight).unwrap_or(i64::MAX));
     let weights = Vec::from_iter(weights);
+
     let parts = taxes.iter().enumerate().map(|(at, one)| {
         let share = |amount: Money| apportion(amount, &weights)[at];
         let mut part = line.clone();
         let mut total = total.clone();
         part.tax = one.tax.clone();
         // Dividing the net price instead of the extended one keeps every part's net price positive.
-        (total.extended, total.discount, total.deposit) = (
-            share(total.net()) + share(total.discount),
-            share(total.discount),
-            share(total.deposit),
-        );
+        total.extended = share(total.net()) + share(total.discount);
+        total.discount = share(total.discount);
+        total.deposit = share(total.deposit);
         for promotion in &mut total.promotions {
             promotion.amount = share(promotion.amount);
         }

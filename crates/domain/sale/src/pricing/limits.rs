@@ -32,10 +32,12 @@ pub fn unavailable_promotions(
     let Some(currency) = book.currency() else {
         return Vec::new();
     };
+
     let basket = build_basket(cart, currency);
     let at = cart.promotion_time(at).into();
     let unavailable_promotions =
         promotions::exhausted_promotions(book, &basket, &build_shopper(cart), at);
+
     let reason = |id: &PromotionId| {
         if is_offline
             && book
@@ -47,6 +49,7 @@ pub fn unavailable_promotions(
             UnavailableReason::LimitReached
         }
     };
+
     unavailable_promotions
         .into_iter()
         .map(|(id, name)| UnavailablePromotion {
@@ -72,12 +75,14 @@ pub(crate) fn append_limits_update(
     if !limited || events.iter().any(resumed) {
         return events;
     }
+
     // Only the cart matters here.
     let mut after = Register {
         cart: register.cart.clone(),
         ..Register::default()
     };
     events.iter().for_each(|event| evolve(&mut after, event));
+
     if let Some(cart) = after.cart.filter(|cart| cart.phase == CartPhase::Selling) {
         let repriced = events
             .iter()
@@ -99,17 +104,20 @@ pub(crate) fn limits_update(
     if !book.has_cross_basket_limits() && customer_snapshot.is_none() && cart.offers.is_empty() {
         return None;
     }
+
     let basket = build_basket(cart, currency);
     let limited = limited_promotions(book, &basket);
     if limited.is_empty() && customer_snapshot.is_none() && cart.offers.is_empty() {
         return None;
     }
+
     let ids: Vec<&str> = limited.iter().map(|(id, _)| id.0.as_str()).collect();
     let customer = cart.customer.as_ref().map(|(id, _)| id);
     let mut found = ctx.queries.promotion_uses(&ids, &cart.day, customer);
     if failpoints::is("redemptions-forgotten") {
         found.fill_with(Default::default);
     }
+
     let mut remaining_uses = cart.terms.remaining_uses.clone();
     let mut redemptions = BTreeMap::new();
     for ((id, limits), found) in limited.iter().zip(found) {
@@ -122,6 +130,7 @@ pub(crate) fn limits_update(
             redemptions.insert(id.0.clone(), found.customer);
         }
     }
+
     let snapshot = customer_snapshot.as_deref();
     let mut shopper = shopper_with(cart, snapshot.unwrap_or(&cart.terms.customer_snapshot));
     shopper.redemptions.extend(by_id(&redemptions));
@@ -132,6 +141,7 @@ pub(crate) fn limits_update(
         &limited,
         ctx,
     );
+
     // Ignore changes to limits that are higher than the sale could use anyway.
     let pieces = cart.live_lines().map(|l| l.quantity.pieces().unwrap_or(1));
     let pieces = pieces.fold(0, i64::saturating_add);
@@ -143,13 +153,18 @@ pub(crate) fn limits_update(
             .map(|(id, left)| (id.clone(), *left.min(&max)));
         capped.collect()
     };
+
     let prior_redemptions = &cart.terms.customer_snapshot.history.redemptions;
     let knows =
         |(id, times): (&String, &u32)| prior_redemptions.get(id).copied().unwrap_or(0) == *times;
     let same = capped(&remaining_uses) == capped(&cart.terms.remaining_uses)
         && redemptions.iter().all(knows)
         && offers == cart.offers;
-    (!same || customer_snapshot.is_some()).then_some(CartEvent::LimitsUpdated {
+    if same && customer_snapshot.is_none() {
+        return None;
+    }
+
+    Some(CartEvent::LimitsUpdated {
         cart: cart.id,
         remaining_uses,
         redemptions,
@@ -177,15 +192,18 @@ fn fit_to_reservations(
     if ctx.reservations.is_uncontended() || limited.is_empty() || is_skipped {
         return Vec::new();
     }
+
     let limited = Vec::from_iter(limited.iter().map(|(id, limits)| {
         let cards = completed_cards((cart, &basket, shopper), book, (id, limits), ctx);
         (*id, *limits, limits.customer.into_iter().chain(cards).min())
     }));
+
     // Lowering one promotion's limit can make another apply more often. The loop terminates because each
     // round lowers a limit.
     loop {
         basket.reservations = by_id(left).collect();
         let pricing = evaluate(book, &basket, shopper, cart.promotion_time(ctx.now).into());
+
         let mut cover = Allocation::default();
         let mut all = Vec::new();
         let mut is_covered = true;
@@ -200,6 +218,7 @@ fn fit_to_reservations(
                 all.push(demand);
             }
         }
+
         if is_covered {
             return all;
         }
@@ -218,6 +237,7 @@ fn completed_cards(
     let at = cart.promotion_time(ctx.now).into();
     let tracked = promotions::tracked_promotions(book, basket, shopper, at);
     let earning = tracked.stamps.get(&id.0)?;
+
     let lines = cart.live_lines();
     let lines = lines.filter(|line| earning.contains(&line.number));
     let stamps = lines.map(|line| line.quantity.pieces().unwrap_or(1));
@@ -235,8 +255,13 @@ fn limit_demands(
     per_customer: Option<u32>,
 ) -> Vec<Demand> {
     let times = i64::from(pricing.redemption_counts().get(id).copied().unwrap_or(0));
+    if times == 0 {
+        return Vec::new();
+    }
+
     let given = pricing.applied.iter().find(|given| given.promotion == *id);
     let worth = given.map_or(0, |given| given.amount.minor());
+
     let day = Some(&cart.day);
     let customer = cart.customer.as_ref().map(|(id, ..)| id);
     let scopes = [
@@ -245,17 +270,15 @@ fn limit_demands(
         (customer.and(per_customer), None, customer),
         (customer.and(limits.customer_day), day, customer),
     ];
-    let used = scopes
-        .into_iter()
-        .filter(|_| times > 0)
-        .filter_map(|(limit, day, customer)| {
-            let resource = LimitedResource::Offer {
-                limit: limit?,
-                promotion: id.0.clone(),
-                day: day.copied(),
-                customer: customer.cloned(),
-            };
-            Some(Demand::new(resource, times, worth))
-        });
+
+    let used = scopes.into_iter().filter_map(|(limit, day, customer)| {
+        let resource = LimitedResource::Offer {
+            limit: limit?,
+            promotion: id.0.clone(),
+            day: day.copied(),
+            customer: customer.cloned(),
+        };
+        Some(Demand::new(resource, times, worth))
+    });
     used.collect()
 }

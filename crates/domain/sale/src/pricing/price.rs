@@ -166,6 +166,7 @@ pub(crate) fn price_cart_at(
         points: pricing.points.into_iter().map(points_total).collect(),
         next_coupons: coupon_codes(pricing.next_coupons),
     };
+
     let mut discounts = discounts(&mut totals, pricing.applied, book);
     let mut units = units_in_return_order(cart, &pricing.units);
     let sold = live.iter().filter(|l| l.detail.returned.is_none());
@@ -186,9 +187,11 @@ pub(crate) fn price_cart_at(
             (*line, total)
         })
         .collect();
+
     let kept = kept_prices::apply(cart, sold.iter_mut().map(|(_, total)| total));
     totals.promotions.extend(kept);
     kit_taxes::assess_tax(cart, &mut sold, at);
+
     let mut sold = sold.into_iter().map(|(_, total)| total);
     for line in &live {
         let total = match &line.detail.returned {
@@ -201,7 +204,12 @@ pub(crate) fn price_cart_at(
         add_tax(&mut totals.taxes, line, &total);
         add_line(&mut totals, line, total);
     }
+
     totals.total = totals.gross - totals.discount + totals.deposits + totals.tax_added;
+    debug_assert!(
+        totals.taxes.is_sorted_by_key(tax_key),
+        "taxes stay sorted by key"
+    );
     totals
 }
 
@@ -247,6 +255,7 @@ fn discounts(
             amount: applied.amount,
             times: 0,
         };
+
         for (line, amount) in applied.per_line {
             let part = PromotionTotal {
                 amount,
@@ -254,6 +263,7 @@ fn discounts(
             };
             discounts.entry(line).or_default().push(part);
         }
+
         whole.times = applied.times;
         totals.promotions.push(whole);
     }
@@ -265,6 +275,7 @@ fn gifts(pricing: &Pricing, book: &CompiledBook) -> BTreeMap<String, u32> {
     if !book.has_cross_basket_limits() {
         return BTreeMap::new();
     }
+
     let is_gift = |id: &PromotionId| {
         let takes_off = pricing.applied.iter().any(|off| off.promotion == *id);
         !takes_off
@@ -272,6 +283,7 @@ fn gifts(pricing: &Pricing, book: &CompiledBook) -> BTreeMap<String, u32> {
                 .limits_of(id)
                 .is_some_and(PromotionLimits::spans_baskets)
     };
+
     let gifts = pricing
         .redemption_counts()
         .into_iter()
@@ -365,6 +377,7 @@ pub(super) fn add_tax(taxes: &mut Vec<TaxTotal>, line: &Line, total: &LineTotal)
         }
         return;
     }
+
     let key = (
         &line.tax.id,
         line.tax.rate,
@@ -399,6 +412,7 @@ fn add_to_tax(
         taxes.insert(place, tax);
         place
     });
+
     let tax = &mut taxes[place];
     tax.taxable += taxable;
     tax.amount += amount;
@@ -427,6 +441,7 @@ pub(crate) fn apply_terms(terms: &Terms, basket: &mut Basket) {
             of_code.push(Purchases::clone(requirements));
         }
     }
+
     basket.tenders.extend(terms.tender.clone());
     let remaining_uses = terms.remaining_uses.iter();
     basket.reservations = remaining_uses

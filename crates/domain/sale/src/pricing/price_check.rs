@@ -27,6 +27,7 @@ pub fn price_check(
     let open = register.cart.as_ref();
     let mut found = find_item(code, ctx)?;
     let linked = scan::linked(&found.item, ctx)?;
+
     let mut age_min = None;
     for found in [&found].into_iter().chain(&linked) {
         check_sellable(found, ctx)?;
@@ -36,6 +37,7 @@ pub fn price_check(
         check_sellable(&part, ctx)?;
         age_min = age_min.max(part.item.age_min);
     }
+
     items::apply_open_price(&mut found, code, None, ctx)?;
     default_to_one_unit(&mut found);
     let item = found.item.id.clone();
@@ -45,15 +47,18 @@ pub fn price_check(
         // Any gift card number will do. Setting one excludes the line from promotions.
         lines[0].detail.gift_card.get_or_insert_default();
     }
+
     for (number, found) in (2..).zip(linked) {
         let line = scan::build_linked_line(&lines[0], found, number, open, ctx)?;
         lines.push(line);
     }
+
     let mut cart = scratch_cart(register, lines, ctx);
     if let Some(left) = limits::limits_update(&cart, ctx.book, ctx) {
         evolve_cart(&mut cart, &left);
     }
     let totals = price_cart(&cart, ctx.book, ctx.now, ctx.reference.settings().currency);
+
     let line = &cart.lines[0];
     Ok(PriceCheck {
         description: line.description.clone(),
@@ -90,6 +95,7 @@ pub fn savings_for_customer(
             .total,
         )
     };
+
     let before = total(register)?;
     let mut after = register.clone();
     let customer = customer.clone();
@@ -102,6 +108,7 @@ pub fn savings_for_customer(
     {
         evolve(&mut after, &event);
     }
+
     Some(before - total(&after)?).filter(|saving| saving.minor() > 0)
 }
 

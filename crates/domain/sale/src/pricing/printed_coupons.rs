@@ -23,6 +23,7 @@ pub(crate) fn issue(
     if totals.next_coupons.is_empty() || ctx.in_training {
         return printed;
     }
+
     let basket = build_basket(cart, totals.total.currency());
     for earned in evaluate(book, &basket, &build_shopper(cart), at.into()).next_coupons {
         let until = earned.valid_days.map(|days| {
@@ -40,6 +41,7 @@ pub(crate) fn issue(
             });
         }
     }
+
     printed
 }
 
@@ -76,23 +78,27 @@ pub(crate) fn verify(
             .clone();
         Some((sold, printed))
     });
+
     let Some((mut sold, printed)) = found else {
         if ctx.book.is_printed_only_coupon(&coupon) {
             return Err(Refusal::CouponNotIssued { coupon });
         }
         return Ok(());
     };
+
     if let Some(day) = printed.until.filter(|day| *day < ctx.now.business_day()) {
         return Err(Refusal::CouponOutsideValidity {
             coupon,
             good: Box::new(Reason::ValidUntil(day.to_string())),
         });
     }
+
     let here =
         cart.and_then(|cart| context::returned_quantities(cart).remove(sold.receipt.id.as_str()));
     for (line, milli) in here.unwrap_or_default() {
         *sold.returned_milli.entry(line).or_default() += milli;
     }
+
     let lines = sold.receipt.lines.iter().zip(&sold.receipt.totals.lines);
     let lines = lines.filter(|(line, _)| printed.lines.contains(&line.number));
     let refunds =

@@ -41,12 +41,18 @@ impl PreparedCart<'_> {
 
 /// Prepares a cart for payment, applying the latest prices if they are better for the customer.
 pub(crate) fn prepare_for_payment<'a>(cart: &'a Cart, ctx: &Context<'a>) -> PreparedCart<'a> {
+    debug_assert!(
+        cart.phase == CartPhase::Selling,
+        "the amount due is fixed once payment has begun"
+    );
+
     let mut prepared = PreparedCart {
         cart: Cow::Borrowed(cart),
         book: ctx.book,
         events: Vec::new(),
     };
     prepared.refresh_limits(ctx);
+
     let newer = repriced_in_context(&prepared.cart, ctx);
     let newer = newer.map(|newer| (pinned_total(&prepared.cart, ctx), newer));
     if let Some((before, newer)) = newer.filter(|(before, newer)| newer.due < *before) {
@@ -150,6 +156,7 @@ fn repriced<'a>(
     if newest <= cart.book && !promotions_changed(cart, book, now, currency) {
         return None;
     }
+
     let (newer, prices) = with_latest_prices(cart, reference, now);
     let due = price_cart(&newer, book, now, currency).total;
     Some(RepricedCart {
@@ -181,6 +188,7 @@ fn newer_price(line: &Line, cart: &Cart, reference: &dyn Reference) -> Option<Un
     if line.price_override.is_some() || detail.returned.is_some() || line.is_non_merchandise() {
         return None;
     }
+
     let item = reference.item(&line.item)?;
     let has_regular_price = !item.selling.open_price
         && line.quantity.unit() == item.sold_by

@@ -35,6 +35,7 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
     let rules = cart.terms.place.tax;
     let certified = cart.terms.customer_snapshot.exemption.is_some();
     let day = at.business_day().to_string();
+
     let mut shares: Vec<TaxShare<'_>> = Vec::with_capacity(lines.len());
     for (index, (line, total)) in lines.iter_mut().enumerate() {
         total.tax_detail.exempt = certified && (!line.tax.included || rules.exempt_from_included);
@@ -52,6 +53,7 @@ pub(crate) fn assess_tax(cart: &Cart, lines: &mut [(&Line, LineTotal)], at: Loca
             add_shares(&mut shares, (index, line), total, &day);
         }
     }
+
     compute_amounts(&mut shares, rules);
     for share in shares {
         let (_, total) = &mut lines[share.index];
@@ -90,6 +92,7 @@ fn add_shares<'a>(
         taxable,
         amount: zero,
     };
+
     let first = shares.len();
     match line.tax.parts.as_slice() {
         [] => shares.push(share(
@@ -105,6 +108,7 @@ fn add_shares<'a>(
             }
         })),
     }
+
     let own = &mut shares[first..];
     if line.tax.included {
         extract_from_price(own);
@@ -137,12 +141,18 @@ fn compute_amounts(shares: &mut [TaxShare<'_>], rules: TaxRules) {
     let last_pass = shares.iter().map(|share| share.pass).max().unwrap_or(0);
     for pass in 0..=last_pass {
         // A line's taxes are adjacent, and a compound tax's pass is its position among them.
-        for at in (0..shares.len()).filter(|_| pass > 0) {
-            if shares[at].pass == pass {
+        for at in 0..shares.len() {
+            if pass > 0 && shares[at].pass == pass {
+                debug_assert_eq!(
+                    shares[at - pass].index,
+                    shares[at].index,
+                    "a tax compounds only on its own line"
+                );
                 let earlier = shares[at - pass..at].iter();
                 shares[at].taxable = earlier.fold(shares[at].taxable, |sum, one| sum + one.amount);
             }
         }
+
         let due = shares.iter_mut().filter(|share| share.pass == pass);
         match rules.rounding {
             TaxRounding::Line => {
@@ -163,6 +173,7 @@ fn taxable_for(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Mon
     let pieces = i128::from(line.quantity.pieces().unwrap_or(1).max(1));
     let whole = i128::from(net.minor());
     let limit = |price: Money| i128::from(price.minor()) * pieces;
+
     let free = |holiday: &TaxHoliday| {
         let days = holiday.first_day.as_str()..=holiday.last_day.as_str();
         days.contains(&day) && holiday.price_max.is_none_or(|max| whole <= limit(max))
@@ -170,6 +181,7 @@ fn taxable_for(part: &TaxPart, line: &Line, total: &LineTotal, day: &str) -> Mon
     if part.holidays.iter().any(free) {
         return none;
     }
+
     match part.threshold {
         Some(TaxThreshold::ExemptBelow(price)) if whole < limit(price) => none,
         Some(TaxThreshold::OnlyAbove(price)) => {
@@ -200,6 +212,7 @@ fn round_together(mut shares: Vec<&mut TaxShare<'_>>, mode: Rounding) {
         let key = (share.authority, share.numerator, share.denominator);
         groups.entry(key).or_default().push(index);
     }
+
     for indices in groups.values() {
         let Some(first) = indices.first().map(|index| &shares[*index]) else {
             continue;

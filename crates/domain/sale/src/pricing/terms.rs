@@ -63,6 +63,7 @@ pub(crate) fn add_standard_coupon(
             coupon: presented.code,
         });
     }
+
     // ISO dates can be compared as strings.
     let today = ctx.now.business_day().to_string();
     let starts = coupon.starts.as_ref().filter(|day| **day > today);
@@ -77,6 +78,7 @@ pub(crate) fn add_standard_coupon(
         let good = Box::new(good);
         return Err(Refusal::CouponOutsideValidity { coupon, good });
     }
+
     add_coupon(register, presented, ctx)
 }
 
@@ -89,6 +91,7 @@ pub(crate) fn add_coupon(
         Some(cart) => &cart.terms.coupons,
         None => &[],
     };
+
     let again = match &coupon.serial {
         Some(_) => there
             .iter()
@@ -102,6 +105,7 @@ pub(crate) fn add_coupon(
             coupon: coupon.to_string(),
         });
     }
+
     if let Some(own) = coupon.single_use_id()
         && let Some(receipt) = ctx.queries.coupon_redeemed_on(&own)
     {
@@ -110,6 +114,7 @@ pub(crate) fn add_coupon(
             receipt,
         });
     }
+
     // The items that earned the coupon may have been returned in another store.
     if let Some(receipt) = crate::pricing::printed_coupons::issuing_receipt(&coupon) {
         ctx.request_receipt(receipt);
@@ -118,6 +123,7 @@ pub(crate) fn add_coupon(
     if let Some(own) = coupon.single_use_id() {
         crate::reservations::chain::request_single_use(&model::LimitedResource::Coupon(own), ctx)?;
     }
+
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::CouponAdded { cart, coupon })
     })
@@ -135,7 +141,11 @@ pub(crate) fn remove_coupon(register: &Register, number: u32) -> Decision {
 
 fn check_position<T>(list: &[T], number: u32) -> Result<(), Refusal> {
     let there = usize::try_from(number).is_ok_and(|n| (1..=list.len()).contains(&n));
-    there.then_some(()).ok_or(Refusal::NoSuchOffer { number })
+    if there {
+        Ok(())
+    } else {
+        Err(Refusal::NoSuchOffer { number })
+    }
 }
 
 pub(crate) struct DiscountArgs<'a> {
@@ -158,6 +168,7 @@ pub(crate) fn apply_discount(
         let line = open::sold_line(cart, line)?;
         gift_cards::check_price_editable(line)?;
     }
+
     let currency = ctx.reference.settings().currency;
     let discount = |role| {
         Ok::<_, Refusal>(CartDiscount {
@@ -169,9 +180,11 @@ pub(crate) fn apply_discount(
             approved: None,
         })
     };
+
     if cart.terms.discounts.len() >= DISCOUNTS_MAX {
         return Err(Refusal::bad_amount(Reason::TooManyDiscounts(DISCOUNTS_MAX)));
     }
+
     let mut own = discount(operator.role())?;
     let Some(left) = exceeds_role_limit(cart, &own, currency, ctx) else {
         // The approver saw this sale, not the items that are added after they leave.
@@ -183,6 +196,7 @@ pub(crate) fn apply_discount(
             discount: own,
         })]);
     };
+
     for needs in [Role::Supervisor, Role::Manager] {
         if needs > operator.role()
             && exceeds_role_limit(cart, &discount(needs)?, currency, ctx).is_none()
@@ -216,6 +230,7 @@ fn parse_discount(args: &DiscountArgs<'_>, currency: Currency) -> Result<Discoun
         (None, Some(amount)) => DiscountValue::Amount(parse_amount(amount, Money::zero(currency))?),
         _ => return Err(Refusal::bad_amount(Reason::PercentOrAmount)),
     };
+
     match parse_discount {
         DiscountValue::Percent(Rate::ZERO) => Err(Refusal::bad_amount(Reason::ZeroDiscount)),
         DiscountValue::Amount(amount) if amount.is_zero() => {
@@ -259,6 +274,7 @@ pub(crate) fn quote(register: &Register, tender: Option<&str>, ctx: &Context<'_>
     if !named {
         return Err(Refusal::BadTender);
     }
+
     let currency = ctx.reference.settings().currency;
     let due = |cart: &Cart| price_cart(cart, ctx.book, ctx.now, currency).total;
     Ok(vec![Event::Cart(CartEvent::TenderQuoted {
@@ -300,23 +316,27 @@ pub(crate) fn check_price_for_tender(
     if !book.depends_on_tenders() || is_quoted {
         return Ok(());
     }
+
     let (at, told) = match cart.phase {
         CartPhase::Paying { at, due } => (at, due),
         CartPhase::Selling => (ctx.now, price_cart(cart, book, ctx.now, currency).total),
     };
     let due = price_cart(&quoted(cart, Some(tender)), book, at, currency).total;
+
     // Once payment has begun, the amount due is fixed. Accept a tender that would have been cheaper, but
     // refuse one that does not qualify for the discount already given.
     let same = match cart.phase {
         CartPhase::Selling => due == told,
         CartPhase::Paying { .. } => due <= told,
     };
-    same.then_some(())
-        .ok_or_else(|| Refusal::TenderChangesPrice {
-            tender: tender.to_owned(),
-            told,
-            due,
-        })
+    if same {
+        return Ok(());
+    }
+    Err(Refusal::TenderChangesPrice {
+        tender: tender.to_owned(),
+        told,
+        due,
+    })
 }
 
 /// Returns the coupons that a sale redeems, meaning the coupons that triggered a promotion. If several have
@@ -330,6 +350,7 @@ pub(crate) fn used_coupons(
     if cart.terms.coupons.is_empty() {
         return Vec::new();
     }
+
     let basket = build_basket(cart, currency);
     let mut needed: BTreeMap<&str, u32> = BTreeMap::new();
     let points = totals
@@ -346,6 +367,7 @@ pub(crate) fn used_coupons(
                 .max(*most);
         }
     }
+
     let coupons = cart.terms.coupons.iter();
     let mut taken: BTreeMap<&str, u32> = BTreeMap::new();
     let coupons = coupons.filter(|coupon| {
@@ -355,6 +377,7 @@ pub(crate) fn used_coupons(
         *taken <= basket.valid_coupon_count(&coupon.code).min(needed)
     });
     let mut coupons: Vec<PresentedCoupon> = coupons.cloned().collect();
+
     for promotion in &totals.promotions {
         let code = book.required_coupon(&PromotionId::from(promotion.promotion.as_str()));
         let redeemed = coupons

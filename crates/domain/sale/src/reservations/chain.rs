@@ -39,9 +39,11 @@ pub(crate) fn check(
         }
         _ => return Ok(false),
     };
+
     if !ctx.queries.is_unconfirmed(resource) {
         return Ok(false);
     }
+
     let what = resource.display_name().localize(settings.locale());
     if rule == OfflineRule::Refuse || demand.worth_minor > risk_left_minor {
         return Err(match resource {
@@ -55,6 +57,7 @@ pub(crate) fn check(
         let amount = Money::from_minor(demand.worth_minor, settings.currency);
         return Err(Refusal::OtherStoreRiskNeeded { what, amount });
     }
+
     Ok(true)
 }
 

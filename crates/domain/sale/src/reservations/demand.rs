@@ -18,6 +18,7 @@ pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
     if cart.phase == CartPhase::Selling {
         return all;
     }
+
     let tenders = cart
         .tenders
         .iter()
@@ -39,6 +40,7 @@ pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
         .voids
         .iter()
         .map(|of| Demand::new(LimitedResource::Refund(of.receipt.clone()), 1, 0));
+
     for more in tenders
         .chain(lines)
         .chain(reversed_loads)
@@ -56,6 +58,7 @@ pub(crate) fn demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
             None => all.push(more),
         }
     }
+
     for Demand { reservation, .. } in &mut all {
         if reservation.resource.kind() == ResourceKind::Refund {
             reservation.units = ctx.queries.unspent_units(&reservation.resource).max(1);
@@ -73,10 +76,12 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
     if !(is_order || is_paying || cart.reservations.iter().any(Reservation::is_stock)) {
         return Vec::new();
     }
+
     let mut sold: BTreeMap<&ItemId, i128> = BTreeMap::new();
     for moved in cart.live_lines().flat_map(Line::stock_moves) {
         *sold.entry(moved.item).or_default() -= moved.milli;
     }
+
     let mut all = Vec::new();
     for (item, milli) in sold {
         let resource = LimitedResource::Stock(item.clone());
@@ -90,8 +95,11 @@ pub(crate) fn stock_demands(cart: &Cart, is_order: bool, ctx: &Context<'_>) -> V
         };
         let max = max.max(register::held_units(&cart.reservations, &resource));
         let units = i64::try_from(milli.clamp(0, max.into())).unwrap_or(max);
-        all.extend((units > 0).then(|| Demand::new(resource, units, 0)));
+        if units > 0 {
+            all.push(Demand::new(resource, units, 0));
+        }
     }
+
     all
 }
 
@@ -117,6 +125,7 @@ fn tender_demands(tender: &Tender, ctx: &Context<'_>) -> Vec<Demand> {
         worth_minor: minor,
         ..demand
     }));
+
     // These resources have no account.
     all.extend(match tender {
         Tender::Voucher { number, .. } => {
@@ -139,6 +148,7 @@ fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
             .into_iter()
             .map(|serialized_item| Demand::new(serialized_item, if is_sold { 1 } else { -1 }, 0)),
     );
+
     if let Some((receipt, ..)) = line.receipted_return()
         && !failpoints::is("refund-skips-reservation")
     {
@@ -148,6 +158,7 @@ fn line_demands(line: &Line, day: &BusinessDay) -> Vec<Demand> {
             line.refund_minor(),
         ));
     }
+
     if let Some((person, minor)) = unreceipted_refund(line) {
         all.push(Demand::new(
             LimitedResource::Unreceipted { day: *day, person },
@@ -170,11 +181,13 @@ fn coupon_demands(cart: &Cart, ctx: &Context<'_>) -> Vec<Demand> {
     if singles.is_empty() || failpoints::is("coupon-skips-reservation") {
         return Vec::new();
     }
+
     let total = |cart: &Cart| {
         price_cart(cart, ctx.book, ctx.now, ctx.reference.settings().currency)
             .total
             .minor()
     };
+
     let mut without = cart.clone();
     without
         .terms

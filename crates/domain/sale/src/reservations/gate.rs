@@ -71,6 +71,7 @@ impl<'a> Reservations<'a> {
     pub fn draw_from_shares(&self, reservation: &Reservation) -> (Vec<Share>, i64) {
         let mut drawn = Vec::new();
         let mut missing = reservation.units;
+
         for share in self
             .shares
             .unwrap_or_default()
@@ -89,6 +90,7 @@ impl<'a> Reservations<'a> {
                 });
             }
         }
+
         (drawn, missing)
     }
 }
@@ -138,6 +140,7 @@ impl Allocation {
         if more <= 0 || (held > 0 && resource.kind() == ResourceKind::Refund) {
             return Ok(());
         }
+
         let is_unconfirmed = check_coupon_unused(resource, ctx)
             .and_then(|()| chain::check(demand, self.risk_left(ctx), ctx))
             .map_err(|refusal| (more, refusal))?;
@@ -145,31 +148,47 @@ impl Allocation {
             check_receipt_known(resource, ctx).map_err(|refusal| (more, refusal))?;
         }
         let is_in_doubt = check_restored(demand, ctx).map_err(|refusal| (more, refusal))?;
+
         if let Some(refusal) = stock_conflict(&demand.reservation, more, ctx) {
-            ctx.reservations.risked_by.ok_or((more, refusal))?;
+            if ctx.reservations.risked_by.is_none() {
+                return Err((more, refusal));
+            }
             self.risked.push(Demand::new(resource.clone(), more, 0));
             return Ok(());
         }
+
         let (drawn, missing) = ctx.reservations.draw_from_shares(&Reservation {
             resource: resource.clone(),
             units: more,
         });
+        debug_assert_eq!(
+            drawn
+                .iter()
+                .map(|share| share.reservation.units)
+                .sum::<i64>(),
+            more - missing,
+            "every unit is either drawn or missing"
+        );
         self.drawn.extend(drawn);
+
         let part = |count: i64| {
             let worth = i128::from(demand.worth_minor.max(0)) * i128::from(count);
             let worth = i64::try_from(worth / i128::from(*units)).unwrap_or(i64::MAX);
             Demand::new(resource.clone(), count, worth)
         };
+
         if missing <= 0 {
             if ctx.reservations.is_risk_accepted {
                 let risked = self.risk_granted(part(more), ctx);
                 return risked.map_err(|refusal| (more, refusal));
             }
             // This store has granted the resource, but another store or a lost sale may have spent it too.
-            self.risked
-                .extend((is_unconfirmed || is_in_doubt).then(|| demand.clone()));
+            if is_unconfirmed || is_in_doubt {
+                self.risked.push(demand.clone());
+            }
             return Ok(());
         }
+
         let rest = part(missing);
         self.check_risk(&rest, ctx)
             .map_err(|refusal| (missing, refusal))?;
@@ -202,8 +221,9 @@ impl Allocation {
                 left: Money::from_minor(left, settings.currency),
             });
         }
-        self.risked
-            .extend((demand.worth_minor > 0).then_some(demand));
+        if demand.worth_minor > 0 {
+            self.risked.push(demand);
+        }
         Ok(())
     }
 
@@ -214,10 +234,13 @@ impl Allocation {
         let resource = &demand.reservation.resource;
         let settings = ctx.reference.settings();
         let resource_name = resource.display_name().localize(settings.locale());
-        let shortage = (!reservations.is_offline)
-            .then(|| ctx.request_reservation(&demand.reservation))
-            .flatten();
-        match shortage.filter(|_| !failpoints::is("denial-ignored")) {
+
+        let shortage = if reservations.is_offline {
+            None
+        } else {
+            ctx.request_reservation(&demand.reservation)
+        };
+        match failpoints::instead("denial-ignored", None, shortage) {
             Some(Shortage::AtLane(lane)) if lane != ctx.lane_number => {
                 return Err(Refusal::InUse {
                     what: resource_name,
@@ -238,6 +261,7 @@ impl Allocation {
             None if !reservations.is_offline && failpoints::is("denial-ignored") => return Ok(()),
             None => {}
         }
+
         let rule = match resource {
             // It is safe for two lanes to resume the same unpaid sale, because each copy still has to be paid
             // for.
@@ -248,12 +272,14 @@ impl Allocation {
                 settings.offline.rule_for(resource.kind()),
             ),
         };
+
         let money = |minor| Money::from_minor(minor, settings.currency);
         let left = self.risk_left(ctx);
         let is_approved = reservations.risked_by.is_some()
             || (reservations.is_risk_accepted && reservations.is_offline);
         let is_allowed =
             rule == OfflineRule::Accept || (rule == OfflineRule::Manager && is_approved);
+
         match rule {
             _ if is_allowed && demand.worth_minor <= left => Ok(()),
             _ if !reservations.is_offline => Err(Refusal::NotConfirmed {
@@ -364,6 +390,7 @@ fn reserve_for_suspend(open: &mut Cart, ctx: &Context<'_>) -> Allocation {
     if open.phase == CartPhase::Selling || failpoints::is("suspend-drops-reservations") {
         open.reservations.retain(Reservation::is_stock);
     }
+
     let mut allocation = Allocation::default();
     if is_order(open) {
         let wanted = stock_demands(open, true, ctx);
@@ -374,8 +401,9 @@ fn reserve_for_suspend(open: &mut Cart, ctx: &Context<'_>) -> Allocation {
             if let Err((missing, _)) = allocation.meet_demand(&demand, &before, ctx) {
                 demand.reservation.units -= missing;
             }
-            open.reservations
-                .extend((demand.reservation.units > 0).then_some(demand.reservation));
+            if demand.reservation.units > 0 {
+                open.reservations.push(demand.reservation);
+            }
         }
     }
     allocation
@@ -418,6 +446,7 @@ fn resume_demand(event: &Event) -> Option<Demand> {
     else {
         return None;
     };
+
     let resource = match from {
         None if failpoints::is("resume-skips-reservation") => return None,
         None => LimitedResource::SuspendedSale(ticket.clone()),
@@ -427,6 +456,7 @@ fn resume_demand(event: &Event) -> Option<Demand> {
             steps: from.steps,
         },
     };
+
     // A sale can hold reservations other than stock before anything is paid. Resuming such a sale twice is
     // still a risk, so give it a value of at least one minor unit.
     let least = i64::from(!open.reservations.iter().all(Reservation::is_stock));
@@ -434,6 +464,7 @@ fn resume_demand(event: &Event) -> Option<Demand> {
         CartPhase::Paying { due, .. } => -due.minor(),
         CartPhase::Selling => 0,
     };
+
     Some(Demand::new(
         resource,
         1,
@@ -461,6 +492,7 @@ pub(crate) fn reserve_resources(
     if ctx.reservations.is_uncontended() || !(is_paying || is_involved || resumed.is_some()) {
         return Ok(events);
     }
+
     let place = events
         .iter()
         .position(needs_reservations_first)
@@ -475,6 +507,7 @@ pub(crate) fn reserve_resources(
     let Some(cart) = after.cart else {
         return Ok(events);
     };
+
     if let Some(Event::Sale(SaleEvent::Suspended { open, .. })) = events.get_mut(place) {
         let allocation = reserve_for_suspend(open, ctx);
         if !allocation.drawn.is_empty() || !allocation.risked.is_empty() {
@@ -492,6 +525,7 @@ pub(crate) fn reserve_resources(
             .meet_demand(demand, &[], ctx)
             .map_err(|(_, refusal)| refusal)?;
     }
+
     let may_grow = is_paying || (cart.phase == CartPhase::Selling && resumed.is_none());
     for mut demand in demands(&cart, ctx) {
         if !may_grow {
@@ -505,11 +539,19 @@ pub(crate) fn reserve_resources(
             demand.reservation.units -= missing;
             refused.get_or_insert(refusal);
         }
-        reservations.extend((demand.reservation.units > 0).then_some(demand.reservation));
+        if demand.reservation.units > 0 {
+            reservations.push(demand.reservation);
+        }
     }
-    if let Some(refusal) = refused.filter(|_| is_paying) {
+    debug_assert!(
+        may_grow || resumed.is_some() || allocation.drawn.is_empty(),
+        "during payment, only a command that moves money draws on shares"
+    );
+
+    if is_paying && let Some(refusal) = refused {
         return Err(refusal);
     }
+
     if reservations != cart.reservations || resumed.is_some() {
         events.insert(
             place,

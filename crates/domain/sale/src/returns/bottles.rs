@@ -39,6 +39,7 @@ pub(crate) fn refund_deposit(
     if let Some(refusal) = cart.and_then(refuse_if_paying) {
         return Err(refusal);
     }
+
     let code = code.trim();
     let item = find_item(code, ctx)?.item;
     let description = item.description.clone();
@@ -46,10 +47,12 @@ pub(crate) fn refund_deposit(
     if deposits.is_empty() {
         return Err(Refusal::NoDeposit { description });
     }
+
     let lines = cart.map_or(0, |cart| cart.lines.len());
     if lines + deposits.len() > CART_LINES_MAX {
         return Err(Refusal::CartFull { lines });
     }
+
     let next = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let lines = (next..).zip(deposits).map(|(number, item)| {
         let is_deposit = item.selling.is_deposit;
@@ -66,6 +69,7 @@ pub(crate) fn refund_deposit(
         }
         Ok(deposit_refund_line(register, operator, line, ctx))
     });
+
     let lines = lines.collect::<Result<Vec<Line>, Refusal>>()?;
     crate::payment::unverified::check_bottle_limit(cart, &lines, operator, ctx)?;
     with_cart_events(register, ctx, |cart| {
@@ -100,6 +104,7 @@ fn deposit_refund_line(
     let costs = price_cart(&cart, &CompiledBook::empty(), ctx.now, currency);
     let whole = line.quantity.milli();
     let refund = Fund::new(FundOrigin::BottleReturn, costs.lines[0].value_minor(&line));
+
     line.detail.returned = Some(Box::new(ReturnOrigin {
         basis: ReturnBasis::Unreceipted(UnreceiptedReturn {
             from: Returner::BottleReturn,

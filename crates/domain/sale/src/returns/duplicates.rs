@@ -29,6 +29,7 @@ pub fn void_duplicate(
     if register.cart.is_some() || register.training.is_some() {
         return Err(Refusal::SaleOpen);
     }
+
     let ctx = &Context {
         reservations: Reservations::with_daily_risk(register, ctx),
         ..*ctx
@@ -41,6 +42,7 @@ pub fn void_duplicate(
         })?;
     let receipt = &sold.receipt;
     voids::check_voidable(&receipt.day, &sold, ctx)?;
+
     let reason = OverrideReason {
         by: receipt.cashier.clone(),
         reason: i18n::printout::Duplicate {
@@ -57,6 +59,7 @@ pub fn void_duplicate(
     voids
         .released
         .retain(|key| parse_voucher_key(key).is_none());
+
     let (mut events, after) = voids::open_void(register, receipt, voids, ctx)?;
     let cart = after.cart.as_ref().ok_or(Refusal::NoSale)?;
     let mut tenders = ledger_only_reversals(receipt, &duplicate.posted_twice, cart, ctx)?;
@@ -67,12 +70,14 @@ pub fn void_duplicate(
         let number = store_credit_number(&receipt_id(register, ctx), cart, ctx);
         tenders.push(Tender::StoreCredit { number, amount });
     }
+
     let cashier = Cashier {
         employee: receipt.cashier.clone(),
         name: receipt.cashier_name.clone(),
         role: catalog::Role::Cashier,
         since: ctx.now,
     };
+
     // No money changes hands, so the tenders appear only on the receipt and the drawer stays closed.
     let paid = apply_accepted_tenders(
         &after,
@@ -86,6 +91,11 @@ pub fn void_duplicate(
     events.extend(
         paid.into_iter()
             .filter(|event| matches!(event, Event::Sale(SaleEvent::Completed { .. }))),
+    );
+
+    debug_assert!(
+        !events.iter().any(|event| matches!(event, Event::Card(_))),
+        "voiding a duplicate moves no money at the terminal"
     );
     gate::reserve_resources(register, events, ctx)
 }
@@ -103,6 +113,7 @@ fn ledger_only_reversals(
         change: Money::zero(receipt.change.currency()),
         ..receipt.clone()
     };
+
     for (number, tender) in (1..).zip(&receipt.tenders) {
         match tender {
             _ if tender.properties().location == TenderLocation::Ledger => {
@@ -125,6 +136,7 @@ fn ledger_only_reversals(
             _ => others.tenders.push(tender.clone()),
         }
     }
+
     cards.extend(voids::reversed_tenders(&others, cart, ctx)?);
     Ok(cards)
 }

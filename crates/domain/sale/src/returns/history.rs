@@ -48,6 +48,7 @@ fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> Pu
         spent_minor: receipt.totals.total.minor(),
         ..MonthlyTotals::default()
     };
+
     for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
         let paid =
             |part: &LineTotal| (part.net() + part.deposit + part.added_tax(&line.tax)).minor();
@@ -57,6 +58,7 @@ fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> Pu
             month.spent_minor = month.spent_minor.saturating_sub(paid(total));
             continue;
         }
+
         let refund = refund(line, total, returned);
         month.spent_minor = month
             .spent_minor
@@ -72,6 +74,7 @@ fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> Pu
             }
         }
     }
+
     let stamps = tracked.stamps.iter().map(|(card, numbers)| {
         let lines = receipt
             .lines
@@ -84,6 +87,7 @@ fn history_after_returns(receipt: &Receipt, returned: &ReturnedQuantities) -> Pu
                 .fold(0, i64::saturating_add),
         )
     });
+
     let at = receipt.detail.terms.as_of.unwrap_or(receipt.priced_at);
     PurchaseHistory {
         receipts: receipt
@@ -134,11 +138,13 @@ pub(crate) fn refreshed_snapshot(
     book: &CompiledBook,
     ctx: &Context<'_>,
 ) -> Option<Box<CustomerSnapshot>> {
-    let (customer, _) = cart
-        .customer
-        .as_ref()
-        .filter(|_| book.depends_on_history())?;
+    if !book.depends_on_history() {
+        return None;
+    }
+
+    let (customer, _) = cart.customer.as_ref()?;
     let (mut history, mut bought) = look_up_history(customer, book, ctx);
+
     for (name, lines) in returned_quantities(cart) {
         let Some(sold) = ctx.queries.receipt(name) else {
             continue;
@@ -146,6 +152,7 @@ pub(crate) fn refreshed_snapshot(
         if sold.is_from_other_store || sold.receipt.customer.as_ref() != Some(customer) {
             continue;
         }
+
         let mut after = sold.returned_milli.clone();
         for (line, milli) in lines {
             *after.entry(line).or_default() += milli;
@@ -160,28 +167,28 @@ pub(crate) fn refreshed_snapshot(
             }
         }
     }
+
     let known = &cart.terms.customer_snapshot;
     // Redemption counts are updated separately, together with the limits.
     history.redemptions.clone_from(&known.history.redemptions);
-    let changed = history != known.history || bought != known.bought;
-    changed.then(|| {
-        Box::new(CustomerSnapshot {
-            history,
-            bought,
-            ..known.clone()
-        })
-    })
+    if history == known.history && bought == known.bought {
+        return None;
+    }
+    Some(Box::new(CustomerSnapshot {
+        history,
+        bought,
+        ..known.clone()
+    }))
 }
 
 /// Returns the stamp cards and allowances that a sale counts toward.
 pub(crate) fn tracked(cart: &Cart, book: &CompiledBook, at: LocalTime) -> TrackedPromotions {
-    let Some(currency) = book.currency().filter(|_| book.depends_on_history()) else {
-        return TrackedPromotions::default();
-    };
-    promotions::tracked_promotions(
-        book,
-        &build_basket(cart, currency),
-        &build_shopper(cart),
-        at.into(),
-    )
+    if book.depends_on_history()
+        && let Some(currency) = book.currency()
+    {
+        let basket = build_basket(cart, currency);
+        promotions::tracked_promotions(book, &basket, &build_shopper(cart), at.into())
+    } else {
+        TrackedPromotions::default()
+    }
 }

@@ -97,6 +97,7 @@ fn find_by_local_id(name: String, ctx: &Context<'_>) -> Result<(String, SoldRece
     let currency = ctx.reference.settings().currency;
     let found = ctx.queries.receipt(&name);
     let found = found.filter(|sold| sold.receipt.change.currency() == currency);
+
     if !ReceiptCode::is_from_other_store(&name) {
         return match found {
             Some(sold) => Ok((name, sold)),
@@ -105,6 +106,7 @@ fn find_by_local_id(name: String, ctx: &Context<'_>) -> Result<(String, SoldRece
             }),
         };
     }
+
     if ctx.queries.is_unanswered(&name) {
         return Err(Refusal::HeadOfficeUnreachable { receipt: name });
     }
@@ -120,12 +122,17 @@ pub(crate) fn refine_refusal(refusal: Refusal, code: &str, ctx: &Context<'_>) ->
         refusal,
         Refusal::UnknownCode { .. } | Refusal::BadCode { .. }
     );
-    let Some(parsed) = ReceiptCode::parse(code).filter(|_| is_unknown) else {
+    if !is_unknown {
+        return refusal;
+    }
+
+    let Some(parsed) = ReceiptCode::parse(code) else {
         return refusal;
     };
     if ReceiptCode::is_from_other_store(&ReceiptCode::to_local_id(code, ctx.store)) {
         ctx.request_receipt(code);
     }
+
     match find_receipt(code, ctx) {
         // Require the secret, because anyone could print a barcode that contains only a sequence number.
         Ok(_) if parsed.secret.is_none() => Refusal::InvalidBarcode,

@@ -15,14 +15,17 @@ pub(crate) fn check_return_period(
     ctx: &Context<'_>,
 ) -> Result<(), Refusal> {
     let settings = ctx.reference.settings();
-    let origin = returned
-        .receipted_return()
-        .filter(|_| !settings.return_periods.is_empty());
+    if settings.return_periods.is_empty() {
+        return Ok(());
+    }
+
+    let origin = returned.receipted_return();
     let Some((sold, number)) =
         origin.and_then(|(id, line, _)| Some((ctx.queries.receipt(id)?, line)))
     else {
         return Ok(());
     };
+
     // Only the original line has the item's attributes.
     let line = sold
         .receipt
@@ -35,6 +38,7 @@ pub(crate) fn check_return_period(
     let Some(period) = periods.find(|period| period.items.as_ref().is_none_or(matches)) else {
         return Ok(());
     };
+
     let last_day = sold.receipt.day.after_days(period.days);
     let needs = settings.required_role(Permission::ReturnLate);
     if day::today(register, ctx) <= last_day || operator.role() >= needs {

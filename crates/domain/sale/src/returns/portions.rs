@@ -34,6 +34,7 @@ pub(crate) fn take(
     if milli <= 0 || milli > left.milli {
         return None;
     }
+
     let remaining = remaining_total(line, total, left);
     let mut cost = if milli == left.milli {
         uniform_refund(&remaining, number, (0, milli), milli)
@@ -42,6 +43,7 @@ pub(crate) fn take(
     };
     let value = -cost.value_minor(line);
     let line_value = remaining.value_minor(line);
+
     let mut pieces = milli / 1000;
     let units = left.units.iter().map(|count| {
         let taken = pieces.min(*count).max(0);
@@ -60,6 +62,7 @@ pub(crate) fn take(
         },
     };
     cost.promotions.retain(|off| !off.amount.is_zero());
+
     let (drawn, funds) = draw_funds(sold, number, value, line_value, is_gift);
     let mut taken = Portion::default();
     taken.add(&Portion {
@@ -70,6 +73,7 @@ pub(crate) fn take(
     if failpoints::is("refund-keeps-funding") {
         taken.funds.clear();
     }
+
     let funding = ReturnFunding { taken, funds };
     Some(ReturnValue { cost, funding })
 }
@@ -89,6 +93,7 @@ fn remaining_total(line: &Line, total: &LineTotal, left: &LinePortion) -> LineTo
         }
         remaining
     };
+
     let mut remaining = with_amounts(&left.amounts);
     // Two disconnected lanes may both have refunded the most expensive unit.
     if remaining.value_minor(line) < 0 {
@@ -97,6 +102,7 @@ fn remaining_total(line: &Line, total: &LineTotal, left: &LinePortion) -> LineTo
             ..with_amounts(&[])
         };
     }
+
     for (place, units) in remaining.units.iter_mut().enumerate() {
         let count = left.units.get(place).copied().unwrap_or(0);
         units.count = units.count.min(u32::try_from(count).unwrap_or(0));
@@ -115,10 +121,12 @@ fn draw_funds(
     let mut funding = Vec::from_iter((0_u32..).zip(sold.receipt.funding()));
     funding.retain(|(_, fund)| fund.line.is_none_or(|own| own == line));
     funding.sort_by_key(|(_, fund)| (fund.line.is_none(), fund.origin.properties().refund));
+
     let left = |index: u32| sold.remainder.fund_minor(index).max(0);
     let tied = funding.iter().filter(|(_, fund)| fund.line.is_some());
     let tied = tied.fold(0_i64, |sum, (index, _)| sum.saturating_add(left(*index)));
     let mut tied = proportion(tied, value, line_value);
+
     let mut missing = value;
     let mut drawn = Vec::new();
     let mut funds = Vec::new();
@@ -136,12 +144,18 @@ fn draw_funds(
         }
         part.add_to(&mut funds);
     }
+
     // The funding falls short only after disconnected lanes took a risk and refunded too much. The customer
     // is not left empty-handed, and the ledger reports the overdrawn fund.
     if missing > 0 {
         drawn.push((drawn.last().map_or(0, |(index, _)| *index), missing));
         Fund::new(FundOrigin::CreditOnly, missing).add_to(&mut funds);
     }
+
+    debug_assert!(
+        value < 0 || drawn.iter().map(|(_, minor)| minor).sum::<i64>() == value,
+        "a return draws exactly its value"
+    );
     (drawn, funds)
 }
 
@@ -202,10 +216,12 @@ pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent
     let mut receipts: BTreeMap<&ReceiptId, Option<SoldReceipt>> = BTreeMap::new();
     let mut cash_left = None;
     let mut lines = Vec::new();
+
     for line in cart.live_lines().filter(|line| !line.is_bottle_return()) {
         let Some(origin) = &line.detail.returned else {
             continue;
         };
+
         let mut valued = ReturnOrigin::clone(origin);
         if let Some((receipt, number, milli)) = line.receipted_return() {
             let sold = receipts.entry(receipt);
@@ -228,9 +244,15 @@ pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent
             let cash_left = cash_left.get_or_insert_with(|| unreceipted_cash_limit(ctx));
             valued.funding = unreceipted_funding(line.refund_minor(), cash_left);
         }
-        lines.extend((valued != **origin).then_some((line.number, valued)));
+        if valued != **origin {
+            lines.push((line.number, valued));
+        }
     }
-    Ok((!lines.is_empty()).then_some(CartEvent::ReturnsValued {
+
+    if lines.is_empty() {
+        return Ok(None);
+    }
+    Ok(Some(CartEvent::ReturnsValued {
         cart: cart.id,
         lines,
     }))

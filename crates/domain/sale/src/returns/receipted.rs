@@ -10,15 +10,15 @@
 
 use catalog::Permission;
 use model::{
-    CART_LINES_MAX, Cart, CartEvent, Event, Line, LineData, LineDetail, LineTotal, PromotionTotal,
-    ReceiptCode, ReceiptId, Refusal, Register, ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal,
+    Cart, CartEvent, Event, Line, LineData, LineDetail, LineTotal, PromotionTotal, ReceiptCode,
+    ReceiptId, Refusal, Register, ReturnBasis, ReturnOrigin, TaxDetail, TaxPartTotal,
     portions_taken, truncate_text,
 };
 use money::{Money, Quantity, Rounding, Unit, apportion};
 
 use crate::Context;
 use crate::cart::items;
-use crate::cart::open::{refuse_if_paying, with_cart};
+use crate::cart::open::{next_line_number, with_cart};
 use crate::context::Decision;
 use crate::input::parse_quantity;
 use crate::returns::{lookup, portions};
@@ -45,6 +45,7 @@ pub(crate) fn add_returns(
         .first()
         .ok_or(Refusal::NoSuchLine { line: 0 })?
         .receipt;
+
     let mut after = register.clone();
     let mut events = Vec::new();
     let mut serials = serials.iter();
@@ -61,6 +62,7 @@ pub(crate) fn add_returns(
             .for_each(|event| crate::evolve(&mut after, event));
         events.extend(added);
     }
+
     // Ask only after all checks have passed, so that a refused command moves nothing between stores.
     ctx.borrow_receipt(receipt);
     Ok(events)
@@ -75,22 +77,18 @@ fn add_return(
     // Request the receipt before any refusal, so that an approver can see head office's data.
     ctx.request_receipt(args.receipt);
     operator.require(Permission::Return, ctx)?;
-    if let Some(refusal) = register.cart.as_ref().and_then(refuse_if_paying) {
-        return Err(refusal);
-    }
-    let lines = register.cart.as_ref().map_or(0, |cart| cart.lines.len());
-    if lines >= CART_LINES_MAX {
-        return Err(Refusal::CartFull { lines });
-    }
-    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
+
+    let number = next_line_number(register)?;
     let line = return_line(register, args, number, ctx)?;
     super::period::check_return_period(register, operator, &line, ctx)?;
     check_serial_not_returned(&line, register.cart.as_ref(), ctx)?;
+
     let others = register.cart.iter().flat_map(Cart::live_lines);
     let receipted = (others.chain([&line])).filter(|line| line.receipted_return().is_some());
     let refund = receipted.map(Line::refund_minor).sum();
     let refund = Money::from_minor(refund, line.unit_price.currency());
     operator.check_limit(refund, |limits| limits.return_minor, ctx)?;
+
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::LineAdded { cart, line })
     })
@@ -111,6 +109,7 @@ fn return_line(
             by: by.to_string(),
         });
     }
+
     let source = sold.receipt.lines.iter().find(|l| l.number == args.line);
     let source = source.filter(|line| line.detail.returned.is_none());
     let source = source.ok_or(Refusal::NoSuchLine { line: args.line })?;
@@ -122,6 +121,7 @@ fn return_line(
         });
     }
     items::check_serial_matches(source, args.serial, ctx)?;
+
     let source = &source.clone();
     let gift = ReceiptCode::is_gift(args.receipt);
     let in_cart = portions_taken(register.cart.iter().flat_map(Cart::live_lines));
@@ -133,8 +133,10 @@ fn return_line(
         Some(text) => parse_quantity(text, source.quantity.unit())?,
         None => quantity(left, source.quantity.unit()),
     };
+
     let value = portions::take(&mut sold, args.line, quantity.milli(), gift);
     let value = value.ok_or_else(|| already_returned(source, left))?;
+
     let origin = ReturnOrigin {
         basis: ReturnBasis::Receipted {
             receipt: id.into(),
@@ -189,15 +191,11 @@ fn quantity(milli: i64, unit: Unit) -> Quantity {
     }
 }
 
-fn quantity_text(milli: i64, unit: Unit) -> String {
-    quantity(milli, unit).to_string()
-}
-
 /// Builds the refusal for a line of which only `left_milli` thousandths can still be returned.
 pub(crate) fn already_returned(line: &Line, left_milli: i64) -> Refusal {
     Refusal::AlreadyReturned {
         description: line.description.clone(),
-        left: quantity_text(left_milli.max(0), line.quantity.unit()),
+        left: quantity(left_milli.max(0), line.quantity.unit()).to_string(),
     }
 }
 
@@ -228,6 +226,7 @@ pub(crate) fn check_serial_not_returned(
                 .iter()
                 .any(|unit| units.contains(unit))
     };
+
     let is_twice = !units.is_empty()
         && items::requires_serial(line, ctx)
         && cart.into_iter().flat_map(Cart::live_lines).any(is_twin);
@@ -239,10 +238,7 @@ pub(crate) fn check_serial_not_returned(
             ctx,
         )
     {
-        Err(Refusal::AlreadyReturned {
-            description: line.description.clone(),
-            left: quantity_text(0, line.quantity.unit()),
-        })
+        Err(already_returned(line, 0))
     } else {
         Ok(())
     }
@@ -305,6 +301,7 @@ fn per_unit_refund(total: &LineTotal, line: u32, (from, to): (i64, i64), whole: 
         }
         sum
     };
+
     let taxable = |milli| -refund_before_tax(total, line, (0, milli), whole, &net).tax_base();
     let refund = refund_before_tax(total, line, (from, to), whole, &net);
     let all = taxable(whole).minor().max(1);
@@ -326,6 +323,7 @@ fn refund_before_tax(
 ) -> LineTotal {
     let share = |amount: Money, milli| amount.mul_ratio(milli, whole, Rounding::Down);
     let off = |milli| share(total.extended, milli) - net(milli);
+
     let weights = total
         .promotions
         .iter()
@@ -339,6 +337,7 @@ fn refund_before_tax(
         amount: before - after,
         ..promotion.clone()
     });
+
     LineTotal {
         line,
         extended: share(total.extended, from) - share(total.extended, to),
@@ -366,6 +365,7 @@ fn add_tax_share(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> M
             .reduce(|sum, one| sum + one);
         (sum.unwrap_or_else(|| part(tax)), parts)
     };
+
     let split = Vec::from_iter(total.tax_detail.split.iter().map(|origin| {
         let (amount, parts) = share(origin.amount, &origin.parts);
         model::TaxTotal {
@@ -375,10 +375,12 @@ fn add_tax_share(refund: LineTotal, total: &LineTotal, part: &dyn Fn(Money) -> M
             ..origin.clone()
         }
     }));
+
     let (mut tax, parts) = share(total.tax, &total.tax_detail.parts);
     if !split.is_empty() {
         tax = split.iter().fold(zero, |sum, one| sum + one.amount);
     }
+
     LineTotal {
         tax,
         tax_detail: TaxDetail {

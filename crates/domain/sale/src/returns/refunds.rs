@@ -45,6 +45,7 @@ impl RefundPlan {
             unreceipted_tenders: ctx.reference.settings().unreceipted_returns.tenders.clone(),
             allows_any_method: ctx.in_training || cart.refund_override.is_some(),
         };
+
         for tender in &cart.tenders {
             plan.apply_tender(tender);
         }
@@ -69,12 +70,14 @@ impl RefundPlan {
             (FundOrigin::Custom { kind }, _) => kind == tender.kind(),
             _ => self.method(fund) == method,
         };
+
         let mut order = Vec::from_iter(0..self.funds.len());
         order.sort_by_key(|place| {
             let fund = &self.funds[*place];
             let accepts = self.accepts(fund, method);
             (!(accepts && is_own(fund)), !accepts)
         });
+
         let mut rest = tender.amount().minor().saturating_neg();
         for place in order {
             rest -= self.funds[place].split_off(rest).minor;
@@ -97,8 +100,14 @@ impl RefundPlan {
 
     /// Returns the most that can currently be refunded with this method.
     fn max_refund(&self, method: RefundMethod) -> i64 {
+        debug_assert!(
+            self.funds.is_sorted_by_key(|fund| self.method(fund)),
+            "funds stay in refund order"
+        );
+
         let mut sum = 0;
         let mut is_waiting = false;
+
         for fund in &self.funds {
             let is_ordered = fund.origin.is_payment() && !self.allows_any_method;
             if !self.accepts(fund, method) {
@@ -114,6 +123,7 @@ impl RefundPlan {
                 sum += fund.minor;
             }
         }
+
         sum
     }
 
@@ -125,6 +135,7 @@ impl RefundPlan {
             let funds = self.funds.iter().filter(|fund| counts(fund));
             funds.map(|fund| fund.minor).sum()
         };
+
         let mut minor = self.max_refund(method);
         if !self.allows_any_method && sum(&|fund| self.method(fund) == method) > 0 {
             minor = minor.min(sum(&|fund| {
@@ -141,6 +152,7 @@ impl RefundPlan {
         if amount.minor() <= max {
             return Ok(());
         }
+
         let mut others = self.funds.iter().filter(|fund| !self.accepts(fund, method));
         let next = others.next().or(self.funds.first());
         let next = next.ok_or(Refusal::NotForRefunds)?;
@@ -184,6 +196,7 @@ pub fn refund_options(register: &Register, ctx: &Context<'_>) -> Vec<RefundOptio
     let Some(mut cart) = register.cart.clone() else {
         return Vec::new();
     };
+
     let at = match cart.phase {
         CartPhase::Paying { at, .. } => at,
         CartPhase::Selling => {
@@ -197,14 +210,17 @@ pub fn refund_options(register: &Register, ctx: &Context<'_>) -> Vec<RefundOptio
     if !totals.total.is_negative() {
         return Vec::new();
     }
+
     let mut plan = RefundPlan::for_cart(&cart, &totals, ctx);
     plan.allows_any_method |= register.is_training;
+
     let original = plan.funds.iter().find(|fund| fund.origin.is_payment());
     let original = original.map(|fund| (plan.method(fund), fund.origin.refund_kind(&plan.mark)));
     let others = [RefundMethod::Cash, RefundMethod::StoreCredit]
         .into_iter()
         .filter(|method| original.is_none_or(|(first, _)| first != *method))
         .map(|method| (method, method.tender_kind()));
+
     let methods = original.into_iter().chain(others);
     methods
         .filter(|(method, _)| plan.max_refund(*method) > 0)

@@ -7,15 +7,15 @@
 
 use catalog::{Permission, UnreceiptedReturns};
 use model::{
-    BusinessDay, CART_LINES_MAX, Cart, CartEvent, Event, Line, Reason, Refusal, Register,
-    ReturnBasis, ReturnOrigin, Returner, UnreceiptedReturn, unreceipted_refund,
+    BusinessDay, Cart, CartEvent, Event, Line, Reason, Refusal, Register, ReturnBasis,
+    ReturnOrigin, Returner, UnreceiptedReturn, unreceipted_refund,
 };
 use money::Money;
 
 use crate::cart::barcodes::find_item;
 use crate::cart::items;
 use crate::cart::items::ScanDetails;
-use crate::cart::open::{refuse_if_paying, scratch_cart, with_cart};
+use crate::cart::open::{next_line_number, scratch_cart, with_cart};
 use crate::cart::scan::build_line;
 use crate::context::Decision;
 use crate::operations::day;
@@ -43,21 +43,16 @@ pub(crate) fn add_return(
 ) -> Decision {
     operator.require(Permission::ReturnUnreceipted, ctx)?;
     let cart = register.cart.as_ref();
-    if let Some(refusal) = cart.and_then(refuse_if_paying) {
-        return Err(refusal);
-    }
-    let lines = cart.map_or(0, |cart| cart.lines.len());
-    if lines >= CART_LINES_MAX {
-        return Err(Refusal::CartFull { lines });
-    }
+    let number = next_line_number(register)?;
+
     let unreceipted = UnreceiptedReturn {
         from: identify_returner(args.document, cart)?,
         by: operator.id(),
     };
     let reason = require_reason(args.reason)?;
-    let number = u32::try_from(lines + 1).expect("bounded by CART_LINES_MAX");
     let mut line = current_line(register, args, number, ctx)?;
     crate::returns::receipted::check_serial_not_returned(&line, cart, ctx)?;
+
     let sold = price_cart(
         &scratch_cart(register, vec![line.clone()], ctx),
         ctx.book,
@@ -75,11 +70,13 @@ pub(crate) fn add_return(
         restock: args.restock,
         gift: false,
     }));
+
     let day = match cart {
         Some(cart) => cart.day,
         None => day::today(register, ctx),
     };
     check_limits(cart, &line, &day, ctx)?;
+
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::LineAdded { cart, line })
     })
@@ -99,6 +96,7 @@ fn current_line(
             description: found.item.description,
         });
     }
+
     let cart = register.cart.as_ref();
     items::apply_details(&mut found, code, &args.details, cart, ctx)?;
     build_line(found, code, number, args.details.quantity, cart, ctx)
@@ -114,6 +112,7 @@ fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Retu
             customer: customer.clone(),
         });
     };
+
     let text: String = text.trim().chars().filter(|c| !c.is_control()).collect();
     if !text.chars().any(char::is_alphanumeric) {
         return Err(Refusal::NotIdentified);
@@ -126,6 +125,7 @@ fn identify_returner(document: Option<&str>, cart: Option<&Cart>) -> Result<Retu
     if catalog::code_contains_card_data(&text) {
         return Err(Refusal::bad_note(Reason::CardNumber));
     }
+
     Ok(Returner::Document {
         note: shorten_document(&text),
     })
@@ -163,6 +163,7 @@ fn check_limits(
     let limits = &settings.unreceipted_returns;
     let (key, requested) =
         unreceipted_refund(line).expect("the line is a return without a receipt");
+
     let before = cart.map_or(0, total_refunds_minor);
     let lines = cart.into_iter().flat_map(Cart::live_lines);
     let here = lines
@@ -173,6 +174,7 @@ fn check_limits(
         .queries
         .unreceipted_minor(day, &key)
         .saturating_add(here);
+
     let left = remaining_limit(limits, settings.currency, before, today);
     if requested > left {
         return Err(Refusal::ReturnLimit {
@@ -203,6 +205,7 @@ pub(crate) fn recheck_daily_limit(cart: &Cart, ctx: &Context<'_>) -> Result<(), 
             None => sums.push((key, minor)),
         }
     }
+
     for (key, minor) in sums {
         let today = ctx.queries.unreceipted_minor(&cart.day, &key);
         let left = settings

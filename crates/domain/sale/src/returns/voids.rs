@@ -21,7 +21,7 @@ use model::{
 };
 use money::Money;
 
-use crate::cart::open::open_cart;
+use crate::cart::open::{next_cart_id, open_cart};
 use crate::context::Decision;
 use crate::operations::{customers, day, drawer};
 use crate::payment::tender::apply_accepted_tenders;
@@ -45,6 +45,7 @@ pub(crate) fn build_post_void(
         let single = coupon.single_use_id();
         single.is_some_and(|single| ctx.queries.coupon_redeemed_on(&single).is_none())
     };
+
     PostVoid {
         receipt: receipt.id.clone(),
         reason,
@@ -74,12 +75,14 @@ pub(crate) fn void(
     if register.cart.is_some() {
         return Err(Refusal::SaleOpen);
     }
+
     ctx.request_receipt(receipt);
     operator.require(Permission::VoidReceipt, ctx)?;
     let reason = OverrideReason {
         by: operator.id(),
         reason: require_reason(reason)?,
     };
+
     let (_, sold) = lookup::find_receipt_to_refund(receipt, ctx)?;
     check_voidable(&day::today(register, ctx), &sold, ctx)?;
     let receipt = &sold.receipt;
@@ -88,16 +91,19 @@ pub(crate) fn void(
     if moves_cash(receipt) {
         drawer::check_assigned(register, operator, &settings)?;
     }
+
     let (mut events, after) = open_void(
         register,
         receipt,
         build_post_void(receipt, reason, ctx),
         ctx,
     )?;
+
     let resource = model::LimitedResource::Refund(receipt.id.clone());
     if ctx.queries.is_unconfirmed(&resource) {
         return Err(crate::reservations::chain::in_use_elsewhere(&resource, ctx));
     }
+
     ctx.request_points(receipt);
     events.extend(next_step(&after, operator, ctx)?);
     Ok(events)
@@ -110,20 +116,20 @@ pub(crate) fn open_void(
     voids: PostVoid,
     ctx: &Context<'_>,
 ) -> Result<(Vec<Event>, Register), Refusal> {
-    let cart = CartId {
-        lane: ctx.lane,
-        number: register.carts + 1,
-    };
+    let cart = next_cart_id(register, ctx);
+
     let reason = voids.reason.reason.clone();
     let mut events = vec![open_cart(register, None, Some(Box::new(voids)), ctx)];
     // Ignore a customer who has since been erased, because they have no balance to protect.
     let customer = receipt.customer.as_ref();
     events.extend(customer.and_then(|id| customers::set_customer_event(id, cart, ctx).ok()));
+
     let mut sold = SoldReceipt::new(receipt.clone());
     for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
         let line = reversal_line(&mut sold, line, total, &reason)?;
         events.push(Event::Cart(CartEvent::LineAdded { cart, line }));
     }
+
     let mut after = register.clone();
     events.iter().for_each(|event| evolve(&mut after, event));
     let open = after.cart.as_ref().ok_or(Refusal::NoSale)?;
@@ -135,6 +141,11 @@ pub(crate) fn open_void(
     });
     evolve(&mut after, &began);
     events.push(began);
+
+    debug_assert!(
+        after.cart.as_ref().is_some_and(can_continue),
+        "a new void is ready to refund its first tender"
+    );
     Ok((events, after))
 }
 
@@ -151,6 +162,7 @@ pub(crate) fn check_voidable(
             by: by.to_string(),
         });
     }
+
     match reason_not_voidable(day, sold, ctx) {
         None => Ok(()),
         Some(reason) => Err(Refusal::NotVoidable {
@@ -193,6 +205,7 @@ fn already_spent(receipt: &Receipt, ctx: &Context<'_>) -> Option<Reason> {
         let sum = credited.entry(account).or_default();
         *sum = sum.saturating_sub(debit);
     }
+
     let money = |minor| Money::from_minor(minor, receipt.change.currency());
     let mut credited = credited.into_iter().filter(|(_, minor)| *minor > 0);
     credited.find_map(|(account, minor)| {
@@ -274,14 +287,17 @@ pub(crate) fn next_step(
     let sold = sold.ok_or_else(|| Refusal::UnknownReceipt {
         receipt: voids.receipt.to_string(),
     })?;
+
     // Recheck, because the void may have been open or suspended for a while.
     if cart.tenders.is_empty() {
         check_voidable(&day::today(register, ctx), &sold, ctx)?;
     }
+
     let Some((of, amount, card)) = next_card(&sold.receipt, cart) else {
         let tenders = reversed_tenders(&sold.receipt, cart, ctx)?;
         return apply_accepted_tenders(register, operator, tenders, ctx);
     };
+
     let terminal = ctx.terminal.ok_or(Refusal::NoTerminal)?;
     let operation = if terminal == card.terminal {
         CardOperation::Reverse {
@@ -293,6 +309,7 @@ pub(crate) fn next_step(
     } else {
         full_refund(Some(of), None, amount, card, terminal)
     };
+
     let request = tender::card_request(register, operator, cart.id, terminal, operation, ctx);
     Ok(vec![Event::Card(CardEvent::CardRequested { request })])
 }
@@ -307,6 +324,7 @@ fn next_card<'r>(
         let Tender::Card { amount, card } = paid else {
             return None;
         };
+
         let of = CardTenderRef {
             receipt: receipt.id.clone(),
             tender,
@@ -382,6 +400,7 @@ pub(crate) fn reversed_tenders(
 ) -> Result<Vec<Tender>, Refusal> {
     let mut after = cart.clone();
     let mut cash = receipt.change;
+
     for tender in receipt.tenders.iter().cloned() {
         if let Tender::Cash { amount } = tender {
             cash -= amount;
@@ -389,8 +408,17 @@ pub(crate) fn reversed_tenders(
         let reversed = reversed_tender(tender, &after, ctx)?;
         after.tenders.extend(reversed);
     }
+
     let mut tenders = after.tenders.split_off(cart.tenders.len());
-    tenders.extend((!cash.is_zero()).then_some(Tender::Cash { amount: cash }));
+    if !cash.is_zero() {
+        tenders.push(Tender::Cash { amount: cash });
+    }
+    debug_assert!(
+        !tenders
+            .iter()
+            .any(|tender| matches!(tender, Tender::Card { .. })),
+        "cards are refunded through the terminal"
+    );
     Ok(tenders)
 }
 

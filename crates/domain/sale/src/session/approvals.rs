@@ -40,10 +40,12 @@ impl OpenApprovalRequest {
         if register.locked {
             return Err(Refusal::Locked);
         }
+
         let reason = crate::input::reject_card_data(
             &(command, reason),
             employees::approval_reason(command, reason, ctx),
         )?;
+
         let (required_role, events) = dry_run(register, cashier, command, ctx)?;
         let summary = summary::summarize(register, command, &events, ctx);
         let mut summary = summary.ok_or(Refusal::NotApprovable)?;
@@ -57,6 +59,7 @@ impl OpenApprovalRequest {
                 summary.details = refusal.localize(ctx.reference.settings().locale()).0;
             }
         }
+
         let request = ApprovalRequest {
             id,
             lane_number: ctx.lane_number,
@@ -119,6 +122,7 @@ impl OpenApprovalRequest {
         if !self.is_valid_for(register) {
             return Err(Refusal::ApprovalWithdrawn);
         }
+
         let cashier = employees::active_cashier(register, ctx).ok_or(Refusal::NotSignedIn)?;
         let approval = decide::CommandApproval {
             approver: approver.clone(),
@@ -138,6 +142,7 @@ pub fn approve_remotely(
     ctx: &Context<'_>,
 ) -> Decision {
     let approver = authenticate_approver(register, request, employee, pin, ctx)?;
+
     Ok(vec![Event::Session(SessionEvent::ApprovedRemotely {
         by: approver.employee,
         name: approver.name,
@@ -166,6 +171,7 @@ fn dry_run(
         });
         decide_as(register, &Operator { cashier, approver }, command, ctx)
     };
+
     if try_with(None).is_ok() {
         return Err(Refusal::NoApprovalNeeded);
     }
@@ -182,6 +188,7 @@ pub fn decline_request(
     ctx: &Context<'_>,
 ) -> Decision {
     let approver = authenticate_approver(register, request, employee, pin, ctx)?;
+
     Ok(vec![Event::Session(SessionEvent::ApprovalDeclined {
         by: approver.employee,
         name: approver.name,

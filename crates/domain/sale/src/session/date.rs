@@ -28,6 +28,7 @@ pub(crate) fn check_date_certain(events: &[Event], ctx: &Context<'_>) -> Result<
                 | Event::Drawer(DrawerEvent::CashMoved { .. })
         )
     };
+
     if events.iter().any(is_dated) && ctx.queries.is_date_uncertain() {
         return Err(Refusal::DateUncertain {
             day: ctx.now.business_day(),
@@ -51,6 +52,7 @@ pub(crate) fn confirm_date(
     if !ctx.queries.is_date_uncertain() || !likely.contains(&at.unix_ms) {
         operator.require(Permission::SetClock, ctx)?;
     }
+
     Ok(vec![Event::Session(SessionEvent::DateConfirmed {
         was: ctx.now,
         by: operator.id(),

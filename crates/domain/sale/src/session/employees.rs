@@ -37,9 +37,7 @@ impl Operator<'_> {
             Err(Refusal::NotAllowed { needs })
         }
     }
-}
 
-impl Operator<'_> {
     /// Refuses an amount that exceeds the limit for the responsible employee's role.
     pub fn check_limit(
         &self,
@@ -103,11 +101,13 @@ pub(crate) fn authenticate(
         if seconds > 0 {
             return Err(Refusal::TooManyWrongPins { seconds });
         }
+
         let known = ctx.reference.employee(employee);
         // Check the PIN even for an unknown employee, so that timing does not reveal which numbers exist.
         let matches = (ctx.pin_matches)(known.as_ref().unwrap_or(&dummy_employee()), pin);
-        known.filter(|_| matches)
+        if matches { known } else { None }
     };
+
     let found = found.filter(|found| !found.left).ok_or(Refusal::WrongPin)?;
     Ok(Approver {
         employee: found.id,

@@ -21,11 +21,14 @@ pub(crate) fn sign_in(
     pin: &Pin,
     ctx: &Context<'_>,
 ) -> Decision {
-    if let Some(cashier) = register.cashier.as_ref().filter(|_| !register.locked) {
+    if !register.locked
+        && let Some(cashier) = &register.cashier
+    {
         return Err(Refusal::AlreadySignedIn {
             name: cashier.name.clone(),
         });
     }
+
     let found = authenticate(register, employee, pin, ctx)?;
     let at = ctx.now;
     let signed_in = SessionEvent::SignedIn {
@@ -34,6 +37,7 @@ pub(crate) fn sign_in(
         role: found.role,
         at,
     };
+
     let events = match &register.cashier {
         None => vec![signed_in],
         Some(cashier) if cashier.employee == found.employee && cashier.role == found.role => {
@@ -60,6 +64,7 @@ pub fn lock_register(register: &Register, reason: LockReason, ctx: &Context<'_>)
             amount: card.request.operation.amount(),
         });
     }
+
     let at = ctx.now;
     Ok(vec![Event::Session(SessionEvent::Locked { reason, at })])
 }
@@ -76,6 +81,7 @@ pub(crate) fn begin_manager_access(
             needs: Role::Supervisor,
         });
     }
+
     Ok(vec![Event::Session(SessionEvent::ManagerAccessStarted {
         employee: found.employee,
         name: found.name,
@@ -98,7 +104,11 @@ pub(crate) fn responsible_manager(
         ) => false,
         command => matches!(command, Command::Drawer(_) | Command::Stock(_)),
     };
-    let manager = register.manager.as_ref().filter(|_| is_office_work)?;
+    if !is_office_work {
+        return None;
+    }
+
+    let manager = register.manager.as_ref()?;
     let known = ctx.reference.employee(&manager.employee)?;
     (!known.left && known.role >= manager.role).then(|| Approver {
         employee: manager.employee.clone(),
@@ -123,11 +133,13 @@ pub fn recover_pin(
     if !is_code_correct {
         return Err(Refusal::WrongRecoveryCode);
     }
+
     let manager = ctx.reference.employee(employee);
     let manager = manager.filter(catalog::Employee::is_active_manager);
     let manager = manager.ok_or(Refusal::NotAllowed {
         needs: Role::Manager,
     })?;
+
     Ok(vec![Event::Session(SessionEvent::PinRecovered {
         employee: manager.id,
         name: manager.name,

@@ -72,7 +72,7 @@ fn classify(command: &Command) -> Option<(Text, Subject<'_>)> {
             | PricingCommand::Quote { .. }
             | PricingCommand::Reprice => (action::REPRICE, Subject::Repricing),
         },
-        Command::Tender(command) => return classify_tender(command),
+        Command::Tender(command) => classify_tender(command),
         Command::Return(command) => match command {
             ReturnCommand::Return { .. } | ReturnCommand::ReturnLines { .. } => {
                 (action::RETURN, Subject::NewLines)
@@ -145,8 +145,8 @@ fn classify_customer(command: &CustomerCommand) -> (Text, Subject<'_>) {
     }
 }
 
-fn classify_tender(command: &TenderCommand) -> Option<(Text, Subject<'_>)> {
-    Some(match command {
+fn classify_tender(command: &TenderCommand) -> (Text, Subject<'_>) {
+    match command {
         TenderCommand::TenderCash { .. } | TenderCommand::Tender { .. } => {
             (action::PAYMENT, Subject::Payment)
         }
@@ -155,7 +155,7 @@ fn classify_tender(command: &TenderCommand) -> Option<(Text, Subject<'_>)> {
         | TenderCommand::CancelTender
         | TenderCommand::CancelCard => (action::CANCEL_PAYMENT, Subject::Payment),
         TenderCommand::DeferCard { .. } => (action::DEFER_CARD, Subject::Payment),
-    })
+    }
 }
 
 fn classify_drawer(command: &DrawerCommand) -> (Text, Subject<'_>) {
@@ -199,10 +199,12 @@ pub(crate) fn summarize(
     let locale = ctx.reference.settings().locale();
     let run = DryRun::new(register, events, ctx);
     let (items, amount) = run.describe(subject, ctx);
+
     let mut action = action.localize(locale).to_owned();
     if register.training.is_some() {
         action = approval::InTraining { action }.localize(locale);
     }
+
     Some(ApprovalSummary {
         action,
         details: run.details(command, subject, locale, ctx),
@@ -281,6 +283,7 @@ impl<'a> DryRun<'a> {
     ) -> (Vec<ApprovalItem>, Option<Money>) {
         let before = self.before.as_ref();
         let after = self.after.as_ref();
+
         let zero = Money::zero(ctx.reference.settings().currency);
         let total = |sale: Option<&PricedCart>| sale.map_or(zero, |sale| sale.totals.total);
         let change = Some(total(after) - total(before));
@@ -289,6 +292,7 @@ impl<'a> DryRun<'a> {
             sale.map_or(Vec::new(), |sale| sale.items(is_included))
         };
         let is_new = |number| before.is_none_or(|before| before.cart.line(number).is_none());
+
         match subject {
             Subject::Nothing | Subject::Customer(_) => (Vec::new(), None),
             Subject::Line(line) => (items(before, &|number| number == line), change),
@@ -437,6 +441,7 @@ fn moved_stock(item: &catalog::ItemId, milli: i64, ctx: &Context<'_>) -> Option<
         money::Unit::Each => Quantity::each(milli / 1000),
         unit => Quantity::from_milli(milli, unit),
     };
+
     let value = Line::is_cost_in_range(quantity, item.price, None).then(|| {
         item.exact_price()
             .for_quantity(quantity, money::Rounding::Down)

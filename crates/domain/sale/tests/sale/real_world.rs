@@ -194,7 +194,8 @@ fn sells_by_the_meter_liter_or_hour() {
     for unit in [Unit::Meter, Unit::Liter, Unit::Hour] {
         let mut lane = lane_with("");
         let cloth = lane.item_mut("book");
-        (cloth.sold_by, cloth.price) = (unit, usd(1200));
+        cloth.sold_by = unit;
+        cloth.price = usd(1200);
         refused(&mut lane, "scan book", "MeasureNeeded");
         assert_eq!(
             lane.complete_sale("scan book x 0.6 / cash").totals.total,

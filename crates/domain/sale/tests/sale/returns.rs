@@ -130,7 +130,8 @@ fn a_return_with_a_card_refund_can_finish_after_another_lane_returned_the_item()
 /// Completes a return at another lane of the same store.
 fn return_elsewhere(lane: &mut Lane, command: &str) {
     let register = lane.register.clone();
-    (lane.register.cart, lane.register.receipts) = (None, 100);
+    lane.register.cart = None;
+    lane.register.receipts = 100;
     lane.run(&format!("{command} / cash"));
     lane.register = register;
 }

@@ -252,17 +252,20 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
         let policy = &mut lane.reference.settings.offline;
         policy.risk_max_minor = Some(500);
         policy.rules.insert(ResourceKind::StoredValue, rule);
-        (lane.is_offline, lane.is_risk_accepted) = (is_offline, is_risk_accepted);
-        lane.shares.extend((!is_offline).then(|| model::Share {
-            id: model::ShareId {
-                started: 1,
-                number: 1,
-            },
-            reservation: model::Reservation {
-                resource: model::LimitedResource::GiftCard("G-1".into()),
-                units: 2500,
-            },
-        }));
+        lane.is_offline = is_offline;
+        lane.is_risk_accepted = is_risk_accepted;
+        if !is_offline {
+            lane.shares.push(model::Share {
+                id: model::ShareId {
+                    started: 1,
+                    number: 1,
+                },
+                reservation: model::Reservation {
+                    resource: model::LimitedResource::GiftCard("G-1".into()),
+                    units: 2500,
+                },
+            });
+        }
         let results = [(); 3].map(|()| {
             lane.run("scan yogurt x 2");
             let result = match lane.submit("with gift-card G-1") {
@@ -296,7 +299,8 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
 fn returning_to_a_business_day_does_not_renew_its_risk_limit() {
     let mut lane = Lane::after("in 101 7391 / sell card-25 no G-1 / cash");
     lane.reference.settings.offline.risk_max_minor = Some(500);
-    (lane.is_offline, lane.is_risk_accepted) = (true, true);
+    lane.is_offline = true;
+    lane.is_risk_accepted = true;
     let today = lane.receipt().day;
     for round in 1..=3 {
         for day in [today, today.next()] {

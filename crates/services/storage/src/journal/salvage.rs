@@ -21,6 +21,7 @@ pub(crate) fn announce_quarantine(disk: &dyn Disk) -> Result<(), DiskError> {
     if disk.read(JOURNAL_REBUILD_FILE)?.is_some() {
         return Ok(());
     }
+
     let mut names = Vec::new();
     for suffix in ["", "-wal"] {
         for name in (1..).map(|n| format!("{}{suffix}.damaged-{n}", JOURNAL.file)) {
@@ -30,6 +31,7 @@ pub(crate) fn announce_quarantine(disk: &dyn Disk) -> Result<(), DiskError> {
             }
         }
     }
+
     write_checked(disk, JOURNAL_REBUILD_FILE, names.join("\n").as_bytes())
 }
 
@@ -68,6 +70,7 @@ impl JournalRemains {
             return None;
         };
         let lane = LaneId(lane.try_into().ok()?);
+
         match *rest {
             [Bytes(hash), Unsigned(first_seq), Unsigned(_)] => {
                 let end = Head {
@@ -92,6 +95,7 @@ impl JournalRemains {
             }),
             _ => {}
         }
+
         let last = self.last_seqs.entry(lane).or_default();
         *last = seq.max(*last);
         Some(())

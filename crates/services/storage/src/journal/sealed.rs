@@ -47,7 +47,9 @@ impl SegmentCache {
         if let Some(cached) = lock(&self.0).iter().find(|cached| cached.id() == *id) {
             return Ok(cached.clone());
         }
+
         let segment = load()?;
+        debug_assert_eq!(segment.id(), *id, "a segment matches its address");
         let mut cache = lock(&self.0);
         cache.retain(|cached| cached.id().lane != id.lane);
         cache.truncate(CACHED_SEGMENTS_MAX - 1);
@@ -116,24 +118,29 @@ pub(crate) fn read_through(
             }
             source => source?,
         };
+
         let entries = match &source {
             PageSource::Rows(rows) => rows,
             PageSource::Sealed(segment) => {
                 &segment.entries()[(left.from - segment.id().first_seq) as usize..]
             }
         };
+
         for entry in entries.iter().take(left.entries_max) {
             if entry.bytes.len() > left.bytes_max && !page.is_empty() {
                 return Ok(page);
             }
             left.bytes_max = left.bytes_max.saturating_sub(entry.bytes.len());
-            (left.from, left.entries_max) = (entry.seq + 1, left.entries_max - 1);
+            left.from = entry.seq + 1;
+            left.entries_max -= 1;
             page.push(entry.clone());
         }
+
         if matches!(source, PageSource::Rows(_)) {
             break;
         }
     }
+
     Ok(page)
 }
 
@@ -145,7 +152,10 @@ pub(crate) fn repack(
 ) -> Result<Option<Segment>, StorageError> {
     let is_whole =
         entries.len() == id.entry_count() && entries.last().map(super::head_after) == Some(id.end);
-    is_whole.then(|| Segment::pack(store, entries)).transpose()
+    if !is_whole {
+        return Ok(None);
+    }
+    Segment::pack(store, entries).map(Some)
 }
 
 impl Journal {
@@ -167,6 +177,7 @@ impl Journal {
             entries_max,
             bytes_max,
         } = limits;
+
         let locate = || self.query(|reader| locate_pruned(reader, lane, from));
         let id = match locate()? {
             Some(id) => id,
@@ -183,6 +194,7 @@ impl Journal {
                 locate()?.ok_or_else(|| self.shared.database.record_damage(flaw))?
             }
         };
+
         let sealed = &self.shared.sealed;
         sealed
             .cache
@@ -214,6 +226,7 @@ impl Journal {
         if next_seq <= 1 {
             return Ok(None);
         }
+
         let head = self.head(lane);
         let known = if head.next_seq == next_seq {
             head
@@ -223,6 +236,7 @@ impl Journal {
         if known.next_seq == next_seq {
             return Ok(Some(known.hash));
         }
+
         Ok(self
             .read_cached(lane, next_seq - 1, 1, 1)?
             .first()
@@ -244,6 +258,7 @@ impl Journal {
         if let Some(segment) = self.segment_files().get(id)? {
             return Ok(Some(segment));
         }
+
         let is_in_range = id.first_seq > 0 && id.end.next_seq <= self.head(id.lane).next_seq;
         if !is_in_range
             || !(1..=wire::HQ_BATCH_ENTRIES_MAX).contains(&id.entry_count())
@@ -251,6 +266,7 @@ impl Journal {
         {
             return Ok(None);
         }
+
         let mut entries = match self.read(
             id.lane,
             id.first_seq,
@@ -260,6 +276,7 @@ impl Journal {
             Err(StorageError::SegmentMissing(_)) => return Ok(None),
             entries => entries?,
         };
+
         sign(&mut entries);
         repack(self.shared.store, id, entries)
     }
@@ -322,16 +339,19 @@ impl Journal {
             self.segment_files().put(segment)?;
         }
         self.shared.database.wait_for_flush().await;
+
         if self.segment_presence(&id)?.is_some() {
             return self
                 .set_segment_presence(&[id], SegmentPresence::Held)
                 .await;
         }
+
         let mut writer = self.writer.lock().await;
         let head = writer.heads.get(&id.lane).copied().unwrap_or_default();
         if !(id.first_seq..id.end.next_seq).contains(&self.base(id.lane)?.next_seq) {
             return Err(id.unusable("it does not continue the sealed part of the journal"));
         }
+
         let (is_same_branch, prune_to) = match segment.entry(head.next_seq) {
             Some(next) => (
                 next.check_follows(self.shared.store, &head).is_ok(),
@@ -346,6 +366,7 @@ impl Journal {
             lock(&self.shared.unverified).insert(id.lane);
             return Err(id.unusable("this lane holds another branch of its journal"));
         }
+
         writer
             .extend_base(&[id], SegmentPresence::Held, prune_to)
             .await
@@ -357,6 +378,7 @@ impl Journal {
         let Some(first) = ids.first() else {
             return Ok(true);
         };
+
         let mut writer = self.writer.lock().await;
         let head = writer.heads.get(&first.lane).copied().unwrap_or_default();
         let is_consecutive = first.first_seq == from.next_seq
@@ -366,6 +388,7 @@ impl Journal {
         if !is_consecutive || head != from || self.base(first.lane)? != from {
             return Ok(false);
         }
+
         writer
             .extend_base(ids, SegmentPresence::Missing, from.next_seq)
             .await?;
@@ -384,6 +407,7 @@ impl Journal {
             ids.iter()
                 .try_for_each(|id| self.segment_files().remove(id))?;
         }
+
         self.writer.lock().await.write_index(0, &|connection| {
             let mut update = connection.prepare_cached(
                 "UPDATE segment SET presence = ?3 WHERE lane = ?1 AND next_seq = ?2",
@@ -422,7 +446,17 @@ impl Writer {
     ) -> Result<(), StorageError> {
         /// An estimate of the size of a row.
         const ROW_BYTES: usize = 512;
+
         let last @ SegmentId { lane, end, .. } = ids[ids.len() - 1];
+        debug_assert!(
+            ids.iter().all(|id| id.lane == lane),
+            "the segments belong to one journal"
+        );
+        debug_assert!(
+            presence != SegmentPresence::Held || prune_to <= end.next_seq,
+            "sealing deletes only rows that a segment covers"
+        );
+
         self.write_index(last.entry_count() * ROW_BYTES, &|connection| {
             let mut insert =
                 connection.prepare_cached("INSERT INTO segment VALUES (?1, ?2, ?3, ?4, ?5)")?;
@@ -442,11 +476,13 @@ impl Writer {
                 )
                 .map(drop)
         })?;
+
         let head = self.heads.entry(lane).or_default();
         let is_extended = head.next_seq < end.next_seq;
         if is_extended {
             *head = end;
         }
+
         self.shared.database.wait_for_flush().await;
         if is_extended {
             lock(&self.shared.heads).insert(lane, end);
@@ -534,6 +570,7 @@ pub(crate) fn presence(
     let mut select = connection.prepare_cached(
         "SELECT presence FROM segment WHERE lane = ?1 AND next_seq = ?2 AND hash = ?3 AND first_seq = ?4",
     )?;
+
     let key = params![id.lane.0, id.end.next_seq, id.end.hash.0, id.first_seq];
     Ok(select
         .query_row(key, |row| row.get(0))
