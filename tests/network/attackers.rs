@@ -8,8 +8,9 @@
 use std::net::{Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
+use fastrand::Rng;
 use futures::{AsyncReadExt, AsyncWriteExt, StreamExt};
 use libp2p::swarm::SwarmEvent;
 use libp2p::{Multiaddr, PeerId, Stream, StreamProtocol, Swarm, noise, tcp, yamux};
@@ -20,12 +21,11 @@ use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
 use wire::{Frame, LaneResponse};
 
-use crate::lan::{Host, INITIAL_NETWORK};
-use crate::rng::Xorshift;
-use crate::robots::Robots;
-use crate::store::{Lane, POLL_INTERVAL, Store, TIMEOUT, runtime};
+use super::lan::{Host, INITIAL_NETWORK};
+use super::robots::Robots;
+use super::store::LanStore;
+use crate::common::*;
 
-const SALE_COUNT: usize = 5;
 /// The number of silent connections that the attacker keeps open to each lane. This exceeds the number of
 /// handshakes that a lane allows from one address.
 const SILENT_CONNECTIONS: usize = 60;
@@ -65,9 +65,9 @@ struct Target {
 }
 
 impl Target {
-    async fn from_lane(lane: &Lane) -> Target {
+    fn new(lane: &Lane, host: &Host) -> Target {
         let port = std::fs::read_to_string(lane.dir.join("port")).expect("the port file exists");
-        let address = format!("{}:{}", lane.host.address_in(INITIAL_NETWORK), port.trim());
+        let address = format!("{}:{}", host.address_in(INITIAL_NETWORK), port.trim());
         let key = std::fs::read(lane.dir.join("lane.key")).expect("a key");
         let peer = LaneKey::from_bytes(&key).expect("a key").peer_id();
         Target {
@@ -82,97 +82,94 @@ impl Target {
     }
 }
 
-#[test]
-fn attackers_are_rejected_at_little_cost() {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    let seed = since.expect("after 1970").as_nanos() as u64;
-    println!("seed {seed}");
-    runtime().block_on(async {
-        let Some(mut store) = Store::start(3).await else {
-            return;
-        };
-        let attacker = store.lan.add_host();
-        // Use a second host for the protocol checks, because the lanes stop accepting handshakes from the
-        // host that floods them.
-        let visitor = store.lan.add_host();
-        let robots = Robots::start(&store);
-        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
-        let before: Vec<u64> = memory(&store);
-        let mut targets = Vec::new();
-        for lane in &store.lanes {
-            targets.push(Target::from_lane(lane).await);
-        }
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn attackers_are_rejected_at_little_cost() {
+    let mut rng = seeded_rng();
+    let Some(mut store) = LanStore::start(3).await else {
+        return;
+    };
+    let attacker = store.lan.add_host();
+    // Use a second host for the protocol checks, because the lanes stop accepting handshakes from the
+    // host that floods them.
+    let visitor = store.lan.add_host();
+    let robots = Robots::start(&store);
+    robots.wait_for_sales().await;
+    let before: Vec<u64> = store.lanes.iter().map(memory).collect();
+    let lanes = store.lanes.iter().zip(&store.hosts);
+    let targets = Vec::from_iter(lanes.map(|(lane, host)| Target::new(lane, host)));
 
-        let answered = start_flood(&attacker, &targets, seed);
-        let impostor = pose_as_a_lane(&attacker, &store).await;
-        assert_api_is_local(&attacker, &store).await;
-        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
-        // A disconnected lane reconnects while the attacker competes for every handshake slot.
-        store.lanes[2].host.unplug();
-        store.wait_for_leader_among(&[0, 1]).await;
-        let gone = |status: &api::LaneStatus| !status.lanes[2].reachable;
-        store.lanes[0]
-            .wait_for_status("lane 3 is unreachable", gone)
-            .await;
-        store.lanes[2].host.replug();
-        store.wait_connected().await;
+    let answered = start_flood(&attacker, &targets, &mut rng);
+    let impostor = pose_as_a_lane(&attacker, &store).await;
+    assert_api_is_local(&attacker, &store).await;
+    robots.wait_for_sales().await;
+    // A disconnected lane reconnects while the attacker competes for every handshake slot.
+    store.hosts[2].unplug();
+    store.wait_for_leader_among(&[0, 1]).await;
+    let gone = |status: &api::LaneStatus| !status.lanes[2].reachable;
+    store.lanes[0]
+        .wait_for_status("lane 3 is unreachable", gone)
+        .await;
+    store.hosts[2].replug();
+    store.wait_connected().await;
 
-        for target in &targets {
-            let target = target.clone();
-            visitor.run(assert_no_protocols_offered(target)).await;
-        }
-        store.invite().await;
-        let target = targets[0].clone();
-        visitor.run(assert_join_rules(target)).await;
-        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
+    for target in &targets {
+        let target = target.clone();
+        visitor.run(assert_no_protocols_offered(target)).await;
+    }
+    store.lanes[0].invite().await;
+    let target = targets[0].clone();
+    visitor.run(assert_join_rules(target)).await;
+    robots.wait_for_sales().await;
 
-        for (lane, before) in store.lanes.iter().zip(before) {
-            let grown = lane.resident_bytes().saturating_sub(before);
-            println!("lane {} has grown by {} KiB", lane.number, grown / 1024);
-            assert!(
-                grown < MEMORY_GROWTH_MAX,
-                "lane {} has grown by {grown} bytes",
-                lane.number
-            );
-            let status = lane.status().await;
-            assert_eq!((status.lanes.len(), status.warnings), (3, Vec::new()));
-        }
-        let talked_to = timeout(
-            POLL_INTERVAL,
-            attacker.run(async move { impostor.accept().await }),
+    for (lane, before) in store.lanes.iter().zip(before) {
+        let grown = memory(lane).saturating_sub(before);
+        println!(
+            "lane {} has grown by {} KiB",
+            lane.dir.display(),
+            grown / 1024
         );
-        assert!(talked_to.await.is_err(), "a lane talked to the attacker");
-        let answered = answered.load(Ordering::Relaxed);
-        println!("{answered} bytes sent in response to garbage");
-        drop(attacker);
-        store.assert_all_counted(robots).await;
-    });
+        assert!(
+            grown < MEMORY_GROWTH_MAX,
+            "lane {} has grown by {grown} bytes",
+            lane.dir.display()
+        );
+        let status = lane.status().await;
+        assert_eq!((status.lanes.len(), status.warnings), (3, Vec::new()));
+    }
+    let talked_to = timeout(
+        SLOW_POLL_INTERVAL,
+        attacker.run(async move { impostor.accept().await }),
+    );
+    assert!(talked_to.await.is_err(), "a lane talked to the attacker");
+    let answered = answered.load(Ordering::Relaxed);
+    println!("{answered} bytes sent in response to garbage");
+    drop(attacker);
+    store.assert_all_counted(robots).await;
 }
 
-fn memory(store: &Store) -> Vec<u64> {
-    let all = store.lanes.iter();
-    all.map(|lane| lane.resident_bytes()).collect()
+fn memory(lane: &Lane) -> u64 {
+    lane.process.resident_bytes().expect("the lane runs")
 }
 
 /// Starts all attacks that do not need libp2p. The attacks run until the `attacker` host is dropped. Returns
 /// a counter that tracks how many bytes the lanes send in response.
-fn start_flood(attacker: &Host, targets: &[Target], seed: u64) -> Arc<AtomicU64> {
+fn start_flood(attacker: &Host, targets: &[Target], rng: &mut Rng) -> Arc<AtomicU64> {
     let answered = Arc::<AtomicU64>::default();
-    let mut seeds = seed..;
-    let mut rng = || Xorshift::new(seeds.next().expect("the range is unbounded"));
     for target in targets {
         let to = target.address;
         for _ in 0..SILENT_CONNECTIONS {
             attacker.spawn(connect_repeatedly(to, Vec::new(), answered.clone()));
         }
         for _ in 0..GARBAGE_CONNECTIONS {
-            let garbage = rng().next_bytes(GARBAGE_BYTES);
+            let mut garbage = vec![0; GARBAGE_BYTES];
+            rng.fill(&mut garbage);
             attacker.spawn(connect_repeatedly(to, garbage, answered.clone()));
         }
         attacker.spawn(drip(to));
-        attacker.spawn(send_datagrams(to, rng()));
+        attacker.spawn(send_datagrams(to, rng.fork()));
     }
-    attacker.spawn(send_datagrams(MULTICAST, rng()));
+    attacker.spawn(send_datagrams(MULTICAST, rng.fork()));
     answered
 }
 
@@ -206,10 +203,11 @@ async fn drip(to: SocketAddr) {
 }
 
 /// Sends a mix of random datagrams and datagrams that resemble a QUIC initial packet.
-async fn send_datagrams(to: SocketAddr, mut rng: Xorshift) {
+async fn send_datagrams(to: SocketAddr, mut rng: Rng) {
     let socket = UdpSocket::bind("0.0.0.0:0").await.expect("a socket");
     for n in 0..DATAGRAM_COUNT {
-        let mut datagram = rng.next_bytes(DATAGRAM_BYTES);
+        let mut datagram = vec![0; DATAGRAM_BYTES];
+        rng.fill(&mut datagram);
         if n % 2 == 0 {
             datagram[..6].copy_from_slice(&[0xc3, 0, 0, 0, 1, 8]);
         }
@@ -229,8 +227,8 @@ impl Random for Seed {
 
 /// Announces a fake lane that claims to belong to this store, and listens for connections from the real
 /// lanes.
-async fn pose_as_a_lane(attacker: &Host, store: &Store) -> Arc<Mesh> {
-    let short = store.announced_name().await;
+async fn pose_as_a_lane(attacker: &Host, store: &LanStore) -> Arc<Mesh> {
+    let short = store.lanes[0].view().await.store.short();
     attacker
         .run(async move {
             let key = LaneKey::generate(&Seed(9));
@@ -252,13 +250,11 @@ async fn pose_as_a_lane(attacker: &Host, store: &Store) -> Arc<Mesh> {
 }
 
 /// Asserts that a lane's API is reachable only from its own machine.
-async fn assert_api_is_local(attacker: &Host, store: &Store) {
-    for lane in &store.lanes {
-        let file = std::fs::read(lane.dir.join("api.json")).expect("the API address file exists");
-        let api: serde_json::Value = serde_json::from_slice(&file).expect("JSON");
-        let url = api["url"].as_str().expect("a URL");
+async fn assert_api_is_local(attacker: &Host, store: &LanStore) {
+    for (lane, host) in store.lanes.iter().zip(&store.hosts) {
+        let url = api_address(&lane.dir).expect("the lane runs").url;
         let port = url.rsplit(':').next().expect("a port");
-        let address = format!("{}:{port}", lane.host.address_in(INITIAL_NETWORK));
+        let address = format!("{}:{port}", host.address_in(INITIAL_NETWORK));
         let connected = attacker.run(async move { TcpStream::connect(address).await.is_ok() });
         assert!(
             !connected.await,

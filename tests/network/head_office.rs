@@ -2,24 +2,18 @@
 
 use std::time::{Duration, Instant};
 
-use harness::sample;
 use hq::OfflineHq;
-use serde_json::Value;
 
-use crate::lan::Host;
-use crate::store::{Lane, POLL_INTERVAL, Store, path_str, run_lanemesh};
+use super::lan::Host;
+use super::store::LanStore;
+use crate::common::*;
 
 /// The longest that a sale may take to reach head office while any lane has a WAN.
 const UPLOAD_TIME_MAX: Duration = Duration::from_secs(10);
 
-impl Store {
-    fn cut_wan(&self, index: usize) {
-        self.lan
-            .partition(&[&self.lanes[index].host], &[&self.hq_host]);
-    }
-
+impl LanStore {
     fn receipts_at_head_office(&self) -> u64 {
-        let database = OfflineHq::open(&self.lanes[0].dir.with_file_name("hq"));
+        let database = OfflineHq::open(&self.hq_dir());
         let totals = database.and_then(|database| database.totals(&Default::default()));
         let totals = totals.expect("head office's database is readable");
         totals.iter().map(|row| row.total.receipts).sum()
@@ -28,30 +22,23 @@ impl Store {
     /// Waits until head office has `count` receipts, and returns how long that took.
     async fn wait_for_receipts(&self, count: u64, limit: Duration) -> Duration {
         let started = Instant::now();
-        while self.receipts_at_head_office() < count {
-            assert!(
-                started.elapsed() < limit,
-                "{:#?}",
-                self.lanes[0].status().await.hq
-            );
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
+        let arrived = poll(
+            limit,
+            POLL_INTERVAL,
+            async || self.receipts_at_head_office(),
+            |found| *found >= count,
+        )
+        .await;
+        assert!(arrived.is_ok(), "{:#?}", self.lanes[0].status().await.hq);
         println!("receipt {count} arrived after {:?}", started.elapsed());
         started.elapsed()
     }
 }
 
-async fn printed_status(lane: &Lane) -> String {
-    let dir = lane.dir.clone();
-    let printed = lane
-        .host
-        .run(async move { run_lanemesh(&["status", path_str(&dir)]) });
-    String::from_utf8_lossy(&printed.await.stdout).into_owned()
-}
-
 #[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
 async fn a_lane_without_a_quorum_uploads_and_reports_what_is_missing() {
-    let Some(store) = Store::start_with_kettles().await else {
+    let Some(store) = LanStore::start_with_kettles().await else {
         return;
     };
     let index = store.other_indexes(&[store.leader_index().await])[0];
@@ -62,7 +49,7 @@ async fn a_lane_without_a_quorum_uploads_and_reports_what_is_missing() {
     lane.wait_for_status("nothing is missing", |status| status.hq.lag_sales == 0)
         .await;
 
-    store.cut_wan(index);
+    store.cut_wan(&[index]);
     for sales in 1..=4 {
         lane.complete_sale("scan kettle / cash").await;
         let hq = lane.status().await.hq;
@@ -73,7 +60,7 @@ async fn a_lane_without_a_quorum_uploads_and_reports_what_is_missing() {
     }
     lane.wait_for_status("the outage is shown", |status| status.hq.problem.is_some())
         .await;
-    let printed = printed_status(lane).await;
+    let printed = lane.run_cli("status", &[]);
     assert!(
         printed.contains("lacks 4 sales") && printed.contains("cannot be reached"),
         "{printed}"
@@ -87,42 +74,41 @@ async fn a_lane_without_a_quorum_uploads_and_reports_what_is_missing() {
 }
 
 #[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
 async fn a_lane_without_a_quorum_receives_publications() {
-    let Some(store) = Store::start_with_kettles().await else {
+    let Some(store) = LanStore::start_with_kettles().await else {
         return;
     };
     store.partition_lane(2);
     store.wait_partitioned(2).await;
-    let started = Instant::now();
     store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
-    while store.lanes[2]
-        .complete_sale("scan kettle / cash")
-        .await
-        .totals
-        .total
-        .minor()
-        != 1200
-    {
-        assert!(
-            started.elapsed() < Duration::from_secs(30),
-            "the price has not arrived"
-        );
-        tokio::time::sleep(10 * POLL_INTERVAL).await;
-    }
+
+    let total = async || {
+        store.lanes[2]
+            .complete_sale("scan kettle / cash")
+            .await
+            .totals
+            .total
+    };
+    let arrived = poll(
+        Duration::from_secs(30),
+        SLOW_POLL_INTERVAL,
+        total,
+        |total| total.minor() == 1200,
+    );
+    arrived.await.expect("the price arrives");
 }
 
 #[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
 async fn the_only_lane_with_a_wan_takes_over_from_the_leader() {
-    let Some(store) = Store::start_with_kettles().await else {
+    let Some(store) = LanStore::start_with_kettles().await else {
         return;
     };
     let leader = store.leader_index().await;
     let online = store.other_indexes(&[leader])[1];
     store.assert_consistent().await;
-    store
-        .other_indexes(&[online])
-        .into_iter()
-        .for_each(|index| store.cut_wan(index));
+    store.cut_wan(&store.other_indexes(&[online]));
     store.lanes[leader]
         .complete_sale("scan kettle / cash")
         .await;
@@ -131,7 +117,7 @@ async fn the_only_lane_with_a_wan_takes_over_from_the_leader() {
     store.lanes[leader]
         .complete_sale("scan kettle / cash")
         .await;
-    let name = format!("Lane {}", store.lanes[online].number);
+    let name = format!("Lane {}", online + 1);
     for lane in &store.lanes {
         lane.wait_for_status("the other lane syncs in both directions", |status| {
             let hq = &status.hq;
@@ -160,18 +146,13 @@ fn sent_bytes(host: &Host) -> u64 {
 
 /// Rings up sales of 11 different items, drawn from all over the sample store's catalog.
 async fn sell_baskets(lane: &Lane, sales: std::ops::Range<usize>) {
-    let mut files = sample::SAMPLE_FILES.iter();
-    let items = files
-        .find(|file| file.kind == "items")
-        .expect("the sample has items");
     // These items need no weight, age check or other input.
     let is_plain = |row: &&str| {
         let row = row.trim_end_matches(',');
         row.ends_with("each,reduced") || row.ends_with("each,standard")
     };
     let ids = Vec::from_iter(
-        items
-            .text
+        sample::file_text("items")
             .lines()
             .filter(is_plain)
             .filter_map(|row| row.split(',').next()),
@@ -185,18 +166,19 @@ async fn sell_baskets(lane: &Lane, sales: std::ops::Range<usize>) {
 }
 
 #[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
 async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
     // Reconnecting costs 10 to 40 kB of TLS handshakes and retransmissions, depending on which requests the outage
     // interrupted. The backlog must be large enough that this does not decide the result.
     const SALES: usize = 400;
     const BYTES_PER_SECOND: f64 = 8_000.0;
-    let Some(store) = Store::start(1).await else {
+    let Some(store) = LanStore::start_with(1, overrides::FAST, sample::full()).await else {
         return;
     };
     let lane = &store.lanes[0];
     lane.run_commands("in 101 4071").await;
     store.assert_consistent().await;
-    store.cut_wan(0);
+    store.cut_wan(&[0]);
     // The batch that discovers the outage stays in its closed socket, and the kernel may still deliver it once
     // the line is back. Limit that duplicate to one sale, or its size would depend on the machine's speed.
     sell_baskets(lane, 0..1).await;
@@ -204,7 +186,7 @@ async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
         .await;
     sell_baskets(lane, 1..SALES).await;
 
-    for host in [&lane.host, &store.hq_host] {
+    for host in [&store.hosts[0], &store.hq_host] {
         tc(
             host,
             "qdisc add dev eth0 root tbf rate 64kbit burst 1600 latency 2s",
@@ -213,11 +195,11 @@ async fn a_backlog_drains_over_a_slow_line_in_few_bytes() {
     store.lan.heal();
     lane.wait_for_status("the line is back", |status| status.hq.problem.is_none())
         .await;
-    let before = sent_bytes(&lane.host);
+    let before = sent_bytes(&store.hosts[0]);
     let elapsed = store
         .wait_for_receipts(SALES as u64, Duration::from_secs(120))
         .await;
-    let sent = sent_bytes(&lane.host);
+    let sent = sent_bytes(&store.hosts[0]);
     let used = (sent - before) as f64 / elapsed.as_secs_f64() / BYTES_PER_SECOND;
     let per_sale = sent / SALES as u64;
     let percent = used * 100.0;

@@ -10,8 +10,11 @@ use std::process::{Command, Output, Stdio};
 use std::sync::Once;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use harness::Launcher;
 use nix::sched::{CloneFlags, setns};
 use tokio::runtime::{Builder, Runtime};
+
+use crate::common::*;
 
 /// The name prefix for every namespace that these tests create. The test's process id follows the prefix.
 const NAMESPACE_PREFIX: &str = "lanemesh";
@@ -76,8 +79,8 @@ impl Drop for Namespace {
 /// Kills all processes in a namespace and deletes it.
 fn remove(name: &str) {
     let pids = run("ip", &["netns", "pids", name]).unwrap_or_default();
-    for pid in pids.split_whitespace() {
-        let _ = run("kill", &["-KILL", pid]);
+    for pid in pids.split_whitespace().flat_map(str::parse) {
+        let _ = platform::process::signal(pid, Signal::Kill);
     }
     if let Err(error) = run("ip", &["netns", "delete", name]) {
         eprintln!("cannot delete a network namespace: {error}");
@@ -107,14 +110,9 @@ fn remove_stale_namespaces() {
 ///
 /// Panics instead of returning `None` if the `CI` environment variable is set.
 pub fn lan() -> Option<Lan> {
-    let reason = match Lan::new() {
-        Ok(lan) => return Some(lan),
-        Err(error) => error,
-    };
-    let reason = format!("cannot create network namespaces: {reason}");
-    assert!(std::env::var_os("CI").is_none(), "{reason}");
-    eprintln!("skipped: {reason}");
-    None
+    let lan =
+        Lan::new().inspect_err(|reason| testkit::skip(&format!("network namespaces ({reason})")));
+    lan.ok()
 }
 
 /// A switch and the hosts plugged into it.
@@ -181,12 +179,10 @@ impl Lan {
         added.unwrap_or_else(|error| panic!("{error}"));
     }
 
-    /// Blocks traffic between the two groups in both directions.
-    pub fn partition(&self, one: &[&Host], other: &[&Host]) {
-        for (a, b) in one.iter().flat_map(|a| other.iter().map(move |b| (a, b))) {
-            self.cut_one_way(a, b);
-            self.cut_one_way(b, a);
-        }
+    /// Blocks traffic between two hosts in both directions.
+    pub fn cut(&self, one: &Host, other: &Host) {
+        self.cut_one_way(one, other);
+        self.cut_one_way(other, one);
     }
 
     /// Restores all traffic that was blocked between hosts.
@@ -237,6 +233,26 @@ impl Host {
         let mut command = Command::new("ip");
         command.args(["netns", "exec", &self.namespace.name, program]);
         command
+    }
+
+    /// Returns a launcher for this host, with additional environment variables (`NAME=value`).
+    pub fn launcher(&self, variables: &[&str]) -> Launcher {
+        // Both programs exec the next one, so the child process is the lane itself. It ignores SIGXFSZ, so that
+        // exceeding a file size limit makes the write fail instead of killing the lane.
+        let wrapper = [
+            "ip",
+            "netns",
+            "exec",
+            &self.namespace.name,
+            "env",
+            "--ignore-signal=XFSZ",
+        ];
+        let mut launcher = launcher_via(&[&wrapper[..], variables].concat());
+        launcher.runtime = self
+            .runtime
+            .as_ref()
+            .map(|runtime| runtime.handle().clone());
+        launcher
     }
 
     /// Runs a future on this host and waits for its result.

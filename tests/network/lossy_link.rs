@@ -10,20 +10,23 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc;
 use std::thread::JoinHandle;
-use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
+use std::time::{Duration, Instant};
 
+use fastrand::Rng;
 use nfq::{Message, Queue, Verdict};
 
-use crate::lan::Host;
-use crate::rng::Xorshift;
-use crate::robots::{HUMAN_PAUSE, Robots};
-use crate::store::{POLL_INTERVAL, Store, TIMEOUT, runtime};
+use super::lan::Host;
+use super::robots::Robots;
+use super::store::LanStore;
+use crate::common::*;
 
 const LOSS_PERCENT: u64 = 20;
 const DELAY: Duration = Duration::from_millis(30);
 /// How often the thread polls for packets. This must be much shorter than the packet delay.
 const PACKET_POLL_INTERVAL: Duration = Duration::from_millis(1);
 const QUEUE_NUMBER: u16 = 7;
+/// The pause between the commands of a fast human cashier.
+const HUMAN_PAUSE_MS: u64 = 400;
 const SALE_COUNT: usize = 10;
 
 /// Drops and delays a host's outgoing packets for as long as this value lives.
@@ -34,7 +37,7 @@ struct LossyLink<'a> {
 }
 
 impl LossyLink<'_> {
-    fn new(host: &Host, rng: Xorshift) -> LossyLink<'_> {
+    fn new(host: &Host, rng: Rng) -> LossyLink<'_> {
         let stop = Arc::<AtomicBool>::default();
         let stopping = stop.clone();
         let (opened, open) = mpsc::channel();
@@ -72,7 +75,7 @@ impl Drop for LossyLink<'_> {
 }
 
 /// Drops or delays packets until `stop` is set, then releases all packets still held.
-fn drop_or_delay(queue: &mut Queue, mut rng: Xorshift, stop: &AtomicBool) {
+fn drop_or_delay(queue: &mut Queue, mut rng: Rng, stop: &AtomicBool) {
     let mut held: VecDeque<(Instant, Message)> = VecDeque::new();
     let pass = |queue: &mut Queue, mut packet: Message, verdict: Verdict| {
         packet.set_verdict(verdict);
@@ -80,7 +83,7 @@ fn drop_or_delay(queue: &mut Queue, mut rng: Xorshift, stop: &AtomicBool) {
     };
     while !stop.load(Ordering::Relaxed) {
         match queue.recv() {
-            Ok(packet) if rng.next_below(100) < LOSS_PERCENT => pass(queue, packet, Verdict::Drop),
+            Ok(packet) if rng.u64(..100) < LOSS_PERCENT => pass(queue, packet, Verdict::Drop),
             Ok(packet) => held.push_back((Instant::now() + DELAY, packet)),
             Err(error) if error.kind() == ErrorKind::WouldBlock => {
                 std::thread::sleep(PACKET_POLL_INTERVAL);
@@ -98,53 +101,31 @@ fn drop_or_delay(queue: &mut Queue, mut rng: Xorshift, stop: &AtomicBool) {
     }
 }
 
-#[test]
-fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
-    let since = SystemTime::now().duration_since(UNIX_EPOCH);
-    let seed = since.expect("after 1970").as_nanos() as u64;
-    println!("seed {seed}");
-    runtime().block_on(async {
-        let Some(store) = Store::start(3).await else {
-            return;
-        };
-        // The catalog would take minutes to cross a lossy link, and the sales would queue behind it.
-        store.assert_counted(Vec::new()).await;
-        let robots = Robots::start_with_pause(&store, HUMAN_PAUSE);
-        let links: Vec<LossyLink> = store
-            .lanes
-            .iter()
-            .map(|lane| LossyLink::new(&lane.host, Xorshift::new(seed + lane.number)))
-            .collect();
-        robots.wait_for_sales(&[0, 1, 2], SALE_COUNT).await;
-        // The sales made so far must be committed while the link is still lossy. It does not matter which
-        // lane is the leader. Random loss makes the duration unpredictable, so only a stall fails the test.
-        let sold = robots.sale_counts();
-        // The robots can sell faster than such a link can carry, so the backlog would grow for as long as they work.
-        let receipts = robots.finish().await;
-        let started = Instant::now();
-        let mut progress = (0, started);
-        let mut longest_stall = Duration::ZERO;
-        loop {
-            let applied = store.lanes[0].applied_receipt_counts().await;
-            let all = (1_u64..).zip(&sold);
-            let counted = |number| applied.get(&number).copied().unwrap_or(0);
-            if all.into_iter().all(|(n, sold)| counted(n) >= *sold as u64) {
-                break;
-            }
-            let pending = (1_u64..).zip(&sold);
-            let done = pending.map(|(n, sold)| counted(n).min(*sold as u64)).sum();
-            if done > progress.0 {
-                progress = (done, Instant::now());
-            }
-            longest_stall = longest_stall.max(progress.1.elapsed());
-            assert!(longest_stall < TIMEOUT, "{sold:?} sold, {applied:?}");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        println!(
-            "committed after {:?}, longest stall {longest_stall:?}",
-            started.elapsed()
-        );
-        drop(links);
-        store.assert_counted(receipts).await;
-    });
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn packet_loss_and_delay_slow_the_store_but_do_not_stop_it() {
+    let mut rng = seeded_rng();
+    let Some(store) = LanStore::start(3).await else {
+        return;
+    };
+    // The catalog would take minutes to cross a lossy link, and the sales would queue behind it.
+    store.assert_counted(Vec::new()).await;
+    let robots = Robots::start_with_pause(&store, HUMAN_PAUSE_MS);
+    let links: Vec<LossyLink> = store
+        .hosts
+        .iter()
+        .map(|host| LossyLink::new(host, rng.fork()))
+        .collect();
+    robots.wait_for_sales_at(&[0, 1, 2], SALE_COUNT).await;
+    // The sales made so far must be committed while the link is still lossy. It does not matter which
+    // lane is the leader. Random loss makes the duration unpredictable, so only a stall fails the test.
+    // The robots can sell faster than such a link can carry, so the backlog would grow for as long as they work.
+    let receipts = robots.finish().await;
+    let mut committed = 0;
+    while committed < receipts.len() as u64 {
+        let count = async || store.receipt_count().await;
+        committed = wait_for("another sale is committed", count, |now| *now > committed).await;
+    }
+    drop(links);
+    store.assert_counted(receipts).await;
 }

@@ -4,8 +4,10 @@
 use futures::future::join_all;
 use model::{Event, Refusal, SaleEvent};
 
-use crate::cashier::{NO_EXCEPTIONS, count_exceptions};
-use crate::store::{Lane, Store, runtime};
+use super::store::{
+    LanStore, NO_EXCEPTIONS, count_exceptions, open_exceptions, wait_for_exception,
+};
+use crate::common::*;
 
 const PROMOTIONS: &str = r#"schema = 1
 promotion = [
@@ -15,8 +17,8 @@ promotion = [
 ]"#;
 const TV: &str = "item_id,description,department,price,tax\ntv,Television,Household,99.00,none\n";
 
-async fn store() -> Option<Store> {
-    let store = Store::start_with_kettles().await?;
+async fn store() -> Option<LanStore> {
+    let store = LanStore::start_with_kettles().await?;
     store.lanes[0].import("items", TV).await;
     store.lanes[0].import("promotions", PROMOTIONS).await;
     Some(store)
@@ -52,9 +54,9 @@ async fn create_limited_resources(lane: &Lane) -> Vec<(String, String)> {
 /// refusal, if any.
 async fn race(lanes: &[&Lane], (ready, spend): &(String, String)) -> Vec<Option<Refusal>> {
     join_all(lanes.iter().map(|lane| lane.run_commands(ready))).await;
-    let results = join_all(lanes.iter().map(|lane| lane.try_command(spend))).await;
+    let results = join_all(lanes.iter().map(|lane| lane.try_commands(spend))).await;
     for (lane, result) in lanes.iter().zip(&results) {
-        if lane.fetch_register().await.cart.is_some() {
+        if lane.view().await.register.cart.is_some() {
             lane.run_commands(if result.is_ok() { "cash" } else { "void sale" })
                 .await;
         }
@@ -77,245 +79,221 @@ async fn race_for_doorbuster(lanes: &[&Lane]) -> usize {
         .count()
 }
 
-#[test]
-fn only_one_connected_lane_gets_a_resource() {
-    runtime().block_on(async {
-        let Some(mut store) = store().await else {
-            return;
-        };
-        let resources = create_limited_resources(&store.lanes[0]).await;
-        store.wait_replicated().await;
-        let lanes = Vec::from_iter(&store.lanes);
-        for resource in &resources {
-            let refusals = race(&lanes, resource).await;
-            assert_eq!(
-                refusals.iter().flatten().count(),
-                2,
-                "{resource:?}: {refusals:?}"
-            );
-        }
-        // If a lane's reservation arrives too late, the lane sells at the regular price and the offer stays
-        // available. Retry until one lane sells at the offer price.
-        let mut sold = race_for_doorbuster(&lanes).await;
-        let started = std::time::Instant::now();
-        while sold == 0 && started.elapsed() < crate::store::TIMEOUT {
-            sold = race_for_doorbuster(&lanes).await;
-        }
-        assert_eq!(sold + race_for_doorbuster(&lanes).await, 1);
-
-        // Spend a gift card while one lane is down. Then try to use the same card at that lane as soon as it
-        // restarts.
-        store.lanes[0]
-            .complete_sale("sell 20160 no GC-2 / cash")
-            .await;
-        store.lanes[2].run_commands("scan kettle x 3").await;
-        store.wait_replicated().await;
-        store.lanes[2].process.kill();
-        store.wait_for_leader_among(&[0, 1]).await;
-        store.lanes[0]
-            .complete_sale("scan kettle x 3 / with gift-card GC-2 / cash")
-            .await;
-        store.lanes[2].restart().await;
-        assert!(
-            store.lanes[2]
-                .try_command("with gift-card GC-2")
-                .await
-                .is_err()
-        );
-        store.assert_consistent().await;
-        assert_eq!(store.lanes[1].open_exceptions().await, NO_EXCEPTIONS);
-    });
-}
-
-#[test]
-fn only_the_majority_gets_a_resource_during_a_partition() {
-    runtime().block_on(async {
-        let Some(store) = store().await else { return };
-        let resources = create_limited_resources(&store.lanes[0]).await;
-        store.wait_replicated().await;
-        // Cut the leader off from the other lanes. At first, it does not know that it is offline.
-        let cut = store.leader_index().await;
-        let offline = &store.lanes[cut];
-        let other = &store.lanes[store.other_indexes(&[cut])[0]];
-        store.partition_lane(cut);
-        for resource in &resources {
-            let refusals = race(&[offline], resource).await;
-            assert!(
-                matches!(refusals[..], [Some(Refusal::RiskNeeded { .. })]),
-                "{resource:?}: {refusals:?}"
-            );
-            store.wait_partitioned(cut).await;
-            assert_eq!(race(&[other], resource).await, [None], "{resource:?}");
-        }
-        assert_eq!(race_for_doorbuster(&[offline]).await, 0);
-
-        // A gift card sold at the offline lane can be used elsewhere as soon as that lane reconnects, without
-        // raising an exception.
-        offline.complete_sale("sell 20160 no GC-2 / cash").await;
-        other.run_commands("scan kettle").await;
-        store.lan.heal();
-        let started = std::time::Instant::now();
-        while other.get_json("/v1/view").await["register"]["cart"].is_object() {
-            assert!(
-                started.elapsed() < crate::store::TIMEOUT,
-                "the card is never accepted"
-            );
-            let status = other.status().await;
-            if status.lanes.iter().all(|lane| lane.reachable)
-                && other.try_command("with gift-card GC-2").await.is_ok()
-            {
-                break;
-            }
-            tokio::time::sleep(4 * crate::store::POLL_INTERVAL).await;
-        }
-        store.assert_consistent().await;
-        assert_eq!(other.open_exceptions().await, NO_EXCEPTIONS);
-    });
-}
-
-#[test]
-fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
-    runtime().block_on(async {
-        let Some(store) = store().await else { return };
-        let other = &store.lanes[0];
-        let offline = &store.lanes[2];
-        other
-            .import(
-                "settings",
-                "[offline]\nrisk_max_minor = 13000\nrules = { offer = 'accept' }",
-            )
-            .await;
-        other.complete_sale("sell 20160 no GC-1 / cash").await;
-        let receipt = other.complete_sale("scan kettle / cash").await.id;
-        store.wait_replicated().await;
-        store.partition_lane(2);
-        store.wait_partitioned(2).await;
-        while race_for_doorbuster(&[other]).await == 0 {}
-        other
-            .complete_sale("scan kettle x 3 / with gift-card GC-1 / cash")
-            .await;
-        // Once a payment that was accepted at risk is reversed, it no longer counts toward the daily risk
-        // limit.
-        offline
-            .run_commands("scan kettle x 3 / risk with gift-card GC-1 / take back")
-            .await;
-        offline
-            .complete_sale("risk with gift-card GC-1 / cash")
-            .await;
-        assert_eq!(race_for_doorbuster(&[offline]).await, 1);
-        offline.run_commands(&format!("return {receipt} 1")).await;
-        let refusal = offline
-            .try_command("risk cash")
-            .await
-            .expect_err("98.00 and 25.00 are already at risk");
-        assert!(
-            matches!(refusal, Refusal::RiskLimit { left, .. } if left.minor() == 700),
-            "{refusal:?}"
-        );
-        offline.run_commands("void sale").await;
-        store.lan.heal();
-        store.assert_consistent().await;
-
-        let exceptions = other
-            .wait_for_exception("Offer last exceeded its limit of 1 by 1")
-            .await;
-        assert!(
-            exceptions.contains("was overspent by 25.00"),
-            "{exceptions}"
-        );
-        assert_eq!(count_exceptions(&exceptions), 2, "{exceptions}");
-        for number in 1..=2 {
-            let client = other.client.clone();
-            let path = format!("/v1/exceptions/{number}/settle");
-            let body =
-                serde_json::json!({ "manager": "101", "pin": "4071", "decision": "written off" });
-            other
-                .host
-                .run(async move { client.post(&path, &body).await })
-                .await
-                .expect("the exception is settled");
-        }
-        store.wait_replicated().await;
-        assert_eq!(offline.open_exceptions().await, NO_EXCEPTIONS);
-    });
-}
-
-#[test]
-fn ordered_and_serialized_items_are_sold_once() {
-    runtime().block_on(async {
-        let Some(store) = store().await else { return };
-        let one = &store.lanes[0];
-        let other = &store.lanes[1];
-        one.import("items", "item_id,stock\nkettle,3\n").await;
-        let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) = one
-            .run_commands("scan kettle x 2 / customer 500002 / keep order")
-            .await
-            .pop()
-        else {
-            panic!("no ticket");
-        };
-        one.import("items", "item_id,ask_serial\ntv,yes\n").await;
-        // By default, if the reservation for an item with a serial number arrives late, the lane sells the
-        // item at the store's own risk. That can happen on a busy machine, so configure the lanes to refuse
-        // the sale instead.
-        one.import("settings", "[offline]\nrules = { serial = 'refuse' }")
-            .await;
-        store.wait_replicated().await;
-        other.complete_sale("scan kettle / cash").await;
-        other.run_commands("scan kettle").await;
-        let refusal = other
-            .try_command("cash")
-            .await
-            .expect_err("the last two are ordered");
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn only_one_connected_lane_gets_a_resource() {
+    let Some(mut store) = store().await else {
+        return;
+    };
+    let resources = create_limited_resources(&store.lanes[0]).await;
+    store.wait_settled().await;
+    let lanes = Vec::from_iter(&store.lanes);
+    for resource in &resources {
+        let refusals = race(&lanes, resource).await;
         assert_eq!(
-            refusal,
-            Refusal::ReservedForOrder {
-                item: "kettle".to_owned(),
-                slip: ticket.clone()
-            }
+            refusals.iter().flatten().count(),
+            2,
+            "{resource:?}: {refusals:?}"
         );
-        other
-            .complete_sale(&format!("void sale / resume {ticket} / cash"))
-            .await;
+    }
+    // If a lane's reservation arrives too late, the lane sells at the regular price and the offer stays
+    // available. Retry until one lane sells at the offer price.
+    let attempt = async || race_for_doorbuster(&lanes).await;
+    let sold = wait_for("the offer applies", attempt, |sold| *sold > 0).await;
+    assert_eq!(sold + race_for_doorbuster(&lanes).await, 1);
 
-        let serial = ("sell tv no SN-1".to_owned(), "cash".to_owned());
-        assert_eq!(
-            race(&[one, other], &serial).await.iter().flatten().count(),
-            1
-        );
-        store.assert_consistent().await;
-        assert_eq!(other.open_exceptions().await, NO_EXCEPTIONS);
-        other.complete_sale("sell tv no SN-1 / risk cash").await;
-        let exceptions = other
-            .wait_for_exception("Serial number SN-1 of item tv was sold twice")
-            .await;
-        assert!(
-            exceptions.contains("The amount at stake is"),
-            "{exceptions}"
-        );
-    });
+    // Spend a gift card while one lane is down. Then try to use the same card at that lane as soon as it
+    // restarts.
+    store.lanes[0]
+        .complete_sale("sell 20160 no GC-2 / cash")
+        .await;
+    store.lanes[2].run_commands("scan kettle x 3").await;
+    store.wait_settled().await;
+    store.lanes[2].process.kill();
+    store.wait_for_leader_among(&[0, 1]).await;
+    store.lanes[0]
+        .complete_sale("scan kettle x 3 / with gift-card GC-2 / cash")
+        .await;
+    store.lanes[2].restart().await;
+    assert!(
+        store.lanes[2]
+            .try_commands("with gift-card GC-2")
+            .await
+            .is_err()
+    );
+    store.assert_consistent().await;
+    assert_eq!(open_exceptions(&store.lanes[1]), NO_EXCEPTIONS);
 }
 
-#[test]
-fn the_exception_for_a_coupon_used_twice_states_the_amount() {
-    runtime().block_on(async {
-        let Some(store) = store().await else { return };
-        let other = &store.lanes[0];
-        let offline = &store.lanes[2];
-        store.wait_replicated().await;
-        store.partition_lane(2);
-        store.wait_partitioned(2).await;
-        other
-            .complete_sale("scan kettle / coupon SAVE:17 / cash")
-            .await;
-        offline
-            .complete_sale("scan kettle / coupon SAVE:17 / risk cash")
-            .await;
-        store.lan.heal();
-        let exceptions = other.wait_for_exception("SAVE:17 was used twice").await;
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn only_the_majority_gets_a_resource_during_a_partition() {
+    let Some(store) = store().await else { return };
+    let resources = create_limited_resources(&store.lanes[0]).await;
+    store.wait_settled().await;
+    // Cut the leader off from the other lanes. At first, it does not know that it is offline.
+    let cut = store.leader_index().await;
+    let offline = &store.lanes[cut];
+    let other = &store.lanes[store.other_indexes(&[cut])[0]];
+    store.partition_lane(cut);
+    for resource in &resources {
+        let refusals = race(&[offline], resource).await;
         assert!(
-            exceptions.contains("The amount at stake is 1.00"),
-            "{exceptions}"
+            matches!(refusals[..], [Some(Refusal::RiskNeeded { .. })]),
+            "{resource:?}: {refusals:?}"
         );
-    });
+        store.wait_partitioned(cut).await;
+        assert_eq!(race(&[other], resource).await, [None], "{resource:?}");
+    }
+    assert_eq!(race_for_doorbuster(&[offline]).await, 0);
+
+    // A gift card sold at the offline lane can be used elsewhere as soon as that lane reconnects, without
+    // raising an exception.
+    offline.complete_sale("sell 20160 no GC-2 / cash").await;
+    other.run_commands("scan kettle").await;
+    store.lan.heal();
+    let started = std::time::Instant::now();
+    while other.get_json("/v1/view").await["register"]["cart"].is_object() {
+        assert!(started.elapsed() < TIMEOUT, "the card is never accepted");
+        let status = other.status().await;
+        if status.lanes.iter().all(|lane| lane.reachable)
+            && other.try_commands("with gift-card GC-2").await.is_ok()
+        {
+            break;
+        }
+        tokio::time::sleep(10 * POLL_INTERVAL).await;
+    }
+    store.assert_consistent().await;
+    assert_eq!(open_exceptions(other), NO_EXCEPTIONS);
+}
+
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
+    let Some(store) = store().await else { return };
+    let other = &store.lanes[0];
+    let offline = &store.lanes[2];
+    other
+        .import(
+            "settings",
+            "[offline]\nrisk_max_minor = 13000\nrules = { offer = 'accept' }",
+        )
+        .await;
+    other.complete_sale("sell 20160 no GC-1 / cash").await;
+    let receipt = other.complete_sale("scan kettle / cash").await.id;
+    store.isolate(2).await;
+    while race_for_doorbuster(&[other]).await == 0 {}
+    other
+        .complete_sale("scan kettle x 3 / with gift-card GC-1 / cash")
+        .await;
+    // Once a payment that was accepted at risk is reversed, it no longer counts toward the daily risk
+    // limit.
+    offline
+        .run_commands("scan kettle x 3 / risk with gift-card GC-1 / take back")
+        .await;
+    offline
+        .complete_sale("risk with gift-card GC-1 / cash")
+        .await;
+    assert_eq!(race_for_doorbuster(&[offline]).await, 1);
+    offline.run_commands(&format!("return {receipt} 1")).await;
+    let refusal = offline
+        .try_commands("risk cash")
+        .await
+        .expect_err("98.00 and 25.00 are already at risk");
+    assert!(
+        matches!(refusal, Refusal::RiskLimit { left, .. } if left.minor() == 700),
+        "{refusal:?}"
+    );
+    offline.run_commands("void sale").await;
+    store.lan.heal();
+    store.assert_consistent().await;
+
+    let exceptions = wait_for_exception(other, "Offer last exceeded its limit of 1 by 1").await;
+    assert!(
+        exceptions.contains("was overspent by 25.00"),
+        "{exceptions}"
+    );
+    assert_eq!(count_exceptions(&exceptions), 2, "{exceptions}");
+    for number in 1..=2 {
+        let path = format!("/v1/exceptions/{number}/settle");
+        let body = json!({ "manager": "101", "pin": "4071", "decision": "written off" });
+        other.call(other.client.post(&path, &body)).await;
+    }
+    store.wait_settled().await;
+    assert_eq!(open_exceptions(offline), NO_EXCEPTIONS);
+}
+
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn ordered_and_serialized_items_are_sold_once() {
+    let Some(store) = store().await else { return };
+    let one = &store.lanes[0];
+    let other = &store.lanes[1];
+    one.import("items", "item_id,stock\nkettle,3\n").await;
+    let Some(Event::Sale(SaleEvent::Suspended { ticket, .. })) = one
+        .run_commands("scan kettle x 2 / customer 500002 / keep order")
+        .await
+        .pop()
+    else {
+        panic!("no ticket");
+    };
+    one.import("items", "item_id,ask_serial\ntv,yes\n").await;
+    // By default, if the reservation for an item with a serial number arrives late, the lane sells the
+    // item at the store's own risk. That can happen on a busy machine, so configure the lanes to refuse
+    // the sale instead.
+    one.import("settings", "[offline]\nrules = { serial = 'refuse' }")
+        .await;
+    store.wait_settled().await;
+    other.complete_sale("scan kettle / cash").await;
+    other.run_commands("scan kettle").await;
+    let refusal = other
+        .try_commands("cash")
+        .await
+        .expect_err("the last two are ordered");
+    assert_eq!(
+        refusal,
+        Refusal::ReservedForOrder {
+            item: "kettle".to_owned(),
+            slip: ticket.clone()
+        }
+    );
+    other
+        .complete_sale(&format!("void sale / resume {ticket} / cash"))
+        .await;
+
+    let serial = ("sell tv no SN-1".to_owned(), "cash".to_owned());
+    assert_eq!(
+        race(&[one, other], &serial).await.iter().flatten().count(),
+        1
+    );
+    store.assert_consistent().await;
+    assert_eq!(open_exceptions(other), NO_EXCEPTIONS);
+    other.complete_sale("sell tv no SN-1 / risk cash").await;
+    let exceptions =
+        wait_for_exception(other, "Serial number SN-1 of item tv was sold twice").await;
+    assert!(
+        exceptions.contains("The amount at stake is"),
+        "{exceptions}"
+    );
+}
+
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn the_exception_for_a_coupon_used_twice_states_the_amount() {
+    let Some(store) = store().await else { return };
+    let other = &store.lanes[0];
+    let offline = &store.lanes[2];
+    store.isolate(2).await;
+    other
+        .complete_sale("scan kettle / coupon SAVE:17 / cash")
+        .await;
+    offline
+        .complete_sale("scan kettle / coupon SAVE:17 / risk cash")
+        .await;
+    store.lan.heal();
+    let exceptions = wait_for_exception(other, "SAVE:17 was used twice").await;
+    assert!(
+        exceptions.contains("The amount at stake is 1.00"),
+        "{exceptions}"
+    );
 }

@@ -1,193 +1,128 @@
-//! Simulated cashiers, one per lane, that sell continuously and record every receipt they are given.
+//! Keeps a robot cashier selling for cash on every lane's host.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
-use std::time::{Duration, Instant};
+use std::sync::Arc;
 
-use api::{CommandOutput, CommandRequest};
-use catalog::{EmployeeId, Role};
-use harness::sample;
-use lane_http::LaneClient;
-use model::{Command, Event, ItemCommand, Pin, SaleEvent, SessionCommand, TenderCommand};
+use harness::robots::{BasketSource, Pace, ProgressFile, RobotCashier, RobotReport, WorkQueue};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
+use workload::baskets::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine};
 
-use crate::store::{Lane, Store, TIMEOUT};
+use super::store::LanStore;
+use crate::common::*;
 
-/// The number of lines per sale.
-const SALE_LINES: usize = 3;
+/// More baskets than a robot rings up in any test.
+const BASKET_COUNT: usize = 5_000;
+const BASKET_LINES: usize = 3;
 /// The pause between commands. It is much shorter than a human cashier's, but still leaves enough CPU time
 /// for the lanes.
-const PAUSE: Duration = Duration::from_millis(40);
-/// The pause between commands when simulating a fast human cashier.
-pub const HUMAN_PAUSE: Duration = Duration::from_millis(400);
-const ITEM_COUNT: usize = 20;
-
-/// The results that a robot has received from its lane.
-#[derive(Default)]
-struct RobotLog {
-    receipts: Vec<String>,
-    longest_wait: Duration,
-}
-
-fn lock(log: &Mutex<RobotLog>) -> MutexGuard<'_, RobotLog> {
-    log.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-struct Robot {
-    log: Arc<Mutex<RobotLog>>,
-    task: JoinHandle<()>,
-}
-
-impl Robot {
-    fn sale_count(&self) -> usize {
-        lock(&self.log).receipts.len()
-    }
-}
+const PAUSE_MS: u64 = 40;
+/// The number of sales that a lane must complete to count as still selling.
+const SALE_COUNT: usize = 5;
 
 /// One robot per lane, in lane order.
 pub struct Robots {
-    robots: Vec<Robot>,
+    queues: Vec<Arc<WorkQueue>>,
+    shifts: Vec<JoinHandle<RobotReport>>,
     stop: watch::Sender<bool>,
+    /// The index of a lane that the test freezes. Every other lane must answer every command the first time.
+    pub frozen: Option<usize>,
 }
 
 impl Robots {
-    pub fn start(store: &Store) -> Robots {
-        Robots::start_with_pause(store, PAUSE)
+    pub fn start(store: &LanStore) -> Robots {
+        Robots::start_with_pause(store, PAUSE_MS)
     }
 
-    pub fn start_with_pause(store: &Store, pause: Duration) -> Robots {
-        let (stop, stopping) = watch::channel(false);
-        let start = |lane: &Lane| {
-            let log = Arc::<Mutex<RobotLog>>::default();
-            let work =
-                sell_until_stopped(lane.client.clone(), log.clone(), pause, stopping.clone());
-            let task = lane.host.spawn(work);
-            Robot { log, task }
+    pub fn start_with_pause(store: &LanStore, pause_ms: u64) -> Robots {
+        let lines = Vec::from_iter(plain_items(BASKET_LINES).into_iter().map(|code| TripLine {
+            code,
+            quantity: LineAmount::Pieces(1),
+            extended: None,
+        }));
+        let mut robots = Robots {
+            queues: Vec::new(),
+            shifts: Vec::new(),
+            stop: watch::Sender::new(false),
+            frozen: None,
         };
-        let robots = store.lanes.iter().map(start).collect();
-        Robots { robots, stop }
-    }
 
-    /// Waits until each of these lanes has completed `count` more sales, which shows that it can sell under
-    /// the current conditions.
-    pub async fn wait_for_sales(&self, indexes: &[usize], count: usize) {
-        let wanted: Vec<(usize, usize)> = indexes
-            .iter()
-            .map(|index| (*index, self.robots[*index].sale_count() + count))
-            .collect();
-        let started = Instant::now();
-        for (index, wanted) in wanted {
-            let robot = &self.robots[index];
-            while robot.sale_count() < wanted {
-                assert!(
-                    started.elapsed() < TIMEOUT && !robot.task.is_finished(),
-                    "the robot on lane {} does not sell",
-                    index + 1
-                );
-                tokio::time::sleep(PAUSE).await;
-            }
+        for (index, lane) in store.lanes.iter().enumerate() {
+            let baskets = (0..BASKET_COUNT).map(|number| ShoppingTrip {
+                id: format!("robot-{index}-{number}"),
+                customer: None,
+                lines: lines.clone(),
+                behavior: ShopperBehavior::Plain,
+            });
+            let progress = ProgressFile::open(&lane.dir.with_extension("robot")).expect("a file");
+            let queue = Arc::new(WorkQueue::new(
+                BasketSource::Fixed(baskets.collect()),
+                progress,
+            ));
+
+            let cashier = RobotCashier {
+                dir: lane.dir.clone(),
+                lane: index.to_string(),
+                person: sample::employee(Role::Supervisor),
+                pace: Pace {
+                    between_scans_ms: pause_ms..pause_ms + 1,
+                    between_baskets_ms: pause_ms..pause_ms + 1,
+                },
+                manages_drawer: false,
+            };
+            let shift = cashier.run_shift(queue.clone(), robots.stop.subscribe());
+            robots.shifts.push(store.hosts[index].spawn(shift));
+            robots.queues.push(queue);
         }
+        robots
     }
 
-    /// Returns the number of sales completed by each lane's robot.
+    /// Returns the number of sales that robots have completed on each lane.
     pub fn sale_counts(&self) -> Vec<usize> {
-        self.robots.iter().map(Robot::sale_count).collect()
+        let remaining = self
+            .queues
+            .iter()
+            .filter_map(|queue| queue.remaining_count());
+        remaining.map(|count| BASKET_COUNT - count).collect()
+    }
+
+    /// Waits until every lane has completed several more sales, which shows that it can sell under the current
+    /// conditions.
+    pub async fn wait_for_sales(&self) {
+        self.wait_for_sales_at(&Vec::from_iter(0..self.queues.len()), SALE_COUNT)
+            .await;
+    }
+
+    pub async fn wait_for_sales_at(&self, indexes: &[usize], count: usize) {
+        let before = self.sale_counts();
+        wait_for(
+            "the robots sell",
+            async || self.sale_counts(),
+            |now| {
+                indexes
+                    .iter()
+                    .all(|&index| now[index] >= before[index] + count)
+            },
+        )
+        .await;
     }
 
     /// Lets every robot finish its current sale, and returns all receipts.
     pub async fn finish(self) -> Vec<String> {
         self.stop.send_replace(true);
+
         let mut receipts = Vec::new();
-        for (index, robot) in self.robots.into_iter().enumerate() {
-            robot.task.await.expect("the robot does not fail");
-            let mut log = lock(&robot.log);
-            println!(
-                "lane {}: {} receipts, longest response time {:?}",
-                index + 1,
-                log.receipts.len(),
-                log.longest_wait
+        for (index, shift) in self.shifts.into_iter().enumerate() {
+            let ended = tokio::time::timeout(TIMEOUT, shift)
+                .await
+                .expect("the robot stops");
+            let report = ended.expect("the robot does not panic");
+            assert_eq!(report.problem_count, 0, "{report:?}");
+            assert!(
+                report.retries == 0 || self.frozen == Some(index),
+                "{report:?}"
             );
-            receipts.append(&mut log.receipts);
+            receipts.extend(report.sale_receipts);
         }
         receipts
     }
-}
-
-/// Signs in and sells until `stop` is set. Stops only between sales.
-async fn sell_until_stopped(
-    client: LaneClient,
-    log: Arc<Mutex<RobotLog>>,
-    pause: Duration,
-    stop: watch::Receiver<bool>,
-) {
-    let robot = RobotSession { client, log };
-    robot.sign_in().await;
-    let items = plain_items();
-    let mut codes = items.iter().cycle();
-    while !*stop.borrow() {
-        for code in codes.by_ref().take(SALE_LINES) {
-            robot.command(scan(code)).await;
-            tokio::time::sleep(pause).await;
-        }
-        let paid = robot
-            .command(Command::Tender(TenderCommand::TenderCash {
-                amount: None,
-                expect: None,
-            }))
-            .await;
-        for event in paid.events {
-            if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-                lock(&robot.log).receipts.push(receipt.id.to_string());
-            }
-        }
-        tokio::time::sleep(pause).await;
-    }
-}
-
-struct RobotSession {
-    client: LaneClient,
-    log: Arc<Mutex<RobotLog>>,
-}
-
-impl RobotSession {
-    async fn sign_in(&self) {
-        let people = sample::employees();
-        let person = people.iter().find(|p| p.role == Role::Supervisor);
-        let person = person.expect("the sample store has a supervisor");
-        let view = self.client.view().await.expect("the lane answers");
-        if view.register.cashier.is_none() {
-            self.command(Command::Session(SessionCommand::SignIn {
-                employee: EmployeeId(person.number.clone()),
-                pin: Pin(person.pin.clone()),
-            }))
-            .await;
-        }
-    }
-
-    async fn command(&self, command: Command) -> CommandOutput {
-        let description = format!("{command:?}");
-        let request = CommandRequest { id: None, command };
-        let started = Instant::now();
-        let response = self.client.execute(&request).await;
-        let waited = started.elapsed();
-        let mut log = lock(&self.log);
-        log.longest_wait = log.longest_wait.max(waited);
-        let response = response.unwrap_or_else(|error| panic!("{description}: {error}"));
-        response.unwrap_or_else(|problem| panic!("{description}: {problem:?}"))
-    }
-}
-
-fn scan(code: &str) -> Command {
-    Command::Item(ItemCommand::Scan {
-        code: code.to_owned(),
-        quantity: None,
-    })
-}
-
-/// Returns sample items that can be scanned without a prompt.
-fn plain_items() -> Vec<String> {
-    let items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
-    let by_the_piece = items.filter(|i| i.sold_by == money::Unit::Each && i.age_min.is_none());
-    let plain = by_the_piece.filter(|item| item.selling.is_default());
-    plain.take(ITEM_COUNT).map(|item| item.id.0).collect()
 }

@@ -6,13 +6,13 @@ use devices::nexo::{PaymentBehavior, Simulator};
 use model::{Refusal, Tender};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::cashier::NO_EXCEPTIONS;
-use crate::lan::INITIAL_NETWORK;
-use crate::store::{POLL_INTERVAL, Store, TIMEOUT, runtime};
+use super::lan::INITIAL_NETWORK;
+use super::store::{LanStore, NO_EXCEPTIONS, open_exceptions, wait_for_exception};
+use crate::common::*;
 
 /// Gives a lane its own simulated terminal, which runs on head office's host.
 async fn attach_terminal(
-    store: &mut Store,
+    store: &mut LanStore,
     index: usize,
     behaviors: &'static [PaymentBehavior],
 ) -> &'static Simulator {
@@ -41,205 +41,193 @@ async fn attach_terminal(
         "POI-{index}@{}:{port}",
         store.hq_host.address_in(INITIAL_NETWORK)
     );
-    let lane = &mut store.lanes[index];
-    lane.close();
-    lane.restart_with(&[], &["--terminal", &terminal]).await;
-    store.wait_replicated().await;
+    store.lanes[index].reopen(&["--terminal", &terminal]).await;
+    store.wait_settled().await;
     // Leak the simulator, because it can only be stopped from inside its namespace.
     Box::leak(Box::new(simulator))
 }
 
-#[test]
-fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() {
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn a_partly_paid_sale_continues_at_another_lane_without_double_charging() {
     const FIRST: &[PaymentBehavior] = &[
         PaymentBehavior::Approve,
         PaymentBehavior::Delay(Duration::from_secs(20)),
     ];
-    runtime().block_on(async {
-        let Some(mut store) = Store::start_with_kettles().await else { return };
-        let dead = attach_terminal(&mut store, 0, FIRST).await;
-        let living = attach_terminal(&mut store, 1, &[]).await;
-        store.lanes[0].run_commands("scan kettle / scan kettle x 2 / customer 500002 / with card 9.60").await;
-        store.lanes[0].wait_for_register("the first card has paid", |register| register.cards.in_flight.is_none()).await;
-        let totals = store.lanes[0].get_json("/v1/view").await["totals"].take();
-        // The second card is charged, and the lane dies before it receives the response.
-        store.lanes[0].run_commands("with card 9.60").await;
-        let started = Instant::now();
-        while dead.charges().len() < 2 {
-            assert!(started.elapsed() < TIMEOUT, "the terminal charges");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        store.lanes[0].process.kill();
-        let killed = Instant::now();
-        let new_lane = &store.lanes[1];
-        assert_eq!(new_lane.get_json("/v1/open-sales").await[0]["open_at"]["lane"], 1);
-        while new_lane.try_command("take over 1").await.is_err() {
-            assert!(killed.elapsed() < TIMEOUT, "the sale is not taken over");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        println!("from the kill to the cart on another lane: {:?}", killed.elapsed());
-        assert!(store.lanes[2].try_command("take over 1").await.is_err());
-        new_lane.wait_for_register("the terminal has answered", |register| register.cards.in_flight.is_none()).await;
-        // The first charge is reversed at the terminal that made it.
-        new_lane.run_commands("untender 1").await;
-        new_lane.wait_for_register("the charge is reversed", |register| register.cards.in_flight.is_none()).await;
-        let receipt = new_lane.complete_sale("cash").await;
-        assert_eq!(serde_json::json!(receipt.totals), totals);
-        assert_eq!(receipt.customer, Some("500002".into()));
-        assert!(matches!(receipt.tenders[..], [Tender::Card { amount, .. }, Tender::Cash { .. }] if amount.minor() == 960), "{receipt:?}");
-        let reversed = Vec::from_iter(dead.charges().iter().map(|charge| charge.reversed));
-        assert_eq!((reversed, living.charges().len()), (vec![true, false], 0));
-    });
+    let Some(mut store) = LanStore::start_with_kettles().await else {
+        return;
+    };
+    let dead = attach_terminal(&mut store, 0, FIRST).await;
+    let living = attach_terminal(&mut store, 1, &[]).await;
+    store.lanes[0]
+        .run_commands("scan kettle / scan kettle x 2 / customer 500002 / with card 9.60")
+        .await;
+    store.lanes[0].wait_for_terminal().await;
+    let totals = store.lanes[0].get_json("/v1/view").await["totals"].take();
+    // The second card is charged, and the lane dies before it receives the response.
+    store.lanes[0].run_commands("with card 9.60").await;
+    wait_until("the terminal charges", async || dead.charges().len() >= 2).await;
+    store.lanes[0].process.kill();
+    let killed = Instant::now();
+    let new_lane = &store.lanes[1];
+    assert_eq!(
+        new_lane.get_json("/v1/open-sales").await[0]["open_at"]["lane"],
+        1
+    );
+    wait_until("the sale is taken over", async || {
+        new_lane.try_commands("take over 1").await.is_ok()
+    })
+    .await;
+    println!(
+        "from the kill to the cart on another lane: {:?}",
+        killed.elapsed()
+    );
+    assert!(store.lanes[2].try_commands("take over 1").await.is_err());
+    new_lane.wait_for_terminal().await;
+    // The first charge is reversed at the terminal that made it.
+    new_lane.run_commands("untender 1").await;
+    new_lane.wait_for_terminal().await;
+    let receipt = new_lane.complete_sale("cash").await;
+    assert_eq!(json!(receipt.totals), totals);
+    assert_eq!(receipt.customer, Some("500002".into()));
+    assert!(
+        matches!(receipt.tenders[..], [Tender::Card { amount, .. }, Tender::Cash { .. }] if amount.minor() == 960),
+        "{receipt:?}"
+    );
+    let reversed = Vec::from_iter(dead.charges().iter().map(|charge| charge.reversed));
+    assert_eq!((reversed, living.charges().len()), (vec![true, false], 0));
 }
 
-#[test]
-fn a_card_payment_on_two_receipts_counts_once() {
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn a_card_payment_on_two_receipts_counts_once() {
     const SLOW: &[PaymentBehavior] = &[PaymentBehavior::Delay(Duration::from_secs(8))];
-    runtime().block_on(async {
-        let Some(mut store) = Store::start_with_kettles().await else {
-            return;
-        };
-        let terminal = attach_terminal(&mut store, 0, SLOW).await;
-        attach_terminal(&mut store, 1, &[]).await;
-        let old = &store.lanes[0];
-        let new_lane = &store.lanes[1];
-        old.run_commands("scan kettle x 2 / with card").await;
-        store.wait_replicated().await;
-        store.partition_lane(0);
-        old.wait_for_register("the card has paid", |register| register.cart.is_none())
-            .await;
-        store.wait_partitioned(0).await;
-        new_lane.run_commands("take over 1").await;
-        new_lane
-            .wait_for_register("the card has paid at this lane too", |register| {
-                register.cart.is_none()
-            })
-            .await;
-        store.lan.heal();
-        let exceptions = new_lane
-            .wait_for_exception("it was voided by receipt")
-            .await;
-        assert!(
-            exceptions.contains("19.20 is on both") && !exceptions.contains("Store credit"),
-            "{exceptions}"
-        );
-        store.assert_consistent().await;
-        let totals = new_lane.get_json("/v1/totals").await;
-        let rows = totals.as_array().expect("a list");
-        let by_card: i64 = rows
-            .iter()
-            .filter_map(|row| row["total"]["tenders"]["card"].as_i64())
-            .sum();
-        assert_eq!(by_card, 1920, "{totals}");
-        assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
-    });
-}
-
-#[test]
-fn a_late_charge_by_the_old_lane_is_reversed() {
-    runtime().block_on(async {
-        let Some(mut store) = Store::start_with_kettles().await else {
-            return;
-        };
-        let terminal = attach_terminal(&mut store, 0, &[]).await;
-        let old = &store.lanes[0];
-        let new_lane = &store.lanes[1];
-        old.run_commands("scan kettle x 2").await;
-        store.wait_replicated().await;
-        store.partition_lane(0);
-        store.wait_partitioned(0).await;
-        old.run_commands("with card 9.60").await;
-        old.wait_for_register("the card has paid", |register| {
-            register.cards.in_flight.is_none()
+    let Some(mut store) = LanStore::start_with_kettles().await else {
+        return;
+    };
+    let terminal = attach_terminal(&mut store, 0, SLOW).await;
+    attach_terminal(&mut store, 1, &[]).await;
+    let old = &store.lanes[0];
+    let new_lane = &store.lanes[1];
+    old.run_commands("scan kettle x 2 / with card").await;
+    store.wait_settled().await;
+    store.partition_lane(0);
+    old.wait_for_view("the card has paid", |view| view.register.cart.is_none())
+        .await;
+    store.wait_partitioned(0).await;
+    new_lane.run_commands("take over 1").await;
+    new_lane
+        .wait_for_view("the card has paid at this lane too", |view| {
+            view.register.cart.is_none()
         })
         .await;
-        let receipt = new_lane.complete_sale("take over 1 / cash").await;
-        assert!(
-            matches!(receipt.tenders[..], [Tender::Cash { .. }]),
-            "{receipt:?}"
-        );
-        assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
-
-        store.lan.heal();
-        let healed = Instant::now();
-        while new_lane.get_json("/v1/exceptions").await[0]["settled"]["by"] != "rule" {
-            assert!(
-                healed.elapsed() < TIMEOUT,
-                "{}",
-                new_lane.open_exceptions().await
-            );
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        println!("the charge is reversed after {:?}", healed.elapsed());
-        assert!(matches!(&terminal.charges()[..], [only] if only.reversed));
-        assert_eq!(new_lane.open_exceptions().await, NO_EXCEPTIONS);
-        store.assert_consistent().await;
-    });
+    store.lan.heal();
+    let exceptions = wait_for_exception(new_lane, "it was voided by receipt").await;
+    assert!(
+        exceptions.contains("19.20 is on both") && !exceptions.contains("Store credit"),
+        "{exceptions}"
+    );
+    store.assert_consistent().await;
+    let totals = new_lane.get_json("/v1/totals").await;
+    let rows = totals.as_array().expect("a list");
+    let by_card: i64 = rows
+        .iter()
+        .filter_map(|row| row["total"]["tenders"]["card"].as_i64())
+        .sum();
+    assert_eq!(by_card, 1920, "{totals}");
+    assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
 }
 
-#[test]
-fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns() {
-    runtime().block_on(async {
-        let Some(mut store) = Store::start_with_kettles().await else {
-            return;
-        };
-        store.lanes[2]
-            .run_commands("scan kettle x 2 / cash 9.60")
-            .await;
-        store.wait_replicated().await;
-        store.lanes[2].process.kill();
-        let killed = Instant::now();
-        let new_lane = &store.lanes[0];
-        new_lane
-            .wait_for_exception("Register 3 cannot be reached and has an open sale with 9.60 paid")
-            .await;
-        println!("the exception is raised after {:?}", killed.elapsed());
-        new_lane.complete_sale("take over 3 / cash").await;
-        new_lane.wait_for_exception(NO_EXCEPTIONS).await;
-        store.lanes[2].restart().await;
-        store.lanes[2]
-            .wait_for_register("the lane gives up the sale", |register| {
-                register.cart.is_none()
-            })
-            .await;
-        store.assert_consistent().await;
-        assert_eq!(store.lanes[0].open_exceptions().await, NO_EXCEPTIONS);
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn a_late_charge_by_the_old_lane_is_reversed() {
+    let Some(mut store) = LanStore::start_with_kettles().await else {
+        return;
+    };
+    let terminal = attach_terminal(&mut store, 0, &[]).await;
+    let old = &store.lanes[0];
+    let new_lane = &store.lanes[1];
+    old.run_commands("scan kettle x 2").await;
+    store.isolate(0).await;
+    old.run_commands("with card 9.60").await;
+    old.wait_for_terminal().await;
+    let receipt = new_lane.complete_sale("take over 1 / cash").await;
+    assert!(
+        matches!(receipt.tenders[..], [Tender::Cash { .. }]),
+        "{receipt:?}"
+    );
+    assert!(matches!(&terminal.charges()[..], [only] if !only.reversed));
 
-        // Without a quorum, a takeover needs a manager's approval. Nothing stops the original lane from also
-        // completing the sale.
-        let old = &store.lanes[0];
-        let offline = &store.lanes[1];
-        old.run_commands("scan kettle x 2 / cash 9.60").await;
-        store.wait_replicated().await;
-        store.partition_lane(1);
-        store.wait_partitioned(1).await;
-        assert!(matches!(
-            offline.try_command("take over 1").await,
-            Err(Refusal::RiskNeeded { .. })
-        ));
-        offline.complete_sale("risk take over 1 / cash").await;
-        old.complete_sale("cash").await;
-        store.lan.heal();
-        let exceptions = old.wait_for_exception("it was voided by receipt").await;
-        for words in [
-            "Two registers completed the same sale",
-            "9.60 is on both",
-            "has 9.60 that belongs to the customer",
-        ] {
-            assert!(exceptions.contains(words), "{exceptions}");
-        }
+    store.lan.heal();
+    let healed = Instant::now();
+    new_lane
+        .wait_for_json("/v1/exceptions", |all| all[0]["settled"]["by"] == "rule")
+        .await;
+    println!("the charge is reversed after {:?}", healed.elapsed());
+    assert!(matches!(&terminal.charges()[..], [only] if only.reversed));
+    assert_eq!(open_exceptions(new_lane), NO_EXCEPTIONS);
+    store.assert_consistent().await;
+}
 
-        // An offline lane completes a sale. Meanwhile, another lane takes over the same sale and voids it.
-        offline.run_commands("scan kettle x 2 / cash 9.60").await;
-        store.wait_replicated().await;
-        store.partition_lane(1);
-        store.wait_partitioned(1).await;
-        offline.complete_sale("cash").await;
-        old.run_commands("take over 2 / take back / void sale")
-            .await;
-        store.lan.heal();
-        old.wait_for_exception("which had taken it over, voided it")
-            .await;
-        store.assert_consistent().await;
-    });
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns() {
+    let Some(mut store) = LanStore::start_with_kettles().await else {
+        return;
+    };
+    store.lanes[2]
+        .run_commands("scan kettle x 2 / cash 9.60")
+        .await;
+    store.wait_settled().await;
+    store.lanes[2].process.kill();
+    let killed = Instant::now();
+    let new_lane = &store.lanes[0];
+    wait_for_exception(
+        new_lane,
+        "Register 3 cannot be reached and has an open sale with 9.60 paid",
+    )
+    .await;
+    println!("the exception is raised after {:?}", killed.elapsed());
+    new_lane.complete_sale("take over 3 / cash").await;
+    wait_for_exception(new_lane, NO_EXCEPTIONS).await;
+    store.lanes[2].restart().await;
+    store.lanes[2]
+        .wait_for_view("the lane gives up the sale", |view| {
+            view.register.cart.is_none()
+        })
+        .await;
+    store.assert_consistent().await;
+    assert_eq!(open_exceptions(&store.lanes[0]), NO_EXCEPTIONS);
+
+    // Without a quorum, a takeover needs a manager's approval. Nothing stops the original lane from also
+    // completing the sale.
+    let old = &store.lanes[0];
+    let offline = &store.lanes[1];
+    old.run_commands("scan kettle x 2 / cash 9.60").await;
+    store.isolate(1).await;
+    assert!(matches!(
+        offline.try_commands("take over 1").await,
+        Err(Refusal::RiskNeeded { .. })
+    ));
+    offline.complete_sale("risk take over 1 / cash").await;
+    old.complete_sale("cash").await;
+    store.lan.heal();
+    let exceptions = wait_for_exception(old, "it was voided by receipt").await;
+    for words in [
+        "Two registers completed the same sale",
+        "9.60 is on both",
+        "has 9.60 that belongs to the customer",
+    ] {
+        assert!(exceptions.contains(words), "{exceptions}");
+    }
+
+    // An offline lane completes a sale. Meanwhile, another lane takes over the same sale and voids it.
+    offline.run_commands("scan kettle x 2 / cash 9.60").await;
+    store.isolate(1).await;
+    offline.complete_sale("cash").await;
+    old.run_commands("take over 2 / take back / void sale")
+        .await;
+    store.lan.heal();
+    wait_for_exception(old, "which had taken it over, voided it").await;
+    store.assert_consistent().await;
 }

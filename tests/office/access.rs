@@ -4,14 +4,13 @@ use std::net::TcpStream;
 
 use api::{BackOfficeReply, BackOfficeRequest, BrowserRequest};
 use model::Pin;
+use testkit::browser::{Browser, PHONE};
 
-use crate::browser::{Browser, PHONE};
-use crate::common::{Lane, Store, TIMEOUT, runtime};
-use crate::fixture::{approve, lane_link, office_command};
+use super::fixture::{approve, lane_link, office_command, start_office};
+use crate::common::*;
 
-async fn ask(lane: &Lane, request: BackOfficeRequest) -> BackOfficeReply {
-    let reply = lane.client.office_access(&request).await;
-    reply.expect("the lane answers")
+pub async fn ask(lane: &Lane, request: BackOfficeRequest) -> BackOfficeReply {
+    lane.call(lane.client.office_access(&request)).await
 }
 
 fn shown_code(browser: &Browser, id: &str) -> String {
@@ -24,13 +23,13 @@ fn origin(link: &str) -> &str {
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn a_browser_is_paired_approved_and_revoked_at_another_register() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let runtime = runtime();
-    let store = runtime.block_on(Store::start(2, false));
-    runtime.block_on(store.wait_replicated());
+    let store = block_on(start_office(2, false));
+    block_on(store.wait_replicated());
     let serving = &store.lanes[0];
     let other = &store.lanes[1];
     let links = [serving, other].map(lane_link);
@@ -42,7 +41,7 @@ fn a_browser_is_paired_approved_and_revoked_at_another_register() {
     browser.open("/lanes/add");
     browser.eval("document.querySelector('main form').requestSubmit()");
     let code = shown_code(&browser, "approval-code");
-    let found = runtime.block_on(ask(other, BackOfficeRequest::LookUp { code: code.clone() }));
+    let found = block_on(ask(other, BackOfficeRequest::LookUp { code: code.clone() }));
     let BackOfficeReply::Found {
         request: BrowserRequest::Change { summary, .. },
     } = found
@@ -50,7 +49,7 @@ fn a_browser_is_paired_approved_and_revoked_at_another_register() {
         panic!("{found:?}");
     };
     browser.expect(&summary);
-    runtime.block_on(ask(other, BackOfficeRequest::Decline { code }));
+    block_on(ask(other, BackOfficeRequest::Decline { code }));
     browser.expect("declined at the register");
     browser.open("/lanes/add");
     browser.eval("document.querySelector('main form').requestSubmit()");
@@ -78,54 +77,52 @@ async fn status(request: reqwest::RequestBuilder) -> u16 {
     request.send().await.expect("a response").status().as_u16()
 }
 
-#[test]
-fn forgeries_floods_and_former_employees_are_refused() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let lane = &store.lanes[0];
-        let http = http_client().build().unwrap();
-        let link = lane_link(lane);
-        let url = |path| format!("{}{path}", origin(&link));
-        let cookie = first_cookie(&http.get(&link).send().await.unwrap());
-        let devices = || http.get(url("/devices")).header("cookie", &cookie);
-        assert_eq!(status(devices().header("host", "rebound.test")).await, 421);
-        let sign_out = || http.post(url("/sign-out")).header("cookie", &cookie);
-        assert_eq!(status(sign_out()).await, 403);
+#[tokio::test]
+async fn forgeries_floods_and_former_employees_are_refused() {
+    let store = start_office(1, false).await;
+    let lane = &store.lanes[0];
+    let http = http_client().tls_certs_only([]).build().unwrap();
+    let link = lane_link(lane);
+    let url = |path| format!("{}{path}", origin(&link));
+    let cookie = first_cookie(&http.get(&link).send().await.unwrap());
+    let devices = || http.get(url("/devices")).header("cookie", &cookie);
+    assert_eq!(status(devices().header("host", "rebound.test")).await, 421);
+    let sign_out = || http.post(url("/sign-out")).header("cookie", &cookie);
+    assert_eq!(status(sign_out()).await, 403);
+    assert_eq!(
+        status(sign_out().header("origin", "http://evil.test")).await,
+        403
+    );
+
+    for expected in [200, 200, 200, 200, 429] {
+        assert_eq!(status(http.get(url("/sign-in"))).await, expected);
+    }
+    for attempt in 1..=6 {
+        let reply = lane.client.confirm_office_code("1", None).await.ok();
         assert_eq!(
-            status(sign_out().header("origin", "http://evil.test")).await,
-            403
+            reply,
+            (attempt <= 5).then_some(BackOfficeReply::UnknownCode)
         );
+    }
+    assert_eq!(status(devices()).await, 200);
 
-        for expected in [200, 200, 200, 200, 429] {
-            assert_eq!(status(http.get(url("/sign-in"))).await, expected);
-        }
-        for attempt in 1..=6 {
-            let reply = lane.client.confirm_office_code("1", None).await.ok();
-            assert_eq!(
-                reply,
-                (attempt <= 5).then_some(BackOfficeReply::UnknownCode)
-            );
-        }
-        assert_eq!(status(devices()).await, 200);
+    let colleague = sample::employees().swap_remove(1);
+    let number = colleague.number.as_str().into();
+    let pin = Pin(colleague.pin);
+    lane.client
+        .deactivate_employee(&"101".into(), &number, &pin)
+        .await
+        .unwrap();
+    assert_eq!(status(devices()).await, 303);
 
-        let colleague = harness::sample::employees().swap_remove(1);
-        let number = colleague.number.as_str().into();
-        let pin = Pin(colleague.pin);
-        lane.client
-            .deactivate_employee(&"101".into(), &number, &pin)
-            .await
-            .unwrap();
-        assert_eq!(status(devices()).await, 303);
-
-        let address = origin(&link).trim_start_matches("http://");
-        let silent = Vec::from_iter((0..200).map(|_| TcpStream::connect(address).unwrap()));
-        let newcomer = http_client().build().unwrap();
-        assert_eq!(status(newcomer.get(url("/ping"))).await, 200);
-        silent[0].set_nonblocking(true).unwrap();
-        assert_eq!(
-            silent[0].peek(&mut [0]).ok(),
-            Some(0),
-            "the oldest is evicted"
-        );
-    });
+    let address = origin(&link).trim_start_matches("http://");
+    let silent = Vec::from_iter((0..200).map(|_| TcpStream::connect(address).unwrap()));
+    let newcomer = http_client().tls_certs_only([]).build().unwrap();
+    assert_eq!(status(newcomer.get(url("/ping"))).await, 200);
+    silent[0].set_nonblocking(true).unwrap();
+    assert_eq!(
+        silent[0].peek(&mut [0]).ok(),
+        Some(0),
+        "the oldest is evicted"
+    );
 }

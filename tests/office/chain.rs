@@ -1,10 +1,9 @@
 //! Head office's own pages: enrollment, sign-in, regions, approval and withdrawal.
 
-use std::time::{Duration, Instant};
+use testkit::browser::Browser;
 
-use crate::browser::Browser;
-use crate::common::{Lane, Store, TIMEOUT};
-use crate::fixture::{hq_link, lane_link};
+use super::fixture::{expect_price, hq_link, lane_link, start_full_office};
+use crate::common::*;
 
 const PASSWORD: &str = "correct horse battery";
 
@@ -55,23 +54,6 @@ fn sign_in(browser: &Browser, password: &str, code: &str) {
         "/sign-in",
         &[("name", "nora"), ("password", password), ("code", code)],
     );
-}
-
-async fn expect_avocado_price(lane: &Lane, minor: i64) {
-    let started = Instant::now();
-    while lane
-        .client
-        .check_price("4046")
-        .await
-        .unwrap()
-        .unwrap()
-        .unit_price
-        .minor()
-        != minor
-    {
-        assert!(started.elapsed() < TIMEOUT, "the price is not {minor}");
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
 }
 
 /// Imports two prices for a store, and returns the address of the draft.
@@ -167,12 +149,13 @@ fn manage_programs(browser: &Browser) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 async fn a_regional_manager_sees_one_region_and_needs_approval() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let south = Store::start(1, true).await;
-    let north = Store::start(1, false).await;
+    let south = start_full_office(1, true).await;
+    let north = start_full_office(1, false).await;
     south.wait_uploaded().await;
     let lane = &north.lanes[0];
     browser.open(&hq_link(&south));
@@ -217,15 +200,15 @@ async fn a_regional_manager_sees_one_region_and_needs_approval() {
 
     let draft = draft_prices(&browser, &north_id);
     assert_eq!(browser.post(&draft, &[("decision", "approve")]).0, 403);
-    expect_avocado_price(lane, 99).await;
+    expect_price(lane, "4046", Some(99)).await;
     browser.open(&hq_link(&south));
     submit(&browser, &draft, &[]);
-    expect_avocado_price(lane, 990).await;
+    expect_price(lane, "4046", Some(990)).await;
     browser.expect_at(&draft, "Harbor Road North Received");
     browser.expect("Approved by Administrator");
-    expect_avocado_price(&south.lanes[0], 99).await;
+    expect_price(&south.lanes[0], "4046", Some(99)).await;
     browser.click("Withdraw");
-    expect_avocado_price(lane, 99).await;
+    expect_price(lane, "4046", Some(99)).await;
 
     manage_programs(&browser);
     submit(

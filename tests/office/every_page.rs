@@ -8,10 +8,9 @@ use std::collections::{BTreeSet, VecDeque};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use serde_json::json;
+use testkit::browser::{Browser, LAPTOP, PHONE};
 
-use crate::browser::{Browser, LAPTOP, PHONE};
-use crate::common::{self, TIMEOUT, path_str};
+use crate::common::*;
 
 /// The parameters that select a different kind of page, rather than different data.
 const VIEW_PARAMETERS: [&str; 5] = ["by", "kind", "group", "do", "csv"];
@@ -128,33 +127,30 @@ impl Crawler {
 
 fn read_axe() -> Option<String> {
     let Some(path) = std::env::var_os("LANEMESH_AXE") else {
-        assert!(std::env::var_os("CI").is_none(), "LANEMESH_AXE is not set");
-        eprintln!(
-            "skipped: the accessibility rules, because LANEMESH_AXE does not name axe.min.js"
-        );
+        testkit::skip("LANEMESH_AXE, the path of axe.min.js");
         return None;
     };
     Some(std::fs::read_to_string(path).expect("LANEMESH_AXE names a file"))
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn every_page_of_the_demo_loads_and_is_accessible() {
     let Some(browser) = Browser::start() else {
         return;
     };
     let root = tempfile::tempdir().unwrap();
     let dir = root.path().join("demo");
-    let mut demo = common::start(
-        &dir,
-        &[
-            "demo",
-            "--headless",
-            "--robots",
-            "0",
-            "--dir",
-            path_str(&dir),
-        ],
-    );
+    let mut program = std::process::Command::new(LANEMESH);
+    program.args([
+        "demo",
+        "--headless",
+        "--robots",
+        "0",
+        "--dir",
+        path_str(&dir),
+    ]);
+    let mut demo = spawn(program, &dir);
     let started = Instant::now();
     let [store, chain] = ["Store ", "Chain "].map(|label| {
         loop {
@@ -186,7 +182,7 @@ fn every_page_of_the_demo_loads_and_is_accessible() {
             crawler.browser.open("/stock/count");
             crawler.browser.fill("What to count", "Pantry");
             crawler.browser.click("Start");
-            crate::stock::add_line(&crawler.browser, "16328", "12");
+            super::stock::add_line(&crawler.browser, "16328", "12");
         }
         crawler.crawl(host, &STARTS);
         crawler
@@ -194,7 +190,7 @@ fn every_page_of_the_demo_loads_and_is_accessible() {
             .call("Network.clearBrowserCookies", json!({}));
         crawler.crawl(host, &["/sign-in"]);
     }
-    common::stop(&mut demo);
+    demo.stop();
     println!(
         "checked {} pages in {:?}",
         crawler.pages.len(),
@@ -216,6 +212,7 @@ fn every_page_of_the_demo_loads_and_is_accessible() {
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn the_accessibility_check_finds_an_unlabeled_field() {
     let (Some(browser), Some(axe)) = (Browser::start(), read_axe()) else {
         return;

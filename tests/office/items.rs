@@ -1,36 +1,17 @@
 //! The Items pages of both hosts. Prices are checked at a register that does not serve the pages.
 
-use std::time::{Duration, Instant};
+use std::time::Instant;
 
-use crate::browser::Browser;
-use crate::common::{Lane, Store, TIMEOUT, runtime};
-use crate::fixture::{hq_link, lane_link};
+use testkit::browser::Browser;
+
+use super::fixture::{expect_price, hq_link, lane_link, start_office};
+use crate::common::*;
 
 const BARCODE: &str = "4006381333931";
 const AVOCADO: &str = "/items/view?id=10003";
 
 /// Waits until a register charges `expected` for a code, or refuses it if that is `None`.
 type PriceProbe<'a> = &'a dyn Fn(&str, Option<i64>);
-
-async fn expect_price(lane: &Lane, code: &str, expected: Option<i64>) {
-    let started = Instant::now();
-    loop {
-        let check = lane
-            .client
-            .check_price(code)
-            .await
-            .expect("the lane answers");
-        let price = check.ok().map(|check| check.unit_price.minor());
-        if price == expected {
-            return;
-        }
-        assert!(
-            started.elapsed() < TIMEOUT,
-            "{code}: {price:?}, not {expected:?}"
-        );
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
-}
 
 fn edit_prices(browser: &Browser, charges: PriceProbe<'_>) {
     browser.expect_at("/items?q=4046", "Avocado, small");
@@ -155,15 +136,14 @@ fn manage_items(at_head_office: bool) {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let runtime = runtime();
-    let store = runtime.block_on(Store::start(
+    let store = block_on(start_office(
         if at_head_office { 1 } else { 2 },
         at_head_office,
     ));
-    runtime.block_on(store.wait_replicated());
-    runtime.block_on(store.wait_uploaded());
+    block_on(store.wait_replicated());
+    block_on(store.wait_uploaded());
     let register = &store.lanes[0];
-    let charges = |code: &str, price| runtime.block_on(expect_price(register, code, price));
+    let charges = |code: &str, price| block_on(expect_price(register, code, price));
     browser.open(
         &store
             .lanes
@@ -192,11 +172,13 @@ fn manage_items(at_head_office: bool) {
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn an_owner_manages_items_in_the_store() {
     manage_items(false);
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn an_owner_manages_items_from_head_office() {
     manage_items(true);
 }

@@ -1,10 +1,9 @@
 //! The back office outlives its lane and its own files, and manages the store's registers.
 
-use std::time::{Duration, Instant};
+use testkit::browser::Browser;
 
-use crate::browser::Browser;
-use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, run_lanemesh};
-use crate::fixture::{approve, hq_link, lane_link};
+use super::fixture::{approve, hq_link, lane_link, start_office};
+use crate::common::*;
 
 const COFFEE: &str = "16328";
 
@@ -27,7 +26,7 @@ fn post_price(browser: &Browser, price: &str, date: &str) -> String {
 
 async fn scanned_price(lane: &Lane) -> i64 {
     lane.scan(COFFEE).await;
-    let view = lane.client.view().await.expect("a view");
+    let view = lane.view().await;
     lane.pay_cash().await;
     view.register.cart.expect("a cart").lines[0]
         .unit_price
@@ -35,36 +34,29 @@ async fn scanned_price(lane: &Lane) -> i64 {
 }
 
 /// Returns the id of a lane's back office process.
-fn office_pid(lane: &Lane) -> Option<std::ffi::OsString> {
+fn office_pid(lane: &Lane) -> Option<u32> {
     let command = format!("office\0serve\0--\0{}\0", path_str(&lane.dir));
     let found = std::fs::read_dir("/proc").ok()?.flatten().find(|it| {
         let line = std::fs::read(it.path().join("cmdline"));
         line.is_ok_and(|line| line.ends_with(command.as_bytes()))
     });
-    Some(found?.file_name())
-}
-
-fn wait_until(description: &str, condition: impl Fn() -> bool) {
-    let started = Instant::now();
-    while !condition() {
-        assert!(started.elapsed() < TIMEOUT, "{description}");
-        std::thread::sleep(Duration::from_millis(50));
-    }
+    found?.file_name().to_str()?.parse().ok()
 }
 
 /// Kills a lane, and waits until its back office has exited too.
-fn kill(lane: &mut Lane) {
+async fn kill(lane: &mut Lane) {
     assert!(office_pid(lane).is_some());
     lane.process.kill();
-    wait_until("the back office exits", || office_pid(lane).is_none());
+    wait_until("the back office exits", async || office_pid(lane).is_none()).await;
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 async fn a_session_and_its_changes_survive_the_serving_lane() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let mut store = Store::start(2, false).await;
+    let mut store = start_office(2, false).await;
     store.wait_replicated().await;
     // The leader of two lanes is the only voter, so the other has no quorum without it.
     let serving = store.leader_index().await;
@@ -81,7 +73,7 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
             .to_string(),
     );
     store.wait_replicated().await;
-    kill(&mut store.lanes[serving]);
+    kill(&mut store.lanes[serving]).await;
 
     let silent = format!("Register {} has not reported since", serving + 1);
     browser.expect_at(&format!("{other_origin}/lanes"), &silent);
@@ -109,7 +101,7 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
     browser.expect_at("/lanes/timeline", "Sales: 3");
     browser.expect("Details appear when this register is connected.");
 
-    store.lanes[serving] = Lane::start(&store.lane_dir(serving + 1)).await;
+    store.lanes[serving].restart().await;
     store.wait_replicated().await;
     // The timeline refreshes itself.
     browser.expect("Sales: 0");
@@ -120,15 +112,16 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let mut store = Store::start(1, true).await;
+    let mut store = start_office(1, true).await;
     let dir = store.lane_dir(1);
     let lane = &mut store.lanes[0];
     lane.sign_in().await;
-    lane.sell(&plain_items(1)[0]).await;
+    lane.sell(ITEM).await;
     browser.open(&lane_link(lane));
     browser.expect_at("/receipts", "1-000001");
 
@@ -138,23 +131,20 @@ async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
     std::fs::remove_file(&reports).expect("the reports exist");
     std::fs::remove_file(&address).expect("the address exists");
     let pid = office_pid(lane).expect("a process");
-    let killed = std::process::Command::new("kill")
-        .arg("-9")
-        .arg(pid)
-        .status();
-    assert!(killed.expect("kill runs").success());
-    wait_until("the back office restarts", || address.exists());
+    send_signal(pid, Signal::Kill);
+    wait_until("the back office restarts", async || address.exists()).await;
     // The lane learns of the new port only after the file is written.
     let restarted = std::fs::read_to_string(&address).expect("an address");
-    wait_until("the lane links to the new port", || {
+    wait_until("the lane links to the new port", async || {
         origin(lane) == restarted
-    });
+    })
+    .await;
     browser.expect_at(&format!("{restarted}/receipts"), "1-000001");
 
-    kill(lane);
+    kill(lane).await;
     let _ = std::fs::remove_file(dir.join("reports.db-wal"));
     std::fs::write(&reports, [7; 8192]).expect("the folder is writable");
-    *lane = Lane::start(&dir).await;
+    lane.restart().await;
     browser.expect_at(&format!("{}/receipts", origin(lane)), "1-000001");
 
     store.wait_connected().await;
@@ -165,31 +155,18 @@ async fn reports_are_rebuilt_and_registers_are_added_and_retired() {
     let code = browser.wait_until("document.querySelector('.big')?.innerText");
     let second = store.lane_dir(2);
     let code = code.as_str().expect("a code");
-    let addresses = store.lanes[0]
-        .client
-        .invite()
-        .await
-        .expect("a lane")
-        .addresses;
-    let mut join = vec![
-        "join",
-        path_str(&second),
-        "--code",
-        code,
-        "--lane-name",
-        "Garden",
-    ];
-    join.extend(crate::common::JOIN_OPTIONS);
-    join.extend(addresses.iter().flat_map(|address| ["--peer", address]));
-    let joined = run_lanemesh(&join);
-    assert!(joined.status.success(), "{joined:?}");
+    let addresses = store.lanes[0].invite().await.addresses;
+    let joined = launcher()
+        .join(&second, code, &addresses, &["--lane-name", "Garden"])
+        .await;
+    joined.expect("the lane joins");
     browser.expect_at("/lanes", "Garden");
     browser.open("/lanes/view?number=2");
     browser.click("Retire register 2");
     approve(&browser, &store.lanes[0], &[]);
     browser.expect("This register is retired.");
 
-    let id = store.lanes[0].client.view().await.expect("a view").store;
+    let id = store.lanes[0].view().await.store;
     store.wait_uploaded().await;
     browser.open(&hq_link(&store));
     browser.expect_at(&format!("/lanes?scope=store:{id}"), "Connected");

@@ -1,18 +1,15 @@
 //! The Promotions, Customers and Settings pages of both hosts, checked against sales at a register.
 
-use serde_json::{Value, json};
-use tokio::runtime::Runtime;
+use testkit::browser::Browser;
 
-use crate::browser::Browser;
-use crate::common::{Lane, Store, runtime};
-use crate::fixture::{approve, hq_link, lane_link};
+use super::fixture::{approve, hq_link, lane_link, start_full_office};
+use crate::common::*;
 
 /// A jar of jam costs 4.39 plus 2% tax, and no sample promotion applies to it.
 const JAM: &str = "0410000168288";
 
 struct Visit<'a> {
     browser: Browser,
-    runtime: &'a Runtime,
     lane: &'a Lane,
     at_head_office: bool,
     store_link: String,
@@ -21,15 +18,15 @@ struct Visit<'a> {
 impl Visit<'_> {
     fn execute(&self, command: Value) {
         let command = serde_json::from_value(command).expect("a command");
-        self.runtime.block_on(self.lane.execute(command));
+        block_on(self.lane.execute(command));
     }
 
     /// Sells two jars, and returns their total in cents.
     fn sell_jam(&self) -> i64 {
-        self.runtime.block_on(async {
+        block_on(async {
             self.lane.scan(JAM).await;
             self.lane.scan(JAM).await;
-            let view = self.lane.client.view().await.expect("the lane answers");
+            let view = self.lane.view().await;
             self.lane.pay_cash().await;
             view.totals.expect("an open sale").total.minor()
         })
@@ -123,7 +120,7 @@ impl Visit<'_> {
             assert_eq!((status, page.contains("Zelda")), (202, false));
             let (_, rest) = page.split_once("approval-code").expect("a code");
             let code = String::from_iter(rest.chars().filter(char::is_ascii_digit).take(6));
-            crate::fixture::office_command(self.lane, "code", &[&code]);
+            super::fixture::office_command(self.lane, "code", &[&code]);
         }
         let data: Value = serde_json::from_str(&export().1).expect("JSON");
         assert_eq!(data["receipts"][0]["total"], "4.48");
@@ -140,7 +137,7 @@ impl Visit<'_> {
     fn check_a_gift_card(&self) {
         let number = "G-70452981";
         self.execute(json!({ "type": "sell", "code": "20160", "serial": number }));
-        self.runtime.block_on(self.lane.pay_cash());
+        block_on(self.lane.pay_cash());
         self.browser.expect_at("/receipts", "25.00");
         let fields = [("_form", "card"), ("card-password", number)];
         let (_, page) = self.browser.post("/customers/gift-card", &fields);
@@ -192,10 +189,9 @@ fn manage_offers(at_head_office: bool) {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let runtime = &runtime();
-    let store = runtime.block_on(Store::start(1, at_head_office));
+    let store = block_on(start_full_office(1, at_head_office));
     let lane = &store.lanes[0];
-    runtime.block_on(lane.sign_in());
+    block_on(lane.sign_in());
     let store_link = lane_link(lane);
     browser.open(&if at_head_office {
         hq_link(&store)
@@ -204,7 +200,6 @@ fn manage_offers(at_head_office: bool) {
     });
     let visit = Visit {
         browser,
-        runtime,
         lane,
         at_head_office,
         store_link,
@@ -217,11 +212,13 @@ fn manage_offers(at_head_office: bool) {
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn an_owner_manages_offers_customers_and_settings_in_the_store() {
     manage_offers(false);
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn an_owner_manages_offers_customers_and_settings_from_head_office() {
     manage_offers(true);
 }

@@ -2,37 +2,24 @@
 
 #![cfg(target_os = "linux")]
 
-#[expect(dead_code, reason = "the network tests use the rest")]
-#[path = "../network/lan.rs"]
-mod lan;
-
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
-use api::{BackOfficeReply, BackOfficeRequest};
-use harness::processes::LaneProcess;
-use lan::{Host, INITIAL_NETWORK, Lan};
+use api::BackOfficeRequest;
 use reqwest::tls::TlsInfo;
-use testkit::overrides;
 use tokio::net::{TcpStream, UdpSocket};
 
-use crate::access::{first_cookie, http_client};
-use crate::common::{Store, TIMEOUT, runtime};
+use super::access::{ask, first_cookie, http_client};
+use crate::common::*;
+use crate::network::lan::{self, Host, INITIAL_NETWORK, Lan};
 
 const PORT: u16 = 8643;
 
 struct Register {
     // Declared before `host`, so that the process is dropped before its namespace.
-    lane: LaneProcess,
+    lane: Lane,
     host: Host,
     address: Ipv4Addr,
-}
-
-impl Register {
-    async fn ask(&self, request: BackOfficeRequest) -> BackOfficeReply {
-        let reply = self.host.run(self.lane.client.office_access(&request));
-        reply.await.expect("the lane answers")
-    }
 }
 
 /// Restarts each of a store's lanes on a host of its own.
@@ -41,12 +28,7 @@ async fn move_to(lan: &mut Lan, store: &mut Store) -> Vec<Register> {
     let mut registers = Vec::new();
     for old in &store.lanes {
         let host = lan.add_host();
-        let dir = old.dir.clone();
-        let mut program = host.command(env!("CARGO_BIN_EXE_lanemesh"));
-        program.env(overrides::ENV_VAR, overrides::FAST);
-        let started =
-            host.run(async move { LaneProcess::start(program, &dir, &[], TIMEOUT).await });
-        let lane = started.await.expect("the lane starts");
+        let lane = Lane::start(&host.launcher(&[]).office(true), &old.dir, &[]).await;
         let address = host
             .address_in(INITIAL_NETWORK)
             .parse()
@@ -58,29 +40,20 @@ async fn move_to(lan: &mut Lan, store: &mut Store) -> Vec<Register> {
         });
     }
     for register in &registers {
-        eventually("the lanes find each other", async || {
-            let status = register
-                .host
-                .run(register.lane.client.status())
-                .await
-                .ok()?;
-            let is_whole = status.lanes.iter().all(|lane| lane.reachable);
-            (is_whole && status.mode == api::Mode::Connected).then_some(())
-        })
-        .await;
+        register
+            .lane
+            .wait_for_status("the lanes find each other", |status| {
+                status.mode == api::Mode::Connected
+                    && status.lanes.iter().all(|lane| lane.reachable)
+            })
+            .await;
     }
     registers
 }
 
 async fn eventually<T>(what: &str, attempt: impl AsyncFn() -> Option<T>) -> T {
-    let started = Instant::now();
-    loop {
-        if let Some(result) = attempt().await {
-            return result;
-        }
-        assert!(started.elapsed() < TIMEOUT, "{what}");
-        tokio::time::sleep(Duration::from_millis(200)).await;
-    }
+    let found = poll(TIMEOUT, 10 * POLL_INTERVAL, attempt, Option::is_some).await;
+    found.ok().flatten().expect(what)
 }
 
 async fn is_open(phone: &Host, address: Ipv4Addr, port: u16) -> bool {
@@ -151,78 +124,83 @@ async fn pair(phone: &Host, register: &Register) -> String {
     let url = format!("https://{}:{PORT}/sign-in", register.address);
     let page = visit(phone, url.clone(), "").await;
     let code = between(&page.text, "shown=", "\"").to_owned();
-    register
-        .ask(BackOfficeRequest::Confirm {
+    ask(
+        &register.lane,
+        BackOfficeRequest::Confirm {
             code,
             new_pin: None,
-        })
-        .await;
+        },
+    )
+    .await;
     let signed_in = visit(phone, url, &page.cookie.expect("a pairing")).await;
     signed_in.cookie.expect("a session")
 }
 
-#[test]
-fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
     let Some(mut lan) = lan::lan() else { return };
-    runtime().block_on(async {
-        let mut store = Store::start(2, false).await;
-        let mut registers = move_to(&mut lan, &mut store).await;
-        let phone = &lan.add_host();
-        let first = &registers[0];
-        let link = first
-            .host
-            .run(first.lane.client.office_link())
-            .await
-            .unwrap();
-        for port in [PORT, between(&link, ".1:", "/").parse().unwrap()] {
-            assert!(!is_open(phone, first.address, port).await);
-        }
-        first
-            .ask(BackOfficeRequest::SetPhoneAccess { is_on: true })
-            .await;
-        let cookie = pair(phone, first).await;
-        let site = format!("{}:{PORT}", first.address);
-        let plain = visit(phone, format!("http://{site}/devices"), &cookie).await;
-        let name = between(&plain.text, "data-store-name=\"", ":");
-        let authority = visit(
-            phone,
-            format!("https://{site}/devices/authority.crt"),
-            &cookie,
-        )
+    let mut store = start_store(2, false).await;
+    let mut registers = move_to(&mut lan, &mut store).await;
+    let phone = &lan.add_host();
+    let first = &registers[0];
+    let link = first
+        .host
+        .run(first.lane.client.office_link())
+        .await
+        .unwrap();
+    for port in [PORT, between(&link, ".1:", "/").parse().unwrap()] {
+        assert!(!is_open(phone, first.address, port).await);
+    }
+    ask(
+        &first.lane,
+        BackOfficeRequest::SetPhoneAccess { is_on: true },
+    )
+    .await;
+    let cookie = pair(phone, first).await;
+    let site = format!("{}:{PORT}", first.address);
+    let plain = visit(phone, format!("http://{site}/devices"), &cookie).await;
+    let name = between(&plain.text, "data-store-name=\"", ":");
+    let authority = visit(
+        phone,
+        format!("https://{site}/devices/authority.crt"),
+        &cookie,
+    )
+    .await;
+    let root = reqwest::Certificate::from_pem(authority.text.as_bytes()).unwrap();
+    let open_by_name = async |address: Ipv4Addr| {
+        let client = http_client().tls_certs_only([root.clone()]);
+        let client = client.resolve(name, (address, PORT).into());
+        let url = format!("https://{name}:{PORT}/devices");
+        let page = phone.run(fetch(client, url, cookie.clone())).await?;
+        assert_eq!(page.certificate, authority.certificate);
+        page.text.contains("This device").then_some(address)
+    };
+    for register in &registers {
+        eventually("every lane serves the phone", async || {
+            open_by_name(register.address).await
+        })
         .await;
-        let root = reqwest::Certificate::from_pem(authority.text.as_bytes()).unwrap();
-        let open_by_name = async |address: Ipv4Addr| {
-            let client = http_client().tls_certs_only([root.clone()]);
-            let client = client.resolve(name, (address, PORT).into());
-            let url = format!("https://{name}:{PORT}/devices");
-            let page = phone.run(fetch(client, url, cookie.clone())).await?;
-            assert_eq!(page.certificate, authority.certificate);
-            page.text.contains("This device").then_some(address)
-        };
-        for register in &registers {
-            eventually("every lane serves the phone", async || {
-                open_by_name(register.address).await
-            })
-            .await;
-        }
-        let look_up = || phone.run(resolve(phone.address_in(INITIAL_NETWORK), name.to_owned()));
-        let serving = eventually("the name resolves", look_up).await;
-        registers.sort_by_key(|register| register.address != serving);
-        registers[0].host.unplug();
-        let lost = Instant::now();
-        let survivor = &registers[1];
-        let moved = eventually("the name moves", async || {
-            open_by_name(look_up().await?).await
-        });
-        assert_eq!(moved.await, survivor.address);
-        println!("the name moved after {:?}", lost.elapsed());
-
-        // Pairing and the switch need no quorum.
-        pair(phone, survivor).await;
-        survivor
-            .ask(BackOfficeRequest::SetPhoneAccess { is_on: false })
-            .await;
-        let closed = async || (!is_open(phone, survivor.address, PORT).await).then_some(());
-        eventually("the port closes", closed).await;
+    }
+    let look_up = || phone.run(resolve(phone.address_in(INITIAL_NETWORK), name.to_owned()));
+    let serving = eventually("the name resolves", look_up).await;
+    registers.sort_by_key(|register| register.address != serving);
+    registers[0].host.unplug();
+    let lost = Instant::now();
+    let survivor = &registers[1];
+    let moved = eventually("the name moves", async || {
+        open_by_name(look_up().await?).await
     });
+    assert_eq!(moved.await, survivor.address);
+    println!("the name moved after {:?}", lost.elapsed());
+
+    // Pairing and the switch need no quorum.
+    pair(phone, survivor).await;
+    ask(
+        &survivor.lane,
+        BackOfficeRequest::SetPhoneAccess { is_on: false },
+    )
+    .await;
+    let closed = async || (!is_open(phone, survivor.address, PORT).await).then_some(());
+    eventually("the port closes", closed).await;
 }

@@ -1,12 +1,10 @@
 //! Today, reports and receipts, at a lane and at head office.
 
-use catalog::Role;
 use devices::printer::PrinterSimulator;
-use model::{Command, ReturnCommand};
+use testkit::browser::Browser;
 
-use crate::browser::Browser;
-use crate::common::{Lane, Store};
-use crate::fixture::{hq_link, lane_link};
+use super::fixture::{hq_link, lane_link, start_office};
+use crate::common::*;
 
 /// Sells three kettles and a mug on three receipts, and takes one kettle back: 64.10 in net sales.
 async fn sell(lane: &Lane) {
@@ -15,28 +13,14 @@ async fn sell(lane: &Lane) {
                  M1,Zebra Mug,Household,6.50,none,,\n";
     let settings =
         "[mail]\nserver = '127.0.0.1'\nport = 1\nsecurity = 'none'\nfrom = 'shop@example.com'";
-    for (kind, text) in [("items", items), ("settings", settings)] {
-        let imported = lane
-            .client
-            .import(Some(kind), text.into(), &mut |_| ())
-            .await;
-        imported.expect("a valid file");
-    }
+    lane.import("items", items).await;
+    lane.import("settings", settings).await;
     lane.sign_in_as(Role::Manager).await;
     lane.sell("K1").await;
     lane.scan("M1").await;
     lane.sell("K1").await;
     lane.sell("K1").await;
-    lane.execute(Command::Return(ReturnCommand::Return {
-        receipt: "1-000001".to_owned(),
-        line: 1,
-        quantity: None,
-        reason: "Wrong size".to_owned(),
-        restock: true,
-        serial: None,
-    }))
-    .await;
-    lane.pay_cash().await;
+    lane.complete_sale("return 1-000001 1 / cash").await;
 }
 
 /// Exports the page's first table.
@@ -112,17 +96,17 @@ fn search_receipts(browser: &Browser) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 async fn an_owner_finds_the_best_sellers_and_their_receipts() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let mut store = Store::start(1, true).await;
+    let mut store = start_office(1, true).await;
     sell(&store.lanes[0]).await;
     store.wait_uploaded().await;
     let printer = PrinterSimulator::start(0).expect("a free port");
-    store.lanes[0].stop();
     let options = ["--printer", &printer.address().to_string()];
-    store.lanes[0] = Lane::start_with(&store.lane_dir(1), &options).await;
+    store.lanes[0].reopen(&options).await;
     let lane = &store.lanes[0];
 
     let [chain, own] = [hq_link(&store), lane_link(lane)].map(|link| {

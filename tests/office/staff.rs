@@ -1,20 +1,17 @@
 //! The Staff pages of both hosts.
 
 use devices::printer::PrinterSimulator;
-use model::{Command, Pin, SessionCommand};
+use model::Pin;
+use testkit::browser::Browser;
 
-use crate::browser::Browser;
-use crate::common::{Lane, Store, path_str, runtime};
-use crate::fixture::{approve, hq_link, lane_link};
+use super::fixture::{approve, hq_link, lane_link, start_office};
+use crate::common::*;
 
 async fn can_sign_in(lane: &Lane, employee: &str, pin: &str) -> bool {
-    let employee = employee.into();
-    let pin = Pin(pin.to_owned());
-    let sign_in = Command::Session(SessionCommand::SignIn { employee, pin });
+    let sign_in = harness::commands::sign_in(employee, pin);
     let is_accepted = lane.try_execute(sign_in).await.is_ok();
     if is_accepted {
-        lane.execute(Command::Session(SessionCommand::SignOut))
-            .await;
+        lane.run_commands("out").await;
     }
     is_accepted
 }
@@ -27,18 +24,17 @@ fn add_employee(browser: &Browser, name: &str) {
 }
 
 #[test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 fn staff_changes_are_approved_at_a_register_and_audited() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let runtime = runtime();
     let printer = PrinterSimulator::start(0).expect("a free port");
-    let mut store = runtime.block_on(Store::start(1, true));
-    store.lanes[0].stop();
+    let mut store = block_on(start_office(1, true));
     let options = ["--printer", &printer.address().to_string()];
-    store.lanes[0] = runtime.block_on(Lane::start_with(&store.lane_dir(1), &options));
+    block_on(store.lanes[0].reopen(&options));
     let lane = &store.lanes[0];
-    let signs_in = |number: &str, pin: &str| runtime.block_on(can_sign_in(lane, number, pin));
+    let signs_in = |number: &str, pin: &str| block_on(can_sign_in(lane, number, pin));
     let pin_file = lane.dir.with_extension("new-pin");
     std::fs::write(&pin_file, "730518").expect("the folder is writable");
 

@@ -2,32 +2,22 @@
 
 use std::time::{Duration, Instant};
 
-use catalog::Role;
-use model::{Command, DrawerCommand};
+use testkit::browser::Browser;
 
-use crate::browser::Browser;
-use crate::common::{Lane, Store, TIMEOUT, path_str, run_lanemesh};
-use crate::fixture::{hq_link, lane_link};
+use super::fixture::{hq_link, lane_link, start_office};
+use crate::common::*;
 
 const ITEMS: &str = "item_id,gtin,description,department,price,tax,cost,stock,min_stock\n\
                      K1,4006381333931,Zinc Kettle,Kitchen,30.00,none,10.00,12,\n\
                      M1,,Zebra Mug,Kitchen,6.00,none,2.00,5,3\n";
 
-async fn import_items(lane: &Lane) {
-    let imported = lane
-        .client
-        .import(Some("items"), ITEMS.into(), &mut |_| ())
-        .await;
-    assert_eq!(imported.expect("a valid file")["problem_count"], 0);
-}
-
-fn scan(browser: &Browser, code: &str) {
+fn enter_code(browser: &Browser, code: &str) {
     browser.fill("code", code);
     browser.press("Enter");
 }
 
 pub fn add_line(browser: &Browser, code: &str, quantity: &str) {
-    scan(browser, code);
+    enter_code(browser, code);
     browser.fill("quantity", quantity);
     browser.click("Add to list");
     browser.expect(&format!("Added {quantity} ×"));
@@ -49,7 +39,7 @@ fn receive(browser: &Browser) {
     browser.click("Receive");
     browser.fill("Supplier or delivery note", "Cloverlea 7");
     browser.click("Start");
-    scan(browser, "zinc kettle");
+    enter_code(browser, "zinc kettle");
     browser.click("Zinc Kettle");
     browser.fill("Quantity", "two");
     browser.fill("Unit cost", "720");
@@ -106,12 +96,13 @@ fn review_findings(browser: &Browser) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 async fn a_count_survives_its_lane_and_is_posted_during_a_sale_without_a_quorum() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let mut store = Store::start(2, false).await;
-    import_items(&store.lanes[0]).await;
+    let mut store = start_office(2, false).await;
+    store.lanes[0].import("items", ITEMS).await;
     browser.open(&lane_link(&store.lanes[0]));
     receive_and_write_off(&browser);
     browser.open("/stock/count");
@@ -128,14 +119,8 @@ async fn a_count_survives_its_lane_and_is_posted_during_a_sale_without_a_quorum(
     browser.click("Count · Kitchen");
     add_line(&browser, "K1", "4");
     lane.sign_in_as(Role::Manager).await;
-    let float = "20".to_owned();
-    lane.execute(Command::Drawer(DrawerCommand::OpenDrawer { float }))
+    lane.run_commands("drawer 20 / scan K1 / cash / count / scan K1")
         .await;
-    lane.sell("K1").await;
-    let counted = Vec::new();
-    lane.execute(Command::Drawer(DrawerCommand::CountDrawer { counted }))
-        .await;
-    lane.scan("K1").await;
     browser.click("Review count");
     browser.expect("Zinc Kettle 22 19");
     assert_stock(&browser, "K1", ("21", "231.00"));
@@ -202,13 +187,14 @@ fn transfer(browser: &Browser, from: &Lane, to: &Lane) {
 }
 
 #[tokio::test]
+#[ignore = "needs Chromium; run with --include-ignored"]
 async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
     let Some(browser) = Browser::start() else {
         return;
     };
-    let store = Store::start(1, true).await;
+    let store = start_office(1, true).await;
     let lane = &store.lanes[0];
-    import_items(lane).await;
+    lane.import("items", ITEMS).await;
     browser.open(&lane_link(lane));
     browser.open("/scan?code=96385074");
     browser.expect("New item");
@@ -220,16 +206,7 @@ async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
     browser.press("Enter");
     browser.expect("Price $32.00");
     lane.sign_in().await;
-    lane.sell("K1").await;
-    let sold = lane
-        .wait_for_view("a receipt", |view| view.register.last_receipt.is_some())
-        .await;
-    let day = sold
-        .register
-        .last_receipt
-        .expect("a receipt")
-        .day
-        .to_string();
+    let day = lane.sell("K1").await.day.to_string();
     browser.expect_at(&format!("/accounting/day?day={day}"), "4000 Sales");
     browser.click("4000 Sales");
     browser.fill("Number", "4444");
@@ -243,13 +220,12 @@ async fn exports_equal_the_command_and_head_office_adds_up_a_transfer() {
     compare_exports(&browser, &["--hq", path_str(&store.hq_dir())], &day[..7]);
 
     let branch = store.start_branch().await;
-    import_items(&branch.lanes[0]).await;
+    branch.lanes[0].import("items", ITEMS).await;
     transfer(&browser, &branch.lanes[0], lane);
     browser.open(&hq_link(&store));
     browser.expect_at("/stock", "Value at cost $240.00");
     assert_stock(&browser, "K1", ("22", "220.00"));
     browser.expect_at("/stock/movements", "Transfer out");
     browser.expect_at("/stock/count", "in each store’s own back office");
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
 }

@@ -1,19 +1,10 @@
 //! Tests remote approval on real lanes, with and without a quorum.
 
 use api::{CommandOutput, LaneProblem};
-use catalog::{EmployeeId, Role};
-use harness::sample;
+use catalog::EmployeeId;
 use model::{ApprovalRequest, Command, Event, LineCommand, Pin, Refusal, SessionEvent};
 
-use crate::common::{Lane, Store, path_str, plain_items, run_lanemesh, runtime};
-
-/// Returns the number and PIN of a sample employee with this role.
-fn person(role: Role) -> (EmployeeId, Pin) {
-    let people = sample::employees();
-    let person = people.iter().find(|person| person.role == role);
-    let person = person.expect("the sample store has an employee with each role");
-    (EmployeeId(person.number.clone()), Pin(person.pin.clone()))
-}
+use crate::common::*;
 
 /// Has a cashier request approval for a price override.
 async fn request_approval(lane: &Lane, line: u32) -> ApprovalRequest {
@@ -38,10 +29,7 @@ async fn approve(
 }
 
 async fn expect_refusal(lane: &Lane, request: &ApprovalRequest, by: (EmployeeId, Pin)) -> Refusal {
-    match approve(lane, request, by).await {
-        Err(LaneProblem::Refused { refusal, .. }) => refusal,
-        other => panic!("{other:?}"),
-    }
+    into_refusal(approve(lane, request, by).await.unwrap_err())
 }
 
 async fn wait_for_request(lane: &Lane, request: Option<&ApprovalRequest>) {
@@ -52,90 +40,87 @@ async fn wait_for_request(lane: &Lane, request: Option<&ApprovalRequest>) {
 
 /// Returns the price of a line in the open sale, in minor units.
 async fn price(lane: &Lane, line: u32) -> i64 {
-    let view = lane.client.view().await.expect("the lane answers");
+    let view = lane.view().await;
     let cart = view.register.cart.expect("a sale is open");
     cart.line(line).expect("the line").unit_price.minor()
 }
 
-#[test]
-fn a_supervisor_approves_from_another_lane() {
-    runtime().block_on(async {
-        let mut store = Store::start(4, false).await;
-        let items = plain_items(2);
-        let supervisor = || person(Role::Supervisor);
-        let [requester, other, idle, _] = &store.lanes[..] else {
-            panic!("four lanes");
-        };
-        requester.sign_in_as(Role::Cashier).await;
-        other.sign_in_as(Role::Cashier).await;
-        requester.scan(&items[0]).await;
-        let request = request_approval(requester, 1).await;
-        for lane in [requester, other, idle] {
-            wait_for_request(lane, Some(&request)).await;
-        }
-        let wrong = (supervisor().0, Pin("0000".to_owned()));
-        assert_eq!(
-            expect_refusal(other, &request, wrong).await,
-            Refusal::WrongPin
-        );
-        let needs = Role::Supervisor;
-        let cashier = expect_refusal(other, &request, person(Role::Cashier)).await;
-        assert_eq!(cashier, Refusal::NotAllowed { needs });
-        // Approval also works at a lane where nobody is signed in.
-        let done = approve(idle, &request, supervisor()).await;
-        let done = done.expect("the command succeeds");
-        assert!(matches!(
-            &done.events[..],
-            [Event::Session(SessionEvent::ApprovedRemotely {
-                lane: 1,
-                ..
-            })]
-        ));
-        assert_eq!(price(requester, 1).await, 50);
-        for lane in [requester, other, idle] {
-            wait_for_request(lane, None).await;
-        }
-        let again = expect_refusal(other, &request, supervisor()).await;
-        assert_eq!(again, Refusal::ApprovalWithdrawn);
+#[tokio::test]
+async fn a_supervisor_approves_from_another_lane() {
+    let mut store = start_store(4, false).await;
+    let items = plain_items(2);
+    let supervisor = || credentials(Role::Supervisor);
+    let [requester, other, idle, _] = &store.lanes[..] else {
+        panic!("four lanes");
+    };
+    requester.sign_in_as(Role::Cashier).await;
+    other.sign_in_as(Role::Cashier).await;
+    requester.scan(&items[0]).await;
+    let request = request_approval(requester, 1).await;
+    for lane in [requester, other, idle] {
+        wait_for_request(lane, Some(&request)).await;
+    }
+    let wrong = (supervisor().0, Pin("0000".to_owned()));
+    assert_eq!(
+        expect_refusal(other, &request, wrong).await,
+        Refusal::WrongPin
+    );
+    let needs = Role::Supervisor;
+    let cashier = expect_refusal(other, &request, credentials(Role::Cashier)).await;
+    assert_eq!(cashier, Refusal::NotAllowed { needs });
+    // Approval also works at a lane where nobody is signed in.
+    let done = approve(idle, &request, supervisor()).await;
+    let done = done.expect("the command succeeds");
+    assert!(matches!(
+        &done.events[..],
+        [Event::Session(SessionEvent::ApprovedRemotely {
+            lane: 1,
+            ..
+        })]
+    ));
+    assert_eq!(price(requester, 1).await, 50);
+    for lane in [requester, other, idle] {
+        wait_for_request(lane, None).await;
+    }
+    let again = expect_refusal(other, &request, supervisor()).await;
+    assert_eq!(again, Refusal::ApprovalWithdrawn);
 
-        // Continuing the sale withdraws the approval request from every lane.
-        let request = request_approval(requester, 1).await;
-        wait_for_request(other, Some(&request)).await;
-        requester.scan(&items[1]).await;
-        wait_for_request(other, None).await;
+    // Continuing the sale withdraws the approval request from every lane.
+    let request = request_approval(requester, 1).await;
+    wait_for_request(other, Some(&request)).await;
+    requester.scan(&items[1]).await;
+    wait_for_request(other, None).await;
 
-        // Kill two of the three voters, so that nothing can be committed.
-        let lanes = store.lanes[0].status().await.lanes;
-        let votes = |number: &usize| lanes[*number].voter;
-        let gone: Vec<usize> = (1..4).filter(votes).take(2).collect();
-        for number in &gone {
-            store.lanes[*number].process.kill();
-        }
-        let left = (1..4).find(|number| !gone.contains(number));
-        let left = left.expect("one of three is left");
-        let requester = &store.lanes[0];
-        let other = &store.lanes[left];
-        requester
-            .wait_for_status("there is no quorum", |status| {
-                matches!(status.mode, api::Mode::Partial { .. })
-            })
-            .await;
-        let request = request_approval(requester, 2).await;
-        wait_for_request(other, Some(&request)).await;
-        let done = approve(other, &request, person(Role::Manager)).await;
-        done.expect("the command succeeds");
-        assert_eq!(price(requester, 2).await, 50);
+    // Kill two of the three voters, so that nothing can be committed.
+    let lanes = store.lanes[0].status().await.lanes;
+    let votes = |number: &usize| lanes[*number].voter;
+    let gone: Vec<usize> = (1..4).filter(votes).take(2).collect();
+    for number in &gone {
+        store.lanes[*number].process.kill();
+    }
+    let left = (1..4).find(|number| !gone.contains(number));
+    let left = left.expect("one of three is left");
+    let requester = &store.lanes[0];
+    let other = &store.lanes[left];
+    requester
+        .wait_for_status("there is no quorum", |status| {
+            matches!(status.mode, api::Mode::Partial { .. })
+        })
+        .await;
+    let request = request_approval(requester, 2).await;
+    wait_for_request(other, Some(&request)).await;
+    let done = approve(other, &request, credentials(Role::Manager)).await;
+    done.expect("the command succeeds");
+    assert_eq!(price(requester, 2).await, 50);
 
-        // When a lane dies, its approval request disappears.
-        let request = request_approval(requester, 1).await;
-        wait_for_request(other, Some(&request)).await;
-        store.lanes[0].process.kill();
-        wait_for_request(&store.lanes[left], None).await;
-        let journal = run_lanemesh(&["export", path_str(&store.lane_dir(1))]);
-        let journal = String::from_utf8(journal.stdout).expect("JSON lines");
-        let approved = journal.lines().filter(|line| line.contains("\"approved\""));
-        let approved: Vec<&str> = approved.collect();
-        assert_eq!(approved.len(), 2, "{journal}");
-        assert!(approved[0].contains("the shelf label says so"));
-    });
+    // When a lane dies, its approval request disappears.
+    let request = request_approval(requester, 1).await;
+    wait_for_request(other, Some(&request)).await;
+    store.lanes[0].process.kill();
+    wait_for_request(&store.lanes[left], None).await;
+    let journal = store.lanes[0].run_cli("export", &[]);
+    let approved = journal.lines().filter(|line| line.contains("\"approved\""));
+    let approved: Vec<&str> = approved.collect();
+    assert_eq!(approved.len(), 2, "{journal}");
+    assert!(approved[0].contains("the shelf label says so"));
 }

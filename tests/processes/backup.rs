@@ -2,19 +2,14 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use backup::{FolderBlobs, RecoveryKey, Vault};
-use catalog::Role;
 use model::{Command, DrawerCommand};
-use serde_json::Value;
 
-use crate::common::{Lane, Store, path_str, plain_items, run_json, runtime, with_manager_auth};
+use crate::common::*;
 
-fn run_backup(lane: &Lane, options: &[&str], expected_exit: i32) -> Value {
-    let (exit, output) = run_json(&with_manager_auth(
-        &[&["backup", path_str(&lane.dir)], options].concat(),
-    ));
+pub fn run_backup(lane: &Lane, options: &[&str], expected_exit: i32) -> Value {
+    let (exit, output) = run_as_manager(lane, "backup", options);
     assert_eq!(exit, expected_exit, "{options:?}: {output}");
     output
 }
@@ -30,14 +25,8 @@ fn files_under(path: PathBuf) -> Vec<PathBuf> {
 }
 
 async fn wait_for_backup(lane: &Lane, is_done: impl Fn(&api::BackupStatus) -> bool) {
-    let poll = async {
-        while !is_done(&lane.client.backup_status().await.expect("a status")) {
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
-    };
-    tokio::time::timeout(Duration::from_secs(120), poll)
-        .await
-        .expect("a backup is reported");
+    let status = async || lane.call(lane.client.backup_status()).await;
+    wait_for("a backup is reported", status, is_done).await;
 }
 
 fn assert_damage_is_reported_and_repaired(lane: &Lane, drive: &Path) {
@@ -56,79 +45,76 @@ fn assert_damage_is_reported_and_repaired(lane: &Lane, drive: &Path) {
     );
 }
 
-#[test]
-fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, true).await;
-        let first = &store.lanes[0];
-        let second = &store.lanes[1];
-        let drive = first.dir.with_file_name("usb");
-        assert!(
-            first
-                .client
-                .clone()
-                .with_authorization(lane_http::Authorization::None)
-                .backup_request(&api::BackupRequest::ShowKey)
-                .await
-                .is_err()
-        );
-        let key: RecoveryKey =
-            serde_json::from_value(run_backup(first, &["--show-key"], 0)["recovery_key"].take())
-                .expect("a key");
-        run_backup(first, &["--to-hq"], 0);
-        run_backup(first, &["--check"], 0);
-        wait_for_backup(second, |status| status.last.is_some()).await;
-        run_backup(second, &["--to", path_str(&second.dir.join("inside"))], 1);
-        run_backup(second, &["--to", path_str(&drive)], 0);
-
-        let before = second
+#[tokio::test]
+async fn a_lane_backs_up_the_store_after_any_end_of_day_and_while_it_is_stopped() {
+    let mut store = start_store(2, true).await;
+    let first = &store.lanes[0];
+    let second = &store.lanes[1];
+    let drive = first.dir.with_file_name("usb");
+    assert!(
+        first
             .client
-            .backup_status()
+            .clone()
+            .with_authorization(lane_http::Authorization::None)
+            .backup_request(&api::BackupRequest::ShowKey)
             .await
-            .expect("a status")
-            .destinations[0]
-            .last;
-        first.sign_in_as(Role::Manager).await;
-        first.sell(&plain_items(1)[0]).await;
-        let closed = first
-            .execute(Command::Drawer(DrawerCommand::CloseDay))
-            .await;
-        wait_for_backup(second, |status| status.destinations[0].last != before).await;
-        let vault = Vault::new(
-            Arc::new(FolderBlobs::open(&drive, &key).expect("a vault")),
-            &key,
-        );
-        let entries = vault
-            .entries(&vault.list().expect("a list").generations[0])
-            .expect("entries");
-        let lane = first.client.view().await.expect("a view").lane;
-        assert!(
-            entries
-                .iter()
-                .any(|entry| (entry.lane, entry.seq) == (lane, closed.seq))
-        );
+            .is_err()
+    );
+    let key: RecoveryKey =
+        serde_json::from_value(run_backup(first, &["--show-key"], 0)["recovery_key"].take())
+            .expect("a key");
+    run_backup(first, &["--to-hq"], 0);
+    run_backup(first, &["--check"], 0);
+    wait_for_backup(second, |status| status.last.is_some()).await;
+    run_backup(second, &["--to", path_str(&second.dir.join("inside"))], 1);
+    run_backup(second, &["--to", path_str(&drive)], 0);
 
-        store.lanes[1].stop();
-        let stopped = &store.lanes[1];
-        assert_damage_is_reported_and_repaired(stopped, &drive);
-        std::fs::remove_dir_all(drive.join(backup::BACKUP_FOLDER)).expect("the drive is writable");
-        assert!(
-            run_backup(stopped, &["--to", path_str(&drive)], 1)
-                .to_string()
-                .contains("not found")
+    let before = second
+        .client
+        .backup_status()
+        .await
+        .expect("a status")
+        .destinations[0]
+        .last;
+    first.sign_in_as(Role::Manager).await;
+    first.sell(ITEM).await;
+    let closed = first
+        .execute(Command::Drawer(DrawerCommand::CloseDay))
+        .await;
+    wait_for_backup(second, |status| status.destinations[0].last != before).await;
+    let vault = Vault::new(
+        Arc::new(FolderBlobs::open(&drive, &key).expect("a vault")),
+        &key,
+    );
+    let entries = vault
+        .entries(&vault.list().expect("a list").generations[0])
+        .expect("entries");
+    let lane = first.view().await.lane;
+    assert!(
+        entries
+            .iter()
+            .any(|entry| (entry.lane, entry.seq) == (lane, closed.seq))
+    );
+
+    store.lanes[1].stop();
+    let stopped = &store.lanes[1];
+    assert_damage_is_reported_and_repaired(stopped, &drive);
+    std::fs::remove_dir_all(drive.join(backup::BACKUP_FOLDER)).expect("the drive is writable");
+    assert!(
+        run_backup(stopped, &["--to", path_str(&drive)], 1)
+            .to_string()
+            .contains("not found")
+    );
+    assert!(files_under(drive).is_empty());
+    for file in [store.lane_dir(1), store.hq_dir()]
+        .into_iter()
+        .flat_map(files_under)
+    {
+        let text = String::from_utf8_lossy(&std::fs::read(&file).unwrap_or_default()).into_owned();
+        assert_eq!(
+            text.contains(&key.reveal()),
+            path_str(&file).contains("backup.key"),
+            "{file:?}"
         );
-        assert!(files_under(drive).is_empty());
-        for file in [store.lane_dir(1), store.hq_dir()]
-            .into_iter()
-            .flat_map(files_under)
-        {
-            let text =
-                String::from_utf8_lossy(&std::fs::read(&file).unwrap_or_default()).into_owned();
-            assert_eq!(
-                text.contains(&key.reveal()),
-                path_str(&file).contains("backup.key"),
-                "{file:?}"
-            );
-        }
-    });
+    }
 }

@@ -2,27 +2,15 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use api::LaneProblem;
-use catalog::{Employee, Record, Role};
+use catalog::{Employee, Record};
 use ledger::{Entry, EntryBody, Fact};
 use model::{Event, Receipt, SaleEvent};
 use money::{Currency, Money};
-use serde_json::Value;
 use storage::{FileDisk, Journal};
-use testkit::overrides;
-use testkit::syntax::command;
 
-use crate::common::{Lane, Store, TIMEOUT, plain_items, runtime};
-
-async fn sell(lane: &Lane) -> Receipt {
-    lane.scan(&plain_items(1)[0]).await;
-    match lane.execute(command("cash")).await.events.pop() {
-        Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => *receipt,
-        other => panic!("{other:?}"),
-    }
-}
+use crate::common::*;
 
 /// Appends a copy of `receipt` to a stopped lane's journal, with the next number and a discount of 0 EUR.
 async fn forge_receipt(dir: &Path, mut receipt: Receipt) -> Receipt {
@@ -56,12 +44,10 @@ async fn call_head_office(store: &Store, path: &str, body: Option<Vec<u8>>) -> S
     let (_, url) = store.hq.as_ref().expect("a head office");
     let token =
         std::fs::read_to_string(store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE)).expect("a token");
-    let client = reqwest::Client::builder().no_proxy().build();
-    let client = client.expect("a client");
     let url = format!("{url}{path}");
     let request = match body {
-        Some(body) => client.post(url).body(body),
-        None => client.get(url),
+        Some(body) => http().post(url).body(body),
+        None => http().get(url),
     };
     let response = request.bearer_auth(token.trim()).send().await;
     let response = response.and_then(reqwest::Response::error_for_status);
@@ -71,146 +57,124 @@ async fn call_head_office(store: &Store, path: &str, body: Option<Vec<u8>>) -> S
 async fn wait_for_exception(lane: &Lane, words: &str) {
     lane.wait_for_status("an exception is raised", |status| status.exceptions > 0)
         .await;
-    let exceptions: Value = lane
-        .client
-        .get_json("/v1/exceptions")
-        .await
-        .expect("a list");
+    let exceptions = lane.get_json("/v1/exceptions").await;
     assert!(exceptions.to_string().contains(words), "{exceptions:#}");
 }
 
-#[test]
-fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
+#[tokio::test]
+async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
     const REASON: &str = "amounts in both USD and EUR";
-    runtime().block_on(async {
-        let mut store = Store::start(3, true).await;
-        store.lanes[2].sign_in().await;
-        let genuine = sell(&store.lanes[2]).await;
-        store.lanes[2].stop();
-        let forged = forge_receipt(&store.lane_dir(3), genuine.clone()).await;
-        store.lanes[2] = Lane::start(&store.lane_dir(3)).await;
-        assert_eq!(sell(&store.lanes[2]).await.id, "3-000003");
-        for lane in &mut store.lanes {
-            wait_for_exception(lane, REASON).await;
-            lane.crash_and_restart().await;
-        }
-        store.wait_connected().await;
-        store.lanes[0].sign_in().await;
-        sell(&store.lanes[0]).await;
-        store.wait_replicated().await;
-        store.wait_uploaded().await;
-        assert_eq!(store.receipt_count().await, 3);
-        store.assert_verified();
-        let quarantined = call_head_office(&store, "/v1/quarantine", None).await;
-        assert!(quarantined.contains(REASON), "{quarantined}");
+    let mut store = start_store(3, true).await;
+    store.lanes[2].sign_in().await;
+    let genuine = store.lanes[2].sell(ITEM).await;
+    store.lanes[2].stop();
+    let forged = forge_receipt(&store.lane_dir(3), genuine.clone()).await;
+    store.lanes[2].restart().await;
+    assert_eq!(store.lanes[2].sell(ITEM).await.id, "3-000003");
+    for lane in &mut store.lanes {
+        wait_for_exception(lane, REASON).await;
+        lane.restart().await;
+    }
+    store.wait_connected().await;
+    store.lanes[0].sign_in().await;
+    store.lanes[0].sell(ITEM).await;
+    store.wait_replicated().await;
+    store.wait_uploaded().await;
+    assert_eq!(store.receipt_count().await, 3);
+    store.assert_verified();
+    let quarantined = call_head_office(&store, "/v1/quarantine", None).await;
+    assert!(quarantined.contains(REASON), "{quarantined}");
 
-        let branch = store.start_branch().await;
-        branch.lanes[0].sign_in().await;
-        let refund = |receipt: &Receipt| command(&format!("return {} 1", receipt.full_code()));
-        for lane in [&store.lanes[0], &branch.lanes[0]] {
-            let refused = lane.try_execute(refund(&forged)).await;
-            assert!(
-                matches!(refused, Err(LaneProblem::Refused { .. })),
-                "{refused:?}"
-            );
-        }
-        branch.lanes[0].execute(refund(&genuine)).await;
-        branch.lanes[0].pay_cash().await;
-        for lane in store.lanes.iter().chain(&branch.lanes) {
-            let output = std::fs::read_to_string(lane.dir.with_extension("out"));
-            assert!(!output.expect("the lane's output").contains("panicked"));
-        }
-    });
-}
-
-#[test]
-fn a_published_pin_hash_with_four_billion_rounds_is_rejected() {
-    runtime().block_on(async {
-        let store = Store::start(1, true).await;
-        let people = harness::sample::employees();
-        let supervisor = people.iter().find(|one| one.role == Role::Supervisor);
-        let record = Record::Employee(Employee {
-            id: supervisor.expect("a supervisor").number.as_str().into(),
-            name: "Mallory".to_owned(),
-            role: Role::Supervisor,
-            pin_hash: "$argon2id$v=19$m=19456,t=4000000000,p=1$c2FsdHNhbHQ$aGFzaGhhc2hoYXNo".into(),
-            left: false,
-        });
-        let publication = hq_http::PublicationUpload::new(&[record]).expect("a record");
-        call_head_office(&store, "/v1/publications", wire::encode(&publication).ok()).await;
-        let lane = &store.lanes[0];
-        wait_for_exception(lane, "the PIN was not hashed by Lanemesh").await;
-        lane.sign_in().await;
-        sell(lane).await;
-    });
-}
-
-fn read_log(dir: &Path) -> String {
-    let files = std::fs::read_dir(dir.join("logs")).expect("the log directory");
-    let texts = files.flatten().map(|it| std::fs::read_to_string(it.path()));
-    texts.flatten().collect()
-}
-
-#[test]
-fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
-    const WARNING: &str = "no longer receives the store's updates";
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        let dir = store.lane_dir(1);
-        let execute_sql = |sql: &str| {
-            let state = storage::open_checked(dir.join("store.db")).expect("the state");
-            state.execute_batch(sql).expect("valid SQL");
-        };
-        store.lanes[0].sign_in().await;
-        store.lanes[0].stop();
-        execute_sql(
-            "CREATE TRIGGER stuck BEFORE INSERT ON kv BEGIN SELECT raise(FAIL, 'stuck'); END",
-        );
-        // The state fails after the first start. The second start has committed entries to replay.
-        for _ in 0..2 {
-            let mut lane = Lane::start(&dir).await;
-            sell(&lane).await;
-            lane.wait_for_status("the lane warns", |status| {
-                status.warnings.iter().any(|it| it.contains(WARNING))
-            })
-            .await;
-            sell(&lane).await;
-            lane.stop();
-        }
-        let log = read_log(&dir);
+    let branch = store.start_branch().await;
+    branch.lanes[0].sign_in().await;
+    let refund = |receipt: &Receipt| command(&format!("return {} 1", receipt.full_code()));
+    for lane in [&store.lanes[0], &branch.lanes[0]] {
+        let refused = lane.try_execute(refund(&forged)).await;
         assert!(
-            log.contains(WARNING) && log.contains("behind the committed log"),
-            "{log}"
+            matches!(refused, Err(LaneProblem::Refused { .. })),
+            "{refused:?}"
         );
-        execute_sql("DROP TRIGGER stuck");
-        store.lanes[0] = Lane::start(&dir).await;
-        store.wait_replicated().await;
-        assert_eq!(store.receipt_count().await, 4);
-    });
+    }
+    branch.lanes[0].execute(refund(&genuine)).await;
+    branch.lanes[0].pay_cash().await;
+    for lane in store.lanes.iter().chain(&branch.lanes) {
+        let output = std::fs::read_to_string(lane.dir.with_extension("out"));
+        assert!(!output.expect("the lane's output").contains("panicked"));
+    }
 }
 
-#[test]
-fn a_panic_in_any_thread_restarts_the_lane_with_backoff() {
-    runtime().block_on(async {
-        let overrides = format!("{},panic_poll_ms=20", overrides::FAST);
-        let mut store = Store::start_with_overrides(1, false, &overrides).await;
-        let lane = &mut store.lanes[0];
-        lane.sign_in().await;
-        for (starts, file) in (2..).zip(["panic-in-worker", "panic-in-task"]) {
-            lane.scan(&plain_items(1)[0]).await;
-            std::fs::write(lane.dir.join(file), "").expect("a file");
-            let since = Instant::now();
-            while lane.process.output().matches("is running").count() < starts {
-                assert!(since.elapsed() < TIMEOUT, "{}", lane.process.output());
-                tokio::time::sleep(Duration::from_millis(20)).await;
-            }
-            lane.client = lane_http::LaneClient::from_dir(&lane.dir).expect("a new address");
-            lane.pay_cash().await;
-            assert!(read_log(&lane.dir).contains(&format!("a test created {file}")));
-        }
-        assert!(lane.process.output().contains("Restarting in 250 ms."));
-        store.wait_replicated().await;
-        assert_eq!(store.receipt_count().await, 2);
-        store.assert_verified();
+#[tokio::test]
+async fn a_published_pin_hash_with_four_billion_rounds_is_rejected() {
+    let store = start_store(1, true).await;
+    let record = Record::Employee(Employee {
+        id: credentials(Role::Supervisor).0,
+        name: "Mallory".to_owned(),
+        role: Role::Supervisor,
+        pin_hash: "$argon2id$v=19$m=19456,t=4000000000,p=1$c2FsdHNhbHQ$aGFzaGhhc2hoYXNo".into(),
+        left: false,
     });
+    let publication = hq_http::PublicationUpload::new(&[record]).expect("a record");
+    call_head_office(&store, "/v1/publications", wire::encode(&publication).ok()).await;
+    let lane = &store.lanes[0];
+    wait_for_exception(lane, "the PIN was not hashed by Lanemesh").await;
+    lane.sign_in().await;
+    lane.sell(ITEM).await;
+}
+
+#[tokio::test]
+async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
+    const WARNING: &str = "no longer receives the store's updates";
+    let mut store = start_store(1, false).await;
+    let dir = store.lane_dir(1);
+    let execute_sql = |sql: &str| {
+        let state = storage::open_checked(dir.join("store.db")).expect("the state");
+        state.execute_batch(sql).expect("valid SQL");
+    };
+    store.lanes[0].sign_in().await;
+    store.lanes[0].stop();
+    execute_sql("CREATE TRIGGER stuck BEFORE INSERT ON kv BEGIN SELECT raise(FAIL, 'stuck'); END");
+    // The state fails after the first start. The second start has committed entries to replay.
+    for _ in 0..2 {
+        let mut lane = start_lane(&dir, &[]).await;
+        lane.sell(ITEM).await;
+        lane.wait_for_status("the lane warns", |status| {
+            status.warnings.iter().any(|it| it.contains(WARNING))
+        })
+        .await;
+        lane.sell(ITEM).await;
+        lane.stop();
+    }
+    let log = store.lanes[0].log();
+    assert!(
+        log.contains(WARNING) && log.contains("behind the committed log"),
+        "{log}"
+    );
+    execute_sql("DROP TRIGGER stuck");
+    store.lanes[0].restart().await;
+    store.wait_replicated().await;
+    assert_eq!(store.receipt_count().await, 4);
+}
+
+#[tokio::test]
+async fn a_panic_in_any_thread_restarts_the_lane_with_backoff() {
+    let overrides = format!("{},panic_poll_ms=20", overrides::FAST);
+    let mut store = start_store_with(1, false, &overrides).await;
+    let lane = &mut store.lanes[0];
+    lane.sign_in().await;
+    for (starts, file) in (2..).zip(["panic-in-worker", "panic-in-task"]) {
+        lane.scan(ITEM).await;
+        std::fs::write(lane.dir.join(file), "").expect("a file");
+        let output = async || lane.process.output();
+        wait_for("a restart", output, |text| {
+            text.matches("is running").count() >= starts
+        })
+        .await;
+        lane.client = lane_http::LaneClient::from_dir(&lane.dir).expect("a new address");
+        lane.pay_cash().await;
+        assert!(lane.log().contains(&format!("a test created {file}")));
+    }
+    assert!(lane.process.output().contains("Restarting in 250 ms."));
+    store.wait_replicated().await;
+    assert_eq!(store.receipt_count().await, 2);
+    store.assert_verified();
 }

@@ -5,80 +5,65 @@ use std::io::{Read, Seek, SeekFrom, Write};
 use std::net::TcpListener;
 use std::path::Path;
 
-use crate::common::{
-    Lane, Store, lanemesh_command, path_str, plain_items, run_json, run_lanemesh, runtime, scan,
-    with_manager_auth,
-};
 use api::LaneProblem;
-use catalog::EmployeeId;
-use harness::sample;
-use model::{Pin, SessionCommand};
+
+use crate::common::*;
 
 fn stderr_of(output: &std::process::Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }
 
-#[test]
-fn invalid_scans_files_and_codes_get_actionable_errors() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let lane = &store.lanes[0];
-        lane.sign_in().await;
-        let refused = |response: Result<api::CommandOutput, LaneProblem>| match response {
-            Err(LaneProblem::Refused { message, hint, .. }) => format!("{message} {hint}"),
-            other => panic!("{other:?}"),
-        };
-        let unknown = refused(lane.try_execute(scan("4006381333931")).await);
-        assert!(
-            unknown.contains("No item has the code 4006381333931"),
-            "{unknown}"
-        );
-        let digit = refused(lane.try_execute(scan("4006381333932")).await);
-        assert!(digit.contains("check digit"), "{digit}");
-        assert!(
-            digit.contains("enter the number under the barcode"),
-            "{digit}"
-        );
+#[tokio::test]
+async fn invalid_scans_files_and_codes_get_actionable_errors() {
+    let store = start_store(1, false).await;
+    let lane = &store.lanes[0];
+    lane.sign_in().await;
+    let refused = |response: Result<api::CommandOutput, LaneProblem>| match response {
+        Err(LaneProblem::Refused { message, hint, .. }) => format!("{message} {hint}"),
+        other => panic!("{other:?}"),
+    };
+    let unknown = refused(lane.try_execute(scan("4006381333931")).await);
+    assert!(
+        unknown.contains("No item has the code 4006381333931"),
+        "{unknown}"
+    );
+    let digit = refused(lane.try_execute(scan("4006381333932")).await);
+    assert!(digit.contains("check digit"), "{digit}");
+    assert!(
+        digit.contains("enter the number under the barcode"),
+        "{digit}"
+    );
 
-        check_malformed_csv(&store);
-        check_currency_change(&store);
-        check_wrong_join_code(&store).await;
-        check_wrong_token(&store).await;
-        // None of these errors affected the lane.
-        lane.sell(&plain_items(1)[0]).await;
-        store.wait_uploaded().await;
-        store.assert_verified();
-    });
+    check_malformed_csv(&store);
+    check_currency_change(&store);
+    check_wrong_join_code(&store).await;
+    check_wrong_token(&store).await;
+    // None of these errors affected the lane.
+    lane.sell(ITEM).await;
+    store.assert_complete().await;
 }
 
-#[test]
-fn commands_reach_a_lane_on_a_machine_without_ca_certificates() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let output = lanemesh_command()
-            .args(["status", path_str(&store.lane_dir(1))])
-            .env("SSL_CERT_FILE", "/dev/null")
-            .env_remove("SSL_CERT_DIR")
-            .output()
-            .expect("the binary runs");
-        assert!(output.status.success(), "{}", stderr_of(&output));
-    });
+#[tokio::test]
+async fn commands_reach_a_lane_on_a_machine_without_ca_certificates() {
+    let store = start_store(1, false).await;
+    let output = lanemesh_command()
+        .args(["status", path_str(&store.lane_dir(1))])
+        .env("SSL_CERT_FILE", "/dev/null")
+        .env_remove("SSL_CERT_DIR")
+        .output()
+        .expect("the binary runs");
+    assert!(output.status.success(), "{}", stderr_of(&output));
 }
 
 /// Checks that valid rows are imported, and that invalid ones are reported by row and column.
 fn check_malformed_csv(store: &Store) {
-    let file = store.dir.path().join("items.csv");
     let rows = "item_id,description,department,price,tax\n\
                 X1,Good,grocery,1.00,none\n\
                 X2,Bad price,grocery,one,none\n\
                 X3,\"never closed,grocery,1.00,none\n\
                 X4,Good again,grocery,2.00,none\n";
-    std::fs::write(&file, rows).expect("a file");
-    let (exit, report) = run_json(&with_manager_auth(&[
-        "import",
-        path_str(&store.lane_dir(1)),
-        path_str(&file),
-    ]));
+    let file = store.write("items.csv", rows);
+    let (exit, report) = run_as_manager(&store.lanes[0], "import", &[&file]);
     assert_eq!(exit, 4, "{report}");
     let problems = report["problems"].as_array().expect("problems");
     assert!(
@@ -93,12 +78,11 @@ fn check_malformed_csv(store: &Store) {
 
 /// Checks that a store's currency cannot be changed once the store has prices.
 fn check_currency_change(store: &Store) {
-    let file = store.dir.path().join("settings.toml");
-    std::fs::write(&file, "currency = \"EUR\"\n").expect("a file");
+    let file = store.write("settings.toml", "currency = \"EUR\"\n");
     let refused = run_lanemesh(&with_manager_auth(&[
         "import",
         path_str(&store.lane_dir(1)),
-        path_str(&file),
+        &file,
     ]));
     assert_eq!(refused.status.code(), Some(1));
     let message = stderr_of(&refused);
@@ -106,8 +90,8 @@ fn check_currency_change(store: &Store) {
 }
 
 async fn check_wrong_join_code(store: &Store) {
-    let invitation = store.lanes[0].client.invite().await.expect("a code");
-    let dir = store.dir.path().join("stranger");
+    let invitation = store.lanes[0].invite().await;
+    let dir = store.path("stranger");
     let join = |code: &str| {
         let peer = &invitation.addresses[0];
         run_lanemesh(&[
@@ -138,7 +122,7 @@ async fn check_wrong_join_code(store: &Store) {
 
 /// Checks that the API rejects every request that lacks the token stored in the lane's data directory.
 async fn check_wrong_token(store: &Store) {
-    let dir = store.dir.path().join("no-token");
+    let dir = store.path("no-token");
     std::fs::create_dir_all(&dir).expect("a folder");
     std::fs::copy(store.lane_dir(1).join("api.json"), dir.join("api.json")).expect("a copy");
     std::fs::write(dir.join("api-token"), "guess").expect("a file");
@@ -148,46 +132,39 @@ async fn check_wrong_token(store: &Store) {
 }
 
 /// Repeated wrong PINs cause longer and longer lockouts. A restart does not reset the lockout.
-#[test]
-fn the_pin_lockout_survives_a_restart() {
+#[tokio::test]
+async fn the_pin_lockout_survives_a_restart() {
     const WRONG_PIN: &str = "9753186420";
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        let lane = &mut store.lanes[0];
-        let people = sample::employees();
-        let sign_in = |pin: &str| {
-            model::Command::Session(SessionCommand::SignIn {
-                employee: EmployeeId(people[0].number.clone()),
-                pin: Pin(pin.to_owned()),
-            })
-        };
-        let is_locked_out = |response: Result<api::CommandOutput, LaneProblem>| match response {
-            Err(LaneProblem::Refused { message, .. }) => message.contains("Try again in"),
-            other => panic!("{other:?}"),
-        };
-        let mut wrong = 0;
-        while !is_locked_out(lane.try_execute(sign_in(WRONG_PIN)).await) {
-            wrong += 1;
-            assert!(
-                wrong < 10,
-                "{wrong} wrong PINs were checked without a lockout"
-            );
+    let mut store = start_store(1, false).await;
+    let lane = &mut store.lanes[0];
+    let people = sample::employees();
+    let sign_in = |pin: &str| harness::commands::sign_in(&people[0].number, pin);
+    let is_locked_out = |response: Result<api::CommandOutput, LaneProblem>| match response {
+        Err(LaneProblem::Refused { message, .. }) => message.contains("Try again in"),
+        other => panic!("{other:?}"),
+    };
+    let mut wrong = 0;
+    while !is_locked_out(lane.try_execute(sign_in(WRONG_PIN)).await) {
+        wrong += 1;
+        assert!(
+            wrong < 10,
+            "{wrong} wrong PINs were checked without a lockout"
+        );
+    }
+    // Enter two more wrong PINs, so that the lockout outlasts the restart.
+    for _ in 0..2 {
+        while is_locked_out(lane.try_execute(sign_in(WRONG_PIN)).await) {
+            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
         }
-        // Enter two more wrong PINs, so that the lockout outlasts the restart.
-        for _ in 0..2 {
-            while is_locked_out(lane.try_execute(sign_in(WRONG_PIN)).await) {
-                tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-            }
-        }
-        lane.crash_and_restart().await;
-        assert!(is_locked_out(
-            lane.try_execute(sign_in(&people[0].pin)).await
-        ));
-        lane.sign_in().await;
-        let journal = std::fs::read(lane.dir.join("journal.db-wal")).expect("a journal");
-        let pin = WRONG_PIN.as_bytes();
-        assert!(!journal.windows(pin.len()).any(|bytes| bytes == pin));
-    });
+    }
+    lane.restart().await;
+    assert!(is_locked_out(
+        lane.try_execute(sign_in(&people[0].pin)).await
+    ));
+    lane.sign_in().await;
+    let journal = std::fs::read(lane.dir.join("journal.db-wal")).expect("a journal");
+    let pin = WRONG_PIN.as_bytes();
+    assert!(!journal.windows(pin.len()).any(|bytes| bytes == pin));
 }
 
 #[test]
@@ -196,11 +173,7 @@ fn reports_a_port_that_is_in_use() {
     let port = taken.local_addr().expect("an address").port().to_string();
     let dir = tempfile::tempdir().expect("a folder");
     let lane = dir.path().join("lane");
-    assert!(
-        run_lanemesh(&["store", "create", path_str(&lane)])
-            .status
-            .success()
-    );
+    run_ok(&["store", "create", path_str(&lane)]);
     let started = run_lanemesh(&["lane", path_str(&lane), "--port", &port]);
     assert_eq!(started.status.code(), Some(1));
     assert!(stderr_of(&started).contains(&port), "{started:?}");
@@ -211,36 +184,31 @@ fn reports_a_port_that_is_in_use() {
 }
 
 /// The store database is rebuilt from the data on this lane and its peers.
-#[test]
-fn a_damaged_store_database_is_quarantined_and_rebuilt() {
-    runtime().block_on(async {
-        let mut store = Store::start(3, false).await;
-        let item = plain_items(1)[0].clone();
-        for lane in &store.lanes {
-            lane.sign_in().await;
-            lane.sell(&item).await;
-        }
-        store.wait_uploaded().await;
-        let dir = store.lane_dir(3);
-        for damage in [truncate, overwrite] {
-            store.lanes[2].stop();
-            damage_database(&dir, "store.db", damage);
-            store.lanes[2] = Lane::start(&dir).await;
-            let lane = &store.lanes[2];
-            lane.wait_for_status("the lane reports the quarantined file", |status| {
-                let warned =
-                    |w: &String| w.contains("store.db") && w.contains("was quarantined as");
-                status.warnings.iter().any(warned)
-            })
-            .await;
-            store.wait_connected().await;
-            lane.sell(&item).await;
-            store.wait_uploaded().await;
-            store.assert_verified();
-        }
-        assert_eq!(count_quarantined(&dir, "store.db"), 2);
-        assert_eq!(store.receipt_count().await, 5);
-    });
+#[tokio::test]
+async fn a_damaged_store_database_is_quarantined_and_rebuilt() {
+    let mut store = start_store(3, false).await;
+    for lane in &store.lanes {
+        lane.sign_in().await;
+        lane.sell(ITEM).await;
+    }
+    store.wait_uploaded().await;
+    let dir = store.lane_dir(3);
+    for damage in [truncate, overwrite] {
+        store.lanes[2].stop();
+        damage_database(&dir, "store.db", damage);
+        store.lanes[2].restart().await;
+        let lane = &store.lanes[2];
+        lane.wait_for_status("the lane reports the quarantined file", |status| {
+            let warned = |w: &String| w.contains("store.db") && w.contains("was quarantined as");
+            status.warnings.iter().any(warned)
+        })
+        .await;
+        store.wait_connected().await;
+        lane.sell(ITEM).await;
+        store.assert_complete().await;
+    }
+    assert_eq!(count_quarantined(&dir, "store.db"), 2);
+    assert_eq!(store.receipt_count().await, 5);
 }
 
 fn damage_database(dir: &Path, file: &str, damage: fn(&Path)) {

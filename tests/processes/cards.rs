@@ -1,25 +1,13 @@
 //! Tests card payments, including failures of the lane and of its terminal.
 
 use std::io::{BufRead, BufReader, Read, Write};
-use std::process::{Child, Stdio};
-use std::time::{Duration, Instant};
+use std::process::Stdio;
+use std::time::Duration;
 
 use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
-use model::{
-    CardEvent, Command, Event, ItemCommand, PaymentMethod, Receipt, Tender, TenderCommand,
-};
+use model::{CardEvent, Event, Receipt, Tender};
 
-use crate::common::{Lane, Store, TIMEOUT, lanemesh_command, plain_items, runtime};
-
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-fn card_payment() -> Command {
-    Command::Tender(TenderCommand::Tender {
-        with: PaymentMethod::Card { tip: None },
-        amount: None,
-        expect: None,
-    })
-}
+use crate::common::*;
 
 /// Starts a simulated terminal that handles the first payments according to `behaviors`, one entry per
 /// payment. All later payments are approved.
@@ -31,48 +19,28 @@ fn simulator(behaviors: Vec<PaymentBehavior>) -> Simulator {
     Simulator::start(0, script).expect("a free port")
 }
 
-/// Restarts a store's first lane and connects it to the card terminal at `address`.
-async fn attach_terminal(store: &mut Store, address: &str) {
-    restart_with_terminal(&mut store.lanes[0], address).await;
-}
-
 async fn restart_with_terminal(lane: &mut Lane, address: &str) {
-    lane.stop();
     start_with_terminal(lane, address).await;
     lane.sign_in().await;
 }
 
 async fn start_with_terminal(lane: &mut Lane, address: &str) {
     let terminal = format!("POI-1@{address}");
-    *lane = Lane::start_with(&lane.dir.clone(), &["--terminal", &terminal]).await;
+    lane.reopen(&["--terminal", &terminal]).await;
 }
 
 /// Rings up enough to reach the sample store's minimum card payment.
 async fn scan_for_a_card(lane: &Lane) {
-    lane.execute(Command::Item(ItemCommand::Scan {
-        code: plain_items(1).remove(0),
-        quantity: Some("5".to_owned()),
-    }))
-    .await;
-}
-
-async fn register(lane: &Lane) -> model::Register {
-    let view = lane.client.get_json("/v1/view").await.expect("a view");
-    serde_json::from_value(view["register"].clone()).expect("a register")
+    lane.run_commands(&format!("scan {ITEM} x 5")).await;
 }
 
 /// Waits until the register has this many receipts, and returns the last one.
 async fn receipt(lane: &Lane, receipt_count: u64) -> Receipt {
-    let started = Instant::now();
-    loop {
-        let register = register(lane).await;
-        if register.receipts >= receipt_count {
-            assert!(register.cards.in_flight.is_none());
-            return *register.last_receipt.expect("there is a receipt");
-        }
-        assert!(started.elapsed() < TIMEOUT, "{:?}", register.cards);
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    let view = lane
+        .wait_for_view("a receipt", |view| view.register.receipts >= receipt_count)
+        .await;
+    assert!(view.register.cards.in_flight.is_none());
+    *view.register.last_receipt.expect("there is a receipt")
 }
 
 fn assert_paid_by_card(receipt: &Receipt) {
@@ -84,61 +52,52 @@ fn assert_paid_by_card(receipt: &Receipt) {
     assert_eq!(card.approval.last_four.as_deref(), Some("0119"));
 }
 
-#[test]
-fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        let (secure, config) =
-            adyen::start_simulated_terminal(0, "POI-1", Box::new(|_| PaymentBehavior::Approve))
-                .unwrap();
-        let key = store.dir.path().join("adyen.toml");
-        std::fs::write(&key, toml::to_string(&config).unwrap()).unwrap();
-        let terminal = format!("POI-1@{}", secure.address());
-        let options = [
-            "--terminal",
-            &terminal,
-            "--terminal-key",
-            key.to_str().unwrap(),
-        ];
-        let lane = &mut store.lanes[0];
-        lane.stop();
-        *lane = Lane::start_with(&lane.dir.clone(), &options).await;
-        lane.sign_in().await;
-        scan_for_a_card(lane).await;
-        lane.execute(card_payment()).await;
-        assert_paid_by_card(&receipt(lane, 1).await);
+#[tokio::test]
+async fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
+    let mut store = start_store(1, false).await;
+    let (secure, config) =
+        adyen::start_simulated_terminal(0, "POI-1", Box::new(|_| PaymentBehavior::Approve))
+            .unwrap();
+    let key = store.path("adyen.toml");
+    std::fs::write(&key, toml::to_string(&config).unwrap()).unwrap();
+    let terminal = format!("POI-1@{}", secure.address());
+    let options = [
+        "--terminal",
+        &terminal,
+        "--terminal-key",
+        key.to_str().unwrap(),
+    ];
+    let lane = &mut store.lanes[0];
+    lane.reopen(&options).await;
+    lane.sign_in().await;
+    scan_for_a_card(lane).await;
+    lane.execute(CARD).await;
+    assert_paid_by_card(&receipt(lane, 1).await);
 
-        let slow = simulator(vec![PaymentBehavior::Delay(TIMEOUT)]);
-        lane.stop();
-        start_with_terminal(lane, &slow.address().to_string()).await;
-        scan_for_a_card(lane).await;
-        lane.execute(card_payment()).await;
-        lane.wait_for_view("the prompt", |view| {
-            view.terminal_prompt.as_deref() == Some("Waiting for the PIN")
-        })
-        .await;
-    });
+    let slow = simulator(vec![PaymentBehavior::Delay(Duration::from_secs(60))]);
+    start_with_terminal(lane, &slow.address().to_string()).await;
+    scan_for_a_card(lane).await;
+    lane.execute(CARD).await;
+    lane.wait_for_view("the prompt", |view| {
+        view.terminal_prompt.as_deref() == Some("Waiting for the PIN")
+    })
+    .await;
 }
 
-#[test]
-fn a_lane_without_a_terminal_refuses_only_cards() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let lane = &store.lanes[0];
-        lane.sign_in().await;
-        lane.scan(&plain_items(1)[0]).await;
-        let refused = lane
-            .try_execute(card_payment())
-            .await
-            .expect_err("no terminal");
-        let output = serde_json::to_value(&refused).expect("it is JSON");
-        assert_eq!(output["code"], "no-terminal", "{output}");
-        lane.pay_cash().await;
-    });
+#[tokio::test]
+async fn a_lane_without_a_terminal_refuses_only_cards() {
+    let store = start_store(1, false).await;
+    let lane = &store.lanes[0];
+    lane.sign_in().await;
+    lane.scan(ITEM).await;
+    let refused = lane.try_execute(CARD).await.expect_err("no terminal");
+    let output = serde_json::to_value(&refused).expect("it is JSON");
+    assert_eq!(output["code"], "no-terminal", "{output}");
+    lane.pay_cash().await;
 }
 
-#[test]
-fn a_card_is_charged_once_despite_failures() {
+#[tokio::test]
+async fn a_card_is_charged_once_despite_failures() {
     // The first payment is declined, the response to the second is lost, and the lane crashes during the
     // third.
     let simulator = simulator(vec![
@@ -146,175 +105,151 @@ fn a_card_is_charged_once_despite_failures() {
         PaymentBehavior::DisconnectAfterCharge,
         PaymentBehavior::Delay(Duration::from_secs(20)),
     ]);
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        attach_terminal(&mut store, &simulator.address().to_string()).await;
-        let lane = &mut store.lanes[0];
-        scan_for_a_card(lane).await;
-        let requested = lane.execute(card_payment()).await;
-        let is_request =
-            |event: &Event| matches!(event, Event::Card(CardEvent::CardRequested { .. }));
-        assert!(requested.events.iter().any(is_request), "{requested:?}");
-        let started = Instant::now();
-        while register(lane).await.cards.in_flight.is_some() {
-            assert!(started.elapsed() < TIMEOUT, "the terminal declines");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        assert_eq!(simulator.charges(), []);
+    let mut store = start_store(1, false).await;
+    restart_with_terminal(&mut store.lanes[0], &simulator.address().to_string()).await;
+    let lane = &mut store.lanes[0];
+    scan_for_a_card(lane).await;
+    let requested = lane.execute(CARD).await;
+    let is_request = |event: &Event| matches!(event, Event::Card(CardEvent::CardRequested { .. }));
+    assert!(requested.events.iter().any(is_request), "{requested:?}");
+    lane.wait_for_terminal().await;
+    assert_eq!(simulator.charges(), []);
 
-        lane.execute(card_payment()).await;
-        assert_paid_by_card(&receipt(lane, 1).await);
-        assert_eq!(simulator.charges().len(), 1);
+    lane.execute(CARD).await;
+    assert_paid_by_card(&receipt(lane, 1).await);
+    assert_eq!(simulator.charges().len(), 1);
 
-        scan_for_a_card(lane).await;
-        lane.execute(card_payment()).await;
-        let started = Instant::now();
-        while simulator.charges().len() < 2 {
-            assert!(started.elapsed() < TIMEOUT, "the terminal charges");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        lane.process.kill();
-        let terminal = format!("POI-1@{}", simulator.address());
-        *lane = Lane::start_with(&lane.dir.clone(), &["--terminal", &terminal]).await;
-        let paid = receipt(lane, 2).await;
-        assert_paid_by_card(&paid);
-        assert_eq!(simulator.charges().len(), 2);
-        let path = format!("/v1/receipts/{}?format=text", paid.id);
-        let document = lane.client.get_text(&path).await.expect("a receipt");
-        assert!(document.contains("VISA **** 0119"), "{document}");
-        let path = format!("/v1/receipts/{}?format=html", paid.id);
-        let page = lane.client.get_text(&path).await.expect("a page");
-        let title = format!("<title>Receipt {}</title>", paid.id);
-        assert!(
-            page.contains(&title) && page.contains("VISA **** 0119"),
-            "{page}"
-        );
-        let path = format!("/v1/receipts/{}?attachment=card-slip", paid.id);
-        let slip = lane.client.get_text(&path).await.expect("a slip");
-        assert!(
-            slip.contains("CARD SLIP") && slip.contains("VISA **** 0119"),
-            "{slip}"
-        );
-        let path = format!("/v1/receipts/{}?format=paper", paid.id);
-        assert!(lane.client.get_text(&path).await.is_err());
-    });
+    scan_for_a_card(lane).await;
+    lane.execute(CARD).await;
+    wait_until("the terminal charges", async || {
+        simulator.charges().len() >= 2
+    })
+    .await;
+    lane.process.kill();
+    let terminal = format!("POI-1@{}", simulator.address());
+    lane.reopen(&["--terminal", &terminal]).await;
+    let paid = receipt(lane, 2).await;
+    assert_paid_by_card(&paid);
+    assert_eq!(simulator.charges().len(), 2);
+    let path = format!("/v1/receipts/{}?format=text", paid.id);
+    let document = lane.get_text(&path).await;
+    assert!(document.contains("VISA **** 0119"), "{document}");
+    let path = format!("/v1/receipts/{}?format=html", paid.id);
+    let page = lane.get_text(&path).await;
+    let title = format!("<title>Receipt {}</title>", paid.id);
+    assert!(
+        page.contains(&title) && page.contains("VISA **** 0119"),
+        "{page}"
+    );
+    let path = format!("/v1/receipts/{}?attachment=card-slip", paid.id);
+    let slip = lane.get_text(&path).await;
+    assert!(
+        slip.contains("CARD SLIP") && slip.contains("VISA **** 0119"),
+        "{slip}"
+    );
+    let path = format!("/v1/receipts/{}?format=paper", paid.id);
+    assert!(lane.client.get_text(&path).await.is_err());
 }
 
-#[test]
-fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
+#[tokio::test]
+async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     let read_by = simulator(Vec::new());
     let other = simulator(Vec::new());
     read_by.set_unreachable(true);
-    runtime().block_on(async {
-        let mut store = Store::start(2, false).await;
-        let settings = b"[offline_cards.brands]\nvisa = 10000\n".to_vec();
-        let client = &store.lanes[0].client;
-        let report = client.import(Some("settings"), settings, &mut |_| ()).await;
-        assert_eq!(report.expect("settings")["problem_count"], 0);
-        let first = &mut store.lanes[0];
-        let terminal = format!("POI-1@{}", other.address());
-        let overrides = "offline_cards_poll_ms=500,adopt_cards_after_ms=3000";
-        first.stop();
-        *first =
-            Lane::start_with_overrides(&first.dir, &["--terminal", &terminal], overrides).await;
-        first.sign_in().await;
-        // Lane 1 must be known to be open, so that lane 2 hands the vote back to it.
-        first.wait_replicated().await;
-        restart_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
-        store.wait_connected().await;
-        store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    let mut store = start_store(2, false).await;
+    let settings = "[offline_cards.brands]\nvisa = 10000\n";
+    store.lanes[0].import("settings", settings).await;
+    let first = &mut store.lanes[0];
+    let terminal = format!("POI-1@{}", other.address());
+    let overrides = "offline_cards_poll_ms=500,adopt_cards_after_ms=3000";
+    first.launcher = launcher().env(overrides::ENV_VAR, overrides);
+    first.reopen(&["--terminal", &terminal]).await;
+    first.sign_in().await;
+    // Lane 1 must be known to be open, so that lane 2 hands the vote back to it.
+    first.wait_replicated().await;
+    restart_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
+    store.wait_connected().await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
 
-        let lane = &store.lanes[1];
-        scan_for_a_card(lane).await;
-        lane.execute(card_payment()).await;
-        let paid = receipt(lane, 1).await;
-        assert_paid_by_card(&paid);
-        let path = format!("/v1/receipts/{}?format=text", paid.id);
-        let document = lane.client.get_text(&path).await.expect("a receipt");
-        assert!(document.contains("charged later"), "{document}");
-        lane.wait_replicated().await;
-        store.lanes[1].process.kill();
-        assert_eq!(read_by.charges(), []);
+    let lane = &store.lanes[1];
+    scan_for_a_card(lane).await;
+    lane.execute(CARD).await;
+    let paid = receipt(lane, 1).await;
+    assert_paid_by_card(&paid);
+    let path = format!("/v1/receipts/{}?format=text", paid.id);
+    let document = lane.get_text(&path).await;
+    assert!(document.contains("charged later"), "{document}");
+    lane.wait_replicated().await;
+    store.lanes[1].process.kill();
+    assert_eq!(read_by.charges(), []);
 
-        // The acquirer becomes reachable again. The lane that accepted the payment is down, so the other lane
-        // has to charge the card.
-        read_by.set_unreachable(false);
-        let started = Instant::now();
-        while read_by.charges().is_empty() {
-            assert!(started.elapsed() < TIMEOUT, "nobody charges the card");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        start_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
-        let lane = &store.lanes[1];
-        let started = Instant::now();
-        while !register(lane).await.cards.uncharged.is_empty() {
-            assert!(
-                started.elapsed() < TIMEOUT,
-                "the original lane also resolves the payment"
-            );
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        let charges = read_by.charges();
-        let amounts: Vec<&str> = charges.iter().map(|c| c.amount.as_str()).collect();
-        assert_eq!(amounts, [paid.totals.total.to_string()]);
-        assert_eq!(other.charges(), []);
-        assert_eq!(lane.status().await.exceptions, 0);
-    });
+    // The acquirer becomes reachable again. The lane that accepted the payment is down, so the other lane
+    // has to charge the card.
+    read_by.set_unreachable(false);
+    wait_until("the card is charged", async || {
+        !read_by.charges().is_empty()
+    })
+    .await;
+    start_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
+    let lane = &store.lanes[1];
+    lane.wait_for_view("the original lane also resolves the payment", |view| {
+        view.register.cards.uncharged.is_empty()
+    })
+    .await;
+    let charges = read_by.charges();
+    let amounts: Vec<&str> = charges.iter().map(|c| c.amount.as_str()).collect();
+    assert_eq!(amounts, [paid.totals.total.to_string()]);
+    assert_eq!(other.charges(), []);
+    assert_eq!(lane.status().await.exceptions, 0);
 }
 
-#[test]
-fn offline_card_payments_on_all_lanes_share_the_store_limit() {
+#[tokio::test]
+async fn offline_card_payments_on_all_lanes_share_the_store_limit() {
     let terminals = [simulator(Vec::new()), simulator(Vec::new())];
-    runtime().block_on(async {
-        let mut store = Store::start(2, false).await;
-        // Make the lanes refuse offline cards instead of accepting them at the store's own risk. Otherwise, a
-        // lane whose reservation arrives late could accept the second card.
-        let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
-        let report = store.lanes[0].client.import(Some("settings"), settings.into(), &mut |_| ()).await;
-        assert_eq!(report.expect("settings")["problem_count"], 0);
-        for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
-            terminal.set_unreachable(true);
-            restart_with_terminal(lane, &terminal.address().to_string()).await;
-        }
-        store.wait_connected().await;
-        store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-        // Returns whether the lane accepts a card payment of 6.00 within a few tries.
-        let accepts_card = async |lane: &Lane| {
-            if register(lane).await.cart.is_none() {
-                scan_for_a_card(lane).await;
-                scan_for_a_card(lane).await;
-            }
-            for _ in 0..5 {
-                let with = PaymentMethod::Card { tip: None };
-                let amount = Some("6.00".to_owned());
-                lane.execute(Command::Tender(TenderCommand::Tender { with, amount, expect: None })).await;
-                let started = Instant::now();
-                while register(lane).await.cards.in_flight.is_some() {
-                    assert!(started.elapsed() < TIMEOUT, "the terminal answers");
-                    tokio::time::sleep(POLL_INTERVAL).await;
-                }
-                if !register(lane).await.cart.expect("a sale").tenders.is_empty() {
-                    return true;
-                }
-            }
-            false
-        };
-        assert!(accepts_card(&store.lanes[0]).await);
-        assert!(!accepts_card(&store.lanes[1]).await, "an open sale holds the first 6.00");
-        store.lanes[0].execute(Command::Tender(TenderCommand::TenderCash { amount: None, expect: None })).await;
-        assert!(!accepts_card(&store.lanes[1]).await, "the receipt still holds the first 6.00");
-    });
-}
-
-/// A child process that is killed when the test ends.
-struct KillOnDrop(Child);
-
-impl Drop for KillOnDrop {
-    fn drop(&mut self) {
-        // The child may have exited already.
-        let _ = self.0.kill();
-        let _ = self.0.wait();
+    let mut store = start_store(2, false).await;
+    // Make the lanes refuse offline cards instead of accepting them at the store's own risk. Otherwise, a
+    // lane whose reservation arrives late could accept the second card.
+    let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
+    store.lanes[0].import("settings", settings).await;
+    for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
+        terminal.set_unreachable(true);
+        restart_with_terminal(lane, &terminal.address().to_string()).await;
     }
+    store.wait_connected().await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    // Returns whether the lane accepts a card payment of 6.00 within a few tries.
+    let accepts_card = async |lane: &Lane| {
+        if lane.view().await.register.cart.is_none() {
+            scan_for_a_card(lane).await;
+            scan_for_a_card(lane).await;
+        }
+        for _ in 0..5 {
+            lane.run_commands("with card 6.00").await;
+            lane.wait_for_terminal().await;
+            if !lane
+                .view()
+                .await
+                .register
+                .cart
+                .expect("a sale")
+                .tenders
+                .is_empty()
+            {
+                return true;
+            }
+        }
+        false
+    };
+    assert!(accepts_card(&store.lanes[0]).await);
+    assert!(
+        !accepts_card(&store.lanes[1]).await,
+        "an open sale holds the first 6.00"
+    );
+    store.lanes[0].execute(CASH).await;
+    assert!(
+        !accepts_card(&store.lanes[1]).await,
+        "the receipt still holds the first 6.00"
+    );
 }
 
 #[test]
@@ -335,44 +270,36 @@ fn the_simulated_terminal_follows_its_commands() {
             .next()
             .expect("the terminal prints another line")
             .expect("it is text");
-        let line: serde_json::Value = serde_json::from_str(&line).expect("it is JSON");
+        let line: Value = serde_json::from_str(&line).expect("it is JSON");
         if let Some(text) = line[name].as_str() {
             return text.to_owned();
         }
     };
     let address = next("listening");
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        attach_terminal(&mut store, &address).await;
+    block_on(async {
+        let mut store = start_store(1, false).await;
+        restart_with_terminal(&mut store.lanes[0], &address).await;
         let lane = &store.lanes[0];
         writeln!(input, "give me money").expect("the terminal reads its input");
         assert_eq!(next("unknown_command"), "give me money");
         writeln!(input, "decline").expect("the terminal reads its input");
         assert_eq!(next("mode"), "decline");
         scan_for_a_card(lane).await;
-        lane.execute(card_payment()).await;
-        let started = Instant::now();
-        while register(lane).await.cards.in_flight.is_some() {
-            assert!(started.elapsed() < TIMEOUT, "the terminal declines");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
+        lane.execute(CARD).await;
+        lane.wait_for_terminal().await;
         // The response is lost, so the lane queries the outcome.
         writeln!(input, "drop-after").expect("the terminal reads its input");
         assert_eq!(next("mode"), "drop-after");
-        lane.execute(card_payment()).await;
+        lane.execute(CARD).await;
         let paid = receipt(lane, 1).await;
         assert_paid_by_card(&paid);
         assert_eq!(next("charged"), paid.totals.total.to_string());
     });
-    let pid = child.id().to_string();
-    let requested = std::process::Command::new("kill")
-        .args(["-TERM", &pid])
-        .status();
-    assert!(requested.expect("kill runs").success());
+    send_signal(child.id(), Signal::Terminate);
     let mut report = String::new();
     let mut printed = child.stdout.take().expect("it is piped");
     printed.read_to_string(&mut report).expect("it is text");
-    let report: serde_json::Value = serde_json::from_str(&report).expect("it is JSON");
+    let report: Value = serde_json::from_str(&report).expect("it is JSON");
     let summary = (report["ok"].as_bool(), report["charges"].as_u64());
     assert_eq!(summary, (Some(true), Some(1)));
 }

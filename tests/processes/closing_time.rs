@@ -1,14 +1,11 @@
 //! Tests that the lanes that are switched on are a working store after the others have shut down cleanly
 //! (guarantee P10). Commands use the syntax of `testkit::syntax`.
 
-use std::time::{Duration, Instant};
+use api::Mode;
+use futures::future::join_all;
+use model::{Receipt, Refusal};
 
-use api::{LaneProblem, Mode};
-use catalog::EmployeeId;
-use model::{Command, Event, Pin, Receipt, Refusal, SaleEvent, SessionCommand};
-use testkit::syntax::command;
-
-use crate::common::{Lane, Store, TIMEOUT, runtime};
+use crate::common::*;
 
 const ITEMS: &str = "item_id,description,department,price,tax
 kettle,Kettle,Household,9.60,none
@@ -25,22 +22,11 @@ promotion = [
 const SIGN_IN: &str = "in 101 4071";
 /// The number and PIN of the cashier who leaves the store in each round of a test.
 const LEAVERS: [(&str, &str); 2] = [("303", "8642"), ("304", "6093")];
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Executes commands that are separated by ` / `, and returns the receipt if they complete a sale. Unlike
 /// [`Lane::execute`], this fails if the lane is offline or asks for a manager.
 async fn run(lane: &Lane, commands: &str) -> Option<Receipt> {
-    let mut completed = None;
-    for words in commands.split(" / ") {
-        let done = lane.try_execute(command(words)).await;
-        let done = done.unwrap_or_else(|problem| panic!("{commands}: {words}: {problem:?}"));
-        for event in done.events {
-            if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-                completed = Some(*receipt);
-            }
-        }
-    }
-    completed
+    receipt_in(lane.try_commands(commands).await.expect(commands).events)
 }
 
 /// Like [`run`], and then pays anything that is still due in cash.
@@ -53,37 +39,20 @@ async fn sell(lane: &Lane, commands: &str) -> Receipt {
 
 /// Sells an item until it has this price. On a busy machine, a price or a reservation can arrive late.
 async fn assert_sells_for(lane: &Lane, item: &str, minor: i64) {
-    let started = Instant::now();
-    while sell(lane, &format!("scan {item}"))
-        .await
-        .totals
-        .total
-        .minor()
-        != minor
-    {
-        assert!(started.elapsed() < TIMEOUT, "{item} never costs {minor}");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    let total = async || {
+        sell(lane, &format!("scan {item}"))
+            .await
+            .totals
+            .total
+            .minor()
+    };
+    wait_for(item, total, |total| *total == minor).await;
 }
 
-async fn refusal_of(lane: &Lane, words: &str) -> Refusal {
-    match lane.try_execute(command(words)).await {
-        Err(LaneProblem::Refused { refusal, .. }) => refusal,
-        other => panic!("{words}: {other:?}"),
-    }
-}
-
-async fn import(lane: &Lane, kind: &str, text: &str) {
-    let bytes = text.as_bytes().to_vec();
-    let report = lane.client.import(Some(kind), bytes, &mut |_| ()).await;
-    let report = report.expect("the import succeeds");
-    assert_eq!(report["problem_count"], 0, "{report}");
-}
-
-async fn start_store(count: usize) -> Store {
-    let store = Store::start(count, true).await;
-    import(&store.lanes[0], "items", ITEMS).await;
-    import(&store.lanes[0], "promotions", PROMOTIONS).await;
+async fn open_store(count: usize) -> Store {
+    let store = start_store(count, true).await;
+    store.lanes[0].import("items", ITEMS).await;
+    store.lanes[0].import("promotions", PROMOTIONS).await;
     for lane in &store.lanes {
         run(lane, SIGN_IN).await;
     }
@@ -94,7 +63,7 @@ async fn start_store(count: usize) -> Store {
 /// Starts the lanes with these numbers, and waits until they work as a store.
 async fn open(store: &mut Store, numbers: &[usize]) {
     for number in numbers {
-        store.lanes[number - 1] = store.start_lane(&store.lane_dir(*number)).await;
+        store.lanes[number - 1].restart().await;
     }
     for number in numbers {
         wait_working(&store.lanes[number - 1]).await;
@@ -128,27 +97,22 @@ async fn assert_everything_works(lane: &Lane, round: usize, receipt: &str) {
     sell(lane, &format!("scan kettle / with gift-card NEW-{round}")).await;
 
     let price = [11, 12][round];
-    import(lane, "items", &format!("item_id,price\nlamp,{price}.00\n")).await;
+    lane.import("items", &format!("item_id,price\nlamp,{price}.00\n"))
+        .await;
     assert_sells_for(lane, "lamp", price * 100).await;
 
     let (leaver, pin) = LEAVERS[round];
-    let manager = EmployeeId::from("101");
-    let managers_pin = Pin("4071".to_owned());
+    let (manager, managers_pin) = credentials(Role::Manager);
     let left = lane
         .client
         .deactivate_employee(&leaver.into(), &manager, &managers_pin);
     left.await.expect("the cashier has left");
     let sign_in = format!("in {leaver} {pin}");
-    let started = Instant::now();
-    loop {
-        lane.execute(Command::Session(SessionCommand::SignOut))
-            .await;
-        if lane.try_execute(command(&sign_in)).await.is_err() {
-            break;
-        }
-        assert!(started.elapsed() < TIMEOUT, "{leaver} can still sign in");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    wait_until("the cashier can no longer sign in", async || {
+        lane.run_commands("out").await;
+        lane.try_commands(&sign_in).await.is_err()
+    })
+    .await;
     run(lane, SIGN_IN).await;
 }
 
@@ -157,78 +121,67 @@ async fn assert_converges(store: &Store) {
     store.wait_connected().await;
     store.wait_replicated().await;
     store.wait_uploaded().await;
-    let started = Instant::now();
-    loop {
-        let mut hashes = Vec::new();
-        for lane in &store.lanes {
-            hashes.push(lane.status().await.state_hash);
-        }
-        if hashes.iter().all(|hash| *hash == hashes[0]) {
-            break;
-        }
-        assert!(started.elapsed() < TIMEOUT, "the states differ: {hashes:?}");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    let statuses = async || join_all(store.lanes.iter().map(Lane::status)).await;
+    wait_for("the states agree", statuses, |all| {
+        all.iter().all(|it| it.state_hash == all[0].state_hash)
+    })
+    .await;
     assert_eq!(store.lanes[0].status().await.exceptions, 0);
     store.assert_verified();
 }
 
-#[test]
-fn either_of_two_lanes_works_after_the_other_has_closed() {
-    runtime().block_on(async {
-        let mut store = start_store(2).await;
-        for (round, (closed, remaining)) in [(1, 2), (2, 1)].into_iter().enumerate() {
-            let receipt = sell_before_closing(&store.lanes[closed - 1], round).await;
-            store.lanes[closed - 1].stop();
-            let lane = &store.lanes[remaining - 1];
-            wait_working(lane).await;
-            assert_everything_works(lane, round, &receipt).await;
-            open(&mut store, &[closed]).await;
-            assert_converges(&store).await;
-        }
-    });
+#[tokio::test]
+async fn either_of_two_lanes_works_after_the_other_has_closed() {
+    let mut store = open_store(2).await;
+    for (round, (closed, remaining)) in [(1, 2), (2, 1)].into_iter().enumerate() {
+        let receipt = sell_before_closing(&store.lanes[closed - 1], round).await;
+        store.lanes[closed - 1].stop();
+        let lane = &store.lanes[remaining - 1];
+        wait_working(lane).await;
+        assert_everything_works(lane, round, &receipt).await;
+        open(&mut store, &[closed]).await;
+        assert_converges(&store).await;
+    }
 }
 
-#[test]
-fn any_lanes_work_in_the_morning_without_the_last_lane_to_close() {
+#[tokio::test]
+async fn any_lanes_work_in_the_morning_without_the_last_lane_to_close() {
     // Each night has the order in which the lanes close, and the lanes that open first in the morning.
     let nights: [([usize; 4], &[usize]); 2] = [([1, 4, 2, 3], &[1, 4]), ([1, 2, 3, 4], &[1])];
-    runtime().block_on(async {
-        let mut store = start_store(4).await;
-        for (round, (closing, opening)) in nights.into_iter().enumerate() {
-            let [earlier @ .., last] = closing;
-            let spent = format!("gift-card SPENT-{round}");
-            sell(&store.lanes[0], &format!("sell 20160 no SPENT-{round}")).await;
-            for number in earlier {
-                store.lanes[number - 1].stop();
-            }
-            // The lanes that open in the morning have seen the full gift card, but none of these sales.
-            let lane = &mut store.lanes[last - 1];
-            wait_working(lane).await;
-            let receipt = sell_before_closing(lane, round).await;
-            sell(lane, &format!("scan kettle x 3 / with {spent}")).await;
-            lane.stop();
-
-            open(&mut store, opening).await;
-            for number in opening {
-                let lane = &store.lanes[number - 1];
-                run(lane, "scan kettle").await;
-                let refusal = refusal_of(lane, &format!("with {spent}")).await;
-                let is_unsure = matches!(
-                    refusal,
-                    Refusal::RiskNeeded { .. }
-                        | Refusal::Offline { .. }
-                        | Refusal::UnknownGiftCard { .. }
-                );
-                assert!(!is_unsure, "lane {number}: {refusal:?}");
-                run(lane, "void sale").await;
-            }
-            let number = opening.last().expect("a lane opens");
-            assert_everything_works(&store.lanes[number - 1], round, &receipt).await;
-
-            let rest = Vec::from_iter((1..=4).filter(|number| !opening.contains(number)));
-            open(&mut store, &rest).await;
-            assert_converges(&store).await;
+    let mut store = open_store(4).await;
+    for (round, (closing, opening)) in nights.into_iter().enumerate() {
+        let [earlier @ .., last] = closing;
+        let spent = format!("gift-card SPENT-{round}");
+        sell(&store.lanes[0], &format!("sell 20160 no SPENT-{round}")).await;
+        for number in earlier {
+            store.lanes[number - 1].stop();
         }
-    });
+        // The lanes that open in the morning have seen the full gift card, but none of these sales.
+        let lane = &mut store.lanes[last - 1];
+        wait_working(lane).await;
+        let receipt = sell_before_closing(lane, round).await;
+        sell(lane, &format!("scan kettle x 3 / with {spent}")).await;
+        lane.stop();
+
+        open(&mut store, opening).await;
+        for number in opening {
+            let lane = &store.lanes[number - 1];
+            run(lane, "scan kettle").await;
+            let refusal = lane.refusal(&format!("with {spent}")).await;
+            let is_unsure = matches!(
+                refusal,
+                Refusal::RiskNeeded { .. }
+                    | Refusal::Offline { .. }
+                    | Refusal::UnknownGiftCard { .. }
+            );
+            assert!(!is_unsure, "lane {number}: {refusal:?}");
+            run(lane, "void sale").await;
+        }
+        let number = opening.last().expect("a lane opens");
+        assert_everything_works(&store.lanes[number - 1], round, &receipt).await;
+
+        let rest = Vec::from_iter((1..=4).filter(|number| !opening.contains(number)));
+        open(&mut store, &rest).await;
+        assert_converges(&store).await;
+    }
 }

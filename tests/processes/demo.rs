@@ -5,53 +5,33 @@ use std::fs;
 use std::io::Write;
 use std::net::{Ipv4Addr, TcpListener};
 use std::path::{Path, PathBuf};
-use std::process::{Child, Command, Output, Stdio};
-use std::time::{Duration, Instant};
+use std::process::{Child, Command, Stdio};
+use std::time::Duration;
 
 use api::{LaneStatus, Mode};
 use lane_http::LaneClient;
-use serde_json::Value;
+
+use crate::common::*;
 
 /// The timeout for any single wait, generous enough for a machine that is busy with other tests. The longest wait
 /// covers a store's whole setup, plus up to a minute for its low-priority back office to start.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(300);
 
 fn lanemesh(args: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
+    let mut command = Command::new(LANEMESH);
     command.args(args).stdin(Stdio::null());
     command
 }
 
-/// Polls until `poll` returns a value.
-fn wait_for<T>(description: &str, mut poll: impl FnMut() -> Option<T>) -> T {
-    let deadline = Instant::now() + WAIT_TIMEOUT;
-    loop {
-        if let Some(found) = poll() {
-            return found;
-        }
-        assert!(
-            Instant::now() < deadline,
-            "timed out waiting for {description}"
-        );
-        std::thread::sleep(Duration::from_millis(50));
-    }
-}
-
-fn json_output(output: &Output) -> Value {
-    serde_json::from_slice(&output.stdout).unwrap_or_else(|error| {
-        let stderr = String::from_utf8_lossy(&output.stderr);
-        panic!(
-            "{error} in {:?}\n{stderr}",
-            String::from_utf8_lossy(&output.stdout)
-        )
-    })
+/// Polls until `probe` returns a value.
+fn wait_long<T>(description: &str, probe: impl FnMut() -> Option<T>) -> T {
+    poll_blocking(WAIT_TIMEOUT, probe).expect(description)
 }
 
 /// A demo's directory, inside a temporary directory.
 struct Demo {
     _root: tempfile::TempDir,
     dir: PathBuf,
-    runtime: tokio::runtime::Runtime,
 }
 
 impl Demo {
@@ -60,7 +40,6 @@ impl Demo {
         Demo {
             dir: root.path().join("store"),
             _root: root,
-            runtime: crate::common::runtime(),
         }
     }
 
@@ -73,7 +52,7 @@ impl Demo {
 
     fn run(&self, args: &[&str]) -> Value {
         let output = self.command(args).output().unwrap();
-        let report = json_output(&output);
+        let report = json_output(&output).1;
         assert_eq!(output.status.success(), report["ok"] == true, "{report}");
         report
     }
@@ -83,18 +62,17 @@ impl Demo {
     }
 
     /// Returns the process id of a running lane.
-    fn pid(&self, number: u32) -> Option<u64> {
-        let text = fs::read(self.lane_dir(number).join("api.json")).ok()?;
-        serde_json::from_slice::<Value>(&text).ok()?["pid"].as_u64()
+    fn pid(&self, number: u32) -> Option<u32> {
+        Some(api_address(&self.lane_dir(number))?.pid)
     }
 
     fn status(&self, number: u32) -> Option<LaneStatus> {
         let client = LaneClient::from_dir(&self.lane_dir(number)).ok()?;
-        self.runtime.block_on(client.status()).ok()
+        block_on(client.status()).ok()
     }
 
     fn wait_for_status(&self, number: u32, description: &str, holds: impl Fn(&LaneStatus) -> bool) {
-        wait_for(description, || self.status(number).filter(&holds));
+        wait_long(description, || self.status(number).filter(&holds));
     }
 
     /// Returns whether the leader reports that it cannot reach head office.
@@ -108,13 +86,12 @@ impl Demo {
     fn journal(&self, number: &Value) -> String {
         let mut command = lanemesh(&["export", "--lane", &number.to_string()]);
         let output = command.arg(self.lane_dir(1)).output().unwrap();
-        assert!(output.status.success(), "{output:?}");
-        String::from_utf8(output.stdout).unwrap()
+        stdout_of(&output)
     }
 
     /// Waits until the robots have finished `count` baskets from a file.
     fn wait_for_baskets(&self, count: usize) {
-        wait_for("the first baskets", || {
+        wait_long("the first baskets", || {
             let entries = fs::read_dir(self.dir.join("robots")).ok()?;
             let progress: String = entries
                 .flatten()
@@ -128,24 +105,9 @@ impl Demo {
     fn kill(&self, mut process: Child) {
         process.kill().unwrap();
         process.wait().unwrap();
-        wait_for("all lanes to exit", || {
+        wait_long("all lanes to exit", || {
             self.processes().is_empty().then_some(())
         });
-    }
-
-    fn verify(&self) {
-        let mut command = lanemesh(&["verify", "--json"]);
-        let output = command
-            .args((1..=3).map(|number| self.lane_dir(number)))
-            .arg("--hq")
-            .arg(self.dir.join("hq"))
-            .output()
-            .unwrap();
-        let report = json_output(&output);
-        assert!(
-            output.status.success() && report["ok"] == true,
-            "{report:#}"
-        );
     }
 
     /// Returns the processes that have this demo's directory on their command line.
@@ -163,7 +125,7 @@ impl Demo {
         let mut others = self.processes();
         others.retain(|line| !line.contains(" office serve "));
         assert_eq!(others, Vec::<String>::new());
-        wait_for("the back office to exit", || {
+        wait_long("the back office to exit", || {
             self.processes().is_empty().then_some(())
         });
         let noted: Value =
@@ -180,19 +142,13 @@ impl Demo {
     }
 }
 
-/// A child process that is killed if the test fails before it exits.
-struct KillOnDrop(Child);
-
-impl Drop for KillOnDrop {
-    fn drop(&mut self) {
-        let _ = self.0.kill();
-        let _ = self.0.wait();
-    }
-}
-
-fn kill_9(pid: u64) {
-    let killed = Command::new("kill").args(["-9", &pid.to_string()]).status();
-    assert!(killed.unwrap().success());
+/// Asserts that `lanemesh verify` passes for the three lanes and the head office of a demo.
+pub fn verify_demo(dir: &Path) {
+    let mut command = lanemesh(&[
+        "verify", "--json", "lane-1", "lane-2", "lane-3", "--hq", "hq",
+    ]);
+    let (code, report) = json_output(&command.current_dir(dir).output().unwrap());
+    assert!(code == 0 && report["ok"] == true, "{report:#}");
 }
 
 fn numbers(report: &Value, list: &str, field: &str) -> Vec<u64> {
@@ -276,7 +232,7 @@ fn without_a_display_the_demo_plays_black_friday() {
     let story = &report["story"];
     assert!(uploads_failed, "{narration}");
     assert!(
-        leaders.contains(&story["killed_pid"].as_u64().unwrap()),
+        leaders.iter().any(|pid| story["killed_pid"] == *pid),
         "{story}"
     );
     for words in ["No display was found", "SIGKILL", "Nothing was lost"] {
@@ -290,7 +246,7 @@ fn without_a_display_the_demo_plays_black_friday() {
     assert_taken_over(&demo, story);
     assert_eq!(report["all_lanes"]["gross"], report["hq"]["gross"]);
     demo.assert_nothing_is_left();
-    demo.verify();
+    verify_demo(&demo.dir);
 
     // Run the demo's Black Friday story again on the same store. This time, the store keeps selling
     // afterward.
@@ -298,7 +254,7 @@ fn without_a_display_the_demo_plays_black_friday() {
         .command(&["--keep-running", "--seconds", "1"])
         .output()
         .unwrap();
-    let again = json_output(&output);
+    let again = json_output(&output).1;
     assert!(output.status.success(), "{again:#}");
     assert!(again["story"]["receipt"].is_string());
     assert_ne!(again["story"]["receipt"], story["receipt"]);
@@ -311,7 +267,12 @@ fn without_a_display_the_demo_plays_black_friday() {
 /// Runs the demo in a pseudoterminal, using the `script` program from util-linux.
 #[cfg(target_os = "linux")]
 #[test]
+#[ignore = "needs the script program; run with --include-ignored"]
 fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
+    if !has_program("script") {
+        return;
+    }
+
     let demo = Demo::new();
     let printed = demo.dir.with_file_name("printed");
     let screen = || String::from_utf8_lossy(&fs::read(&printed).unwrap()).into_owned();
@@ -320,21 +281,19 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
     command
         .args(["-qefc", shell, "/dev/null"])
         .env("SHELL", "/bin/sh");
-    command
-        .env("LANEMESH", env!("CARGO_BIN_EXE_lanemesh"))
-        .env("DIR", &demo.dir);
+    command.env("LANEMESH", LANEMESH).env("DIR", &demo.dir);
     command
         .stdin(Stdio::piped())
         .stdout(fs::File::create(&printed).unwrap());
     let mut process = KillOnDrop(command.spawn().unwrap());
     let mut keyboard = process.0.stdin.take().unwrap();
     let mut press = |keys: &str| keyboard.write_all(keys.as_bytes()).unwrap();
-    wait_for("the board", || screen().contains("[q] quit").then_some(()));
+    wait_long("the board", || screen().contains("[q] quit").then_some(()));
 
     press("w");
-    wait_for("uploads to fail", || demo.uploads_fail().then_some(()));
+    wait_long("uploads to fail", || demo.uploads_fail().then_some(()));
     press("w");
-    wait_for("uploads to work", || (!demo.uploads_fail()).then_some(()));
+    wait_long("uploads to work", || (!demo.uploads_fail()).then_some(()));
 
     let pid = demo.pid(2).unwrap();
     press("2p");
@@ -354,14 +313,14 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
     assert_eq!(demo.pid(2), Some(pid));
 
     press("k");
-    wait_for("a restart", || demo.pid(2).filter(|new| *new != pid));
+    wait_long("a restart", || demo.pid(2).filter(|new| *new != pid));
     assert!(!Path::new(&format!("/proc/{pid}")).exists());
     demo.wait_for_status(2, "lane 2 to rejoin", |status| {
         status.mode == Mode::Connected
     });
 
     press("q");
-    let exit = wait_for("the demo to exit", || process.0.try_wait().unwrap());
+    let exit = wait_long("the demo to exit", || process.0.try_wait().unwrap());
     let screen = screen();
     assert!(exit.success(), "{screen}");
     assert_eq!(
@@ -370,7 +329,7 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
         "the terminal's settings changed"
     );
     demo.assert_nothing_is_left();
-    demo.verify();
+    verify_demo(&demo.dir);
 }
 
 #[test]
@@ -390,7 +349,7 @@ fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
     );
     assert_eq!(first["all_lanes"]["gross"], first["hq"]["gross"]);
     demo.assert_nothing_is_left();
-    demo.verify();
+    verify_demo(&demo.dir);
 
     // Reuse the directory, replay baskets from a file, and kill a lane in the middle of a basket.
     let file = demo.dir.with_file_name("baskets.csv");
@@ -399,9 +358,9 @@ fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
     let command = demo.command(&args).stdout(Stdio::piped()).spawn().unwrap();
     demo.wait_for_baskets(15);
     let victim = demo.pid(2).unwrap();
-    kill_9(victim);
+    send_signal(victim, Signal::Kill);
     let output = command.wait_with_output().unwrap();
-    let second = json_output(&output);
+    let second = json_output(&output).1;
     assert_eq!(second["ok"], true, "{second:#}");
     assert_eq!(second["file"]["gross_minor"], cents);
     assert_eq!(second["file"]["left"], 0);
@@ -411,7 +370,7 @@ fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
     let before = first["all_lanes"]["gross_minor"].as_u64().unwrap();
     assert_eq!(second["all_lanes"]["gross_minor"], before + cents);
     demo.assert_nothing_is_left();
-    demo.verify();
+    verify_demo(&demo.dir);
 
     // All baskets have been rung up, so replaying the same file sells nothing.
     let third = demo.run(&args);
@@ -433,9 +392,9 @@ fn a_killed_demo_leaves_no_process_and_the_next_run_resumes() {
 
     // Kill the demo during setup.
     let first = silent(&[]);
-    wait_for("lane 2", || demo.pid(2));
+    wait_long("lane 2", || demo.pid(2));
     let refused = demo.command(&["--fresh"]).output().unwrap();
-    let refusal = json_output(&refused)["error"].to_string();
+    let refusal = json_output(&refused).1["error"].to_string();
     assert!(refusal.contains("is running on"), "{refusal}");
     assert_eq!(refused.status.code(), Some(1));
     demo.kill(first);
@@ -456,7 +415,7 @@ fn a_killed_demo_leaves_no_process_and_the_next_run_resumes() {
     assert_eq!(third["all_lanes"]["gross_minor"], cents);
     assert_eq!(third["hq"]["gross_minor"], cents);
     demo.assert_nothing_is_left();
-    demo.verify();
+    verify_demo(&demo.dir);
 }
 
 #[test]
@@ -472,7 +431,7 @@ fn invalid_baskets_are_reported_before_anything_starts() {
         .command(&["--baskets", file.to_str().unwrap()])
         .output()
         .unwrap();
-    let error = json_output(&output)["error"].to_string();
+    let error = json_output(&output).1["error"].to_string();
     assert!(error.contains("line 2, quantity: 'x'"), "{error}");
     assert!(!demo.dir.exists());
 }
@@ -485,10 +444,10 @@ fn a_simulator_scenario_runs_on_real_lanes() {
         "/../simulations/scenarios/drill.toml"
     );
     let mut command = lanemesh(&["demo", "--json", "--scenario", file, "--dir"]);
-    command.env(testkit::overrides::ENV_VAR, testkit::overrides::FAST);
-    command.envs(testkit::overrides::NO_OFFICE);
+    command.env(overrides::ENV_VAR, overrides::FAST);
+    command.envs(overrides::NO_OFFICE);
     let output = command.arg(&demo.dir).output().unwrap();
-    let report = json_output(&output);
+    let report = json_output(&output).1;
     assert!(
         output.status.success() && report["ok"] == true,
         "{report:#}"

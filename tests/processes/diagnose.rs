@@ -2,18 +2,16 @@
 
 use std::path::Path;
 
-use api::Mode;
-use catalog::{ResourceKind, Role};
+use catalog::ResourceKind;
 use model::ModeKind;
 use recording::{FlightBundle, FlightEvent, FlightOutcome, FlightPeriod};
-use serde_json::{Value, json};
 
-use crate::common::{Store, path_str, plain_items, run_json};
+use crate::common::*;
 
 const ALWAYS: FlightPeriod = 0..u64::MAX;
 const GIFT_CARD: &str = "SECRET-WXYZ";
 
-fn command(json: &Value) -> model::Command {
+fn from_json(json: &Value) -> model::Command {
     serde_json::from_value(json.clone()).expect("a command")
 }
 
@@ -31,39 +29,32 @@ fn diagnose(dir: &Path) -> (Value, FlightBundle) {
     (report, serde_json::from_str(&text).expect("a bundle"))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
-    let mut store = Store::start(2, false).await;
+    let mut store = start_store(2, false).await;
     let voter = store.leader_index().await;
-    let item = plain_items(1).remove(0);
     let [voter_dir, other_dir] = [voter + 1, 2 - voter].map(|number| store.lane_dir(number));
     let lane = &store.lanes[voter];
     lane.sign_in().await;
-    lane.execute(command(
-        &json!({ "type": "sell", "code": "20160", "serial": GIFT_CARD }),
-    ))
-    .await;
-    lane.pay_cash().await;
+    lane.complete_sale(&format!("sell 20160 no {GIFT_CARD} / cash"))
+        .await;
     store.wait_replicated().await;
     // Reading a recording also waits for its writes.
     assert_eq!(diagnose(&voter_dir).1.lanes[voter].sales(&ALWAYS).len(), 1);
 
     store.lanes[voter].process.kill();
     let lane = &store.lanes[1 - voter];
-    lane.wait_for_status("the lane is offline", |it| {
-        matches!(it.mode, Mode::Offline { .. })
-    })
-    .await;
+    lane.wait_offline().await;
     lane.sign_in_as(Role::Cashier).await;
     let tender = json!({ "type": "tender", "with": { "kind": "gift-card", "number": GIFT_CARD }, "amount": "0.25" });
     let at_risk = json!({ "type": "at-risk", "reason": "Ada is a regular", "command": tender });
     let approved =
         json!({ "type": "approved", "employee": "101", "pin": "4071", "command": at_risk });
     for second_try in [&tender, &approved] {
-        lane.scan(&item).await;
-        assert!(lane.try_execute(command(&tender)).await.is_err());
+        lane.scan(ITEM).await;
+        assert!(lane.try_execute(from_json(&tender)).await.is_err());
         assert_eq!(
-            lane.try_execute(command(second_try)).await.is_ok(),
+            lane.try_execute(from_json(second_try)).await.is_ok(),
             *second_try == approved
         );
         lane.pay_cash().await;
@@ -98,8 +89,8 @@ async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
     }
     std::fs::remove_file(folder.join("pulse")).expect("a pulse");
     std::fs::create_dir(folder.join("pulse")).expect("a folder");
-    store.lanes[voter] = store.start_lane(&voter_dir).await;
-    store.lanes[voter].sell(&item).await;
+    store.lanes[voter].restart().await;
+    store.lanes[voter].sell(ITEM).await;
     store.wait_connected().await;
     let (report, bundle) = diagnose(&other_dir);
     assert_eq!(report["missing"], json!([]));

@@ -3,23 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use catalog::{EmployeeId, Role};
-use harness::sample;
-use model::{Command, Pin, SessionCommand};
+use model::{Command, SessionCommand};
 
-use crate::common::{Lane, Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth};
+use crate::common::*;
 
 /// Returns a file that gives `count` items the same price.
-fn price_list(count: usize, price: &str) -> Vec<u8> {
+fn price_list(count: usize, price: &str) -> String {
     let rows = (0..count).map(|n| format!("X{n},Zucchini {n},{price}\n"));
-    format!("item_id,description,price\n{}", String::from_iter(rows)).into()
-}
-
-async fn import(lane: &Lane, file: Vec<u8>) {
-    lane.client
-        .import(None, file, &mut |_| ())
-        .await
-        .expect("an import");
+    format!("item_id,description,price\n{}", String::from_iter(rows))
 }
 
 async fn price(lane: &Lane, item: usize) -> i64 {
@@ -37,115 +28,91 @@ async fn wait_for_prices_of(source: &Lane, lane: &Lane) {
     .await;
 }
 
-fn person(role: Role) -> (EmployeeId, Pin) {
-    let people = sample::employees();
-    let person = people
-        .iter()
-        .find(|person| person.role == role)
-        .expect("an employee");
-    (EmployeeId(person.number.clone()), Pin(person.pin.clone()))
-}
-
 /// Case A15, with as many items as a debug build imports in a few seconds.
-#[test]
-fn an_import_that_is_killed_leaves_no_partial_price_list() {
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_that_is_killed_leaves_no_partial_price_list() {
     const ITEMS: usize = 3000;
-    runtime().block_on(async {
-        let mut store = Store::start(3, false).await;
-        import(&store.lanes[2], price_list(ITEMS, "1.00")).await;
-        let before = store.lanes[2].status().await.journal_seq;
-        let client = store.lanes[2].client.clone();
-        let file = price_list(ITEMS, "2.00");
-        let importing =
-            tokio::spawn(async move { client.import(None, file, &mut |_| ()).await.is_ok() });
-        // Kill the lane as soon as it has journaled the first parts.
-        while store.lanes[2].status().await.journal_seq == before && !importing.is_finished() {
-            tokio::time::sleep(Duration::from_millis(1)).await;
+    let mut store = start_store(3, false).await;
+    store.lanes[2]
+        .import("items", &price_list(ITEMS, "1.00"))
+        .await;
+    let before = store.lanes[2].status().await.journal_seq;
+    let client = store.lanes[2].client.clone();
+    let file = price_list(ITEMS, "2.00");
+    let importing =
+        tokio::spawn(async move { client.import(None, file.into(), &mut |_| ()).await.is_ok() });
+    // Kill the lane as soon as it has journaled the first parts.
+    while store.lanes[2].status().await.journal_seq == before && !importing.is_finished() {
+        tokio::time::sleep(Duration::from_millis(1)).await;
+    }
+    store.lanes[2].restart().await;
+    let was_acknowledged = importing.await.expect("the import ends");
+    store.lanes[2].wait_replicated().await;
+    let mut seen = BTreeSet::new();
+    for lane in &store.lanes {
+        lane.wait_caught_up_with(&store.lanes[2]).await;
+        for item in (0..ITEMS).step_by(100).chain([ITEMS - 1]) {
+            seen.insert(price(lane, item).await);
         }
-        store.lanes[2].crash_and_restart().await;
-        let was_acknowledged = importing.await.expect("the import ends");
-        store.lanes[2].wait_replicated().await;
-        let mut seen = BTreeSet::new();
-        for lane in &store.lanes {
-            lane.wait_caught_up_with(&store.lanes[2]).await;
-            for item in (0..ITEMS).step_by(100).chain([ITEMS - 1]) {
-                seen.insert(price(lane, item).await);
-            }
-        }
-        assert!(
-            seen == [200].into() || (seen == [100].into() && !was_acknowledged),
-            "{seen:?}"
-        );
+    }
+    assert!(
+        seen == [200].into() || (seen == [100].into() && !was_acknowledged),
+        "{seen:?}"
+    );
 
-        import(&store.lanes[2], price_list(ITEMS, "2.00")).await;
-        wait_for_prices_of(&store.lanes[2], &store.lanes[0]).await;
-        assert_eq!(price(&store.lanes[0], ITEMS - 1).await, 200);
-    });
+    store.lanes[2]
+        .import("items", &price_list(ITEMS, "2.00"))
+        .await;
+    wait_for_prices_of(&store.lanes[2], &store.lanes[0]).await;
+    assert_eq!(price(&store.lanes[0], ITEMS - 1).await, 200);
 }
 
 /// The import and the termination of case A1.
-#[test]
-fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, false).await;
-        let leader = store.leader_index().await;
-        store.lanes[leader].process.kill();
-        let other = 1 - leader;
-        import(&store.lanes[other], price_list(300, "3.00")).await;
-        let (employee, pin) = person(Role::Cashier);
-        let (manager, managers_pin) = person(Role::Manager);
-        let left =
-            store.lanes[other]
-                .client
-                .deactivate_employee(&employee, &manager, &managers_pin);
-        left.await.expect("the cashier has left");
-        let sign_in = Command::Session(SessionCommand::SignIn { employee, pin });
-
-        // The edits survive a restart, also without a quorum.
-        store.lanes[other].crash_and_restart().await;
-        let lane = &store.lanes[other];
-        assert!(lane.try_execute(sign_in.clone()).await.is_err());
-        lane.sign_in().await;
-        lane.sell("X299").await;
-        let receipt = lane
-            .client
-            .view()
-            .await
-            .expect("a view")
-            .register
-            .last_receipt
-            .expect("a receipt");
-        assert_eq!(receipt.lines[0].unit_price.minor(), 300);
-        assert_eq!(receipt.book.0, lane.status().await.book_version);
-        let found = lane.client.get_json("/v1/items?search=zucchini+299").await;
-        assert!(found.expect("a search").to_string().contains("X299"));
-
-        let file = store.dir.path().join("later.csv");
-        std::fs::write(&file, price_list(1, "4.00")).expect("a file");
-        let starts_at = (jiff::Timestamp::now() + Duration::from_secs(4)).to_string();
-        let arguments = [
-            "import",
-            path_str(&lane.dir),
-            path_str(&file),
-            "--starts-at",
-            &starts_at,
-        ];
-        let (code, report) = run_json(&with_manager_auth(&arguments));
-        assert_eq!((code, price(lane, 0).await), (0, 300), "{report}");
-        lane.wait_for_status("the import starts", |status| {
-            status.book_version > receipt.book.0
-        })
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lane_without_a_quorum_imports_prices_and_terminates_an_employee() {
+    let mut store = start_store(2, false).await;
+    let leader = store.leader_index().await;
+    store.lanes[leader].process.kill();
+    let other = 1 - leader;
+    store.lanes[other]
+        .import("items", &price_list(300, "3.00"))
         .await;
-        assert_eq!(price(lane, 0).await, 400);
+    let (employee, pin) = credentials(Role::Cashier);
+    let (manager, managers_pin) = credentials(Role::Manager);
+    let left = store.lanes[other]
+        .client
+        .deactivate_employee(&employee, &manager, &managers_pin);
+    left.await.expect("the cashier has left");
+    let sign_in = Command::Session(SessionCommand::SignIn { employee, pin });
 
-        store.lanes[leader] = store.start_lane(&store.lane_dir(leader + 1)).await;
-        wait_for_prices_of(&store.lanes[other], &store.lanes[leader]).await;
-        assert_eq!(price(&store.lanes[leader], 0).await, 400);
-        assert!(store.lanes[leader].try_execute(sign_in).await.is_err());
-        store.wait_replicated().await;
-        store.assert_verified();
-        let export = run_lanemesh(&["export", path_str(&store.lane_dir(1))]).stdout;
-        let export = String::from_utf8(export).expect("JSON lines");
-        assert!(export.contains("ChangeSet") && !export.contains("argon2"));
-    });
+    // The edits survive a restart, also without a quorum.
+    store.lanes[other].restart().await;
+    let lane = &store.lanes[other];
+    assert!(lane.try_execute(sign_in.clone()).await.is_err());
+    lane.sign_in().await;
+    lane.sell("X299").await;
+    let receipt = lane.last_receipt().await;
+    assert_eq!(receipt.lines[0].unit_price.minor(), 300);
+    assert_eq!(receipt.book.0, lane.status().await.book_version);
+    let found = lane.client.get_json("/v1/items?search=zucchini+299").await;
+    assert!(found.expect("a search").to_string().contains("X299"));
+
+    let file = store.write("later.csv", &price_list(1, "4.00"));
+    let starts_at = (jiff::Timestamp::now() + Duration::from_secs(4)).to_string();
+    let (code, report) = run_as_manager(lane, "import", &[&file, "--starts-at", &starts_at]);
+    assert_eq!((code, price(lane, 0).await), (0, 300), "{report}");
+    lane.wait_for_status("the import starts", |status| {
+        status.book_version > receipt.book.0
+    })
+    .await;
+    assert_eq!(price(lane, 0).await, 400);
+
+    store.lanes[leader].restart().await;
+    wait_for_prices_of(&store.lanes[other], &store.lanes[leader]).await;
+    assert_eq!(price(&store.lanes[leader], 0).await, 400);
+    assert!(store.lanes[leader].try_execute(sign_in).await.is_err());
+    store.wait_replicated().await;
+    store.assert_verified();
+    let export = store.lanes[0].run_cli("export", &[]);
+    assert!(export.contains("ChangeSet") && !export.contains("argon2"));
 }

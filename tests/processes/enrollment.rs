@@ -1,18 +1,18 @@
 //! Tests enrolling a running store, moving head office, and the keys of lanes that join and leave.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use hq_http::{HqAddress, HttpHqLink};
 use lane_http::Authorization;
 use sync::{HqLink, HqLinkError};
 
-use crate::common::{Lane, Store, path_str, plain_items, run_json, runtime, with_manager_auth};
+use crate::common::*;
 
 /// The longest that head office may accept the key of a retired lane.
 const RETIREMENT_TIME_MAX: Duration = Duration::from_secs(5);
 
-fn enroll(lane: &Lane, code: &str) -> (i32, serde_json::Value) {
-    run_json(&with_manager_auth(&["enroll", path_str(&lane.dir), code]))
+fn enroll(lane: &Lane, code: &str) -> (i32, Value) {
+    run_as_manager(lane, "enroll", &[code])
 }
 
 fn hq_url(store: &Store) -> String {
@@ -54,66 +54,60 @@ async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
     assert!(!lane.status().await.hq.configured);
 }
 
-#[test]
-fn a_running_store_enrolls_at_any_lane_and_follows_head_office_when_it_moves() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, false).await;
-        store.lanes[0].sign_in().await;
-        store.lanes[0].sell(&plain_items(1)[0]).await;
-        store.start_hq().await;
-        let code = store.enrollment_code();
-        assert_only_a_manager_enrolls(&store.lanes[1], &code).await;
-        let (exit, damaged) = enroll(&store.lanes[1], &code[..code.len() - 2]);
-        assert!(
-            exit == 1 && damaged.to_string().contains("incomplete"),
-            "{damaged}"
-        );
-        let (exit, enrolled) = enroll(&store.lanes[1], &code);
-        assert_eq!(exit, 0, "{enrolled}");
-        wait_until_syncing(&store).await;
+#[tokio::test]
+async fn a_running_store_enrolls_at_any_lane_and_follows_head_office_when_it_moves() {
+    let mut store = start_store(2, false).await;
+    store.lanes[0].sign_in().await;
+    store.lanes[0].sell(ITEM).await;
+    store.start_hq().await;
+    let code = store.enrollment_code().await;
+    assert_only_a_manager_enrolls(&store.lanes[1], &code).await;
+    let (exit, damaged) = enroll(&store.lanes[1], &code[..code.len() - 2]);
+    assert!(
+        exit == 1 && damaged.to_string().contains("incomplete"),
+        "{damaged}"
+    );
+    let (exit, enrolled) = enroll(&store.lanes[1], &code);
+    assert_eq!(exit, 0, "{enrolled}");
+    wait_until_syncing(&store).await;
 
-        let (mut old, old_url) = store.hq.take().expect("a head office");
-        old.kill();
-        store.start_hq().await;
-        let (exit, unreachable) = enroll(&store.lanes[0], &old_url);
-        assert!(
-            exit == 1 && unreachable.to_string().contains("cannot be reached"),
-            "{unreachable}"
-        );
-        let (exit, moved) = enroll(&store.lanes[0], &hq_url(&store));
-        assert_eq!(exit, 0, "{moved}");
-        store.lanes[0].sell(&plain_items(1)[0]).await;
-        store.lanes[1].crash_and_restart().await;
-        store.wait_replicated().await;
-        wait_until_syncing(&store).await;
-        store.assert_verified();
-    });
+    let (mut old, old_url) = store.hq.take().expect("a head office");
+    old.kill();
+    store.start_hq().await;
+    let (exit, unreachable) = enroll(&store.lanes[0], &old_url);
+    assert!(
+        exit == 1 && unreachable.to_string().contains("cannot be reached"),
+        "{unreachable}"
+    );
+    let (exit, moved) = enroll(&store.lanes[0], &hq_url(&store));
+    assert_eq!(exit, 0, "{moved}");
+    store.lanes[0].sell(ITEM).await;
+    store.lanes[1].restart().await;
+    store.wait_replicated().await;
+    wait_until_syncing(&store).await;
+    store.assert_verified();
 }
 
-#[test]
-fn head_office_accepts_a_lane_that_joins_until_it_is_retired() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, true).await;
-        let stolen = &mut store.lanes[1];
-        let view = stolen.client.view().await.expect("a view");
-        let key = std::fs::read(stolen.dir.join("lane.key")).expect("a key");
-        stolen.stop();
-        let address: HqAddress = hq_url(&store).parse().expect("an address");
-        let thief = HttpHqLink::new(&address, &key).expect("a link");
-        let read = || thief.fetch_entries(view.store, view.lane, 1);
-        read().await.expect("the first lane endorsed the second");
+#[tokio::test]
+async fn head_office_accepts_a_lane_that_joins_until_it_is_retired() {
+    let mut store = start_store(2, true).await;
+    let stolen = &mut store.lanes[1];
+    let view = stolen.view().await;
+    let key = std::fs::read(stolen.dir.join("lane.key")).expect("a key");
+    stolen.stop();
+    let address: HqAddress = hq_url(&store).parse().expect("an address");
+    let thief = HttpHqLink::new(&address, &key).expect("a link");
+    let read = || thief.fetch_entries(view.store, view.lane, 1);
+    read().await.expect("the first lane endorsed the second");
 
-        let retire = ["retire", path_str(&store.lanes[0].dir), "2"];
-        assert_eq!(run_json(&with_manager_auth(&retire)).0, 0);
-        let retired_at = Instant::now();
-        while !matches!(read().await, Err(HqLinkError::Refused(_))) {
-            assert!(
-                retired_at.elapsed() < RETIREMENT_TIME_MAX,
-                "the key still works"
-            );
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
-        store.lanes.truncate(1);
-        wait_until_syncing(&store).await;
-    });
+    assert_eq!(run_as_manager(&store.lanes[0], "retire", &["2"]).0, 0);
+    let refused = poll(
+        RETIREMENT_TIME_MAX,
+        POLL_INTERVAL,
+        async || read().await,
+        |result| matches!(result, Err(HqLinkError::Refused(_))),
+    );
+    assert!(refused.await.is_ok(), "the key still works");
+    store.lanes.truncate(1);
+    wait_until_syncing(&store).await;
 }

@@ -2,7 +2,6 @@
 
 use std::path::Path;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
 
 use bytes::Bytes;
 use ledger::{
@@ -15,7 +14,7 @@ use serde_bytes::ByteBuf;
 use storage::OfflineJournal;
 use wire::{Frame, Hello, LaneRequest, LaneResponse};
 
-use crate::common::{Lane, Store, TIMEOUT, plain_items, runtime};
+use crate::common::*;
 
 fn identity(dir: &Path) -> lane::Identity {
     let bytes = std::fs::read(dir.join(lane::LANE_FILE)).expect("an identity");
@@ -106,19 +105,19 @@ impl Thief {
 
     /// Repeats a request until the lane has accepted the thief as the stolen lane's new process.
     async fn send(&mut self, request: LaneRequest) -> LaneResponse {
-        let since = Instant::now();
-        loop {
+        let attempt = async || {
             if let LaneResponse::Hello(answer) = self.call(LaneRequest::Hello(self.hello)).await {
                 self.hello.nonce = answer.nonce;
             }
-            match self.call(request.clone()).await {
-                failed @ (LaneResponse::Refused { .. } | LaneResponse::NotLeader { .. }) => {
-                    assert!(since.elapsed() < TIMEOUT, "{failed:?}");
-                    tokio::time::sleep(Duration::from_millis(100)).await;
-                }
-                response => return response,
-            }
-        }
+            self.call(request.clone()).await
+        };
+        wait_for("the lane accepts the request", attempt, |response| {
+            !matches!(
+                response,
+                LaneResponse::Refused { .. } | LaneResponse::NotLeader { .. }
+            )
+        })
+        .await
     }
 
     async fn propose(&mut self, payload: Vec<u8>) -> Outcome {
@@ -132,61 +131,59 @@ impl Thief {
     }
 }
 
-#[test]
-fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
-    runtime().block_on(async {
-        let mut store = Store::start(3, false).await;
-        let victim_dir = store.lane_dir(2);
-        let stolen_dir = store.lane_dir(3);
-        store.lanes[0].sign_in().await;
-        let invitation = store.lanes[0].client.invite().await.expect("a code");
-        store.lanes[1].sign_in().await;
-        store.lanes[1].sell(&plain_items(1)[0]).await;
-        store.wait_replicated().await;
-        store.lanes[1].stop();
-        store.lanes[2].stop();
+#[tokio::test(flavor = "multi_thread")]
+async fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
+    let mut store = start_store(3, false).await;
+    let victim_dir = store.lane_dir(2);
+    let stolen_dir = store.lane_dir(3);
+    store.lanes[0].sign_in().await;
+    let invitation = store.lanes[0].invite().await;
+    store.lanes[1].sign_in().await;
+    store.lanes[1].sell(ITEM).await;
+    store.wait_replicated().await;
+    store.lanes[1].stop();
+    store.lanes[2].stop();
 
-        let victim = identity(&victim_dir);
-        let stolen = identity(&stolen_dir);
-        let secret = std::fs::read(stolen_dir.join("lane.key")).expect("a key");
-        let key = Ed25519LaneKey::from_secret(&secret).expect("a key");
-        let mut thief = Thief::connect(&stolen_dir, &secret, &invitation.addresses).await;
-        let mut entries = vec![forge_receipt(&victim_dir)];
-        let forged_seq = entries[0].seq;
-        sign_entries(victim.store, victim.lane, &key, &mut entries);
-        let replicate = LaneRequest::Replicate {
-            entries: entries.clone(),
-        };
-        let next = Default::default();
-        assert_eq!(
-            thief.send(replicate).await,
-            LaneResponse::Replicated { next }
-        );
-        assert!(head(&store.lane_dir(1), victim.lane).next_seq <= forged_seq);
-        let ingest = Proposal::Ingest { entries };
-        thief
-            .propose(ingest.encode_signed(victim.store, stolen.lane, &key))
-            .await;
-        let claim = Proposal::Claim {
-            lane: victim.lane,
-            entries: Vec::new(),
-            requests: Vec::new(),
-        };
-        for name in [stolen.lane, victim.lane] {
-            let outcome = thief.propose(claim.encode_signed(victim.store, name, &key));
-            assert!(matches!(outcome.await, Outcome::Refused { .. }));
-        }
-        thief.mesh.shutdown().await;
-        assert_eq!(store.receipt_count().await, 1);
-        let exceptions = store.lanes[0].client.get_json("/v1/exceptions").await;
-        let exceptions = exceptions.expect("a list").to_string();
-        assert!(exceptions.contains("without its signature"), "{exceptions}");
+    let victim = identity(&victim_dir);
+    let stolen = identity(&stolen_dir);
+    let secret = std::fs::read(stolen_dir.join("lane.key")).expect("a key");
+    let key = Ed25519LaneKey::from_secret(&secret).expect("a key");
+    let mut thief = Thief::connect(&stolen_dir, &secret, &invitation.addresses).await;
+    let mut entries = vec![forge_receipt(&victim_dir)];
+    let forged_seq = entries[0].seq;
+    sign_entries(victim.store, victim.lane, &key, &mut entries);
+    let replicate = LaneRequest::Replicate {
+        entries: entries.clone(),
+    };
+    let next = Default::default();
+    assert_eq!(
+        thief.send(replicate).await,
+        LaneResponse::Replicated { next }
+    );
+    assert!(head(&store.lane_dir(1), victim.lane).next_seq <= forged_seq);
+    let ingest = Proposal::Ingest { entries };
+    thief
+        .propose(ingest.encode_signed(victim.store, stolen.lane, &key))
+        .await;
+    let claim = Proposal::Claim {
+        lane: victim.lane,
+        entries: Vec::new(),
+        requests: Vec::new(),
+    };
+    for name in [stolen.lane, victim.lane] {
+        let outcome = thief.propose(claim.encode_signed(victim.store, name, &key));
+        assert!(matches!(outcome.await, Outcome::Refused { .. }));
+    }
+    thief.mesh.shutdown().await;
+    assert_eq!(store.receipt_count().await, 1);
+    let exceptions = store.lanes[0].client.get_json("/v1/exceptions").await;
+    let exceptions = exceptions.expect("a list").to_string();
+    assert!(exceptions.contains("without its signature"), "{exceptions}");
 
-        store.lanes[1] = Lane::start(&victim_dir).await;
-        store.lanes[1].sell(&plain_items(1)[0]).await;
-        store.lanes[1].wait_replicated().await;
-        store.lanes[0].wait_caught_up_with(&store.lanes[1]).await;
-        assert_eq!(store.receipt_count().await, 2);
-        store.assert_verified();
-    });
+    store.lanes[1].restart().await;
+    store.lanes[1].sell(ITEM).await;
+    store.lanes[1].wait_replicated().await;
+    store.lanes[0].wait_caught_up_with(&store.lanes[1]).await;
+    assert_eq!(store.receipt_count().await, 2);
+    store.assert_verified();
 }

@@ -4,16 +4,16 @@
 use std::fs::{File, OpenOptions};
 use std::io::Write;
 use std::path::{Path, PathBuf};
-use std::process::Command;
 
 use api::{LaneProblem, Mode};
-use model::TenderCommand;
 
-use crate::common::{Lane, Store, path_str, plain_items, runtime, scan};
+use crate::common::*;
 
 /// The maximum number of commands to send. This is enough to use up the space that is already allocated to
 /// the databases.
 const COMMANDS_MAX: usize = 5_000;
+/// Runs a lane so that exceeding a file size limit makes the write fail instead of killing the lane.
+const IGNORE_XFSZ: [&str; 3] = ["sh", "-c", "trap '' XFSZ; exec \"$0\" \"$@\""];
 
 /// A way to exhaust a lane's disk space and to restore it.
 enum SpaceLimit {
@@ -33,8 +33,7 @@ impl SpaceLimit {
             "mount",
             &["-t", "tmpfs", "-o", "size=64m", "tmpfs", path_str(dir)],
         );
-        let from = format!("{}/.", path_str(&away));
-        assert!(succeeds("cp", &["-a", &from, path_str(dir)]));
+        copy_dir(&away, dir);
         mounted.then(|| SpaceLimit::Disk {
             mount: dir.to_owned(),
         })
@@ -71,25 +70,13 @@ impl Drop for SpaceLimit {
     }
 }
 
-fn succeeds(program: &str, arguments: &[&str]) -> bool {
-    let ran = Command::new(program).args(arguments).output();
-    ran.is_ok_and(|output| output.status.success())
-}
-
-fn limit_files(lane: &Lane, limit: &str) {
-    let pid = lane.process.pid().to_string();
-    let limit = format!("--fsize={limit}");
-    assert!(succeeds("prlimit", &["--pid", &pid, &limit]), "{limit}");
-}
-
 /// Sells on lane `full` until it runs out of space, then sells on lane `other`. After restoring the space,
 /// checks that no acknowledged data was lost.
 async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
-    let item = plain_items(1)[0].clone();
     let lane = &store.lanes[full];
     for lane in [lane, &store.lanes[other]] {
         lane.sign_in().await;
-        lane.sell(&item).await;
+        lane.sell(ITEM).await;
     }
     space.fill(lane);
     let mut receipts = 2;
@@ -97,11 +84,8 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
     let mut stopped = None;
     for _ in 0..COMMANDS_MAX {
         let command = match lines {
-            0 => scan(&item),
-            _ => model::Command::Tender(TenderCommand::TenderCash {
-                amount: None,
-                expect: None,
-            }),
+            0 => scan(ITEM),
+            _ => CASH,
         };
         match lane.try_execute(command).await {
             Ok(_) => (receipts, lines) = (receipts + lines, 1 - lines),
@@ -125,7 +109,7 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
         |status| matches!(&status.mode, Mode::Stopped { reason } if reason.contains("free up space in")),
     )
     .await;
-    store.lanes[other].sell(&item).await;
+    store.lanes[other].sell(ITEM).await;
 
     space.restore(lane);
     let description = "the lane resumes automatically";
@@ -133,99 +117,102 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
         !matches!(status.mode, Mode::Stopped { .. })
     })
     .await;
-    let view = lane.client.view().await.expect("a view");
+    let view = lane.view().await;
     let kept = view.register.cart.map_or(0, |cart| cart.lines.len());
     assert_eq!(kept, lines, "the cart has exactly the acknowledged scans");
     if lines == 0 {
-        lane.scan(&item).await;
+        lane.scan(ITEM).await;
     }
     lane.pay_cash().await;
     store.wait_connected().await;
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
     assert_eq!(store.receipt_count().await, receipts as u64 + 2);
 }
 
-#[test]
-fn a_lane_with_a_full_disk_stops_and_resumes_when_space_is_freed() {
-    runtime().block_on(async {
-        let mut store = Store::start(3, true).await;
-        store.lanes[2].stop();
-        let dir = store.lane_dir(3);
-        let space = SpaceLimit::mount_small_disk(&dir);
-        // A copied data directory is rejected unless it is marked as moved.
-        let moved = ["--moved"];
-        store.lanes[2] = Lane::start_ignoring_file_size_signal(&dir, &moved).await;
-        store.wait_connected().await;
-        let space = space.unwrap_or_else(|| {
-            eprintln!("cannot mount a disk here: limiting the file size instead");
-            SpaceLimit::FileSize
-        });
-        check(&store, 2, 0, &space).await;
-        store.lanes[2].stop();
+#[tokio::test]
+#[ignore = "needs prlimit; run with --include-ignored"]
+async fn a_lane_with_a_full_disk_stops_and_resumes_when_space_is_freed() {
+    if !has_program("prlimit") {
+        return;
+    }
+
+    let mut store = start_store(3, true).await;
+    store.lanes[2].stop();
+    let dir = store.lane_dir(3);
+    let space = SpaceLimit::mount_small_disk(&dir);
+    // A copied data directory is rejected unless it is marked as moved.
+    let moved = ["--moved"];
+    store.lanes[2] = Lane::start(&launcher_via(&IGNORE_XFSZ), &dir, &moved).await;
+    store.wait_connected().await;
+    let space = space.unwrap_or_else(|| {
+        testkit::notice("cannot mount a disk here: limiting the file size instead");
+        SpaceLimit::FileSize
     });
+    check(&store, 2, 0, &space).await;
+    store.lanes[2].stop();
 }
 
 /// In a two-lane store the leader is the only voter, so nothing is committed while its disk is full.
-#[test]
-fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, false).await;
-        // A clean shutdown would hand the vote to lane 2.
-        store.lanes[0].process.kill();
-        let dir = store.lane_dir(1);
-        store.lanes[0] = Lane::start_ignoring_file_size_signal(&dir, &[]).await;
-        store.wait_connected().await;
-        assert_eq!(store.leader_index().await, 0);
-        check(&store, 0, 1, &SpaceLimit::FileSize).await;
-    });
+#[tokio::test]
+#[ignore = "needs prlimit; run with --include-ignored"]
+async fn a_leader_with_a_full_disk_resumes_when_space_is_freed() {
+    if !has_program("prlimit") {
+        return;
+    }
+
+    let mut store = start_store(2, false).await;
+    // A clean shutdown would hand the vote to lane 2.
+    store.lanes[0].process.kill();
+    let dir = store.lane_dir(1);
+    store.lanes[0] = Lane::start(&launcher_via(&IGNORE_XFSZ), &dir, &[]).await;
+    store.wait_connected().await;
+    assert_eq!(store.leader_index().await, 0);
+    check(&store, 0, 1, &SpaceLimit::FileSize).await;
 }
 
-#[test]
-fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, false).await;
-        let dir = store.lane_dir(2);
-        let item = plain_items(1).remove(0);
-        store.lanes[1].stop();
-        let Some(space) = SpaceLimit::mount_small_disk(&dir) else {
-            return eprintln!("skipped: cannot mount a disk here");
-        };
-        store.lanes[1] = Lane::start_with(&dir, &["--moved"]).await;
-        store.lanes[1].sign_in().await;
-        for is_clean in [true, false] {
-            let lane = &mut store.lanes[1];
-            lane.sell(&item).await;
-            if is_clean {
-                lane.stop();
-            } else {
-                lane.process.kill();
-            }
-            space.fill(lane);
-            *lane = Lane::start(&dir).await;
-            // After a crash, the write-ahead log may still have room for a few entries.
-            if is_clean {
-                let mode = lane.status().await.mode;
-                assert!(mode.to_string().contains("the disk is full"), "{mode}");
-                let refused = lane.try_execute(scan(&item)).await;
-                assert!(
-                    matches!(refused, Err(LaneProblem::Stopped { .. })),
-                    "{refused:?}"
-                );
-            }
-            space.restore(lane);
-            store.wait_connected().await;
+#[tokio::test]
+#[ignore = "needs root; run with --include-ignored"]
+async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
+    let mut store = start_store(2, false).await;
+    let dir = store.lane_dir(2);
+    store.lanes[1].stop();
+    let Some(space) = SpaceLimit::mount_small_disk(&dir) else {
+        return testkit::skip("permission to mount a disk");
+    };
+    store.lanes[1].reopen(&["--moved"]).await;
+    store.lanes[1].sign_in().await;
+    for is_clean in [true, false] {
+        let lane = &mut store.lanes[1];
+        lane.sell(ITEM).await;
+        if is_clean {
+            lane.stop();
+        } else {
+            lane.process.kill();
+        }
+        space.fill(lane);
+        lane.restart().await;
+        // After a crash, the write-ahead log may still have room for a few entries.
+        if is_clean {
+            let mode = lane.status().await.mode;
+            assert!(mode.to_string().contains("the disk is full"), "{mode}");
+            let refused = lane.try_execute(scan(ITEM)).await;
             assert!(
-                !store.lanes[1]
-                    .process
-                    .output()
-                    .contains("no window can reach")
+                matches!(refused, Err(LaneProblem::Stopped { .. })),
+                "{refused:?}"
             );
         }
-        store.lanes[1].sell(&item).await;
-        store.wait_replicated().await;
-        store.assert_verified();
-        assert_eq!(store.receipt_count().await, 3);
-        store.lanes[1].stop();
-    });
+        space.restore(lane);
+        store.wait_connected().await;
+        assert!(
+            !store.lanes[1]
+                .process
+                .output()
+                .contains("no window can reach")
+        );
+    }
+    store.lanes[1].sell(ITEM).await;
+    store.wait_replicated().await;
+    store.assert_verified();
+    assert_eq!(store.receipt_count().await, 3);
+    store.lanes[1].stop();
 }

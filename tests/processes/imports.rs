@@ -3,30 +3,17 @@
 
 use std::path::Path;
 
-use harness::sample;
-use model::Receipt;
-use serde_json::{Value, json};
-
-use crate::common::{Lane, Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth};
+use crate::common::*;
 
 fn import(lane: &Lane, name: &str, content: &str, more: &[&str]) -> Value {
     let file = lane.dir.with_file_name(name);
     std::fs::write(&file, content).expect("a file");
-    run_json(&with_manager_auth(
-        &[&["import", path_str(&lane.dir), path_str(&file)], more].concat(),
-    ))
-    .1
+    run_as_manager(lane, "import", &[&[path_str(&file)], more].concat()).1
 }
 
-async fn new_store(dir: &Path) -> Lane {
-    assert!(
-        run_lanemesh(&["store", "create", path_str(dir)])
-            .status
-            .success()
-    );
-    let lane = Lane::start(dir).await;
-    lane.wait_for_status("the lane is the leader", |status| status.is_leader)
-        .await;
+async fn new_store() -> Store {
+    let store = start_empty_store().await;
+    let lane = &store.lanes[0];
     let manager = Vec::from_iter(sample::file_text("employees").lines().take(2)).join("\n");
     for file in ["tax_id,rate\nstandard,10", &manager] {
         lane.client
@@ -34,20 +21,8 @@ async fn new_store(dir: &Path) -> Lane {
             .await
             .expect("an import");
     }
-    lane.sign_in_as(catalog::Role::Manager).await;
-    lane
-}
-
-async fn sell(lane: &Lane, code: &str) -> Receipt {
-    lane.sell(code).await;
-    *lane
-        .client
-        .view()
-        .await
-        .expect("a view")
-        .register
-        .last_receipt
-        .expect("a receipt")
+    lane.sign_in_as(Role::Manager).await;
+    store
 }
 
 /// Covers cases I7 to I13, R2 and R10. Each exported file has two items. One is coffee, which costs 10.00
@@ -56,11 +31,11 @@ async fn sell(lane: &Lane, code: &str) -> Receipt {
 fn each_export_imports_into_a_new_store_and_sells() {
     let exports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/processes/exports");
     for export in exports.read_dir().expect("exports").flatten() {
-        runtime().block_on(async {
-            let here = tempfile::tempdir().expect("a folder");
-            let lane = new_store(&here.path().join("lane")).await;
+        block_on(async {
+            let store = new_store().await;
+            let lane = &store.lanes[0];
             let report = import(
-                &lane,
+                lane,
                 "export.csv",
                 &std::fs::read_to_string(export.path()).expect("text"),
                 &[],
@@ -71,173 +46,152 @@ fn each_export_imports_into_a_new_store_and_sells() {
             );
             let mut item = String::new();
             for _ in 0..10 {
-                let receipt = sell(&lane, "036000291452").await;
+                let receipt = lane.sell("036000291452").await;
                 let sold = format!("{} {}", receipt.lines[0].description, receipt.totals.total);
                 assert_eq!(sold, "Coffee, 12 oz 11.00", "{export:?}");
                 item.clone_from(&receipt.lines[0].item.0);
             }
             lane.wait_replicated().await;
-            let stock = lane
-                .client
-                .get_json(&format!("/v1/stock/{item}"))
-                .await
-                .expect("stock");
+            let stock = lane.get_json(&format!("/v1/stock/{item}")).await;
             assert!(stock.to_string().contains(":20000"), "{export:?}: {stock}");
         });
     }
 }
 
 /// Covers case I25 for every sample item, for settings, and for publications from head office.
-#[test]
-fn missing_columns_leave_fields_unchanged() {
-    runtime().block_on(async {
-        let store = Store::start(1, true).await;
-        let lane = &store.lanes[0];
-        let beer = || async {
-            lane.client
-                .get_json("/v1/items/19001")
-                .await
-                .expect("the beer")
-        };
-        let before = beer().await;
-        let items = sample::parse_items(sample::file_text("items").as_bytes());
-        let prices = Vec::from_iter(
-            items
-                .iter()
-                .map(|item| format!("{},{}", item.id, item.price)),
-        )
-        .join("\n");
-        let report = import(lane, "same.csv", &format!("item_id,price\n{prices}"), &[]);
-        assert_eq!(report["summary"]["unchanged"], items.len(), "{report}");
-        let report = import(
-            lane,
-            "clear.csv",
-            "item_id,gtin,age_min\n19001,,",
-            &["--dry-run"],
-        );
-        assert_eq!(
-            report["summary"]["cleared"],
-            json!({ "gtin": 1, "age_min": 1 })
-        );
-        assert_eq!(beer().await, before);
-        let report = import(lane, "people.csv", "employee_id,name\n301,Nia F.", &[]);
-        assert_eq!(report["summary"]["changes"], json!({ "name": 1 }));
-        assert_eq!(import(lane, "settings.toml", " \n", &[])["ok"], false);
-        assert_eq!(
-            import(lane, "settings.toml", &"#".repeat(9 << 20), &[])["ok"],
-            false
-        );
+#[tokio::test]
+async fn missing_columns_leave_fields_unchanged() {
+    let store = start_full_store(1, true).await;
+    let lane = &store.lanes[0];
+    let beer = || async { lane.get_json("/v1/items/19001").await };
+    let before = beer().await;
+    let items = sample::items();
+    let prices = Vec::from_iter(
+        items
+            .iter()
+            .map(|item| format!("{},{}", item.id, item.price)),
+    )
+    .join("\n");
+    let report = import(lane, "same.csv", &format!("item_id,price\n{prices}"), &[]);
+    assert_eq!(report["summary"]["unchanged"], items.len(), "{report}");
+    let report = import(
+        lane,
+        "clear.csv",
+        "item_id,gtin,age_min\n19001,,",
+        &["--dry-run"],
+    );
+    assert_eq!(
+        report["summary"]["cleared"],
+        json!({ "gtin": 1, "age_min": 1 })
+    );
+    assert_eq!(beer().await, before);
+    let report = import(lane, "people.csv", "employee_id,name\n301,Nia F.", &[]);
+    assert_eq!(report["summary"]["changes"], json!({ "name": 1 }));
+    assert_eq!(import(lane, "settings.toml", " \n", &[])["ok"], false);
+    assert_eq!(
+        import(lane, "settings.toml", &"#".repeat(9 << 20), &[])["ok"],
+        false
+    );
 
-        let files = [
-            ("settings.toml", "receipt_footer = 'Bye'"),
-            ("prices.csv", "item_id;price\n19001;5,50"),
-        ]
-        .map(|(name, content)| {
-            let file = store.dir.path().join(name);
-            std::fs::write(&file, content).expect("a file");
-            file
-        });
-        let command = ["publish", path_str(&files[0]), path_str(&files[1])];
-        let (code, published) = crate::publications::run_hq_command(&store, &command);
-        assert_eq!(code, 0, "{published}");
-        lane.sign_in().await;
-        let view = lane
-            .wait_for_view("both files", |view| view.status.hq.published == 1)
-            .await;
-        assert_eq!(
-            (view.receipt_footer.as_str(), view.address.len()),
-            ("Bye", 3)
+    let files = [
+        ("settings.toml", "receipt_footer = 'Bye'"),
+        ("prices.csv", "item_id;price\n19001;5,50"),
+    ]
+    .map(|(name, content)| store.write(name, content));
+    let command = ["publish", &files[0], &files[1]];
+    let (code, published) = run_hq_command(&store, &command);
+    assert_eq!(code, 0, "{published}");
+    lane.sign_in().await;
+    let view = lane
+        .wait_for_view("both files", |view| view.status.hq.published == 1)
+        .await;
+    assert_eq!(
+        (view.receipt_footer.as_str(), view.address.len()),
+        ("Bye", 3)
+    );
+    let after = beer().await;
+    assert_eq!(after["price"]["minor"], 550);
+    for field in ["codes", "tax", "age_min", "deposit", "brand"] {
+        assert!(
+            !before[field].is_null() && after[field] == before[field],
+            "{field}"
         );
-        let after = beer().await;
-        assert_eq!(after["price"]["minor"], 550);
-        for field in ["codes", "tax", "age_min", "deposit", "brand"] {
-            assert!(
-                !before[field].is_null() && after[field] == before[field],
-                "{field}"
-            );
-        }
-    });
+    }
 }
 
 /// Covers cases I15, I17, I19, I20, R2 and S7. Also tests importing with a column map.
-#[test]
-fn unusual_codes_scan_and_overlaps_are_reported() {
-    runtime().block_on(async {
-        let here = tempfile::tempdir().expect("a folder");
-        let lane = new_store(&here.path().join("lane")).await;
-        import(&lane, "cards.csv", "customer_id,name\n777,Ada", &[]);
-        let file = "item_id,description,price,gtin,sold_by,tax\n\
-            4011,Laces,2.49\n2,Bananas,0.69,4011,lb\n777,Dice,1,,,luxury\nÖL 1/2,Oil,4\n\
-            5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg";
-        let notes = import(&lane, "odd.csv", file, &[])["summary"]["notes"].to_string();
-        for words in [
-            "Code 4011 of item 2",
-            "777 is also a customer's",
-            "no tax category luxury",
-            "without tax",
-        ] {
-            assert!(notes.contains(words), "{words}: {notes}");
-        }
-        let scone = |sku| format!("Token,Item Name,SKU,Price\nTOK,Scone,{sku},3");
-        import(&lane, "square.csv", &scone(""), &[]);
-        let notes = import(&lane, "square.csv", &scone("SC"), &[])["summary"]["notes"].to_string();
-        assert!(notes.contains("SC may be item TOK"), "{notes}");
-        let demoted = import(
-            &lane,
-            "people.csv",
-            "employee_id,role\n101,cashier",
-            &["--dry-run"],
-        );
-        assert!(demoted.to_string().contains("last manager"), "{demoted}");
-        let map = here.path().join("map.toml");
-        let mapped = || {
-            import(
-                &lane,
-                "own.csv",
-                "Ware;Betrag\nTee;2,50",
-                &["--map", path_str(&map)],
-            )
-        };
-        assert_eq!(mapped()["imported"], 0);
-        let proposal = std::fs::read_to_string(&map).expect("a proposal");
-        std::fs::write(
-            &map,
-            proposal
-                .replacen("\"\"", "'description'", 1)
-                .replacen("\"\"", "'price'", 1),
+#[tokio::test]
+async fn unusual_codes_scan_and_overlaps_are_reported() {
+    let store = new_store().await;
+    let lane = &store.lanes[0];
+    import(lane, "cards.csv", "customer_id,name\n777,Ada", &[]);
+    let file = "item_id,description,price,gtin,sold_by,tax\n\
+        4011,Laces,2.49\n2,Bananas,0.69,4011,lb\n777,Dice,1,,,luxury\nÖL 1/2,Oil,4\n\
+        5,Honey,5,1234567890123\n6,Tissue,6,0003600029145\n7,Ham,3,2300001000008,kg";
+    let notes = import(lane, "odd.csv", file, &[])["summary"]["notes"].to_string();
+    for words in [
+        "Code 4011 of item 2",
+        "777 is also a customer's",
+        "no tax category luxury",
+        "without tax",
+    ] {
+        assert!(notes.contains(words), "{words}: {notes}");
+    }
+    let scone = |sku| format!("Token,Item Name,SKU,Price\nTOK,Scone,{sku},3");
+    import(lane, "square.csv", &scone(""), &[]);
+    let notes = import(lane, "square.csv", &scone("SC"), &[])["summary"]["notes"].to_string();
+    assert!(notes.contains("SC may be item TOK"), "{notes}");
+    let demoted = import(
+        lane,
+        "people.csv",
+        "employee_id,role\n101,cashier",
+        &["--dry-run"],
+    );
+    assert!(demoted.to_string().contains("last manager"), "{demoted}");
+    let map = store.path("map.toml");
+    let mapped = || {
+        import(
+            lane,
+            "own.csv",
+            "Ware;Betrag\nTee;2,50",
+            &["--map", path_str(&map)],
         )
-        .expect("a map");
-        assert_eq!(mapped()["imported"], 1);
-        for (code, total) in [
-            ("ÖL 1/2", "4.00"),
-            ("1234567890123", "5.00"),
-            ("036000291452", "6.00"),
-            ("2300001027500", "8.25"),
-            ("tee", "2.75"),
-        ] {
-            assert_eq!(
-                sell(&lane, code).await.totals.total.to_string(),
-                total,
-                "{code}"
-            );
-        }
-    });
+    };
+    assert_eq!(mapped()["imported"], 0);
+    let proposal = std::fs::read_to_string(&map).expect("a proposal");
+    std::fs::write(
+        &map,
+        proposal
+            .replacen("\"\"", "'description'", 1)
+            .replacen("\"\"", "'price'", 1),
+    )
+    .expect("a map");
+    assert_eq!(mapped()["imported"], 1);
+    for (code, total) in [
+        ("ÖL 1/2", "4.00"),
+        ("1234567890123", "5.00"),
+        ("036000291452", "6.00"),
+        ("2300001027500", "8.25"),
+        ("tee", "2.75"),
+    ] {
+        assert_eq!(
+            lane.sell(code).await.totals.total.to_string(),
+            total,
+            "{code}"
+        );
+    }
 }
 
-#[test]
-fn warns_about_a_ban_on_unknown_items() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let file = store.dir.path().join("settings.toml");
-        let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
-        std::fs::write(&file, format!("[[not_sold]]\ngoods = {{ {goods} }}")).unwrap();
-        let import = ["import", path_str(&store.lanes[0].dir), path_str(&file)];
-        let warnings = run_json(&with_manager_auth(&import)).1["warnings"].to_string();
-        for name in ["'wien'", "item 0", "a=b"] {
-            assert!(warnings.contains(name), "{warnings}");
-        }
-        assert!(!warnings.contains("'produce'"), "{warnings}");
-    });
+#[tokio::test]
+async fn warns_about_a_ban_on_unknown_items() {
+    let store = start_store(1, false).await;
+    let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
+    let settings = format!("[[not_sold]]\ngoods = {{ {goods} }}");
+    let warnings = import(&store.lanes[0], "settings.toml", &settings, &[])["warnings"].to_string();
+    for name in ["'wien'", "item 0", "a=b"] {
+        assert!(warnings.contains(name), "{warnings}");
+    }
+    assert!(!warnings.contains("'produce'"), "{warnings}");
 }
 
 /// Each case is a file to import, a code to scan afterward, and the expected total. The files are imported in
@@ -293,51 +247,47 @@ const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
     ("SKU,Name,Price\nQ1,\"Pipe,1.00\nQ2,Bolt,2.00\nQ3,Nail 3\",3.00", "Q1", ""),
 ];
 
-#[test]
-fn files_from_other_systems_are_never_misread() {
-    runtime().block_on(async {
-        let here = tempfile::tempdir().expect("a folder");
-        let lane = new_store(&here.path().join("lane")).await;
-        for (file, code, total) in FOREIGN_FILE_CASES {
-            let report = import(&lane, "file.csv", file, &[]);
-            eprintln!("{file}: {report}");
-            if total.is_empty() {
-                assert!(lane.try_execute(crate::common::scan(code)).await.is_err())
-            } else {
-                assert_eq!(sell(&lane, code).await.totals.total.to_string(), *total)
-            }
+#[tokio::test]
+async fn files_from_other_systems_are_never_misread() {
+    let store = new_store().await;
+    let lane = &store.lanes[0];
+    for (file, code, total) in FOREIGN_FILE_CASES {
+        let report = import(lane, "file.csv", file, &[]);
+        eprintln!("{file}: {report}");
+        if total.is_empty() {
+            assert!(lane.try_execute(scan(code)).await.is_err())
+        } else {
+            assert_eq!(lane.sell(code).await.totals.total.to_string(), *total)
         }
-    });
+    }
 }
 
-#[test]
-fn a_preview_names_the_promotions_and_bans_that_a_file_removes() {
-    runtime().block_on(async {
-        let here = tempfile::tempdir().expect("a folder");
-        let lane = new_store(&here.path().join("lane")).await;
-        let offers = |ids: &[&str]| {
-            let one =
-                |id| format!("[[promotion]]\nid = '{id}'\nname = 'Sale'\ntotal_percent_off = 5\n");
-            format!("schema = 1\n{}", String::from_iter(ids.iter().map(one)))
-        };
-        import(&lane, "autumn.toml", &offers(&["a", "b", "c"]), &[]);
-        let report = import(&lane, "winter.toml", &offers(&["c", "d"]), &["--dry-run"]);
-        let summary = &report["summary"];
-        assert_eq!(
-            (&summary["new"], &summary["unchanged"]),
-            (&json!(1), &json!(1))
-        );
-        assert_eq!(summary["cleared"], json!({ "promotions": 2 }));
-        assert!(
-            summary["notes"].to_string().contains("lacks a, b."),
-            "{report}"
-        );
+#[tokio::test]
+async fn a_preview_names_the_promotions_and_bans_that_a_file_removes() {
+    let store = new_store().await;
+    let lane = &store.lanes[0];
+    let offers = |ids: &[&str]| {
+        let one =
+            |id| format!("[[promotion]]\nid = '{id}'\nname = 'Sale'\ntotal_percent_off = 5\n");
+        format!("schema = 1\n{}", String::from_iter(ids.iter().map(one)))
+    };
+    import(lane, "autumn.toml", &offers(&["a", "b", "c"]), &[]);
+    let report = import(lane, "winter.toml", &offers(&["c", "d"]), &["--dry-run"]);
+    let summary = &report["summary"];
+    assert_eq!(
+        (&summary["new"], &summary["unchanged"]),
+        (&json!(1), &json!(1))
+    );
+    assert_eq!(summary["cleared"], json!({ "promotions": 2 }));
+    assert!(
+        summary["notes"].to_string().contains("lacks a, b."),
+        "{report}"
+    );
 
-        let ban = |goods| format!("[[not_sold]]\ngoods.departments = ['{goods}']");
-        import(&lane, "bans.toml", &ban("wine"), &[]);
-        let report = import(&lane, "bans.toml", &ban("tobacco"), &["--dry-run"]);
-        assert_eq!(report["summary"]["cleared"], json!({ "not_sold": 1 }));
-    });
+    let ban = |goods| format!("[[not_sold]]\ngoods.departments = ['{goods}']");
+    import(lane, "bans.toml", &ban("wine"), &[]);
+    let report = import(lane, "bans.toml", &ban("tobacco"), &["--dry-run"]);
+    assert_eq!(report["summary"]["cleared"], json!({ "not_sold": 1 }));
 }
 
 /// Returns a date that has begun and one that will not begin during the test.
@@ -349,78 +299,64 @@ fn dates(lane_time: model::LocalTime) -> [String; 2] {
     ]
 }
 
-#[test]
-fn written_barcodes_win_and_dated_rows_wait() {
-    runtime().block_on(async {
-        let here = tempfile::tempdir().expect("a folder");
-        let lane = new_store(&here.path().join("lane")).await;
-        let items = "item_id,gtin,description,department,price\n1,0003600029145,Tissue,Home,1.00\n\
-                     2,0004123456782,Jam,Food,2.00\n3,0041234567822,Rice,Food,3.00";
-        for _ in 0..2 {
-            assert_eq!(import(&lane, "items.csv", items, &[])["imported"], 3);
-            for (code, total) in [("0041234567822", "3.00"), ("0004123456782", "2.00")] {
-                assert_eq!(sell(&lane, code).await.totals.total.to_string(), total);
-            }
+#[tokio::test]
+async fn written_barcodes_win_and_dated_rows_wait() {
+    let store = new_store().await;
+    let lane = &store.lanes[0];
+    let items = "item_id,gtin,description,department,price\n1,0003600029145,Tissue,Home,1.00\n\
+                 2,0004123456782,Jam,Food,2.00\n3,0041234567822,Rice,Food,3.00";
+    for _ in 0..2 {
+        assert_eq!(import(lane, "items.csv", items, &[])["imported"], 3);
+        for (code, total) in [("0041234567822", "3.00"), ("0004123456782", "2.00")] {
+            assert_eq!(lane.sell(code).await.totals.total.to_string(), total);
         }
-        let [past, future] = dates(lane.client.view().await.expect("a view").now);
-        let prices = format!("item_id,price,valid_from\n1,4.00,{future}\n1,1.50,{past}");
-        let report = import(&lane, "prices.csv", &prices, &[]);
-        assert_eq!(
-            (&report["imported"], &report["scheduled"]),
-            (&json!(2), &json!(1)),
-            "{report}"
-        );
-        assert_eq!(sell(&lane, "1").await.totals.total.to_string(), "1.50");
-    });
+    }
+    let [past, future] = dates(lane.view().await.now);
+    let prices = format!("item_id,price,valid_from\n1,4.00,{future}\n1,1.50,{past}");
+    let report = import(lane, "prices.csv", &prices, &[]);
+    assert_eq!(
+        (&report["imported"], &report["scheduled"]),
+        (&json!(2), &json!(1)),
+        "{report}"
+    );
+    assert_eq!(lane.sell("1").await.totals.total.to_string(), "1.50");
 }
 
-#[test]
-fn opening_balances_are_imported_once() {
-    runtime().block_on(async {
-        let store = Store::start(2, true).await;
-        let first = &store.lanes[0];
-        let second = &store.lanes[1];
-        let cards = "gift_card_number,balance\nOLD-1,25.00";
-        let refusal = import(first, "cards.csv", cards, &[]).to_string();
-        assert!(refusal.contains("opening_balances_store"), "{refusal}");
-        import(
-            first,
-            "settings.toml",
-            "store_number = '7'\nopening_balances_store = '7'",
-            &[],
-        );
-        let customers = "customer_id,name,points,balance\n77,Ann,1200,35.00";
-        for (lane, new) in [(first, 1), (first, 0), (second, 0)] {
-            assert_eq!(import(lane, "cards.csv", cards, &[])["imported"], new);
-            assert_eq!(import(lane, "customers.csv", customers, &[])["ok"], true);
-            first.wait_replicated().await;
-        }
-        let refusal = import(
-            second,
-            "cards.csv",
-            "gift_card_number,balance\nOLD-2,5",
-            &[],
-        );
-        assert!(
-            refusal.to_string().contains("Import the file there"),
-            "{refusal}"
-        );
-        second.sign_in_as(catalog::Role::Manager).await;
-        let ann = second
-            .client
-            .get_json("/v1/customers/77")
-            .await
-            .expect("Ann")
-            .to_string();
-        assert!(ann.contains(":1200") && ann.contains(":3500"), "{ann}");
-        let card = second
-            .client
-            .get_json("/v1/gift-cards/OLD-1")
-            .await
-            .expect("a balance");
-        assert!(card.to_string().contains(":2500"), "{card}");
-        store.wait_replicated().await;
-        store.wait_uploaded().await;
-        store.assert_verified();
-    });
+#[tokio::test]
+async fn opening_balances_are_imported_once() {
+    let store = start_store(2, true).await;
+    let first = &store.lanes[0];
+    let second = &store.lanes[1];
+    let cards = "gift_card_number,balance\nOLD-1,25.00";
+    let refusal = import(first, "cards.csv", cards, &[]).to_string();
+    assert!(refusal.contains("opening_balances_store"), "{refusal}");
+    import(
+        first,
+        "settings.toml",
+        "store_number = '7'\nopening_balances_store = '7'",
+        &[],
+    );
+    let customers = "customer_id,name,points,balance\n77,Ann,1200,35.00";
+    for (lane, new) in [(first, 1), (first, 0), (second, 0)] {
+        assert_eq!(import(lane, "cards.csv", cards, &[])["imported"], new);
+        assert_eq!(import(lane, "customers.csv", customers, &[])["ok"], true);
+        first.wait_replicated().await;
+    }
+    let refusal = import(
+        second,
+        "cards.csv",
+        "gift_card_number,balance\nOLD-2,5",
+        &[],
+    );
+    assert!(
+        refusal.to_string().contains("Import the file there"),
+        "{refusal}"
+    );
+    second.sign_in_as(Role::Manager).await;
+    let ann = second.get_json("/v1/customers/77").await.to_string();
+    assert!(ann.contains(":1200") && ann.contains(":3500"), "{ann}");
+    let card = second.get_json("/v1/gift-cards/OLD-1").await;
+    assert!(card.to_string().contains(":2500"), "{card}");
+    store.wait_replicated().await;
+    store.assert_complete().await;
 }

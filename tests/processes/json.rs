@@ -6,9 +6,7 @@
 use std::net::TcpListener;
 use std::path::Path;
 
-use harness::sample;
-
-use crate::common::{Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth};
+use crate::common::*;
 
 const DONE: i32 = 0;
 const FAILED: i32 = 1;
@@ -54,7 +52,7 @@ struct Files {
 
 impl Files {
     fn write(dir: &Path) -> Files {
-        let item = sample::parse_items(sample::file_text("items").as_bytes()).remove(0);
+        let item = sample::items().remove(0);
         let id = &item.id.0;
         let basket = format!("item,quantity\n{id},2\n");
         let baskets =
@@ -148,54 +146,52 @@ fn commands_report_a_missing_lane_in_json() {
     check_refused(&["hq", &path("hq"), "--listen", &listen], FAILED, &listen);
 }
 
-#[test]
-fn commands_at_a_running_lane_print_json() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let files = Files::write(store.dir.path());
-        let lane = store.lane_dir(1);
-        let lane = path_str(&lane);
-        check(&["status", lane], DONE, &["store", "lane", "status"]);
-        check(
-            &with_manager_auth(&["invite", lane]),
-            DONE,
-            &["code", "addresses"],
-        );
-        let counts = ["kind", "imported", "problems", "problem_count"];
-        check(
-            &with_manager_auth(&["import", lane, &files.items]),
-            DONE,
-            &counts,
-        );
-        let rows = "item_id,description,department,price,tax\nX1,Soap,grocery,one,none\n";
-        let damaged = write(store.dir.path(), "damaged.csv", rows);
-        check(
-            &with_manager_auth(&["import", lane, &damaged]),
-            ROWS_SKIPPED,
-            &counts,
-        );
-        check_refused(&["import", lane, "none.csv"], FAILED, "none.csv");
-        let nobody = ["--manager", "100"];
-        check_refused(
-            &[&["retire", lane, "9"], &nobody[..]].concat(),
-            FAILED,
-            "no lane '9'",
-        );
-        check_refused(&["recover", lane, "--yes"], FAILED, "the store is working");
-        check(&["verify", lane], DONE, &["checked", "problems"]);
-        let out = store.dir.path().join("journal.jsonl");
-        let written = ["file", "lanes", "entries", "unreadable"];
-        check(&["export", lane, "--out", path_str(&out)], DONE, &written);
+#[tokio::test]
+async fn commands_at_a_running_lane_print_json() {
+    let store = start_store(1, false).await;
+    let files = Files::write(store.dir.path());
+    let lane = store.lane_dir(1);
+    let lane = path_str(&lane);
+    check(&["status", lane], DONE, &["store", "lane", "status"]);
+    check(
+        &with_manager_auth(&["invite", lane]),
+        DONE,
+        &["code", "addresses"],
+    );
+    let counts = ["kind", "imported", "problems", "problem_count"];
+    check(
+        &with_manager_auth(&["import", lane, &files.items]),
+        DONE,
+        &counts,
+    );
+    let rows = "item_id,description,department,price,tax\nX1,Soap,grocery,one,none\n";
+    let damaged = write(store.dir.path(), "damaged.csv", rows);
+    check(
+        &with_manager_auth(&["import", lane, &damaged]),
+        ROWS_SKIPPED,
+        &counts,
+    );
+    check_refused(&["import", lane, "none.csv"], FAILED, "none.csv");
+    let nobody = ["--manager", "100"];
+    check_refused(
+        &[&["retire", lane, "9"], &nobody[..]].concat(),
+        FAILED,
+        "no lane '9'",
+    );
+    check_refused(&["recover", lane, "--yes"], FAILED, "the store is working");
+    check(&["verify", lane], DONE, &["checked", "problems"]);
+    let out = store.path("journal.jsonl");
+    let written = ["file", "lanes", "entries", "unreadable"];
+    check(&["export", lane, "--out", path_str(&out)], DONE, &written);
 
-        let invitation = store.lanes[0].client.invite().await.expect("a code");
-        let dir = store.dir.path().join("second");
-        let mut join = vec!["join", path_str(&dir), "--no-mdns", "--wait", "5"];
-        join.extend(["--peer", &invitation.addresses[0]]);
-        let wrong = [&join[..], &["--code", "0000-0000-0000-0000"]].concat();
-        check_refused(&wrong, FAILED, "Check the code");
-        let right = [&join[..], &["--code", &invitation.code]].concat();
-        check(&right, DONE, &["store", "lane", "number"]);
-    });
+    let invitation = store.lanes[0].invite().await;
+    let dir = store.path("second");
+    let mut join = vec!["join", path_str(&dir), "--no-mdns", "--wait", "5"];
+    join.extend(["--peer", &invitation.addresses[0]]);
+    let wrong = [&join[..], &["--code", "0000-0000-0000-0000"]].concat();
+    check_refused(&wrong, FAILED, "Check the code");
+    let right = [&join[..], &["--code", &invitation.code]].concat();
+    check(&right, DONE, &["store", "lane", "number"]);
 }
 
 /// A usage error must not print anything that a script could mistake for a result.

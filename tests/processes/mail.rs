@@ -6,9 +6,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::mpsc::{Sender, channel};
 
-use serde_json::json;
-
-use crate::common::{Lane, Store, TIMEOUT, plain_items, runtime};
+use crate::common::*;
 
 /// Serves one SMTP connection, accepting mail for every recipient except `nobody`.
 fn serve(mut stream: &TcpStream, inbox: &Sender<String>) -> std::io::Result<()> {
@@ -31,16 +29,7 @@ fn serve(mut stream: &TcpStream, inbox: &Sender<String>) -> std::io::Result<()> 
 }
 
 async fn is_queued(lane: &Lane, to: &str) -> bool {
-    let read = |file| std::fs::read_to_string(lane.dir.join(file)).expect("the lane runs");
-    let address: api::ApiAddress =
-        serde_json::from_str(&read(api::API_ADDRESS_FILE)).expect("an address");
-    let client = reqwest::Client::builder()
-        .no_proxy()
-        .build()
-        .expect("a client");
-    let request = client
-        .post(address.url + "/v1/emails")
-        .bearer_auth(read(api::TOKEN_FILE))
+    let request = api_request(lane, reqwest::Method::POST, "/v1/emails")
         .json(&json!({ "receipt": "1-000001", "to": to }));
     request
         .send()
@@ -50,8 +39,8 @@ async fn is_queued(lane: &Lane, to: &str) -> bool {
         .is_success()
 }
 
-#[test]
-fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
+#[tokio::test]
+async fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = listener.local_addr().expect("an address").port();
     let online = Arc::new(AtomicBool::new(false));
@@ -64,27 +53,37 @@ fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
             }
         }
     });
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        let lane = &mut store.lanes[0];
-        lane.sign_in().await;
-        lane.sell(&plain_items(1)[0]).await;
-        assert!(!is_queued(lane, "ada@example.com").await, "no server yet");
-        let settings = format!("[mail]\nserver = '127.0.0.1'\nport = {port}\nsecurity = 'none'\nfrom = 'shop@example.com'");
-        lane.client.import(Some("settings"), settings.into_bytes(), &mut |_| ()).await.expect("settings");
-        assert!(!is_queued(lane, "ada").await);
-        assert!(is_queued(lane, "nobody@example.com").await);
-        assert!(is_queued(lane, "ada@example.com").await);
-        let warns = |words: &'static str| move |status: &api::LaneStatus| status.warnings.iter().any(|warning| warning.contains(words));
-        lane.wait_for_status("both emails are queued", warns("waiting: 2")).await;
-        lane.crash_and_restart().await;
-        online.store(true, Ordering::SeqCst);
-        let message = arrived.recv_timeout(TIMEOUT).expect("the email");
-        for part in ["To: ada@example.com", "1-000001", "text/plain", "text/html"] {
-            assert!(message.contains(part), "{part}: {message}");
+    let mut store = start_store(1, false).await;
+    let lane = &mut store.lanes[0];
+    lane.sign_in().await;
+    lane.sell(ITEM).await;
+    assert!(!is_queued(lane, "ada@example.com").await, "no server yet");
+    let settings = format!(
+        "[mail]\nserver = '127.0.0.1'\nport = {port}\nsecurity = 'none'\nfrom = 'shop@example.com'"
+    );
+    lane.import("settings", &settings).await;
+    assert!(!is_queued(lane, "ada").await);
+    assert!(is_queued(lane, "nobody@example.com").await);
+    assert!(is_queued(lane, "ada@example.com").await);
+    let warns = |words: &'static str| {
+        move |status: &api::LaneStatus| {
+            status
+                .warnings
+                .iter()
+                .any(|warning| warning.contains(words))
         }
-        lane.wait_for_status("the invalid address is reported", warns("no such user")).await;
-        lane.wait_for_status("only the invalid one is still queued", warns("waiting: 1")).await;
-        assert!(arrived.try_recv().is_err());
-    });
+    };
+    lane.wait_for_status("both emails are queued", warns("waiting: 2"))
+        .await;
+    lane.restart().await;
+    online.store(true, Ordering::SeqCst);
+    let message = arrived.recv_timeout(TIMEOUT).expect("the email");
+    for part in ["To: ada@example.com", "1-000001", "text/plain", "text/html"] {
+        assert!(message.contains(part), "{part}: {message}");
+    }
+    lane.wait_for_status("the invalid address is reported", warns("no such user"))
+        .await;
+    lane.wait_for_status("only the invalid one is still queued", warns("waiting: 1"))
+        .await;
+    assert!(arrived.try_recv().is_err());
 }

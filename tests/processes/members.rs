@@ -1,28 +1,16 @@
 //! Tests membership changes: a wiped disk, a lost majority, dead voters, closing time and the next morning.
 //! Each test uses real processes.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 
-use crate::common::{Lane, Store, path_str, plain_items, run_json, run_lanemesh};
-use api::{LaneProblem, LaneStatus, Mode};
-use catalog::Role;
-use harness::sample;
-use model::{ItemCommand, Refusal};
-use serde_json::{Value, json};
-use testkit::overrides;
-use testkit::syntax::command;
+use api::{LaneStatus, Mode};
+use model::Refusal;
 
-/// Returns the number and PIN of the sample store's manager.
-fn manager() -> (String, String) {
-    let people = sample::employees();
-    let person = people.iter().find(|person| person.role == Role::Manager);
-    let person = person.expect("the sample store has a manager");
-    (person.number.clone(), person.pin.clone())
-}
+use crate::common::*;
 
 async fn is_signed_in(lane: &Lane) -> bool {
-    let view = lane.client.view().await.expect("the lane answers");
+    let view = lane.view().await;
     view.register.cashier.is_some()
 }
 
@@ -39,20 +27,6 @@ async fn sell_and_replicate(lane: &Lane, sales: usize) {
     lane.wait_replicated().await;
 }
 
-/// Creates a new lane in `dir` and joins it to the store that `member` belongs to.
-async fn join(member: &Lane, dir: &Path, name: &str, options: &[&str]) {
-    let invitation = member.client.invite().await.expect("a code");
-    let mut arguments = vec!["join", path_str(dir), "--code", &invitation.code];
-    arguments.extend(["--lane-name", name]);
-    arguments.extend(options);
-    arguments.extend(crate::common::JOIN_OPTIONS);
-    for address in &invitation.addresses {
-        arguments.extend(["--peer", address]);
-    }
-    let joined = run_lanemesh(&arguments);
-    assert!(joined.status.success(), "{joined:?}");
-}
-
 /// Writes a PIN file next to the lane's data directory.
 fn pin_file(lane: &Path, pin: &str) -> String {
     let file = lane.with_extension("pin");
@@ -61,7 +35,7 @@ fn pin_file(lane: &Path, pin: &str) -> String {
 }
 
 fn retire(member: &Lane, lane: u32, pin: &str) -> (i32, Value) {
-    let (number, _) = manager();
+    let number = sample::employee(Role::Manager).number;
     let lane = lane.to_string();
     let file = pin_file(&member.dir, pin);
     let arguments = ["retire", path_str(&member.dir), &lane, "--manager", &number];
@@ -69,7 +43,7 @@ fn retire(member: &Lane, lane: u32, pin: &str) -> (i32, Value) {
 }
 
 fn recover(lane: &Lane, pin: &str) -> (i32, Value) {
-    let (number, _) = manager();
+    let number = sample::employee(Role::Manager).number;
     let file = pin_file(&lane.dir, pin);
     let arguments = [
         "recover",
@@ -87,11 +61,6 @@ fn assert_fails((code, report): (i32, Value), words: &str) {
     assert!(code == 1 && error.contains(words), "{code}: {report}");
 }
 
-fn printed_status(lane: &Lane) -> String {
-    let printed = run_lanemesh(&["status", path_str(&lane.dir)]).stdout;
-    String::from_utf8(printed).expect("text")
-}
-
 fn voter_count(status: &LaneStatus) -> usize {
     status.lanes.iter().filter(|lane| lane.voter).count()
 }
@@ -101,24 +70,18 @@ async fn run(lane: &Lane, commands: &str) {
     if !is_signed_in(lane).await {
         lane.sign_in_as(Role::Manager).await;
     }
-    for words in commands.split(" / ") {
-        lane.execute(command(words)).await;
-    }
+    lane.run_commands(commands).await;
 }
 
 /// Starts a two-lane store whose first lane has sold two gift cards of 25.00, `GC-1` and `GC-2`. A lane may
 /// risk 30.00 per day.
 async fn start_with_gift_cards(with_hq: bool) -> Store {
-    let store = Store::start(2, with_hq).await;
+    let store = start_store(2, with_hq).await;
     let items = "item_id,description,department,price,tax\nkettle,Kettle,Household,28.80,none\n";
-    for (kind, text) in [
-        ("items", items),
-        ("settings", "[offline]\nrisk_max_minor = 3000"),
-    ] {
-        let client = &store.lanes[0].client;
-        let report = client.import(Some(kind), text.into(), &mut |_| ()).await;
-        assert_eq!(report.expect("an import")["problem_count"], 0);
-    }
+    store.lanes[0].import("items", items).await;
+    store.lanes[0]
+        .import("settings", "[offline]\nrisk_max_minor = 3000")
+        .await;
     run(
         &store.lanes[0],
         "sell 20160 no GC-1 / cash / sell 20160 no GC-2 / cash",
@@ -132,14 +95,10 @@ async fn start_with_gift_cards(with_hq: bool) -> Store {
 /// Tries to pay for a kettle with a gift card and cash, without any approval.
 async fn pay_with_card(lane: &Lane, card: &str) -> Result<(), Refusal> {
     run(lane, "scan kettle").await;
-    let paid = match lane
-        .try_execute(command(&format!("with gift-card {card}")))
+    let paid = lane
+        .try_commands(&format!("with gift-card {card}"))
         .await
-    {
-        Ok(_) => Ok(()),
-        Err(LaneProblem::Refused { refusal, .. }) => Err(refusal),
-        Err(problem) => panic!("{problem:?}"),
-    };
+        .map(drop);
     run(lane, if paid.is_ok() { "cash" } else { "void sale" }).await;
     paid
 }
@@ -152,40 +111,34 @@ async fn assert_reunited(store: &Store) {
         lane.wait_for_status("no exception is open", |status| status.exceptions == 0)
             .await;
     }
-    store.wait_uploaded().await;
-    store.assert_verified();
-}
-
-fn assert_verified(dirs: &[PathBuf], hq: Option<PathBuf>) {
-    let mut arguments = vec!["verify"];
-    arguments.extend(dirs.iter().map(|dir| path_str(dir)));
-    if let Some(hq) = &hq {
-        arguments.extend(["--hq", path_str(hq)]);
-    }
-    let (code, report) = run_json(&arguments);
-    assert_eq!((code, &report["ok"]), (0, &Value::Bool(true)), "{report:#}");
+    store.assert_complete().await;
 }
 
 fn has_warning(lane: &LaneStatus, words: &str) -> bool {
     lane.warnings.iter().any(|warning| warning.contains(words))
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
-    let mut store = Store::start(3, true).await;
+    let mut store = start_store(3, true).await;
     sell_and_replicate(&store.lanes[2], 2).await;
     let mut wiped = store.lanes.remove(2);
     wiped.process.kill();
     std::fs::remove_dir_all(&wiped.dir).expect("the folder can be removed");
-    join(&store.lanes[0], &wiped.dir, "Lane 3 again", &[]).await;
-    let again = Lane::start(&wiped.dir).await;
+    join(
+        &store.lanes[0],
+        &wiped.dir,
+        &["--lane-name", "Lane 3 again"],
+    )
+    .await;
+    let again = start_lane(&wiped.dir, &[]).await;
     let (code, refused) = retire(&store.lanes[0], 3, "0");
     assert_eq!(
         (code, &refused["ok"]),
         (1, &Value::Bool(false)),
         "{refused}"
     );
-    let (code, retired) = retire(&store.lanes[0], 3, &manager().1);
+    let (code, retired) = retire(&store.lanes[0], 3, &sample::employee(Role::Manager).pin);
     assert_eq!(
         (code, &retired["number"]),
         (0, &Value::from(3)),
@@ -200,26 +153,23 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
         .await;
     }
     sell_and_replicate(&store.lanes[2], 2).await;
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
-    let mut store = Store::start(3, true).await;
+    let mut store = start_store(3, true).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 2).await;
     }
     store.wait_uploaded().await;
-    let pin = manager().1;
-    let item = plain_items(1).remove(0);
-
+    let pin = sample::employee(Role::Manager).pin;
     // Lane 2 is gone permanently. Lane 1 makes a sale that no other lane sees before it goes down.
     store.lanes[1].process.kill();
     store.lanes[2].process.kill();
-    store.lanes[0].sell(&item).await;
+    store.lanes[0].sell(ITEM).await;
     store.lanes[0].process.kill();
-    let last = Lane::start(&store.lane_dir(3)).await;
+    let last = start_lane(&store.lane_dir(3), &[]).await;
     let (code, unconfirmed) = run_json(&["recover", path_str(&last.dir)]);
     assert_eq!(
         (code, &unconfirmed["waiting_for"]),
@@ -235,13 +185,13 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     let expected = json!({ "ok": true, "epoch": 2, "without": [1, 2] });
     assert_eq!((code, recovered), (0, expected));
     sell_and_replicate(&last, 1).await;
-    let printed = printed_status(&last);
+    let printed = last.run_cli("status", &[]);
     assert!(printed.contains("epoch 2"), "{printed}");
 
     // Lane 1 is repaired. It returns under its own number and brings its sale with it.
-    let repaired = Lane::start(&store.lane_dir(1)).await;
+    let repaired = start_lane(&store.lane_dir(1), &[]).await;
     sell_and_replicate(&repaired, 1).await;
-    assert_eq!(repaired.client.view().await.expect("a view").lane_number, 1);
+    assert_eq!(repaired.view().await.lane_number, 1);
     last.wait_for_status("only lane 2 is missing", |status| {
         status.exceptions == 1 && has_warning(status, "working without Lane 2.")
     })
@@ -256,19 +206,17 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     store.wait_uploaded().await;
     // Two sales on each lane, one offline, and one on each remaining lane afterward.
     assert_eq!(store.receipt_count().await, 3 * 2 + 1 + 2);
-    assert_verified(&[1, 3].map(|n| store.lane_dir(n)), Some(store.hq_dir()));
+    store.assert_verified();
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_store_without_a_manager_continues_without_credentials() {
-    let root = tempfile::tempdir().expect("a temporary folder");
-    let dirs = ["lane-1", "lane-2"].map(|name| root.path().join(name));
-    assert_eq!(run_json(&["store", "create", path_str(&dirs[0])]).0, 0);
-    let mut first = Lane::start(&dirs[0]).await;
-    join(&first, &dirs[1], "Lane 2", &[]).await;
-    let second = Lane::start(&dirs[1]).await;
-    second.wait_replicated().await;
-    first.process.kill();
+    let mut store = start_empty_store().await;
+    store.join_lane(2).await;
+    store.lanes[1].wait_replicated().await;
+    store.lanes[0].process.kill();
+
+    let second = &store.lanes[1];
     let (code, recovered) = run_json(&["recover", path_str(&second.dir), "--yes"]);
     assert_eq!(
         (code, &recovered["without"]),
@@ -286,7 +234,7 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
     let mut store = start_with_gift_cards(true).await;
     store.lanes[0].process.kill();
     let survivor = &store.lanes[1];
-    let pin = manager().1;
+    let pin = sample::employee(Role::Manager).pin;
     let killed = Instant::now();
     assert_fails(retire(survivor, 1, &pin), "lanemesh recover");
     assert!(
@@ -302,7 +250,7 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
         store.lanes[1].process.kill();
     }
 
-    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    store.lanes[0].restart().await;
     let repaired = &store.lanes[0];
     assert!(pay_with_card(repaired, "GC-1").await.is_err());
     repaired
@@ -323,35 +271,35 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
         !closes_cleanly,
         "{refusal:?}"
     );
-    store.lanes[1] = Lane::start(&store.lane_dir(2)).await;
+    store.lanes[1].restart().await;
     assert_reunited(&store).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_repaired_lane_takes_the_newer_state_from_head_office() {
     check_card_pays_once_across_epochs(true).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_repaired_lane_stops_granting_when_head_office_knows_a_newer_epoch() {
     check_card_pays_once_across_epochs(false).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() {
     let mut store = start_with_gift_cards(true).await;
     store.lanes[1].stop();
     store.lanes[0].stop();
-    store.hq.as_mut().expect("head office").0.kill();
+    store.hq_process().kill();
     let is_unconfirmed = |status: &LaneStatus| has_warning(status, "cannot confirm");
-    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    store.lanes[0].restart().await;
     let lane = &mut store.lanes[0];
     lane.wait_for_status("the lane states the risk", is_unconfirmed)
         .await;
     assert_eq!(pay_with_card(lane, "GC-1").await, Ok(()));
 
     // A restart neither asks for a manager nor resets the limit.
-    lane.crash_and_restart().await;
+    lane.restart().await;
     lane.wait_for_status("the lane states the risk again", is_unconfirmed)
         .await;
     let refused = pay_with_card(lane, "GC-2").await;
@@ -362,26 +310,26 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
     run(lane, "scan kettle / with gift-card GC-2 4.00 / cash").await;
 
     // The only other lane confirms that it has not claimed the vote, which lifts the limit.
-    store.lanes[1] = Lane::start(&store.lane_dir(2)).await;
+    store.lanes[1].restart().await;
     store.wait_connected().await;
     run(&store.lanes[0], "scan kettle / with gift-card GC-2 / cash").await;
     store.start_hq().await;
     assert_reunited(&store).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
     let mut store = start_with_gift_cards(false).await;
     store.lanes[0].stop();
     store.lanes[1].stop();
-    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    store.lanes[0].restart().await;
     let first = &store.lanes[0];
     first
         .wait_for_status("the lane names the register to switch on", |status| {
             status.waiting_for == [2] && has_warning(status, "Switch on Lane 2.")
         })
         .await;
-    let printed = printed_status(first);
+    let printed = first.run_cli("status", &[]);
     assert!(printed.contains("waiting for Lane 2"), "{printed}");
     let refused = pay_with_card(first, "GC-1").await;
     assert!(
@@ -389,26 +337,15 @@ async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
         "{refused:?}"
     );
 
-    store.lanes[1] = Lane::start(&store.lane_dir(2)).await;
+    store.lanes[1].restart().await;
     store.wait_connected().await;
     run(&store.lanes[0], "scan kettle / with gift-card GC-1 / cash").await;
     assert_reunited(&store).await;
 }
 
-/// Copies the files in a directory. Subdirectories are not copied.
-fn copy_dir(from: &Path, to: &Path) {
-    std::fs::create_dir(to).expect("the temporary folder can be written");
-    for entry in std::fs::read_dir(from).expect("the folder is there") {
-        let file = entry.expect("the folder can be read");
-        if file.file_type().expect("a file").is_file() {
-            std::fs::copy(file.path(), to.join(file.file_name())).expect("a copy");
-        }
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
-    let mut store = Store::start(3, true).await;
+    let mut store = start_store(3, true).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
@@ -416,7 +353,7 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
     store.lanes[1].stop();
     let copy = original.with_file_name("copy-of-lane-2");
     copy_dir(&original, &copy);
-    store.lanes[1] = Lane::start(&original).await;
+    store.lanes[1].restart().await;
     sell_and_replicate(&store.lanes[1], 1).await;
 
     let (code, refused) = run_json(&["lane", path_str(&copy)]);
@@ -428,19 +365,14 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
     );
 
     // Force the copied lane to start with `--moved`. This has the same effect as cloning the whole disk.
-    let mut clone_lane = Lane::start_with(&copy, &["--moved"]).await;
+    let mut clone_lane = start_lane(&copy, &["--moved"]).await;
     clone_lane
         .wait_for_status("the clone is stopped", |status| {
             let words = "ran as this register with a copy of its disk";
             matches!(&status.mode, Mode::Stopped { reason } if reason.contains(words))
         })
         .await;
-    let item = plain_items(1).remove(0);
-    let scan = model::Command::Item(ItemCommand::Scan {
-        code: item,
-        quantity: None,
-    });
-    let refused = clone_lane.try_execute(scan).await;
+    let refused = clone_lane.try_execute(scan(ITEM)).await;
     assert!(
         matches!(refused, Err(api::LaneProblem::Stopped { .. })),
         "{refused:?}"
@@ -449,8 +381,7 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
         sell_and_replicate(lane, 1).await;
     }
     clone_lane.stop();
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
 }
 
 /// Kills a voter that is not the leader, and returns its lane number.
@@ -465,10 +396,10 @@ async fn kill_a_voter(store: &mut Store) -> u32 {
     number
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_closing_leader_transfers_leadership() {
     // Elections are disabled, so only a leadership transfer can give the store a new leader.
-    let mut store = Store::start_with_overrides(4, true, overrides::NO_ELECTIONS).await;
+    let mut store = start_store_with(4, true, overrides::NO_ELECTIONS).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
@@ -485,16 +416,17 @@ async fn a_closing_leader_transfers_leadership() {
         .await;
         sell_and_replicate(lane, 1).await;
     }
-    store.lanes.push(store.start_lane(&closed.dir).await);
+    store
+        .lanes
+        .push(Lane::start(&store.launcher, &closed.dir, &[]).await);
     store.wait_connected().await;
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
     let overrides = format!("{},dead_after_ms=4000", overrides::FAST);
-    let mut store = Store::start_with_overrides(4, true, &overrides).await;
+    let mut store = start_store_with(4, true, &overrides).await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
@@ -517,7 +449,7 @@ async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
     }
     let leader = store.leader_index().await;
     let mut third = store.lanes.remove(1 - leader);
-    dead.push(third.client.view().await.expect("a view").lane_number);
+    dead.push(third.view().await.lane_number);
     third.process.kill();
     sell_and_replicate(&store.lanes[0], 1).await;
     store.lanes[0]
@@ -527,16 +459,15 @@ async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
         .await;
     for number in dead {
         let dir = store.lane_dir(number as usize);
-        store.lanes.push(Lane::start(&dir).await);
+        store.lanes.push(start_lane(&dir, &[]).await);
     }
     store.wait_connected().await;
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn the_voters_follow_the_open_lanes_through_a_night() {
-    let mut store = Store::start(6, true).await;
+    let mut store = start_store(6, true).await;
     for (index, voters) in [5, 3, 3, 1, 1].into_iter().enumerate() {
         store.lanes[index].stop();
         let last = &store.lanes[5];
@@ -549,16 +480,16 @@ async fn the_voters_follow_the_open_lanes_through_a_night() {
         .await;
         sell_and_replicate(last, 1).await;
     }
-    let printed = printed_status(&store.lanes[5]);
+    let printed = store.lanes[5].run_cli("status", &[]);
     assert_eq!(printed.matches("switched off").count(), 5, "{printed}");
     store.lanes[5].stop();
 
     // Lane 1 closed first and saw none of those sales. It opens alone and takes the vote from head office.
-    store.lanes[0] = Lane::start(&store.lane_dir(1)).await;
+    store.lanes[0].restart().await;
     sell_and_replicate(&store.lanes[0], 1).await;
     assert_eq!(store.receipt_count().await, 6);
     for lane in &mut store.lanes[1..] {
-        *lane = Lane::start(&lane.dir).await;
+        lane.restart().await;
     }
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
@@ -566,11 +497,11 @@ async fn the_voters_follow_the_open_lanes_through_a_night() {
     assert_reunited(&store).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn a_membership_change_survives_a_leader_crash() {
     // Use the production timeouts, so that the membership change starts late enough for this test to observe
     // it.
-    let mut store = Store::start_with_overrides(2, true, overrides::NONE).await;
+    let mut store = start_store_with(2, true, overrides::NONE).await;
     let leader = store.leader_index().await;
     sell_and_replicate(&store.lanes[leader], 2).await;
     // Adding the third lane increases the number of voters from one to three. Kill the leader as soon as that
@@ -582,11 +513,10 @@ async fn a_membership_change_survives_a_leader_crash() {
         })
         .await;
     store.lanes[leader].process.kill();
-    store.lanes[leader] = store.start_lane(&store.lanes[leader].dir).await;
+    store.lanes[leader].restart().await;
     store.wait_connected().await;
     for lane in &store.lanes {
         sell_and_replicate(lane, 1).await;
     }
-    store.wait_uploaded().await;
-    store.assert_verified();
+    store.assert_complete().await;
 }

@@ -1,8 +1,8 @@
 //! Tests a lane's Prometheus metrics.
 
-use std::net::{TcpListener, TcpStream};
+use std::net::TcpStream;
 
-use crate::common::{Lane, Store, plain_items, scan};
+use crate::common::*;
 
 const MANUAL: [&str; 3] = [
     include_str!("../../node/docs/operations/metrics.md"),
@@ -19,29 +19,25 @@ fn value(text: &str, metric: &str, label: &str) -> Option<u64> {
     line.rsplit(' ').next()?.parse().ok()
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[tokio::test]
 async fn metrics_show_sales_and_outages_and_match_the_manual() {
-    let mut store = Store::start(1, true).await;
-    // No other test listens on this address, so the port stays free.
-    let address = TcpListener::bind("127.0.0.94:0")
-        .and_then(|it| it.local_addr())
-        .unwrap();
+    let mut store = start_store(1, true).await;
+    let address = store.reserve_address();
     store.lanes[0].stop();
-    let lane = Lane::start_with(&store.lane_dir(1), &["--metrics", &address.to_string()]).await;
+    let lane = start_lane(&store.lane_dir(1), &["--metrics", &address]).await;
     lane.wait_for_status("synced", |it| it.hq.problem.is_none())
         .await;
-    store.hq.as_mut().expect("head office").0.kill();
+    store.hq_process().kill();
     lane.sign_in().await;
-    lane.sell(&plain_items(1)[0]).await;
+    lane.sell(ITEM).await;
     lane.try_execute(scan("no-such-item")).await.unwrap_err();
     lane.wait_for_status("behind", |it| {
         it.hq.problem.is_some() && it.hq.lag_sales == 1
     })
     .await;
 
-    let _silent_client = TcpStream::connect(address).unwrap();
-    let client = reqwest::Client::builder().no_proxy().build().unwrap();
-    let get = |path| client.get(format!("http://{address}{path}")).send();
+    let _silent_client = TcpStream::connect(&address).unwrap();
+    let get = |path| http().get(format!("http://{address}{path}")).send();
     assert_eq!(get("/v1/view").await.unwrap().status(), 404);
     let text = get("/metrics").await.unwrap().text().await.unwrap();
     for (metric, label, expected) in [

@@ -12,7 +12,7 @@ use providers::{FrameStream, Network, PeerId, Random, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{Frame, JoinRequest, LaneRequest, LaneResponse};
 
-use crate::common::{Store, TIMEOUT, plain_items, runtime};
+use crate::common::*;
 
 struct FixedRandom;
 
@@ -89,61 +89,59 @@ fn send_garbage_on_tcp(addresses: &[String]) {
     assert!(answered.len() < 64, "{answered:?}");
 }
 
-#[test]
-fn refuses_every_request_from_a_non_member() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let lane = &store.lanes[0];
-        lane.sign_in().await;
-        let invitation = lane.client.invite().await.expect("a code");
-        let known = invitation.addresses.iter();
-        let known: Vec<(&str, &str)> = known.filter_map(|a| a.split_once("/p2p/")).collect();
-        let peer = PeerId(known[0].1.to_owned());
-        let addresses: Vec<String> = known
-            .iter()
-            .map(|(address, _)| (*address).to_owned())
-            .collect();
-        send_garbage_on_tcp(&addresses);
+#[tokio::test(flavor = "multi_thread")]
+async fn refuses_every_request_from_a_non_member() {
+    let store = start_store(1, false).await;
+    let lane = &store.lanes[0];
+    lane.sign_in().await;
+    let invitation = lane.invite().await;
+    let known = invitation.addresses.iter();
+    let known: Vec<(&str, &str)> = known.filter_map(|a| a.split_once("/p2p/")).collect();
+    let peer = PeerId(known[0].1.to_owned());
+    let addresses: Vec<String> = known
+        .iter()
+        .map(|(address, _)| (*address).to_owned())
+        .collect();
+    send_garbage_on_tcp(&addresses);
 
-        let stranger = non_member(&peer, &addresses).await;
-        for class in StreamClass::ALL {
-            if class != StreamClass::Join {
-                let opened = with_timeout("a refusal", stranger.open(&peer, class)).await;
-                assert!(opened.is_err(), "{class:?} was opened to a non-member");
-            }
+    let stranger = non_member(&peer, &addresses).await;
+    for class in StreamClass::ALL {
+        if class != StreamClass::Join {
+            let opened = with_timeout("a refusal", stranger.open(&peer, class)).await;
+            assert!(opened.is_err(), "{class:?} was opened to a non-member");
         }
-        // While an invitation is open, a non-member may only request to join.
-        let opened = with_timeout("a stream", stranger.open(&peer, StreamClass::Join)).await;
-        let mut stream = opened.expect("an invitation is open");
-        for (id, request) in (1..).zip(member_requests()) {
-            let description = format!("{request:?}");
-            let answer = send_request(&mut stream, id, request).await;
-            let LaneResponse::Refused { reason } = answer else {
-                panic!("{description}: {answer:?}");
-            };
-            assert_eq!(
-                reason, "this request is not allowed on this stream",
-                "{description}"
-            );
-        }
-        let guess = JoinRequest {
-            invitation: 1,
-            proof: [7; 32],
-            lane: LaneId([9; 16]),
-            lane_name: "Lane 9".to_owned(),
-            supports: ledger::CLUSTER_VERSION,
+    }
+    // While an invitation is open, a non-member may only request to join.
+    let opened = with_timeout("a stream", stranger.open(&peer, StreamClass::Join)).await;
+    let mut stream = opened.expect("an invitation is open");
+    for (id, request) in (1..).zip(member_requests()) {
+        let description = format!("{request:?}");
+        let answer = send_request(&mut stream, id, request).await;
+        let LaneResponse::Refused { reason } = answer else {
+            panic!("{description}: {answer:?}");
         };
-        let answer = send_request(&mut stream, 99, LaneRequest::Join(guess)).await;
-        assert!(matches!(answer, LaneResponse::JoinRefused(_)), "{answer:?}");
-        let garbage = Bytes::from_static(&[0xa7; 300]);
-        stream.sink.send(garbage).await.expect("the stream is open");
-        let end = with_timeout("the end", stream.source.recv()).await;
-        assert!(matches!(end, Ok(None) | Err(_)), "{end:?}");
-        stranger.shutdown().await;
+        assert_eq!(
+            reason, "this request is not allowed on this stream",
+            "{description}"
+        );
+    }
+    let guess = JoinRequest {
+        invitation: 1,
+        proof: [7; 32],
+        lane: LaneId([9; 16]),
+        lane_name: "Lane 9".to_owned(),
+        supports: ledger::CLUSTER_VERSION,
+    };
+    let answer = send_request(&mut stream, 99, LaneRequest::Join(guess)).await;
+    assert!(matches!(answer, LaneResponse::JoinRefused(_)), "{answer:?}");
+    let garbage = Bytes::from_static(&[0xa7; 300]);
+    stream.sink.send(garbage).await.expect("the stream is open");
+    let end = with_timeout("the end", stream.source.recv()).await;
+    assert!(matches!(end, Ok(None) | Err(_)), "{end:?}");
+    stranger.shutdown().await;
 
-        lane.sell(&plain_items(1)[0]).await;
-        store.wait_uploaded().await;
-        assert_eq!(lane.status().await.lanes.len(), 1);
-        store.assert_verified();
-    });
+    lane.sell(ITEM).await;
+    store.wait_uploaded().await;
+    assert_eq!(lane.status().await.lanes.len(), 1);
+    store.assert_verified();
 }

@@ -2,44 +2,32 @@
 
 use std::collections::BTreeSet;
 
-use api::{API_ADDRESS_FILE, ApiAddress, TOKEN_FILE};
 use boon::{Compiler, Schemas};
-use catalog::Role;
-use harness::sample;
-use model::Command;
-use reqwest::{Client, Method, StatusCode, header};
-use serde_json::{Value, json};
+use model::{Command, Pin};
+use reqwest::{Method, StatusCode, header};
 
-use crate::common::{Lane, Store, plain_items, runtime};
+use crate::common::*;
 
 /// A client that validates a lane's API against its OpenAPI description.
-struct ValidatingClient {
-    http: Client,
-    url: String,
-    token: String,
+struct ValidatingClient<'a> {
+    lane: &'a Lane,
     description: Value,
     compiler: Compiler,
     schemas: Schemas,
     tried: BTreeSet<String>,
 }
 
-impl ValidatingClient {
-    async fn connect(lane: &Lane) -> ValidatingClient {
-        let read =
-            |file: &str| std::fs::read_to_string(lane.dir.join(file)).expect("the lane is running");
-        let address: ApiAddress =
-            serde_json::from_str(&read(API_ADDRESS_FILE)).expect("an address");
-        let http = Client::builder().no_proxy().build().expect("a client");
-        let description = http.get(format!("{}/v1/openapi.json", address.url));
+impl ValidatingClient<'_> {
+    async fn connect(lane: &Lane) -> ValidatingClient<'_> {
+        let address = api_address(&lane.dir).expect("the lane is running");
+        let description = http().get(format!("{}/v1/openapi.json", address.url));
         let description = description.send().await.expect("a response");
         let description: Value = description.json().await.expect("a description");
         let mut compiler = Compiler::new();
         let added = compiler.add_resource("openapi.json", description.clone());
         added.expect("the description is a valid resource");
         ValidatingClient {
-            http,
-            url: address.url,
-            token: read(TOKEN_FILE).trim().to_owned(),
+            lane,
             description,
             compiler,
             schemas: Schemas::new(),
@@ -95,12 +83,11 @@ impl ValidatingClient {
         let known = self.known_path(&name, path);
         self.tried.insert(format!("{name} {known}"));
         let pointer = format!("/paths/{}/{name}", known.replace('/', "~1"));
-        let request = self.http.request(method, format!("{}{path}", self.url));
-        let (manager, pin) = person(Role::Manager);
-        let request = request
-            .header("lanemesh-manager", manager)
-            .header("lanemesh-pin", pin);
-        let mut request = request.bearer_auth(&self.token);
+        let request = api_request(self.lane, method, path);
+        let (manager, pin) = credentials(Role::Manager);
+        let mut request = request
+            .header("lanemesh-manager", manager.0)
+            .header("lanemesh-pin", pin.0);
         match body {
             Value::Null => {}
             Value::String(file) => request = request.body(file),
@@ -166,123 +153,147 @@ impl ValidatingClient {
     }
 }
 
-/// Returns the number and PIN of a sample employee with this role.
-fn person(role: Role) -> (String, String) {
-    let mut people = sample::employees().into_iter();
-    let person = people.find(|person| person.role == role);
-    let person = person.expect("the sample store has an employee with each role");
-    (person.number, person.pin)
-}
+#[tokio::test]
+async fn the_api_matches_its_openapi_description() {
+    let store = start_store(1, false).await;
+    let lane = &store.lanes[0];
+    let mut api = ValidatingClient::connect(lane).await;
+    assert_eq!(api.commands(), Command::NAMES.iter().copied().collect());
+    let customer = &sample::customers()[0].id;
+    let (cashier, Pin(cashiers_pin)) = credentials(Role::Cashier);
+    let (manager, Pin(managers_pin)) = credentials(Role::Manager);
 
-#[test]
-fn the_api_matches_its_openapi_description() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let lane = &store.lanes[0];
-        let mut api = ValidatingClient::connect(lane).await;
-        assert_eq!(api.commands(), Command::NAMES.iter().copied().collect());
-        let item = &plain_items(1)[0];
-        let customer = &sample::customers()[0].id;
-        let (cashier, cashiers_pin) = person(Role::Cashier);
-        let (manager, managers_pin) = person(Role::Manager);
-
-        lane.sign_in_as(Role::Cashier).await;
-        api.event(json!({ "type": "scan", "code": item }), "line-added").await;
-        let cheaper = json!({
-            "type": "override-price", "line": 1, "unit_price": "0.50", "reason": "the shelf label says so",
-        });
-        api.assert_refused("/v1/commands", json!({ "command": cheaper })).await;
-        let by_manager = json!({ "employee": manager, "pin": managers_pin });
-        for (answer, body) in [("decline", by_manager.clone()), ("withdraw", Value::Null)] {
-            let request = api.post("/v1/approvals", json!({ "command": cheaper })).await;
-            let id = request["id"].as_str().expect("an id");
-            api.post(&format!("/v1/approvals/{id}/{answer}"), body).await;
-        }
-        let approval = api.post("/v1/approvals", json!({ "command": cheaper })).await;
-        api.get("/v1/approvals").await;
-        let approve = format!("/v1/approvals/{}", approval["id"].as_str().expect("an id"));
-        api.post(&approve, by_manager.clone()).await;
-        api.assert_refused(&approve, by_manager).await;
-        api.event(json!({ "type": "set-customer", "customer": customer }), "customer-set").await;
-        api.get("/v1/why").await;
-        api.get("/v1/view").await;
-        let sold = api.event(json!({ "type": "tender-cash" }), "completed").await;
-        let receipt = sold["receipt"]["id"].as_str().expect("a number");
-        api.event(json!({ "type": "sign-out" }), "signed-out").await;
-
-        lane.sign_in_as(Role::Manager).await;
-        let delivery = json!({
-            "type": "stock", "code": item, "quantity": "5", "operation": { "receive": {} },
-        });
-        api.event(delivery, "stock-moved").await;
-        api.event(json!({ "type": "report-z" }), "reported-z").await;
-        api.event(json!({ "type": "scan", "code": item }), "line-added").await;
-        let quote = json!({ "type": "save-document", "kind": "quote", "until": "2099-12-24" });
-        let saved = api.event(quote, "suspended").await;
-        let ticket = saved["ticket"].as_str().expect("a ticket");
-        for path in [
-            "/v1/view",
-            "/v1/status",
-            "/v1/outages?days=1",
-            "/v1/recordings?days=1",
-            "/v1/committed?seq=1",
-            "/v1/items?search=a",
-            &format!("/v1/items/{item}"),
-            &format!("/v1/prices/{item}"),
-            &format!("/v1/customers?search={customer}"),
-            &format!("/v1/customers/{customer}"),
-            &format!("/v1/customers/{customer}/receipts?limit=1"),
-            &format!("/v1/receipts/{receipt}"),
-            "/v1/reports/x",
-            "/v1/reports/z/1",
-            "/v1/reports/day",
-            "/v1/tickets",
-            "/v1/open-sales",
-            "/v1/reservations",
-            &format!("/v1/tickets/{ticket}"),
-            "/v1/printer",
-            "/v1/stock",
-            "/v1/stock-lists/transfers",
-            "/v1/stock-days/2026-11-27",
-            &format!("/v1/stock/{item}"),
-            "/v1/totals",
-            "/v1/exceptions",
-        ] {
-            api.get(path).await;
-        }
-        let (status, _) = api.send(Method::GET, "/v1/gift-cards/G-1", Value::Null).await;
-        assert_eq!(status, StatusCode::NOT_FOUND);
-
-        api.assert_refused("/v1/printer/jobs", json!({ "receipt": receipt })).await;
-        api.assert_refused("/v1/emails", json!({ "receipt": receipt })).await;
-        api.assert_refused("/v1/printer/jobs/1/cancel", Value::Null).await;
-        api.assert_refused("/v1/printer/jobs/redirect", json!({})).await;
-        let pins = json!({ "pin": cashiers_pin, "new_pin": "73919" });
-        api.post(&format!("/v1/employees/{cashier}/pin"), pins).await;
-        let by_manager = json!({ "manager": manager, "pin": managers_pin });
-        api.get("/v1/author").await;
-        api.get("/v1/backups").await;
-        api.post("/v1/backups", Value::Null).await;
-        api.post("/v1/backups/settings", json!({ "type": "status" })).await;
-        api.post("/v1/office/access", json!({ "type": "status" })).await;
-        let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
-        api.assert_refused("/v1/exceptions/99/settle", decided).await;
-        api.post(&format!("/v1/employees/{cashier}/badge"), by_manager.clone()).await;
-        api.assert_refused("/v1/tokens/without-scopes", by_manager.clone()).await;
-        api.post(&format!("/v1/employees/{cashier}/leave"), by_manager.clone()).await;
-        api.post("/v1/invitations", Value::Null).await;
-        api.assert_refused("/v1/enrollment", json!({ "code": "hq1-" })).await;
-        api.assert_refused("/v1/continue", by_manager.clone()).await;
-        let own = lane.client.view().await.expect("the lane answers").lane;
-        api.assert_refused(&format!("/v1/lanes/{own}/retire"), by_manager).await;
-        let items = Value::from(sample::file_text("items"));
-        let report = api.post("/v1/import?kind=items", items).await;
-        assert_eq!(report["report"]["problem_count"], 0, "{report}");
-
-        let all = api.operations().into_iter();
-        let all = all.map(|(method, path)| format!("{method} {path}"));
-        let untried: Vec<String> = all.filter(|name| !api.tried.contains(name)).collect();
-        // The event stream is not tested, because it never ends. The back office's tests use the links.
-        assert_eq!(untried, ["get /v1/events", "post /v1/office/links"]);
+    lane.sign_in_as(Role::Cashier).await;
+    api.event(json!({ "type": "scan", "code": ITEM }), "line-added")
+        .await;
+    let cheaper = json!({
+        "type": "override-price", "line": 1, "unit_price": "0.50", "reason": "the shelf label says so",
     });
+    api.assert_refused("/v1/commands", json!({ "command": cheaper }))
+        .await;
+    let by_manager = json!({ "employee": manager, "pin": managers_pin });
+    for (answer, body) in [("decline", by_manager.clone()), ("withdraw", Value::Null)] {
+        let request = api
+            .post("/v1/approvals", json!({ "command": cheaper }))
+            .await;
+        let id = request["id"].as_str().expect("an id");
+        api.post(&format!("/v1/approvals/{id}/{answer}"), body)
+            .await;
+    }
+    let approval = api
+        .post("/v1/approvals", json!({ "command": cheaper }))
+        .await;
+    api.get("/v1/approvals").await;
+    let approve = format!("/v1/approvals/{}", approval["id"].as_str().expect("an id"));
+    api.post(&approve, by_manager.clone()).await;
+    api.assert_refused(&approve, by_manager).await;
+    api.event(
+        json!({ "type": "set-customer", "customer": customer }),
+        "customer-set",
+    )
+    .await;
+    api.get("/v1/why").await;
+    api.get("/v1/view").await;
+    let sold = api
+        .event(json!({ "type": "tender-cash" }), "completed")
+        .await;
+    let receipt = sold["receipt"]["id"].as_str().expect("a number");
+    api.event(json!({ "type": "sign-out" }), "signed-out").await;
+
+    lane.sign_in_as(Role::Manager).await;
+    let delivery = json!({
+        "type": "stock", "code": ITEM, "quantity": "5", "operation": { "receive": {} },
+    });
+    api.event(delivery, "stock-moved").await;
+    api.event(json!({ "type": "report-z" }), "reported-z").await;
+    api.event(json!({ "type": "scan", "code": ITEM }), "line-added")
+        .await;
+    let quote = json!({ "type": "save-document", "kind": "quote", "until": "2099-12-24" });
+    let saved = api.event(quote, "suspended").await;
+    let ticket = saved["ticket"].as_str().expect("a ticket");
+    for path in [
+        "/v1/view",
+        "/v1/status",
+        "/v1/outages?days=1",
+        "/v1/recordings?days=1",
+        "/v1/committed?seq=1",
+        "/v1/items?search=a",
+        &format!("/v1/items/{ITEM}"),
+        &format!("/v1/prices/{ITEM}"),
+        &format!("/v1/customers?search={customer}"),
+        &format!("/v1/customers/{customer}"),
+        &format!("/v1/customers/{customer}/receipts?limit=1"),
+        &format!("/v1/receipts/{receipt}"),
+        "/v1/reports/x",
+        "/v1/reports/z/1",
+        "/v1/reports/day",
+        "/v1/tickets",
+        "/v1/open-sales",
+        "/v1/reservations",
+        &format!("/v1/tickets/{ticket}"),
+        "/v1/printer",
+        "/v1/stock",
+        "/v1/stock-lists/transfers",
+        "/v1/stock-days/2026-11-27",
+        &format!("/v1/stock/{ITEM}"),
+        "/v1/totals",
+        "/v1/exceptions",
+    ] {
+        api.get(path).await;
+    }
+    let (status, _) = api
+        .send(Method::GET, "/v1/gift-cards/G-1", Value::Null)
+        .await;
+    assert_eq!(status, StatusCode::NOT_FOUND);
+
+    api.assert_refused("/v1/printer/jobs", json!({ "receipt": receipt }))
+        .await;
+    api.assert_refused("/v1/emails", json!({ "receipt": receipt }))
+        .await;
+    api.assert_refused("/v1/printer/jobs/1/cancel", Value::Null)
+        .await;
+    api.assert_refused("/v1/printer/jobs/redirect", json!({}))
+        .await;
+    let pins = json!({ "pin": cashiers_pin, "new_pin": "73919" });
+    api.post(&format!("/v1/employees/{cashier}/pin"), pins)
+        .await;
+    let by_manager = json!({ "manager": manager, "pin": managers_pin });
+    api.get("/v1/author").await;
+    api.get("/v1/backups").await;
+    api.post("/v1/backups", Value::Null).await;
+    api.post("/v1/backups/settings", json!({ "type": "status" }))
+        .await;
+    api.post("/v1/office/access", json!({ "type": "status" }))
+        .await;
+    let decided = json!({ "manager": manager, "pin": managers_pin, "decision": "In order" });
+    api.assert_refused("/v1/exceptions/99/settle", decided)
+        .await;
+    api.post(
+        &format!("/v1/employees/{cashier}/badge"),
+        by_manager.clone(),
+    )
+    .await;
+    api.assert_refused("/v1/tokens/without-scopes", by_manager.clone())
+        .await;
+    api.post(
+        &format!("/v1/employees/{cashier}/leave"),
+        by_manager.clone(),
+    )
+    .await;
+    api.post("/v1/invitations", Value::Null).await;
+    api.assert_refused("/v1/enrollment", json!({ "code": "hq1-" }))
+        .await;
+    api.assert_refused("/v1/continue", by_manager.clone()).await;
+    let own = lane.view().await.lane;
+    api.assert_refused(&format!("/v1/lanes/{own}/retire"), by_manager)
+        .await;
+    let items = Value::from(sample::file_text("items"));
+    let report = api.post("/v1/import?kind=items", items).await;
+    assert_eq!(report["report"]["problem_count"], 0, "{report}");
+
+    let all = api.operations().into_iter();
+    let all = all.map(|(method, path)| format!("{method} {path}"));
+    let untried: Vec<String> = all.filter(|name| !api.tried.contains(name)).collect();
+    // The event stream is not tested, because it never ends. The back office's tests use the links.
+    assert_eq!(untried, ["get /v1/events", "post /v1/office/links"]);
 }

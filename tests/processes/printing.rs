@@ -1,41 +1,14 @@
 //! Tests receipt printing: which documents print automatically, how jobs queue, and what survives a restart.
 
-use std::time::{Duration, Instant};
-
 use devices::printer::PrinterSimulator;
-use model::{CartCommand, Command, DrawerCommand, SessionCommand};
-use serde_json::Value;
 
-use crate::common::{
-    Lane, Store, TIMEOUT, path_str, plain_items, run_json, run_lanemesh, runtime, with_manager_auth,
-};
-
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
+use crate::common::*;
 
 /// Restarts a store's only lane with this printer.
 async fn attach_printer(store: &mut Store, printer: &str) {
     let lane = &mut store.lanes[0];
-    lane.stop();
-    *lane = Lane::start_with(&lane.dir.clone(), &["--printer", printer]).await;
+    lane.reopen(&["--printer", printer]).await;
     lane.sign_in().await;
-}
-
-async fn wait_until(description: &str, condition: impl Fn() -> bool) {
-    let started = Instant::now();
-    while !condition() {
-        assert!(started.elapsed() < TIMEOUT, "{description}");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
-/// Restarts a store's only lane with this printer attached.
-async fn last_receipt(lane: &Lane) -> String {
-    let view = lane.client.view().await.expect("a view");
-    view.register
-        .last_receipt
-        .expect("a receipt")
-        .id
-        .to_string()
 }
 
 async fn queued_jobs(lane: &Lane) -> u64 {
@@ -45,300 +18,254 @@ async fn queued_jobs(lane: &Lane) -> u64 {
         .map_or(0, |printer| printer.waiting)
 }
 
-#[test]
-fn a_receipt_prints_once_and_the_drawer_opens() {
-    runtime().block_on(async {
-        let simulator = PrinterSimulator::start(0).expect("a free port");
-        let mut store = Store::start(1, false).await;
-        // Sales made before the printer was attached are not printed.
-        store.lanes[0].sign_in().await;
-        let item = plain_items(1).remove(0);
-        store.lanes[0].sell(&item).await;
-        store.lanes[0]
-            .execute(Command::Session(SessionCommand::SignOut))
-            .await;
-        attach_printer(&mut store, &simulator.address().to_string()).await;
-        let lane = &store.lanes[0];
-        lane.sell(&item).await;
-        wait_until("a receipt", || simulator.printouts().len() == 1).await;
-        wait_until("the drawer", || simulator.drawer_pulse_count() == 1).await;
-        let id = last_receipt(lane).await;
-        let printouts = simulator.printouts();
-        assert!(
-            printouts[0].contains(&id) && printouts[0].contains("|1R2"),
-            "{printouts:?}"
-        );
-        assert!(!printouts[0].contains("REPRINT"), "{printouts:?}");
+#[tokio::test]
+async fn a_receipt_prints_once_and_the_drawer_opens() {
+    let simulator = PrinterSimulator::start(0).expect("a free port");
+    let mut store = start_store(1, false).await;
+    // Sales made before the printer was attached are not printed.
+    store.lanes[0].sign_in().await;
+    store.lanes[0].sell(ITEM).await;
+    store.lanes[0].run_commands("out").await;
+    attach_printer(&mut store, &simulator.address().to_string()).await;
+    let lane = &store.lanes[0];
+    lane.sell(ITEM).await;
+    wait_until("a receipt", async || simulator.printouts().len() == 1).await;
+    wait_until("the drawer", async || simulator.drawer_pulse_count() == 1).await;
+    let id = lane.last_receipt().await.id.to_string();
+    let printouts = simulator.printouts();
+    assert!(
+        printouts[0].contains(&id) && printouts[0].contains("|1R2"),
+        "{printouts:?}"
+    );
+    assert!(!printouts[0].contains("REPRINT"), "{printouts:?}");
 
-        let suspended = Command::Cart(CartCommand::Suspend);
-        lane.scan(&item).await;
-        lane.execute(suspended).await;
-        wait_until("a ticket", || simulator.printouts().len() == 2).await;
-        let no_sale = Command::Drawer(DrawerCommand::NoSale {
-            reason: "change for a customer".to_owned(),
-        });
-        lane.execute(no_sale).await;
-        wait_until("the drawer", || simulator.drawer_pulse_count() == 2).await;
+    lane.scan(ITEM).await;
+    lane.run_commands("suspend").await;
+    wait_until("a ticket", async || simulator.printouts().len() == 2).await;
+    lane.run_commands("no sale change for a customer").await;
+    wait_until("the drawer", async || simulator.drawer_pulse_count() == 2).await;
 
-        let printed = run_lanemesh(&["printer", path_str(&lane.dir), "--receipt", &id]);
-        assert!(printed.status.success(), "{printed:?}");
-        wait_until("a reprint", || simulator.printouts().len() == 3).await;
-        assert!(simulator.printouts()[2].contains("REPRINT"));
-        let (code, output) = run_json(&["printer", path_str(&lane.dir), "--receipt", "9-9"]);
-        assert_eq!((code, output["ok"].as_bool()), (1, Some(false)), "{output}");
-    });
+    lane.run_cli("printer", &["--receipt", &id]);
+    wait_until("a reprint", async || simulator.printouts().len() == 3).await;
+    assert!(simulator.printouts()[2].contains("REPRINT"));
+    let (code, output) = run_json(&["printer", path_str(&lane.dir), "--receipt", "9-9"]);
+    assert_eq!((code, output["ok"].as_bool()), (1, Some(false)), "{output}");
 }
 
-#[test]
-fn queued_receipts_survive_a_crash() {
-    runtime().block_on(async {
-        let simulator = PrinterSimulator::start(0).expect("a free port");
-        let mut store = Store::start(1, false).await;
-        let at = simulator.address().to_string();
-        attach_printer(&mut store, &at).await;
-        simulator.set_rows_left(Some(0));
-        let item = plain_items(1).remove(0);
-        for _ in 0..3 {
-            store.lanes[0].sell(&item).await;
-        }
-        let lane = &mut store.lanes[0];
-        lane.wait_for_status("the lane reports why nothing prints", |status| {
-            status.printer.as_ref().is_some_and(|printer| {
-                let error_text = printer.error.as_deref().unwrap_or_default();
-                printer.waiting == 3 && error_text.contains("out of paper")
-            })
+#[tokio::test]
+async fn queued_receipts_survive_a_crash() {
+    let simulator = PrinterSimulator::start(0).expect("a free port");
+    let mut store = start_store(1, false).await;
+    let at = simulator.address().to_string();
+    attach_printer(&mut store, &at).await;
+    simulator.set_rows_left(Some(0));
+    for _ in 0..3 {
+        store.lanes[0].sell(ITEM).await;
+    }
+    let lane = &mut store.lanes[0];
+    lane.wait_for_status("the lane reports why nothing prints", |status| {
+        status.printer.as_ref().is_some_and(|printer| {
+            let error_text = printer.error.as_deref().unwrap_or_default();
+            printer.waiting == 3 && error_text.contains("out of paper")
         })
-        .await;
-        // The drawer still opens.
-        wait_until("the drawer", || simulator.drawer_pulse_count() > 0).await;
+    })
+    .await;
+    // The drawer still opens.
+    wait_until("the drawer", async || simulator.drawer_pulse_count() > 0).await;
 
-        lane.process.kill();
-        let pulses = simulator.drawer_pulse_count();
-        *lane = Lane::start_with(&lane.dir.clone(), &["--printer", &at]).await;
-        assert_eq!(queued_jobs(lane).await, 3);
-        let (code, output) = run_json(&["printer", path_str(&lane.dir), "--cancel", "2"]);
-        assert_eq!(
-            (code, output["jobs"].as_array().map(Vec::len)),
-            (0, Some(2)),
-            "{output}"
-        );
+    lane.process.kill();
+    let pulses = simulator.drawer_pulse_count();
+    lane.reopen(&["--printer", &at]).await;
+    assert_eq!(queued_jobs(lane).await, 3);
+    let (code, output) = run_json(&["printer", path_str(&lane.dir), "--cancel", "2"]);
+    assert_eq!(
+        (code, output["jobs"].as_array().map(Vec::len)),
+        (0, Some(2)),
+        "{output}"
+    );
 
-        simulator.set_rows_left(None);
-        wait_until("two receipts", || simulator.printouts().len() == 2).await;
-        lane.wait_for_status("the queue is empty", |status| {
-            status
-                .printer
-                .as_ref()
-                .is_some_and(|p| p.waiting == 0 && p.error.is_none())
-        })
-        .await;
-        assert!(!simulator.printouts().concat().contains("REPRINT"));
-        assert_eq!(
-            simulator.drawer_pulse_count(),
-            pulses,
-            "the drawer does not open for earlier sales"
-        );
-        lane.stop();
-        store.assert_verified();
-    });
+    simulator.set_rows_left(None);
+    wait_until("two receipts", async || simulator.printouts().len() == 2).await;
+    lane.wait_for_status("the queue is empty", |status| {
+        status
+            .printer
+            .as_ref()
+            .is_some_and(|p| p.waiting == 0 && p.error.is_none())
+    })
+    .await;
+    assert!(!simulator.printouts().concat().contains("REPRINT"));
+    assert_eq!(
+        simulator.drawer_pulse_count(),
+        pulses,
+        "the drawer does not open for earlier sales"
+    );
+    lane.stop();
+    store.assert_verified();
 }
 
-#[test]
-fn a_lane_can_print_into_a_file_and_only_on_request() {
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        let printouts = store.dir.path().join("printouts.txt");
-        attach_printer(&mut store, path_str(&printouts)).await;
-        let lane = &store.lanes[0];
-        let item = plain_items(1).remove(0);
-        lane.sell(&item).await;
-        let written = || std::fs::read_to_string(&printouts).unwrap_or_default();
-        wait_until("a receipt", || !written().is_empty()).await;
-        let settings = b"receipts_on_request = true\nstore_name = \"Quiet store\"\n".to_vec();
-        let report = lane
-            .client
-            .import(Some("settings"), settings, &mut |_| ())
-            .await;
-        assert_eq!(report.expect("settings")["problem_count"], 0);
-        lane.wait_for_view("the new name", |view| view.store_name == "Quiet store")
-            .await;
-        let before = written();
-        lane.sell(&item).await;
-        let id = last_receipt(lane).await;
-        let requested = run_lanemesh(&["printer", path_str(&lane.dir), "--receipt", &id]);
-        assert!(requested.status.success(), "{requested:?}");
-        wait_until("the requested receipt", || written() != before).await;
-        let fresh = written().split_off(before.len());
-        assert_eq!(fresh.matches("Quiet store").count(), 1, "{fresh}");
-    });
+#[tokio::test]
+async fn a_lane_can_print_into_a_file_and_only_on_request() {
+    let mut store = start_store(1, false).await;
+    let printouts = store.path("printouts.txt");
+    attach_printer(&mut store, path_str(&printouts)).await;
+    let lane = &store.lanes[0];
+    lane.sell(ITEM).await;
+    let written = || std::fs::read_to_string(&printouts).unwrap_or_default();
+    wait_until("a receipt", async || !written().is_empty()).await;
+    let settings = "receipts_on_request = true\nstore_name = \"Quiet store\"\n";
+    lane.import("settings", settings).await;
+    lane.wait_for_view("the new name", |view| view.store_name == "Quiet store")
+        .await;
+    let before = written();
+    lane.sell(ITEM).await;
+    let id = lane.last_receipt().await.id.to_string();
+    lane.run_cli("printer", &["--receipt", &id]);
+    wait_until("the requested receipt", async || written() != before).await;
+    let fresh = written().split_off(before.len());
+    assert_eq!(fresh.matches("Quiet store").count(), 1, "{fresh}");
 }
 
 /// A black 16×16 square, as a PNG file.
 const LOGO: &[u8] = include_bytes!("logo.png");
 
-#[test]
-fn receipts_have_the_logo_and_related_documents_can_be_printed() {
-    runtime().block_on(async {
-        let simulator = PrinterSimulator::start(0).expect("a free port");
-        let mut store = Store::start(1, false).await;
-        attach_printer(&mut store, &simulator.address().to_string()).await;
-        let lane = &store.lanes[0];
-        let dir = store.dir.path();
-        let settings = dir.join("settings.toml");
-        let output = "store_name = \"Logo store\"\nreceipt_logo = \"logo.png\"\n\
-                    receipt_qr = \"https://example.com/{receipt}\"\n";
-        std::fs::write(&settings, output).expect("a file");
-        let import = with_manager_auth(&["import", path_str(&lane.dir), path_str(&settings)]);
-        let missing = run_lanemesh(&import);
-        let error = String::from_utf8_lossy(&missing.stderr).into_owned();
-        assert!(
-            !missing.status.success() && error.contains("logo.png"),
-            "{error}"
-        );
-        std::fs::write(dir.join("logo.png"), LOGO).expect("a file");
-        let imported = run_lanemesh(&import);
-        assert!(imported.status.success(), "{imported:?}");
-        lane.wait_for_view("the new name", |view| view.store_name == "Logo store")
-            .await;
+#[tokio::test]
+async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
+    let simulator = PrinterSimulator::start(0).expect("a free port");
+    let mut store = start_store(1, false).await;
+    attach_printer(&mut store, &simulator.address().to_string()).await;
+    let lane = &store.lanes[0];
+    let dir = store.dir.path();
+    let settings = dir.join("settings.toml");
+    let output = "store_name = \"Logo store\"\nreceipt_logo = \"logo.png\"\n\
+                receipt_qr = \"https://example.com/{receipt}\"\n";
+    std::fs::write(&settings, output).expect("a file");
+    let import = with_manager_auth(&["import", path_str(&lane.dir), path_str(&settings)]);
+    let missing = run_lanemesh(&import);
+    let error = String::from_utf8_lossy(&missing.stderr).into_owned();
+    assert!(
+        !missing.status.success() && error.contains("logo.png"),
+        "{error}"
+    );
+    std::fs::write(dir.join("logo.png"), LOGO).expect("a file");
+    run_ok(&import);
+    lane.wait_for_view("the new name", |view| view.store_name == "Logo store")
+        .await;
 
-        let item = plain_items(1).remove(0);
-        lane.sell(&item).await;
-        let id = last_receipt(lane).await;
-        wait_until("a receipt", || simulator.printouts().len() == 1).await;
-        let printout = simulator.printouts().remove(0);
-        // Expect the logo and a QR code. The QR code is 29 modules wide at 6 dots per module, and is printed
-        // in bands of 64 rows.
-        assert!(printout.starts_with("[16 by 16 dots]\n"), "{printout}");
-        assert_eq!(printout.matches("[176 by ").count(), 3, "{printout}");
-        let page = lane
-            .client
-            .get_text(&format!("/v1/receipts/{id}?format=html"))
-            .await
-            .expect("a page");
-        assert!(page.contains("data:image/png;base64,"), "{page}");
-        let link = "<a href=\"https://example.com/1-000001-";
-        assert!(page.contains(link), "{page}");
+    lane.sell(ITEM).await;
+    let id = lane.last_receipt().await.id.to_string();
+    wait_until("a receipt", async || simulator.printouts().len() == 1).await;
+    let printout = simulator.printouts().remove(0);
+    // Expect the logo and a QR code. The QR code is 29 modules wide at 6 dots per module, and is printed
+    // in bands of 64 rows.
+    assert!(printout.starts_with("[16 by 16 dots]\n"), "{printout}");
+    assert_eq!(printout.matches("[176 by ").count(), 3, "{printout}");
+    let page = lane
+        .get_text(&format!("/v1/receipts/{id}?format=html"))
+        .await;
+    assert!(page.contains("data:image/png;base64,"), "{page}");
+    let link = "<a href=\"https://example.com/1-000001-";
+    assert!(page.contains(link), "{page}");
 
-        let gift = run_lanemesh(&["printer", path_str(&lane.dir), "--gift-receipt", &id]);
-        assert!(gift.status.success(), "{gift:?}");
-        wait_until("a gift receipt", || simulator.printouts().len() == 2).await;
-        let printout = simulator.printouts().remove(1);
-        assert!(printout.contains("GIFT RECEIPT"), "{printout}");
-        assert!(printout.contains("|1G1"), "{printout}");
-        // The sale was paid in cash and had no refund, so there is no card slip.
-        let (code, output) = run_json(&["printer", path_str(&lane.dir), "--card-slip", &id]);
-        let error = output["error"].as_str().unwrap_or_default();
-        assert!(
-            code == 1 && error.contains("not available for this receipt"),
-            "{output}"
-        );
-        let gift = lane
-            .client
-            .get_text(&format!("/v1/receipts/{id}?attachment=gift-receipt"))
-            .await
-            .expect("a text");
-        assert!(gift.contains("GIFT RECEIPT"), "{gift}");
-    });
+    lane.run_cli("printer", &["--gift-receipt", &id]);
+    wait_until("a gift receipt", async || simulator.printouts().len() == 2).await;
+    let printout = simulator.printouts().remove(1);
+    assert!(printout.contains("GIFT RECEIPT"), "{printout}");
+    assert!(printout.contains("|1G1"), "{printout}");
+    // The sale was paid in cash and had no refund, so there is no card slip.
+    let (code, output) = run_json(&["printer", path_str(&lane.dir), "--card-slip", &id]);
+    let error = output["error"].as_str().unwrap_or_default();
+    assert!(
+        code == 1 && error.contains("not available for this receipt"),
+        "{output}"
+    );
+    let gift = lane
+        .get_text(&format!("/v1/receipts/{id}?attachment=gift-receipt"))
+        .await;
+    assert!(gift.contains("GIFT RECEIPT"), "{gift}");
 }
 
 async fn restart_with_printer(lane: &mut Lane, printer: &PrinterSimulator) {
-    lane.stop();
     let at = printer.address().to_string();
-    *lane = Lane::start_with(&lane.dir.clone(), &["--printer", &at]).await;
+    lane.reopen(&["--printer", &at]).await;
 }
 
 /// Retries a command until its result satisfies `is_wanted`. This is needed because a lane that has just
 /// started takes a moment to identify the running process of each peer.
 async fn run_until(arguments: &[&str], is_wanted: impl Fn(i32, &str) -> bool) -> (i32, Value) {
-    let started = Instant::now();
-    loop {
-        let (code, output) = run_json(arguments);
-        let error_text = output["error"].as_str().unwrap_or_default();
-        if is_wanted(code, error_text) || started.elapsed() > TIMEOUT {
-            return (code, output);
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
+    wait_for(
+        "the expected result",
+        async || run_json(arguments),
+        |(code, output)| is_wanted(*code, output["error"].as_str().unwrap_or_default()),
+    )
+    .await
+}
+
+#[tokio::test]
+async fn queued_jobs_can_be_redirected_to_another_lane() {
+    let [first, second] = [0, 0].map(|port| PrinterSimulator::start(port).expect("a port"));
+    let mut store = start_store(2, false).await;
+    restart_with_printer(&mut store.lanes[0], &first).await;
+    store.wait_connected().await;
+    first.set_rows_left(Some(0));
+    let lane = &store.lanes[0];
+    lane.sign_in().await;
+    for _ in 0..2 {
+        lane.sell(ITEM).await;
     }
+    let stuck = |status: &api::LaneStatus| {
+        let printer = status.printer.as_ref();
+        printer.is_some_and(|printer| printer.waiting == 2 && printer.error.is_some())
+    };
+    lane.wait_for_status("both jobs are queued", stuck).await;
+    let dir = lane.dir.clone();
+    let redirect = ["printer", path_str(&dir), "--redirect"];
+    let has_none = |code, error_text: &str| code == 1 && error_text.contains("it has no printer");
+    run_until(&redirect, has_none).await;
+    assert_eq!(queued_jobs(lane).await, 2);
+
+    restart_with_printer(&mut store.lanes[1], &second).await;
+    store.wait_connected().await;
+    let (code, output) = run_until(&redirect, |code, _| code == 0).await;
+    assert_eq!(
+        (code, output["sent"]["jobs"].as_u64()),
+        (0, Some(2)),
+        "{output}"
+    );
+    assert_eq!(output["sent"]["lane_number"].as_u64(), Some(2), "{output}");
+    wait_until("both receipts", async || second.printouts().len() == 2).await;
+    let printouts = second.printouts().concat();
+    for barcode in ["|1R1", "|1R2"] {
+        assert_eq!(printouts.matches(barcode).count(), 1, "{printouts}");
+    }
+    assert!(!printouts.contains("REPRINT"), "{printouts}");
+
+    // The local queue is now empty, and the next sale prints locally once there is paper.
+    first.set_rows_left(None);
+    store.lanes[0].sell(ITEM).await;
+    wait_until("the third receipt", async || first.printouts().len() == 1).await;
+    assert!(first.printouts()[0].contains("|1R3"));
+    let (code, output) = run_json(&redirect);
+    let error_text = output["error"].as_str().unwrap_or_default();
+    assert!(
+        code == 1 && error_text.contains("No print jobs are waiting"),
+        "{output}"
+    );
 }
 
-#[test]
-fn queued_jobs_can_be_redirected_to_another_lane() {
-    runtime().block_on(async {
-        let [first, second] = [0, 0].map(|port| PrinterSimulator::start(port).expect("a port"));
-        let mut store = Store::start(2, false).await;
-        restart_with_printer(&mut store.lanes[0], &first).await;
-        store.wait_connected().await;
-        first.set_rows_left(Some(0));
-        let item = plain_items(1).remove(0);
-        let lane = &store.lanes[0];
-        lane.sign_in().await;
-        for _ in 0..2 {
-            lane.sell(&item).await;
-        }
-        let stuck = |status: &api::LaneStatus| {
-            let printer = status.printer.as_ref();
-            printer.is_some_and(|printer| printer.waiting == 2 && printer.error.is_some())
-        };
-        lane.wait_for_status("both jobs are queued", stuck).await;
-        let dir = lane.dir.clone();
-        let redirect = ["printer", path_str(&dir), "--redirect"];
-        let has_none =
-            |code, error_text: &str| code == 1 && error_text.contains("it has no printer");
-        let (code, output) = run_until(&redirect, has_none).await;
-        let error_text = output["error"].as_str().unwrap_or_default();
-        assert!(has_none(code, error_text), "{output}");
-        assert_eq!(queued_jobs(lane).await, 2);
-
-        restart_with_printer(&mut store.lanes[1], &second).await;
-        store.wait_connected().await;
-        let (code, output) = run_until(&redirect, |code, _| code == 0).await;
-        assert_eq!(
-            (code, output["sent"]["jobs"].as_u64()),
-            (0, Some(2)),
-            "{output}"
-        );
-        assert_eq!(output["sent"]["lane_number"].as_u64(), Some(2), "{output}");
-        wait_until("both receipts", || second.printouts().len() == 2).await;
-        let printouts = second.printouts().concat();
-        for barcode in ["|1R1", "|1R2"] {
-            assert_eq!(printouts.matches(barcode).count(), 1, "{printouts}");
-        }
-        assert!(!printouts.contains("REPRINT"), "{printouts}");
-
-        // The local queue is now empty, and the next sale prints locally once there is paper.
-        first.set_rows_left(None);
-        store.lanes[0].sell(&item).await;
-        wait_until("the third receipt", || first.printouts().len() == 1).await;
-        assert!(first.printouts()[0].contains("|1R3"));
-        let (code, output) = run_json(&redirect);
-        let error_text = output["error"].as_str().unwrap_or_default();
-        assert!(
-            code == 1 && error_text.contains("No print jobs are waiting"),
-            "{output}"
-        );
-    });
-}
-
-#[test]
-fn jobs_are_redirected_automatically_if_configured() {
-    runtime().block_on(async {
-        let [first, second] = [0, 0].map(|port| PrinterSimulator::start(port).expect("a port"));
-        let mut store = Store::start(2, false).await;
-        restart_with_printer(&mut store.lanes[0], &first).await;
-        restart_with_printer(&mut store.lanes[1], &second).await;
-        store.wait_connected().await;
-        first.set_rows_left(Some(0));
-        let lane = &store.lanes[0];
-        let settings = b"print_redirect_after_s = 1\nstore_name = \"Two\"\n".to_vec();
-        let report = lane
-            .client
-            .import(Some("settings"), settings, &mut |_| ())
-            .await;
-        assert_eq!(report.expect("settings")["problem_count"], 0);
-        lane.sign_in().await;
-        lane.sell(&plain_items(1).remove(0)).await;
-        wait_until("the receipt", || second.printouts().len() == 1).await;
-        assert!(!second.printouts()[0].contains("REPRINT"));
-        assert!(first.printouts().is_empty());
-    });
+#[tokio::test]
+async fn jobs_are_redirected_automatically_if_configured() {
+    let [first, second] = [0, 0].map(|port| PrinterSimulator::start(port).expect("a port"));
+    let mut store = start_store(2, false).await;
+    restart_with_printer(&mut store.lanes[0], &first).await;
+    restart_with_printer(&mut store.lanes[1], &second).await;
+    store.wait_connected().await;
+    first.set_rows_left(Some(0));
+    let lane = &store.lanes[0];
+    let settings = "print_redirect_after_s = 1\nstore_name = \"Two\"\n";
+    lane.import("settings", settings).await;
+    lane.sign_in().await;
+    lane.sell(ITEM).await;
+    wait_until("the receipt", async || second.printouts().len() == 1).await;
+    assert!(!second.printouts()[0].contains("REPRINT"));
+    assert!(first.printouts().is_empty());
 }

@@ -1,21 +1,13 @@
 //! Tests publishing from head office. Prices change at every lane, including lanes that were closed at the
 //! time, and a head office outage loses nothing.
 
-use serde_json::Value;
-
-use crate::common::{Lane, Store, path_str, run_json, runtime, stop};
-
-/// Runs a `lanemesh hq` subcommand against the store's head office.
-pub fn run_hq_command(store: &Store, arguments: &[&str]) -> (i32, Value) {
-    run_json(&[&["hq"], arguments, &["--dir", path_str(&store.hq_dir())]].concat())
-}
+use crate::common::*;
 
 /// Publishes an item's price to every store, or just to the store given in `only`.
 fn publish(store: &Store, price: &str, only: Option<&str>) -> (i32, Value) {
-    let file = store.dir.path().join("new-prices.csv");
     let rows = format!("item_id,description,department,price\nnew-jam,New jam,Pantry,{price}\n");
-    std::fs::write(&file, rows).expect("a file of prices");
-    let mut arguments = vec!["publish", path_str(&file), "--author", "Ada"];
+    let file = store.write("new-prices.csv", &rows);
+    let mut arguments = vec!["publish", &file, "--author", "Ada"];
     arguments.extend(only.iter().flat_map(|store| ["--store", store]));
     run_hq_command(store, &arguments)
 }
@@ -25,107 +17,90 @@ async fn price_after(lane: &Lane, number: u64) -> i64 {
     let description = "the publication is in effect";
     lane.wait_for_status(description, |status| status.hq.published == number)
         .await;
-    let item = lane
-        .client
-        .get_json("/v1/items/new-jam")
-        .await
-        .expect("the item exists");
+    let item = lane.get_json("/v1/items/new-jam").await;
     item["price"]["minor"].as_i64().expect("a price")
 }
 
-#[test]
-fn publications_take_effect_at_every_lane() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, true).await;
-        let (code, published) = publish(&store, "2.50", None);
-        assert_eq!((code, &published["number"]), (0, &Value::from(1)));
-        for lane in &store.lanes {
-            assert_eq!(price_after(lane, 1).await, 250);
-        }
-        let elsewhere = "00".repeat(16);
-        assert_ne!(publish(&store, "9.99", Some(&elsewhere)).0, 0);
+#[tokio::test]
+async fn publications_take_effect_at_every_lane() {
+    let mut store = start_store(2, true).await;
+    let (code, published) = publish(&store, "2.50", None);
+    assert_eq!((code, &published["number"]), (0, &Value::from(1)));
+    for lane in &store.lanes {
+        assert_eq!(price_after(lane, 1).await, 250);
+    }
+    let elsewhere = "00".repeat(16);
+    assert_ne!(publish(&store, "9.99", Some(&elsewhere)).0, 0);
 
-        // Close a lane, then stop and restart head office.
-        store.lanes[1].stop();
-        assert_eq!(publish(&store, "2.60", None).0, 0);
-        if let Some((hq, _)) = &mut store.hq {
-            stop(hq);
-        }
-        store.lanes[0].sign_in().await;
-        store.lanes[0].sell("new-jam").await;
-        store.start_hq().await;
-        assert_eq!(price_after(&store.lanes[0], 2).await, 260);
-        let dir = store.lanes[1].dir.clone();
-        store.lanes[1] = Lane::start(&dir).await;
-        assert_eq!(price_after(&store.lanes[1], 2).await, 260);
+    // Close a lane, then stop and restart head office.
+    store.lanes[1].stop();
+    assert_eq!(publish(&store, "2.60", None).0, 0);
+    store.hq_process().stop();
+    store.lanes[0].sign_in().await;
+    store.lanes[0].sell("new-jam").await;
+    store.start_hq().await;
+    assert_eq!(price_after(&store.lanes[0], 2).await, 260);
+    store.lanes[1].restart().await;
+    assert_eq!(price_after(&store.lanes[1], 2).await, 260);
 
-        let file = store.dir.path().join("cheaper.csv");
-        std::fs::write(&file, "item_id,price\nnew-jam,1.00\n").expect("a file of prices");
-        let (code, preview) = run_hq_command(&store, &["publish", path_str(&file), "--dry-run"]);
-        let summary = &preview["preview"];
-        assert_eq!(
-            (code, &summary["changes"]),
-            (0, &serde_json::json!({ "price": 1 })),
-            "{preview}"
-        );
+    let file = store.write("cheaper.csv", "item_id,price\nnew-jam,1.00\n");
+    let (code, preview) = run_hq_command(&store, &["publish", &file, "--dry-run"]);
+    let summary = &preview["preview"];
+    assert_eq!(
+        (code, &summary["changes"]),
+        (0, &json!({ "price": 1 })),
+        "{preview}"
+    );
 
-        assert_eq!(run_hq_command(&store, &["withdraw", "2"]).0, 0);
-        for lane in &store.lanes {
-            assert_eq!(price_after(lane, 3).await, 250);
-        }
+    assert_eq!(run_hq_command(&store, &["withdraw", "2"]).0, 0);
+    for lane in &store.lanes {
+        assert_eq!(price_after(lane, 3).await, 250);
+    }
 
-        let (code, listed) = run_hq_command(&store, &["publications"]);
-        assert_eq!(code, 0, "{listed}");
-        let numbers = listed["publications"].as_array().expect("a list").iter();
-        let numbers: Vec<_> = numbers.filter_map(|row| row["number"].as_u64()).collect();
-        assert_eq!(numbers, [1, 2, 3]);
-        let mut stores = listed["stores"].as_array().expect("a list").iter();
-        let store_row = stores.find(|row| row["name"] == "Test store");
-        assert_eq!(
-            store_row.expect("the store has polled head office")["last"],
-            3,
-            "{listed}"
-        );
-        store.wait_uploaded().await;
-        store.assert_verified();
-    });
+    let (code, listed) = run_hq_command(&store, &["publications"]);
+    assert_eq!(code, 0, "{listed}");
+    let numbers = listed["publications"].as_array().expect("a list").iter();
+    let numbers: Vec<_> = numbers.filter_map(|row| row["number"].as_u64()).collect();
+    assert_eq!(numbers, [1, 2, 3]);
+    let mut stores = listed["stores"].as_array().expect("a list").iter();
+    let store_row = stores.find(|row| row["name"] == "Test store");
+    assert_eq!(
+        store_row.expect("the store has polled head office")["last"],
+        3,
+        "{listed}"
+    );
+    store.assert_complete().await;
 }
 
-#[test]
-fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
-    runtime().block_on(async {
-        let store = Store::start(1, true).await;
-        let items = (0..3000).map(|n| format!("new-{n},Jam {},preserves,2.00,jam\n", n * 7919));
-        let items = String::from_iter(items) + "new-jam,Jam,preserves,2.50,jam\n";
-        let files = [
-            (
-                "items.csv",
-                "item_id,description,department,price,tax\n".to_owned() + &items,
-            ),
-            ("taxes.csv", "tax_id,name,rate\njam,Jam tax,3\n".to_owned()),
-            (
-                "customers.csv",
-                "customer_id,name\n77001,Grace\n".to_owned(),
-            ),
-        ]
-        .map(|(name, content)| {
-            let file = store.dir.path().join(name);
-            std::fs::write(&file, content).expect("a file");
-            file
-        });
-        let mut command = vec!["publish"];
-        command.extend(files.iter().map(|file| path_str(file)));
-        let (code, published) = run_hq_command(&store, &command);
-        assert_eq!(
-            (code, &published["number"]),
-            (0, &Value::from(1)),
-            "{published}"
-        );
-        let lane = &store.lanes[0];
-        assert_eq!(price_after(lane, 1).await, 250);
-        for id in ["new-0", "new-2999"] {
-            let item = lane.client.get_json(&format!("/v1/items/{id}")).await;
-            assert_eq!(item.expect("the item exists")["tax"], "jam");
-        }
-    });
+#[tokio::test]
+async fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
+    let store = start_store(1, true).await;
+    let items = (0..3000).map(|n| format!("new-{n},Jam {},preserves,2.00,jam\n", n * 7919));
+    let items = String::from_iter(items) + "new-jam,Jam,preserves,2.50,jam\n";
+    let files = [
+        (
+            "items.csv",
+            "item_id,description,department,price,tax\n".to_owned() + &items,
+        ),
+        ("taxes.csv", "tax_id,name,rate\njam,Jam tax,3\n".to_owned()),
+        (
+            "customers.csv",
+            "customer_id,name\n77001,Grace\n".to_owned(),
+        ),
+    ]
+    .map(|(name, content)| store.write(name, &content));
+    let mut command = vec!["publish"];
+    command.extend(files.iter().map(String::as_str));
+    let (code, published) = run_hq_command(&store, &command);
+    assert_eq!(
+        (code, &published["number"]),
+        (0, &Value::from(1)),
+        "{published}"
+    );
+    let lane = &store.lanes[0];
+    assert_eq!(price_after(lane, 1).await, 250);
+    for id in ["new-0", "new-2999"] {
+        let item = lane.client.get_json(&format!("/v1/items/{id}")).await;
+        assert_eq!(item.expect("the item exists")["tax"], "jam");
+    }
 }

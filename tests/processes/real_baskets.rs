@@ -7,11 +7,9 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use api::LaneStatus;
-use api::{API_ADDRESS_FILE, ApiAddress};
 use lane_http::LaneClient;
-use serde_json::Value;
 
-use crate::common::{TIMEOUT, lanemesh_command, path_str, run_json};
+use crate::common::*;
 
 /// The sampling interval: every tenth basket is used.
 const SAMPLE_INTERVAL: usize = 10;
@@ -22,8 +20,7 @@ const SELLING_TIMEOUT: Duration = Duration::from_secs(600);
 /// Writes a tenth of the year's baskets to a file. Returns `None` if the data set is not available.
 fn write_sampled_baskets(dir: &Path) -> Option<(PathBuf, PathBuf)> {
     use std::io::Read;
-    let data = std::env::var_os("LANEMESH_DATA").filter(|dir| !dir.is_empty())?;
-    let data = PathBuf::from(data);
+    let data = testkit::data_dir("the baskets are generated from the sample store")?;
     let packed = std::fs::read(data.join("baskets-store367-year.csv.gz")).expect("the baskets");
     let mut year = String::new();
     flate2::read::MultiGzDecoder::new(packed.as_slice())
@@ -54,7 +51,7 @@ fn generate_baskets(dir: &Path) -> PathBuf {
         "basket_id,household_id,store_id,transaction_timestamp,product_id,quantity,sales_value,\
          retail_disc,coupon_disc,coupon_match_disc\n",
     );
-    let items = crate::common::plain_items(60);
+    let items = Vec::from_iter(sample::plain_items().take(60));
     for basket in 1..=200_usize {
         for line in 0..(basket % 9 + 1) {
             let item = &items[(basket * 7 + line * 13) % items.len()];
@@ -108,16 +105,12 @@ async fn kill_a_lane(demo: &mut Child, dir: &Path, fits: impl Fn(&LaneStatus) ->
         let all = statuses(dir).await;
         let busy = all.iter().flatten().map(|s| s.receipts).sum::<u64>() > 20;
         let found = all.iter().position(|s| s.as_ref().is_some_and(&fits));
-        if let Some(index) = found.filter(|_| busy && all.iter().flatten().count() == LANE_COUNT) {
-            let file = dir
-                .join(format!("lane-{}", index + 1))
-                .join(API_ADDRESS_FILE);
-            let address = std::fs::read(file).expect("a running lane has an address");
-            let address: ApiAddress = serde_json::from_slice(&address).expect("JSON");
-            let mut kill = Command::new("kill");
-            kill.args(["-9", &address.pid.to_string()]);
-            assert!(kill.status().expect("kill runs").success());
-            return;
+        if busy
+            && all.iter().flatten().count() == LANE_COUNT
+            && let Some(index) = found
+        {
+            let address = api_address(&dir.join(format!("lane-{}", index + 1)));
+            return send_signal(address.expect("the lane runs").pid, Signal::Kill);
         }
         assert!(started.elapsed() < SELLING_TIMEOUT, "no lane to kill");
         tokio::time::sleep(Duration::from_millis(50)).await;
@@ -125,16 +118,18 @@ async fn kill_a_lane(demo: &mut Child, dir: &Path, fits: impl Fn(&LaneStatus) ->
 }
 
 #[test]
+#[ignore = "needs Python; run with --include-ignored"]
 fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
+    if !has_program("python3") {
+        return;
+    }
+
     let temporary = tempfile::tempdir().expect("a folder");
     let dir = temporary.path().join("demo");
     let with_data = write_sampled_baskets(temporary.path());
     let baskets = match &with_data {
         Some((_, baskets)) => baskets.clone(),
-        None => {
-            println!("LANEMESH_DATA is not set: baskets are generated from the sample store");
-            generate_baskets(temporary.path())
-        }
+        None => generate_baskets(temporary.path()),
     };
     let expected = independent_total(&baskets);
 
@@ -149,33 +144,18 @@ fn lanes_head_office_and_an_independent_sum_agree_to_the_cent() {
         .stdout(Stdio::piped())
         .stderr(Stdio::piped());
     let mut demo = demo.spawn().expect("the demo starts");
-    let runtime = tokio::runtime::Runtime::new().expect("a runtime");
-    runtime.block_on(async {
+    block_on(async {
         kill_a_lane(&mut demo, &dir, |status| status.is_leader).await;
         kill_a_lane(&mut demo, &dir, |status| !status.is_leader).await;
     });
     let started = Instant::now();
     let output = demo.wait_with_output().expect("the demo ends");
     assert!(started.elapsed() < SELLING_TIMEOUT + TIMEOUT);
-    let printed = String::from_utf8_lossy(&output.stdout).into_owned();
-    let report: Value = serde_json::from_str(&printed).unwrap_or_else(|error| {
-        panic!(
-            "{error}: {printed}\n{}",
-            String::from_utf8_lossy(&output.stderr)
-        )
-    });
-    assert_eq!(output.status.code(), Some(0), "{report:#}");
+    let (code, report) = json_output(&output);
+    assert_eq!(code, 0, "{report:#}");
     let gross = |value: &Value| value["gross_minor"].as_i64();
     assert_eq!(gross(&report["all_lanes"]), Some(expected), "{report:#}");
     assert_eq!(gross(&report["hq"]), Some(expected), "{report:#}");
 
-    let hq = dir.join("hq");
-    let lanes: Vec<PathBuf> = (1..=LANE_COUNT)
-        .map(|n| dir.join(format!("lane-{n}")))
-        .collect();
-    let mut verify = vec!["verify"];
-    verify.extend(lanes.iter().map(|lane| path_str(lane)));
-    verify.extend(["--hq", path_str(&hq)]);
-    let (exit, verified) = run_json(&verify);
-    assert_eq!(exit, 0, "{verified:#}");
+    super::demo::verify_demo(&dir);
 }

@@ -5,13 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::FileExt;
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
 use lane_http::LaneClient;
-use model::{Command, Event, SaleEvent, TenderCommand};
-use testkit::overrides;
 
-use crate::common::{Store, TIMEOUT, path_str, plain_items, run_lanemesh, runtime};
+use crate::common::*;
 
 /// A store whose last lane has a bad disk.
 struct Patient {
@@ -47,7 +44,7 @@ impl Patient {
             "{},scrub_interval_ms=300,checkpoint_entries=2",
             overrides::FAST
         );
-        let store = Store::start_with_overrides(lanes, with_hq, &overrides).await;
+        let store = start_store_with(lanes, with_hq, &overrides).await;
         store.lanes[lanes - 1].sign_in().await;
         let mut patient = Patient {
             dir: store.lane_dir(lanes),
@@ -68,17 +65,7 @@ impl Patient {
     /// Makes a sale, checks it and all earlier ones, and returns its receipt number.
     async fn sell(&mut self) -> String {
         let lane = &self.store.lanes[self.index];
-        lane.scan(&plain_items(1)[0]).await;
-        let cash = TenderCommand::TenderCash {
-            amount: None,
-            expect: None,
-        };
-        let paid = lane.execute(Command::Tender(cash)).await;
-        let id = paid.events.iter().find_map(|event| match event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(receipt.id.to_string()),
-            _ => None,
-        });
-        let id = id.expect("a receipt");
+        let id = lane.sell(ITEM).await.id.to_string();
         assert!(id.starts_with(&format!("{}-", self.index + 1)), "{id}");
         assert!(self.receipts.insert(id.clone()), "{id} was reused");
         self.store.wait_replicated().await;
@@ -109,7 +96,7 @@ impl Patient {
     }
 
     async fn restart(&mut self) {
-        self.store.lanes[self.index] = self.store.start_lane(&self.dir).await;
+        self.store.lanes[self.index].restart().await;
     }
 
     /// Damages the byte after `text`, once in every page of `file` that contains it.
@@ -133,23 +120,17 @@ impl Patient {
     /// Waits until the lane reports a repair, following it through its own restarts.
     async fn wait_for_report(&mut self, text: &str) {
         let lane = &mut self.store.lanes[self.index];
-        let started = Instant::now();
-        loop {
-            if let Ok(client) = LaneClient::from_dir(&self.dir)
-                && let Ok(status) = client.status().await
-                && (status.warnings.iter())
-                    .any(|warning| warning.contains("repaired it") && warning.contains(text))
-            {
-                lane.client = client;
-                return;
-            }
-            assert!(
-                started.elapsed() < TIMEOUT,
-                "no report that {text}: {}",
-                lane.process.output()
-            );
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        let warnings = async || {
+            lane.client = LaneClient::from_dir(&lane.dir).ok()?;
+            Some(lane.client.status().await.ok()?.warnings)
+        };
+        wait_for(text, warnings, |warnings| {
+            warnings
+                .iter()
+                .flatten()
+                .any(|it| it.contains("repaired it") && it.contains(text))
+        })
+        .await;
     }
 
     /// Starts the stopped lane, and checks that it reports these repairs and works again.
@@ -164,148 +145,132 @@ impl Patient {
     }
 }
 
-#[test]
-fn a_lane_on_its_own_rebuilds_every_database() {
-    runtime().block_on(async {
-        let mut lane = Patient::start(1, false).await;
-        for (files, bits) in [
-            (&["raft.db"][..], BIT),
-            (&["raft.db", "store.db"], BURST),
-            (&["raft.db"], BURST),
-            // This time there is a snapshot.
-            (&["raft.db", "store.db"], BURST),
-            (&["journal.db"], BURST),
-        ] {
-            lane.stop();
-            files
-                .iter()
-                .for_each(|file| xor(&lane.dir.join(file), 3, bits));
-            lane.check_recovers(files).await;
-        }
-        // Only the journal is left, although the store is no longer in its first epoch.
+#[tokio::test]
+async fn a_lane_on_its_own_rebuilds_every_database() {
+    let mut lane = Patient::start(1, false).await;
+    for (files, bits) in [
+        (&["raft.db"][..], BIT),
+        (&["raft.db", "store.db"], BURST),
+        (&["raft.db"], BURST),
+        // This time there is a snapshot.
+        (&["raft.db", "store.db"], BURST),
+        (&["journal.db"], BURST),
+    ] {
         lane.stop();
-        for file in storage::SNAPSHOT_FILES.into_iter().chain(["store.db"]) {
-            let _ = fs::remove_file(lane.dir.join(file));
-        }
-        lane.check_recovers(&["store.db", "raft.db"]).await;
-        lane.store.assert_verified();
-    });
-}
-
-#[test]
-fn flipped_bits_change_no_number_and_no_total() {
-    runtime().block_on(async {
-        let mut lane = Patient::start(3, false).await;
-        let id = lane.sell().await;
-        lane.stop();
-        lane.damage_after("lane.toml", "number = ", BIT);
-        xor(&lane.dir.join("lane.key"), 9, BIT);
-        lane.damage_after("register.checkpoint", "receipts", &[2]);
-        lane.damage_after("journal.db", "total", BIT);
-        lane.damage_after("store.db", &id[..5], BIT);
-        assert_eq!(lane.export().as_ref(), Some(&lane.exported));
-        let id = lane
-            .check_recovers(&[
-                "lane.toml",
-                "register.checkpoint",
-                "lane.key",
-                "journal.db",
-                "store.db",
-            ])
-            .await;
-        // After a crash, the newest receipt is only in the write-ahead log.
-        lane.kill();
-        lane.damage_after("journal.db-wal", &id[..5], BIT);
-        xor(&lane.dir.join("raft.db-wal"), 17, BIT);
-        assert_eq!(lane.export().as_ref(), Some(&lane.exported));
-        assert_eq!(
-            lane.check_recovers(&["journal.db", "raft.db"]).await,
-            "3-000004"
-        );
-        lane.store.assert_verified();
-    });
-}
-
-#[test]
-fn a_lane_repairs_worse_damage_from_its_peers() {
-    runtime().block_on(async {
-        let mut lane = Patient::start(3, false).await;
-        lane.stop();
-        lane.damage_after("journal.db", "3-000001", BURST);
-        assert!(lane.export().is_none_or(|export| export == lane.exported));
-        lane.check_recovers(&["journal.db"]).await;
-        // The lane crashes as a voter.
-        lane.kill();
-        xor(&lane.dir.join("raft.db-wal"), 100, BURST);
-        lane.check_recovers(&["raft.db"]).await;
-        // The scrubber finds this, and the lane restarts itself.
-        lane.damage_after("store.db", &plain_items(9)[8], BURST);
-        lane.wait_for_report("store.db").await;
-        lane.store.wait_connected().await;
-        lane.stop();
-        let files = ["journal.db", "raft.db", "store.db", "customers.db"];
         files
             .iter()
-            .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
-        lane.check_recovers(&files).await;
-        lane.store.assert_verified();
-    });
+            .for_each(|file| xor(&lane.dir.join(file), 3, bits));
+        lane.check_recovers(files).await;
+    }
+    // Only the journal is left, although the store is no longer in its first epoch.
+    lane.stop();
+    for file in storage::SNAPSHOT_FILES.into_iter().chain(["store.db"]) {
+        let _ = fs::remove_file(lane.dir.join(file));
+    }
+    lane.check_recovers(&["store.db", "raft.db"]).await;
+    lane.store.assert_verified();
 }
 
-#[test]
-fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
-    runtime().block_on(async {
-        let mut lane = Patient::start(1, true).await;
-        lane.stop();
-        let files = ["journal.db", "raft.db", "store.db"];
-        files
-            .iter()
-            .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
-        lane.check_recovers(&files).await;
-        lane.store.assert_verified();
-    });
+#[tokio::test]
+async fn flipped_bits_change_no_number_and_no_total() {
+    let mut lane = Patient::start(3, false).await;
+    let id = lane.sell().await;
+    lane.stop();
+    lane.damage_after("lane.toml", "number = ", BIT);
+    xor(&lane.dir.join("lane.key"), 9, BIT);
+    lane.damage_after("register.checkpoint", "receipts", &[2]);
+    lane.damage_after("journal.db", "total", BIT);
+    lane.damage_after("store.db", &id[..5], BIT);
+    assert_eq!(lane.export().as_ref(), Some(&lane.exported));
+    let id = lane
+        .check_recovers(&[
+            "lane.toml",
+            "register.checkpoint",
+            "lane.key",
+            "journal.db",
+            "store.db",
+        ])
+        .await;
+    // After a crash, the newest receipt is only in the write-ahead log.
+    lane.kill();
+    lane.damage_after("journal.db-wal", &id[..5], BIT);
+    xor(&lane.dir.join("raft.db-wal"), 17, BIT);
+    assert_eq!(lane.export().as_ref(), Some(&lane.exported));
+    assert_eq!(
+        lane.check_recovers(&["journal.db", "raft.db"]).await,
+        "3-000004"
+    );
+    lane.store.assert_verified();
+}
+
+#[tokio::test]
+async fn a_lane_repairs_worse_damage_from_its_peers() {
+    let mut lane = Patient::start(3, false).await;
+    lane.stop();
+    lane.damage_after("journal.db", "3-000001", BURST);
+    assert!(lane.export().is_none_or(|export| export == lane.exported));
+    lane.check_recovers(&["journal.db"]).await;
+    // The lane crashes as a voter.
+    lane.kill();
+    xor(&lane.dir.join("raft.db-wal"), 100, BURST);
+    lane.check_recovers(&["raft.db"]).await;
+    // The scrubber finds this, and the lane restarts itself.
+    lane.damage_after("store.db", &plain_items(9)[8], BURST);
+    lane.wait_for_report("store.db").await;
+    lane.store.wait_connected().await;
+    lane.stop();
+    let files = ["journal.db", "raft.db", "store.db", "customers.db"];
+    files
+        .iter()
+        .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
+    lane.check_recovers(&files).await;
+    lane.store.assert_verified();
+}
+
+#[tokio::test]
+async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
+    let mut lane = Patient::start(1, true).await;
+    lane.stop();
+    let files = ["journal.db", "raft.db", "store.db"];
+    files
+        .iter()
+        .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
+    lane.check_recovers(&files).await;
+    lane.store.assert_verified();
 }
 
 /// `LANEMESH_BIT_FLIPS` sets the number of flips, and `LANEMESH_SEED` varies them.
-#[test]
-fn random_bit_flips_do_no_harm() {
+#[tokio::test]
+async fn random_bit_flips_do_no_harm() {
     let setting =
         |name, default| std::env::var(name).map_or(default, |text| text.parse().expect("a number"));
     let flips = setting("LANEMESH_BIT_FLIPS", 6_u64);
-    let mut seed = setting("LANEMESH_SEED", 1);
-    let mut below = |end: usize| {
-        seed = seed
-            .wrapping_mul(6_364_136_223_846_793_005)
-            .wrapping_add(1_442_695_040_888_963_407);
-        (seed >> 33) as usize % end
-    };
-    runtime().block_on(async {
-        for lanes in [1, 3] {
-            let mut lane = Patient::start(lanes, false).await;
-            for flip in 0..flips / 2 {
-                // Every third flip hits a running lane, which is killed after its next sale.
-                match flip % 3 {
-                    0 => lane.stop(),
-                    1 => lane.kill(),
-                    _ => {}
-                }
-                let files = stored_files(&lane.dir, flip % 3 == 2);
-                let (file, len) = files.iter().nth(below(files.len())).expect("a file");
-                let at = below(*len);
-                let bit = below(8);
-                println!("flip {flip}: bit {bit} of byte {at} in {}", file.display());
-                xor(file, at, &[1 << bit]);
-                assert_eq!(lane.export().as_ref(), Some(&lane.exported));
-                if flip % 3 == 2 {
-                    lane.sell().await;
-                    lane.kill();
-                }
-                lane.restart().await;
-                lane.sell().await;
+    let mut rng = fastrand::Rng::with_seed(setting("LANEMESH_SEED", 1));
+    for lanes in [1, 3] {
+        let mut lane = Patient::start(lanes, false).await;
+        for flip in 0..flips / 2 {
+            // Every third flip hits a running lane, which is killed after its next sale.
+            match flip % 3 {
+                0 => lane.stop(),
+                1 => lane.kill(),
+                _ => {}
             }
-            lane.store.assert_verified();
+            let files = stored_files(&lane.dir, flip % 3 == 2);
+            let (file, len) = files.iter().nth(rng.usize(..files.len())).expect("a file");
+            let at = rng.usize(..*len);
+            let bit = rng.usize(..8);
+            println!("flip {flip}: bit {bit} of byte {at} in {}", file.display());
+            xor(file, at, &[1 << bit]);
+            assert_eq!(lane.export().as_ref(), Some(&lane.exported));
+            if flip % 3 == 2 {
+                lane.sell().await;
+                lane.kill();
+            }
+            lane.restart().await;
+            lane.sell().await;
         }
-    });
+        lane.store.assert_verified();
+    }
 }
 
 /// Returns each file that holds data, with its length up to the last byte that is not zero.

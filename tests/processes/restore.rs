@@ -1,19 +1,12 @@
 //! Tests restores after the loss of every lane, and lanes that start from an older copy of their directory.
 
-use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::path::PathBuf;
 
-use api::{LaneProblem, Mode};
-use catalog::Role;
-use model::{Event, Refusal, SaleEvent};
-use serde_json::{Value, json};
-use testkit::syntax::command;
+use api::Mode;
+use model::Refusal;
 
-use crate::common::{
-    self, Lane, Store, path_str, run_json, run_lanemesh, runtime, with_manager_auth,
-};
-
-const TIMEOUT: Duration = Duration::from_secs(90);
+use super::backup::run_backup;
+use crate::common::*;
 
 #[track_caller]
 fn succeed(arguments: &[&str]) -> Value {
@@ -22,53 +15,25 @@ fn succeed(arguments: &[&str]) -> Value {
     output
 }
 
-/// Copies a directory's contents, over any files that are already there.
-fn copy(from: &Path, to: &Path) {
-    let copied = std::process::Command::new("cp")
-        .arg("-a")
-        .arg(from.join("."))
-        .arg(to)
-        .status();
-    assert!(copied.expect("cp runs").success());
-}
-
-/// Runs commands as a manager, and returns the numbers of their receipts.
+/// Runs commands as a manager, and returns the number of their last receipt.
 async fn run(lane: &Lane, script: &str) -> String {
-    if lane
-        .client
-        .view()
-        .await
-        .expect("a view")
-        .register
-        .cashier
-        .is_none()
-    {
+    if lane.view().await.register.cashier.is_none() {
         lane.sign_in_as(Role::Manager).await;
     }
-    let mut receipts = String::new();
-    for step in script.split(" / ") {
-        for event in lane.execute(command(step)).await.events {
-            if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
-                receipts.push_str(&receipt.id);
-            }
-        }
-    }
-    receipts
+    let receipt = receipt_in(lane.run_commands(script).await);
+    receipt
+        .map(|receipt| receipt.id.to_string())
+        .unwrap_or_default()
 }
 
 async fn sell(lane: &Lane, price: &str) -> String {
     run(lane, &format!("sell thing at {price} / cash")).await
 }
 
-async fn start_store(lanes: usize, with_hq: bool) -> Store {
-    let store = Store::start(lanes, with_hq).await;
-    let items = b"item_id,description,price,tax,open_price\nthing,Thing,1.00,none,yes\n".to_vec();
-    let report = store.lanes[0]
-        .client
-        .import(Some("items"), items, &mut |_| ())
-        .await
-        .expect("an import");
-    assert_eq!(report["problem_count"], 0, "{report}");
+async fn open_store(lanes: usize, with_hq: bool) -> Store {
+    let store = start_store(lanes, with_hq).await;
+    let items = "item_id,description,price,tax,open_price\nthing,Thing,1.00,none,yes\n";
+    store.lanes[0].import("items", items).await;
     for lane in &store.lanes {
         lane.wait_caught_up_with(&store.lanes[0]).await;
     }
@@ -77,23 +42,13 @@ async fn start_store(lanes: usize, with_hq: bool) -> Store {
 
 /// Waits for the store's total before the sample promotions, and verifies that all lanes and head office agree with it.
 async fn assert_total(store: &Store, expected_minor: i64) {
-    let started = Instant::now();
-    loop {
-        let totals = store.lanes[0].client.totals().await.expect("totals");
-        let rows = totals.as_array().expect("rows").iter();
-        let total: i64 = rows
-            .filter_map(|row| {
-                Some(row["total"]["total"].as_i64()? + row["total"]["discount"].as_i64()?)
-            })
-            .sum();
-        if total == expected_minor {
-            break;
-        }
-        assert!(started.elapsed() < TIMEOUT, "{totals:#}");
-        tokio::time::sleep(Duration::from_millis(100)).await;
-    }
-    store.wait_uploaded().await;
-    store.assert_verified();
+    let lane = &store.lanes[0];
+    let total = async || lane.total("total", None).await + lane.total("discount", None).await;
+    wait_for("the expected total", total, |total| {
+        *total == expected_minor
+    })
+    .await;
+    store.assert_complete().await;
     assert!(store.lanes[0].status().await.hq.forked_lanes.is_empty());
 }
 
@@ -111,11 +66,11 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
 async fn roll_back(store: &mut Store, is_in_place: bool) -> PathBuf {
     let last = store.lanes.len() - 1;
     let dir = store.lanes[last].dir.clone();
-    let old = store.dir.path().join("old");
+    let old = store.path("old");
     sell(&store.lanes[last], "4.00").await;
     store.lanes[last].stop();
-    copy(&dir, &old);
-    store.lanes[last] = Lane::start(&dir).await;
+    copy_dir(&dir, &old);
+    store.lanes[last].restart().await;
     sell(&store.lanes[last], "100.00").await;
     sell(&store.lanes[last], "100.00").await;
     store.wait_uploaded().await;
@@ -125,15 +80,15 @@ async fn roll_back(store: &mut Store, is_in_place: bool) -> PathBuf {
     if !is_in_place {
         std::fs::rename(&dir, dir.with_extension("gone")).expect("a move");
     }
-    copy(&old, &dir);
+    copy_dir(&old, &dir);
     dir
 }
 
 fn check_catching_up(lanes: usize, options: &[&str]) {
-    runtime().block_on(async {
-        let mut store = start_store(lanes, lanes == 1).await;
+    block_on(async {
+        let mut store = open_store(lanes, lanes == 1).await;
         let dir = roll_back(&mut store, options.is_empty()).await;
-        let lane = Lane::start_with(&dir, options).await;
+        let lane = start_lane(&dir, options).await;
         for number in 4..14 {
             assert_eq!(sell(&lane, "4.00").await, format!("{lanes}-{number:06}"));
         }
@@ -153,61 +108,44 @@ fn an_older_copy_in_the_same_place_catches_up_from_a_peer() {
     check_catching_up(2, &[]);
 }
 
-#[test]
-fn an_older_copy_catches_up_from_a_peer_that_got_its_sales_only_through_raft() {
-    runtime().block_on(async {
-        let mut store = start_store(3, false).await;
-        store.wait_replicated().await;
-        store.lanes.remove(1).stop();
-        let dir = roll_back(&mut store, false).await;
-        let peer = Lane::start(&store.lane_dir(2)).await;
-        peer.wait_caught_up_with(&store.lanes[0]).await;
-        store.lanes[0].process.kill();
-        let lane = Lane::start_with(&dir, &["--moved"]).await;
-        assert_eq!(sell(&lane, "4.00").await, "3-000004");
-    });
+#[tokio::test]
+async fn an_older_copy_catches_up_from_a_peer_that_got_its_sales_only_through_raft() {
+    let mut store = open_store(3, false).await;
+    store.wait_replicated().await;
+    store.lanes.remove(1).stop();
+    let dir = roll_back(&mut store, false).await;
+    let peer = start_lane(&store.lane_dir(2), &[]).await;
+    peer.wait_caught_up_with(&store.lanes[0]).await;
+    store.lanes[0].process.kill();
+    let lane = start_lane(&dir, &["--moved"]).await;
+    assert_eq!(sell(&lane, "4.00").await, "3-000004");
 }
 
-#[test]
-fn an_older_copy_that_cannot_reach_head_office_becomes_a_new_lane() {
-    runtime().block_on(async {
-        let mut store = start_store(1, true).await;
-        let dir = roll_back(&mut store, true).await;
-        store.hq.as_mut().expect("head office").0.kill();
-        store.lanes.push(Lane::start(&dir).await);
-        let first = sell(&store.lanes[0], "30.00").await;
-        let number = first.strip_suffix("-000001").expect("a new sequence");
-        assert_ne!(number, "1");
-        // An ordinary restart keeps the number.
-        store.lanes[0].crash_and_restart().await;
-        assert_eq!(
-            sell(&store.lanes[0], "10.00").await,
-            format!("{number}-000002")
-        );
-        wait_for_exception(&store.lanes[0], "continues on register").await;
-        store.start_hq().await;
-        assert_total(&store, 24_400).await;
-    });
+#[tokio::test]
+async fn an_older_copy_that_cannot_reach_head_office_becomes_a_new_lane() {
+    let mut store = open_store(1, true).await;
+    let dir = roll_back(&mut store, true).await;
+    store.hq_process().kill();
+    store.lanes.push(start_lane(&dir, &[]).await);
+    let first = sell(&store.lanes[0], "30.00").await;
+    let number = first.strip_suffix("-000001").expect("a new sequence");
+    assert_ne!(number, "1");
+    // An ordinary restart keeps the number.
+    store.lanes[0].restart().await;
+    assert_eq!(
+        sell(&store.lanes[0], "10.00").await,
+        format!("{number}-000002")
+    );
+    wait_for_exception(&store.lanes[0], "continues on register").await;
+    store.start_hq().await;
+    assert_total(&store, 24_400).await;
 }
 
 /// Backs up the first lane, and returns the file with the recovery key.
-fn back_up(store: &Store, destination: &[&str]) -> PathBuf {
-    let dir = store.lane_dir(1);
-    let file = store.dir.path().join("key");
-    let run = |options: &[&str]| {
-        succeed(&with_manager_auth(
-            &[&["backup", path_str(&dir)], options].concat(),
-        ))
-    };
-    run(destination);
-    std::fs::write(
-        &file,
-        run(&["--show-key"])["recovery_key"]
-            .as_str()
-            .expect("a key"),
-    )
-    .expect("a file");
-    file
+fn back_up(store: &Store, destination: &[&str]) -> String {
+    run_backup(&store.lanes[0], destination, 0);
+    let shown = run_backup(&store.lanes[0], &["--show-key"], 0);
+    store.write("key", shown["recovery_key"].as_str().expect("a key"))
 }
 
 /// Kills every lane and moves its directory away. Returns a code with which the store can enroll again.
@@ -237,36 +175,21 @@ fn destroy(store: &mut Store) -> String {
 fn interrupt(store: &Store, restore: &[&str]) {
     let dir = store.lane_dir(1);
     let (hq, _) = store.hq.as_ref().expect("head office");
-    let signal = |name: &str| {
-        std::process::Command::new("kill")
-            .args([name, &hq.pid().to_string()])
-            .status()
-            .expect("kill runs")
-    };
-    signal("-STOP");
-    let mut process = common::start(&dir, restore);
-    let started = Instant::now();
-    while !dir.join("customers.db").exists() {
-        assert!(started.elapsed() < TIMEOUT, "{}", process.output());
-        std::thread::sleep(Duration::from_millis(5));
-    }
+    send_signal(hq.pid(), Signal::Stop);
+    let mut process = spawn(launcher().command(restore).unwrap(), &dir);
+    let created = poll_blocking(TIMEOUT, || dir.join("customers.db").metadata().ok());
+    assert!(created.is_some(), "{}", process.output());
     process.kill();
-    signal("-CONT");
+    send_signal(hq.pid(), Signal::Continue);
 }
 
 /// Pays 3.00 with gift cards, and sells one of 25.00.
 async fn check_approvals(lane: &Lane) {
     wait_for_exception(lane, "continues on register 11").await;
     run(lane, "sell thing at 1.00").await;
-    let refused = lane.try_execute(command("with gift-card GC-1")).await;
+    let refused = lane.refusal("with gift-card GC-1").await;
     assert!(
-        matches!(
-            refused,
-            Err(LaneProblem::Refused {
-                refusal: Refusal::RestoreRiskNeeded { .. },
-                ..
-            })
-        ),
+        matches!(refused, Refusal::RestoreRiskNeeded { .. }),
         "{refused:?}"
     );
     assert_eq!(run(lane, "risk with gift-card GC-1").await, "11-000001");
@@ -288,109 +211,90 @@ async fn check_approvals(lane: &Lane) {
     run(lane, "sell thing at 1.00 / with gift-card GC-1").await;
 }
 
-#[test]
-fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
-    runtime().block_on(async {
-        let mut store = start_store(1, true).await;
-        let dir = store.lane_dir(1);
-        let usb = store.dir.path().join("usb");
-        run(&store.lanes[0], "sell 20160 no GC-1 / cash").await;
-        let key = back_up(&store, &["--to", path_str(&usb)]);
-        store.join_lane(2).await;
-        store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-        sell(&store.lanes[1], "100.00").await;
-        assert_total(&store, 12_500).await;
-        let code = destroy(&mut store);
+#[tokio::test]
+async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
+    let mut store = open_store(1, true).await;
+    let dir = store.lane_dir(1);
+    let usb = store.path("usb");
+    run(&store.lanes[0], "sell 20160 no GC-1 / cash").await;
+    let key = back_up(&store, &["--to", path_str(&usb)]);
+    store.join_lane(2).await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    sell(&store.lanes[1], "100.00").await;
+    assert_total(&store, 12_500).await;
+    let code = destroy(&mut store);
 
-        let base = ["restore", path_str(&dir), "--key-file", path_str(&key)];
-        let mut restore = [&base[..], &["--from", path_str(&usb)]].concat();
-        assert!(
-            run_json(&restore)
-                .1
-                .to_string()
-                .contains("hq enroll --store")
-        );
-        restore.extend(["--hq-code", &code]);
-        interrupt(&store, &restore);
-        let summary = succeed(&restore);
-        assert_eq!(
-            json!([summary["receipts_from_hq"], summary["lanes"][1]["number"]]),
-            json!([1, 2])
-        );
-        assert!(
-            run_json(&restore)
-                .1
-                .to_string()
-                .contains("already contains")
-        );
-        succeed(&["verify", path_str(&dir)]);
-        store.lanes.push(Lane::start(&dir).await);
-        check_approvals(&store.lanes[0]).await;
-        back_up(&store, &["--to-hq"]);
-        store.join_lane(2).await;
-        store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-        assert_eq!(sell(&store.lanes[1], "7.00").await, "12-000001");
-        assert_total(&store, 16_000).await;
+    let base = ["restore", path_str(&dir), "--key-file", &key];
+    let mut restore = [&base[..], &["--from", path_str(&usb)]].concat();
+    assert!(
+        run_json(&restore)
+            .1
+            .to_string()
+            .contains("hq enroll --store")
+    );
+    restore.extend(["--hq-code", &code]);
+    interrupt(&store, &restore);
+    let summary = succeed(&restore);
+    assert_eq!(
+        json!([summary["receipts_from_hq"], summary["lanes"][1]["number"]]),
+        json!([1, 2])
+    );
+    assert!(
+        run_json(&restore)
+            .1
+            .to_string()
+            .contains("already contains")
+    );
+    succeed(&["verify", path_str(&dir)]);
+    store.lanes.push(start_lane(&dir, &[]).await);
+    check_approvals(&store.lanes[0]).await;
+    back_up(&store, &["--to-hq"]);
+    store.join_lane(2).await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    assert_eq!(sell(&store.lanes[1], "7.00").await, "12-000001");
+    assert_total(&store, 16_000).await;
 
-        let code = destroy(&mut store);
-        succeed(&[&base[..], &["--from-hq", "--hq-code", &code]].concat());
-        store.lanes.push(Lane::start(&dir).await);
-        assert_eq!(sell(&store.lanes[0], "1.00").await, "21-000001");
-        assert_total(&store, 16_100).await;
-    });
+    let code = destroy(&mut store);
+    succeed(&[&base[..], &["--from-hq", "--hq-code", &code]].concat());
+    store.lanes.push(start_lane(&dir, &[]).await);
+    assert_eq!(sell(&store.lanes[0], "1.00").await, "21-000001");
+    assert_total(&store, 16_100).await;
 }
 
-#[test]
-fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
-    runtime().block_on(async {
-        let mut store = start_store(1, true).await;
-        let dir = store.lane_dir(1);
-        let old = store.lane_dir(2);
-        let usb = store.dir.path().join("usb");
-        let key = back_up(&store, &["--to", path_str(&usb)]);
-        store.join_lane(2).await;
-        store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-        sell(&store.lanes[1], "100.00").await;
-        assert_total(&store, 10_000).await;
-        store.hq.as_mut().expect("head office").0.kill();
-        sell(&store.lanes[1], "20.00").await;
-        store.lanes.iter_mut().for_each(|lane| lane.process.kill());
-        store.start_hq().await;
-        let code = destroy(&mut store);
+#[tokio::test]
+async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
+    let mut store = open_store(1, true).await;
+    let dir = store.lane_dir(1);
+    let old = store.lane_dir(2);
+    let usb = store.path("usb");
+    let key = back_up(&store, &["--to", path_str(&usb)]);
+    store.join_lane(2).await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    sell(&store.lanes[1], "100.00").await;
+    assert_total(&store, 10_000).await;
+    store.hq_process().kill();
+    sell(&store.lanes[1], "20.00").await;
+    store.lanes.iter_mut().for_each(|lane| lane.process.kill());
+    store.start_hq().await;
+    let code = destroy(&mut store);
 
-        succeed(&[
-            "restore",
-            path_str(&dir),
-            "--key-file",
-            path_str(&key),
-            "--from",
-            path_str(&usb),
-            "--without-hq",
-        ]);
-        store.lanes.push(Lane::start(&dir).await);
-        assert_eq!(sell(&store.lanes[0], "3.00").await, "11-000001");
-        wait_for_exception(&store.lanes[0], "continues on register 11").await;
-        succeed(&with_manager_auth(&["enroll", path_str(&dir), &code]));
-        assert_total(&store, 10_300).await;
+    succeed(&[
+        "restore",
+        path_str(&dir),
+        "--key-file",
+        &key,
+        "--from",
+        path_str(&usb),
+        "--without-hq",
+    ]);
+    store.lanes.push(start_lane(&dir, &[]).await);
+    assert_eq!(sell(&store.lanes[0], "3.00").await, "11-000001");
+    wait_for_exception(&store.lanes[0], "continues on register 11").await;
+    succeed(&with_manager_auth(&["enroll", path_str(&dir), &code]));
+    assert_total(&store, 10_300).await;
 
-        std::fs::rename(old.with_extension("gone"), &old).expect("a move");
-        let invitation = store.lanes[0].client.invite().await.expect("a code");
-        let mut join = vec![
-            "join",
-            path_str(&old),
-            "--again",
-            "--code",
-            &invitation.code,
-        ];
-        join.extend(crate::common::JOIN_OPTIONS);
-        join.extend(
-            invitation
-                .addresses
-                .iter()
-                .flat_map(|address| ["--peer", address]),
-        );
-        succeed(&join);
-        store.lanes.push(Lane::start(&old).await);
-        assert_total(&store, 12_300).await;
-    });
+    std::fs::rename(old.with_extension("gone"), &old).expect("a move");
+    join(&store.lanes[0], &old, &["--again"]).await;
+    store.lanes.push(start_lane(&old, &[]).await);
+    assert_total(&store, 12_300).await;
 }

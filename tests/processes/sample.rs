@@ -3,22 +3,18 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use api::LaneView;
-use catalog::Role;
 use devices::nexo::{PaymentBehavior, Simulator};
 use harness::robots::{
     BasketSource, Pace, ProgressFile, RobotCashier, RobotCrew, RobotReport, TripGenerator,
     WorkQueue,
 };
-use harness::sample;
 use model::Command;
 use workload::baskets::{ShopperBehavior, ShoppingTrip};
 
-use crate::common::{Lane, Store, TIMEOUT, runtime};
+use crate::common::*;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// The maximum number of lines per basket, to keep the test fast.
 const BASKET_LINES_MAX: usize = 4;
 
@@ -29,39 +25,34 @@ async fn attach_terminal(store: &mut Store, number: usize) -> Simulator {
     let terminal =
         Simulator::start(0, Box::new(|_| PaymentBehavior::Approve)).expect("a free port");
     let lane = &mut store.lanes[number - 1];
-    lane.stop();
     let at = format!("POI-{number}@{}", terminal.address());
-    *lane = Lane::start_with(&lane.dir.clone(), &["--terminal", &at]).await;
+    lane.reopen(&["--terminal", &at]).await;
     terminal
 }
 
-#[test]
-fn the_sample_guide_works_as_written() {
-    runtime().block_on(async {
-        let mut store = Store::start(1, false).await;
-        let terminal = attach_terminal(&mut store, 1).await;
-        let lane = &store.lanes[0];
-        let mut commands_run = 0;
-        for line in GUIDE.lines().filter_map(|line| line.strip_prefix("ask '")) {
-            let text = line.strip_suffix('\'').expect("a command in quotes");
-            let command: Command =
-                serde_json::from_str(text).unwrap_or_else(|e| panic!("{e}: {text}"));
-            lane.execute(command).await;
-            let is_done = |view: &LaneView| view.register.cards.in_flight.is_none();
-            lane.wait_for_view("the terminal answers", is_done).await;
-            commands_run += 1;
-        }
-        assert!(commands_run > 20, "{commands_run}");
-        let register = lane.client.view().await.expect("a view").register;
-        assert_eq!((register.cart, register.drawer), (None, None));
-        assert_eq!(register.receipts, 7);
-        assert_eq!(terminal.charges().len(), 1);
-    });
+#[tokio::test]
+async fn the_sample_guide_works_as_written() {
+    let mut store = start_full_store(1, false).await;
+    let terminal = attach_terminal(&mut store, 1).await;
+    let lane = &store.lanes[0];
+    let mut commands_run = 0;
+    for line in GUIDE.lines().filter_map(|line| line.strip_prefix("ask '")) {
+        let text = line.strip_suffix('\'').expect("a command in quotes");
+        let command: Command = serde_json::from_str(text).unwrap_or_else(|e| panic!("{e}: {text}"));
+        lane.execute(command).await;
+        lane.wait_for_terminal().await;
+        commands_run += 1;
+    }
+    assert!(commands_run > 20, "{commands_run}");
+    let register = lane.view().await.register;
+    assert_eq!((register.cart, register.drawer), (None, None));
+    assert_eq!(register.receipts, 7);
+    assert_eq!(terminal.charges().len(), 1);
 }
 
 /// Returns two short baskets for each kind of shopper behavior.
 fn baskets() -> Vec<ShoppingTrip> {
-    let items = sample::parse_items(sample::file_text("items").as_bytes());
+    let items = sample::items();
     let shoppers = TripGenerator::new(items, sample::customers(), 1).expect("items");
     let mut chosen: BTreeMap<ShopperBehavior, Vec<ShoppingTrip>> = BTreeMap::new();
     for mut basket in (1..=400).map(|number| shoppers.generate_trip(number)) {
@@ -74,58 +65,58 @@ fn baskets() -> Vec<ShoppingTrip> {
     chosen.into_values().flatten().collect()
 }
 
-#[test]
-fn robots_ring_up_a_varied_day_with_matching_totals() {
-    runtime().block_on(async {
-        let mut store = Store::start(2, true).await;
-        let _terminals = [
-            attach_terminal(&mut store, 1).await,
-            attach_terminal(&mut store, 2).await,
-        ];
-        store.wait_connected().await;
-        let progress = ProgressFile::open(&store.dir.path().join("robots.jsonl")).expect("a file");
-        let baskets = baskets();
-        let count = baskets.len() as u64;
-        assert_eq!(count, 18, "two of each of nine habits");
-        let work = Arc::new(WorkQueue::new(BasketSource::Fixed(baskets), progress));
-        let people = sample::employees().into_iter();
-        let people = people.filter(|person| person.role == Role::Cashier);
-        let cashiers = people.zip(&store.lanes).map(|(person, lane)| RobotCashier {
-            dir: lane.dir.clone(),
-            lane: person.number.clone(),
-            person,
-            pace: Pace::fastest(),
-            manages_drawer: true,
-        });
-        let mut crew = RobotCrew::start(cashiers.collect(), &work);
-        let mut report = RobotReport::default();
-        let started = Instant::now();
-        while !crew.is_idle() {
-            crew.collect_reports(&mut report);
-            assert!(started.elapsed() < TIMEOUT * 5, "{report:#?}");
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-        assert_eq!((report.baskets, &report.problems), (count, &vec![]));
-        let wanted = [
-            "account",
-            "approvals",
-            "card",
-            "cash",
-            "drawers-counted",
-            "sales-resumed",
-            "voucher",
-        ];
-        for activity in wanted {
-            assert!(report.mix.contains_key(activity), "{activity}: {report:#?}");
-        }
-        store.wait_uploaded().await;
-        let totals = store.lanes[0].client.totals().await.expect("totals");
-        let rows = totals.as_array().expect("rows").iter();
-        let gross: i64 = rows
-            .flat_map(|row| ["gross", "gift_cards"].map(|field| &row["total"][field]))
-            .map(|amount| amount.as_i64().expect("an amount"))
-            .sum();
-        assert_eq!(gross, report.gross_minor);
-        store.assert_verified();
+#[tokio::test]
+async fn robots_ring_up_a_varied_day_with_matching_totals() {
+    let mut store = start_full_store(2, true).await;
+    let _terminals = [
+        attach_terminal(&mut store, 1).await,
+        attach_terminal(&mut store, 2).await,
+    ];
+    store.wait_connected().await;
+    let progress = ProgressFile::open(&store.path("robots.jsonl")).expect("a file");
+    let baskets = baskets();
+    let count = baskets.len() as u64;
+    assert_eq!(count, 18, "two of each of nine habits");
+    let work = Arc::new(WorkQueue::new(BasketSource::Fixed(baskets), progress));
+    let people = sample::employees().into_iter();
+    let people = people.filter(|person| person.role == Role::Cashier);
+    let cashiers = people.zip(&store.lanes).map(|(person, lane)| RobotCashier {
+        dir: lane.dir.clone(),
+        lane: person.number.clone(),
+        person,
+        pace: Pace::fastest(),
+        manages_drawer: true,
     });
+    let mut crew = RobotCrew::start(cashiers.collect(), &work);
+    let mut report = RobotReport::default();
+    let progress = async || {
+        crew.collect_reports(&mut report);
+        crew.is_idle()
+    };
+    let finished = poll(
+        Duration::from_secs(300),
+        POLL_INTERVAL,
+        progress,
+        |is_idle| *is_idle,
+    )
+    .await;
+    assert!(finished.is_ok(), "{report:#?}");
+    assert_eq!((report.baskets, &report.problems), (count, &vec![]));
+    let wanted = [
+        "account",
+        "approvals",
+        "card",
+        "cash",
+        "drawers-counted",
+        "sales-resumed",
+        "voucher",
+    ];
+    for activity in wanted {
+        assert!(report.mix.contains_key(activity), "{activity}: {report:#?}");
+    }
+    store.wait_uploaded().await;
+    let lane = &store.lanes[0];
+    let gross = lane.total("gross", None).await + lane.total("gift_cards", None).await;
+    assert_eq!(gross, report.gross_minor);
+    store.assert_verified();
 }

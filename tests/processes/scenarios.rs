@@ -2,16 +2,13 @@
 //! `testkit` for the scenario format.
 
 use std::path::Path;
-use std::process::Command;
 
-use api::{LaneProblem, LaneView, Mode};
+use api::{LaneView, Mode};
 use catalog::Settings;
 use model::{CartEvent, Event, PriceCheck, Refusal, Register, Totals};
 use testkit::scenario::{SaleScript, ScenarioTarget, format_failure, load_all, run};
-use testkit::syntax::command;
-use tokio::runtime::Runtime;
 
-use crate::common::{Lane, lanemesh_command, path_str, runtime};
+use crate::common::*;
 
 /// The reference data files for the store that the scenarios run in. Each file is listed after the files that
 /// it refers to.
@@ -55,7 +52,6 @@ const LANE_NUMBER: u32 = 1;
 const LANE_OPTIONS: [&str; 2] = ["--no-mdns", "--moved"];
 
 struct LaneRegister<'a> {
-    runtime: &'a Runtime,
     lane: &'a Lane,
     /// The newest journal entry that the lane has acknowledged.
     seq: u64,
@@ -68,7 +64,7 @@ impl LaneRegister<'_> {
     /// Returns the lane's view once it includes every acknowledged entry.
     fn view(&self) -> LaneView {
         let is_current = |view: &LaneView| view.status.journal_seq >= self.seq;
-        self.runtime.block_on(
+        block_on(
             self.lane
                 .wait_for_view("the acknowledged entries", is_current),
         )
@@ -78,18 +74,11 @@ impl LaneRegister<'_> {
 /// The PIN of every employee in the scenarios.
 const PIN: &str = "7391";
 
-fn refusal(problem: LaneProblem) -> Refusal {
-    match problem {
-        LaneProblem::Refused { refusal, .. } => refusal,
-        other => panic!("{other:?}"),
-    }
-}
-
 impl ScenarioTarget for LaneRegister<'_> {
     fn submit(&mut self, text: &str) -> Result<Vec<Event>, Refusal> {
         let text = &text.replace("-00000000", &format!("-{}", self.secret));
-        let done = self.runtime.block_on(self.lane.try_execute(command(text)));
-        let done = done.map_err(refusal)?;
+        let done = block_on(self.lane.try_execute(command(text)));
+        let done = done.map_err(into_refusal)?;
         self.seq = done.seq;
         for event in &done.events {
             if let Event::Cart(CartEvent::Tendered {
@@ -106,8 +95,8 @@ impl ScenarioTarget for LaneRegister<'_> {
     }
 
     fn price_check(&mut self, code: &str) -> Result<PriceCheck, Refusal> {
-        let response = self.runtime.block_on(self.lane.client.check_price(code));
-        response.expect("the lane answers").map_err(refusal)
+        let response = block_on(self.lane.client.check_price(code));
+        response.expect("the lane answers").map_err(into_refusal)
     }
 
     fn register(&self) -> Register {
@@ -133,12 +122,10 @@ async fn import(lane: &Lane, kind: &str, text: &str) {
 }
 
 /// Creates a lane's data directory with the scenarios' reference data.
-fn create_template(runtime: &Runtime, dir: &Path) {
-    let create = ["store", "create", path_str(dir), "--name", "Corner shop"];
-    let created = crate::common::run_lanemesh(&create);
-    assert!(created.status.success(), "{created:?}");
-    runtime.block_on(async {
-        let mut lane = Lane::start_with(dir, &LANE_OPTIONS[..1]).await;
+fn create_template(dir: &Path) {
+    run_ok(&["store", "create", path_str(dir), "--name", "Corner shop"]);
+    block_on(async {
+        let mut lane = start_lane(dir, &LANE_OPTIONS[..1]).await;
         for (kind, text) in STORE_FILES {
             import(&lane, kind, text).await;
         }
@@ -147,16 +134,10 @@ fn create_template(runtime: &Runtime, dir: &Path) {
 }
 
 /// Runs a scenario on a fresh lane, and returns any differences between the expected and actual results.
-fn run_on_a_lane(
-    runtime: &Runtime,
-    template: &Path,
-    dir: &Path,
-    scenario: &SaleScript,
-) -> Vec<String> {
-    let copied = Command::new("cp").arg("-r").args([template, dir]).status();
-    assert!(copied.expect("cp runs").success());
-    let mut lane = runtime.block_on(async {
-        let lane = Lane::start_with(dir, &LANE_OPTIONS).await;
+fn run_on_a_lane(template: &Path, dir: &Path, scenario: &SaleScript) -> Vec<String> {
+    copy_dir(template, dir);
+    let mut lane = block_on(async {
+        let lane = start_lane(dir, &LANE_OPTIONS).await;
         // Wait until the lane is the leader. Until then it is offline, and refuses any action that could
         // conflict with a peer.
         lane.wait_for_status("the lane is the leader", |status| {
@@ -167,18 +148,16 @@ fn run_on_a_lane(
     });
     if scenario.settings != Settings::default() {
         let settings = toml::to_string(&scenario.settings).expect("settings are TOML");
-        runtime.block_on(import(&lane, "settings", &settings));
+        block_on(import(&lane, "settings", &settings));
     }
     let mut register = LaneRegister {
-        runtime,
         lane: &lane,
         secret: String::new(),
         seq: 0,
     };
     let mut wrong = run(&scenario.for_lane_number(LANE_NUMBER), &mut register);
     lane.stop();
-    let verified = lanemesh_command().args(["verify", path_str(dir)]).output();
-    let verified = verified.expect("the binary runs");
+    let verified = run_lanemesh(&["verify", path_str(dir)]);
     if !verified.status.success() {
         wrong.push(format!("{verified:?}"));
     }
@@ -187,10 +166,9 @@ fn run_on_a_lane(
 
 #[test]
 fn selected_scenarios_pass_on_a_real_lane() {
-    let runtime = runtime();
     let dir = tempfile::tempdir().expect("a temporary folder");
     let template_dir = dir.path().join("shop");
-    create_template(&runtime, &template_dir);
+    create_template(&template_dir);
     // If `LANEMESH_SCENARIOS` is set, run only the scenarios whose names contain its value.
     let wanted = std::env::var("LANEMESH_SCENARIOS").ok();
     let mut failures = Vec::new();
@@ -206,7 +184,7 @@ fn selected_scenarios_pass_on_a_real_lane() {
             }
             count += 1;
             let own = dir.path().join(format!("lane-{count}"));
-            let wrong = run_on_a_lane(&runtime, &template_dir, &own, scenario);
+            let wrong = run_on_a_lane(&template_dir, &own, scenario);
             if !wrong.is_empty() {
                 failures.push(format_failure(&file, scenario, &wrong));
             }

@@ -1,38 +1,24 @@
 //! Sealed history on real lanes, whose days last a fraction of a second.
 
-use std::time::{Duration, Instant};
-
 use api::{Query, QueryReply};
 use storage::{OfflineJournal, SEGMENTS_FOLDER, SegmentId, SegmentPresence};
-use testkit::overrides;
 
-use crate::common::{Lane, Store, TIMEOUT, path_str, plain_items, run_json, run_lanemesh, runtime};
-use crate::window_day::ask;
+use super::backup::run_backup;
+use super::window_day::ask;
+use crate::common::*;
 
-async fn start_store(lanes: usize, with_hq: bool) -> Store {
+async fn open_store(lanes: usize, with_hq: bool) -> Store {
     let overrides = format!(
         "{},seal_interval_ms=100,history_day_ms=100,scrub_interval_ms=100",
         overrides::FAST
     );
-    Store::start_with_overrides(lanes, with_hq, &overrides).await
+    start_store_with(lanes, with_hq, &overrides).await
 }
 
 fn segments(lane: &Lane, presence: SegmentPresence) -> Vec<SegmentId> {
     OfflineJournal::open(&lane.dir)
         .and_then(|journal| journal.list_segments(presence))
         .expect("a journal")
-}
-
-async fn wait_until(lane: &Lane, description: &str, condition: impl Fn() -> bool) {
-    let started = Instant::now();
-    while !condition() {
-        assert!(
-            started.elapsed() < TIMEOUT,
-            "{description}: {}",
-            lane.process.output()
-        );
-        tokio::time::sleep(Duration::from_millis(50)).await;
-    }
 }
 
 /// The last entry of some sales.
@@ -43,17 +29,17 @@ async fn sell(lane: &Lane) -> Sold {
     lane.sign_in().await;
     let mut seq = 0;
     for item in plain_items(3) {
-        seq = lane.sell(&item).await;
+        lane.scan(&item).await;
+        seq = lane.execute(CASH).await.seq;
     }
-    Sold(lane.client.view().await.expect("a view").lane, seq)
+    Sold(lane.view().await.lane, seq)
 }
 
 /// Waits until all entries up to `seq` are in segments with this presence.
 async fn wait_sealed(lane: &Lane, Sold(author, seq): Sold, presence: SegmentPresence) {
     wait_until(
-        lane,
         &format!("entry {seq} is sealed and {presence:?}"),
-        || {
+        async || {
             let ids = segments(lane, presence)
                 .into_iter()
                 .filter(|id| id.lane == author);
@@ -80,117 +66,103 @@ fn export(lane: &Lane) -> Result<String, String> {
 }
 
 async fn keep_days(lane: &Lane, days: u32) {
-    let settings = format!("history_days = {days}").into_bytes();
-    let report = lane
-        .client
-        .import(Some("settings"), settings, &mut |_| ())
+    lane.import("settings", &format!("history_days = {days}"))
         .await;
-    assert_eq!(report.expect("a report")["problem_count"], 0);
 }
 
-#[test]
-fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
-    runtime().block_on(async {
-        let mut store = start_store(2, false).await;
-        // Nothing may be dropped, because there is neither a head office nor a backup.
-        keep_days(&store.lanes[0], 1).await;
-        let sold = sell(&store.lanes[1]).await;
-        let expected = export(&store.lanes[1]).expect("an export");
-        assert!(expected.contains("2-000003"), "{expected}");
-        wait_sealed(&store.lanes[0], sold, SegmentPresence::Held).await;
-        store.lanes[1].stop();
-        store.join_lane(3).await;
-        let new = &store.lanes[2];
-        wait_sealed(new, sold, SegmentPresence::Held).await;
-        wait_until(new, "the export is the same", || {
-            export(new).as_ref() == Ok(&expected)
-        })
-        .await;
+#[tokio::test]
+async fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
+    let mut store = open_store(2, false).await;
+    // Nothing may be dropped, because there is neither a head office nor a backup.
+    keep_days(&store.lanes[0], 1).await;
+    let sold = sell(&store.lanes[1]).await;
+    let expected = export(&store.lanes[1]).expect("an export");
+    assert!(expected.contains("2-000003"), "{expected}");
+    wait_sealed(&store.lanes[0], sold, SegmentPresence::Held).await;
+    store.lanes[1].stop();
+    store.join_lane(3).await;
+    let new = &store.lanes[2];
+    wait_sealed(new, sold, SegmentPresence::Held).await;
+    wait_until("the export is the same", async || {
+        export(new).as_ref() == Ok(&expected)
+    })
+    .await;
 
-        let file = new
-            .dir
-            .join(SEGMENTS_FOLDER)
-            .join(segments(new, SegmentPresence::Held)[0].file());
-        std::fs::write(&file, "damaged").expect("a file");
-        wait_until(new, "the segment is replaced", || {
-            file.metadata().is_ok_and(|file| file.len() > 100)
-        })
-        .await;
-        sell(new).await;
-        let (_, status) = run_json(&["status", path_str(&new.dir)]);
-        assert!(
-            status["storage"]["segment_bytes"].as_u64() > Some(0),
-            "{status}"
-        );
-        assert_eq!(segments(&store.lanes[0], SegmentPresence::Dropped), []);
-        store.assert_verified();
+    let file = new
+        .dir
+        .join(SEGMENTS_FOLDER)
+        .join(segments(new, SegmentPresence::Held)[0].file());
+    std::fs::write(&file, "damaged").expect("a file");
+    wait_until("the segment is replaced", async || {
+        file.metadata().is_ok_and(|file| file.len() > 100)
+    })
+    .await;
+    sell(new).await;
+    let (_, status) = run_json(&["status", path_str(&new.dir)]);
+    assert!(
+        status["storage"]["segment_bytes"].as_u64() > Some(0),
+        "{status}"
+    );
+    assert_eq!(segments(&store.lanes[0], SegmentPresence::Dropped), []);
+    store.assert_verified();
 
-        store.lanes[2].stop();
-        std::fs::remove_file(&file).expect("a file");
-        assert_eq!(store.verify().0, 1);
-    });
+    store.lanes[2].stop();
+    std::fs::remove_file(&file).expect("a file");
+    assert_eq!(store.verify().0, 1);
 }
 
-#[test]
-fn old_segments_are_left_to_head_office_and_fetched_again() {
-    runtime().block_on(async {
-        let mut store = start_store(2, true).await;
-        let first = &store.lanes[0];
-        let sold = sell(&store.lanes[1]).await;
-        let expected = export(&store.lanes[1]).expect("an export");
-        keep_days(first, 1).await;
-        wait_sealed(first, sold, SegmentPresence::Dropped).await;
-        store.wait_uploaded().await;
-        store.lanes[1].stop();
-        let first = &store.lanes[0];
-        wait_until(first, "the export is refused", || {
-            export(first).is_err_and(|text| text.contains("history_days"))
-        })
-        .await;
-        let (code, report) = run_json(&[
-            "verify",
-            path_str(&first.dir),
-            "--hq",
-            path_str(&store.hq_dir()),
-        ]);
-        assert!(
-            code == 0 && !report.to_string().contains("not recomputed"),
-            "{report:#}"
-        );
-        keep_days(first, 0).await;
-        wait_until(first, "the export is the same", || {
-            export(first).as_ref() == Ok(&expected)
-        })
-        .await;
-    });
+#[tokio::test]
+async fn old_segments_are_left_to_head_office_and_fetched_again() {
+    let mut store = open_store(2, true).await;
+    let first = &store.lanes[0];
+    let sold = sell(&store.lanes[1]).await;
+    let expected = export(&store.lanes[1]).expect("an export");
+    keep_days(first, 1).await;
+    wait_sealed(first, sold, SegmentPresence::Dropped).await;
+    store.wait_uploaded().await;
+    store.lanes[1].stop();
+    let first = &store.lanes[0];
+    wait_until("the export is refused", async || {
+        export(first).is_err_and(|text| text.contains("history_days"))
+    })
+    .await;
+    let (code, report) = run_json(&[
+        "verify",
+        path_str(&first.dir),
+        "--hq",
+        path_str(&store.hq_dir()),
+    ]);
+    assert!(
+        code == 0 && !report.to_string().contains("not recomputed"),
+        "{report:#}"
+    );
+    keep_days(first, 0).await;
+    wait_until("the export is the same", async || {
+        export(first).as_ref() == Ok(&expected)
+    })
+    .await;
 }
 
-#[test]
-fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
-    runtime().block_on(async {
-        let store = start_store(2, false).await;
-        let first = &store.lanes[0];
-        let second = &store.lanes[1];
-        let [old, new] = ["old", "new"].map(|name| first.dir.with_file_name(name));
-        let back_up = |drive| {
-            let arguments = ["backup", path_str(&first.dir), "--to", path_str(drive)];
-            let (code, report) = run_json(&crate::common::with_manager_auth(&arguments));
-            assert_eq!(code, 0, "{report}");
-        };
-        let sold = sell(second).await;
-        let expected = export(second).expect("an export");
-        wait_sealed(first, sold, SegmentPresence::Held).await;
-        back_up(&old);
-        keep_days(first, 1).await;
-        for lane in [first, second] {
-            wait_sealed(lane, sold, SegmentPresence::Dropped).await;
-        }
-        back_up(&new);
-        std::fs::remove_dir_all(&old).expect("a folder");
-        keep_days(first, 0).await;
-        let is_restored = || export(second).as_ref() == Ok(&expected);
-        wait_until(second, "the export is the same", is_restored).await;
-    });
+#[tokio::test]
+async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
+    let store = open_store(2, false).await;
+    let first = &store.lanes[0];
+    let second = &store.lanes[1];
+    let [old, new] = ["old", "new"].map(|name| first.dir.with_file_name(name));
+    let back_up = |drive| run_backup(first, &["--to", path_str(drive)], 0);
+    let sold = sell(second).await;
+    let expected = export(second).expect("an export");
+    wait_sealed(first, sold, SegmentPresence::Held).await;
+    back_up(&old);
+    keep_days(first, 1).await;
+    for lane in [first, second] {
+        wait_sealed(lane, sold, SegmentPresence::Dropped).await;
+    }
+    back_up(&new);
+    std::fs::remove_dir_all(&old).expect("a folder");
+    keep_days(first, 0).await;
+    let is_restored = async || export(second).as_ref() == Ok(&expected);
+    wait_until("the export is the same", is_restored).await;
 }
 
 fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
@@ -209,73 +181,48 @@ fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
     }
 }
 
-#[test]
-fn sealed_receipts_are_found_reported_and_refunded_once() {
-    runtime().block_on(async {
-        let store = start_store(2, false).await;
-        let first = &store.lanes[0];
-        let second = &store.lanes[1];
-        wait_sealed(first, sell(second).await, SegmentPresence::Held).await;
-        first.sign_in_as(catalog::Role::Manager).await;
-        assert_eq!(
-            search(first, "", None),
-            ["2-000003", "2-000002", "2-000001"]
-        );
-        assert_eq!(search(first, "", Some("2-000002")), ["2-000001"]);
-        assert_eq!(search(first, "2-000002", None), ["2-000002"]);
-        let receipt = "2-000001".to_owned();
-        ask(
-            first,
-            Query::Receipt {
-                receipt: receipt.clone(),
-            },
-        );
-        let last = second
-            .client
-            .view()
-            .await
-            .expect("a view")
-            .register
-            .last_receipt
-            .expect("a receipt");
-        let QueryReply::StoreSales(sales) = ask(
-            first,
-            Query::StoreSales {
-                day: Some(last.day),
-            },
-        ) else {
-            panic!("not a report");
-        };
-        assert_eq!(
-            sales.best_sellers.len() as u64,
-            sales.figures.totals.receipts.count
-        );
+#[tokio::test]
+async fn sealed_receipts_are_found_reported_and_refunded_once() {
+    let store = open_store(2, false).await;
+    let first = &store.lanes[0];
+    let second = &store.lanes[1];
+    wait_sealed(first, sell(second).await, SegmentPresence::Held).await;
+    first.sign_in_as(Role::Manager).await;
+    assert_eq!(
+        search(first, "", None),
+        ["2-000003", "2-000002", "2-000001"]
+    );
+    assert_eq!(search(first, "", Some("2-000002")), ["2-000001"]);
+    assert_eq!(search(first, "2-000002", None), ["2-000002"]);
+    let receipt = "2-000001".to_owned();
+    ask(
+        first,
+        Query::Receipt {
+            receipt: receipt.clone(),
+        },
+    );
+    let last = second.last_receipt().await;
+    let QueryReply::StoreSales(sales) = ask(
+        first,
+        Query::StoreSales {
+            day: Some(last.day),
+        },
+    ) else {
+        panic!("not a report");
+    };
+    assert_eq!(
+        sales.best_sellers.len() as u64,
+        sales.figures.totals.receipts.count
+    );
 
-        let refund = model::Command::Return(model::ReturnCommand::Return {
-            receipt,
-            line: 1,
-            quantity: None,
-            reason: "broken".to_owned(),
-            restock: false,
-            serial: None,
-        });
-        first.execute(refund.clone()).await;
-        let refunded = Sold(
-            first.client.view().await.expect("a view").lane,
-            first.pay_cash().await,
-        );
-        wait_sealed(second, refunded, SegmentPresence::Held).await;
-        let again = second.try_execute(refund).await;
-        assert!(
-            matches!(
-                again,
-                Err(api::LaneProblem::Refused {
-                    refusal: model::Refusal::AlreadyReturned { .. },
-                    ..
-                })
-            ),
-            "{again:?}"
-        );
-        store.assert_verified();
-    });
+    let refund = format!("return {receipt} 1");
+    first.run_commands(&refund).await;
+    let refunded = Sold(first.view().await.lane, first.execute(CASH).await.seq);
+    wait_sealed(second, refunded, SegmentPresence::Held).await;
+    let again = second.refusal(&refund).await;
+    assert!(
+        matches!(again, model::Refusal::AlreadyReturned { .. }),
+        "{again:?}"
+    );
+    store.assert_verified();
 }

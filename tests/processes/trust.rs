@@ -5,16 +5,11 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 
-use api::{CommandRequest, LaneProblem};
-use catalog::Role;
+use api::CommandRequest;
 use lane_http::{Authorization, LaneClient};
 use model::{Command, Pin, Refusal, SessionCommand};
-use serde_json::{Value, json};
-use testkit::syntax::command;
 
-use crate::common::{
-    Lane, Store, path_str, plain_items, run_json, run_lanemesh, runtime, with_manager_auth,
-};
+use crate::common::*;
 
 fn paths(dir: &Path) -> Vec<PathBuf> {
     let inside = fs::read_dir(dir).into_iter().flatten().flatten();
@@ -25,10 +20,7 @@ fn paths(dir: &Path) -> Vec<PathBuf> {
 }
 
 fn is_stored(dir: &Path, needle: &str) -> bool {
-    let grep = std::process::Command::new("grep")
-        .args(["-rqaF", needle, path_str(dir)])
-        .status();
-    grep.expect("grep runs").success()
+    !testkit::files_with(dir, needle).is_empty()
 }
 
 /// Searches head office's journals, which [`is_stored`] cannot do because they are compressed.
@@ -49,17 +41,6 @@ fn is_in_journals_at_hq(store: &Store, needle: &str) -> bool {
     String::from_utf8_lossy(&bytes).contains(needle)
 }
 
-fn export_journal(lane: &Lane) -> String {
-    String::from_utf8_lossy(&run_lanemesh(&["export", path_str(&lane.dir)]).stdout).into_owned()
-}
-
-async fn refusal(lane: &Lane, words: &str) -> Refusal {
-    match lane.try_execute(command(words)).await {
-        Err(LaneProblem::Refused { refusal, .. }) => refusal,
-        other => panic!("{words}: {other:?}"),
-    }
-}
-
 async fn import_succeeds(client: &LaneClient, kind: &str, file: &str) -> bool {
     let report = client
         .import(Some(kind), file.as_bytes().to_vec(), &mut |_| ())
@@ -75,7 +56,6 @@ fn soap(name: &str, price: &str) -> String {
 /// field.
 fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
     let mut all = Vec::new();
-    let item = &plain_items(1)[0];
     for schema in description["components"]["schemas"]["Command"]["oneOf"]
         .as_array()
         .expect("commands")
@@ -90,7 +70,7 @@ fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
             let field = &schema["properties"][name];
             plain[name] = match name {
                 "type" => field["const"].clone(),
-                "code" => json!(item),
+                "code" => json!(ITEM),
                 "fields" => json!({ "name": "Ada" }),
                 "with" => json!("points"),
                 "operation" => json!("count"),
@@ -116,235 +96,221 @@ fn commands_with(secret: &str, description: &Value) -> Vec<Command> {
     all
 }
 
-#[test]
-fn card_data_is_never_stored_and_files_are_private() {
-    runtime().block_on(async {
-        let mut store = Store::start(1, true).await;
-        let lane = &store.lanes[0];
-        let number = format!("4{}", "1".repeat(15));
-        let description = lane.client.get_json("/v1/openapi.json").await.unwrap();
-        let secrets = [number.clone(), format!(";{number}=30121010000?")];
-        let commands = secrets
-            .map(|secret| commands_with(&secret, &description))
-            .concat();
-        assert!(commands.len() > 150, "{}", commands.len());
-        assert_eq!(
-            refusal(lane, &format!("in {number} 1")).await,
-            Refusal::WrongPin
-        );
-        lane.sign_in_as(Role::Manager).await;
-        // Try once without an open sale and once with one.
-        for _ in 0..2 {
-            for command in &commands {
-                assert!(
-                    lane.try_execute(command.clone()).await.is_err(),
-                    "{command:?}"
-                );
-            }
-            lane.scan(&plain_items(1)[0]).await;
+#[tokio::test]
+async fn card_data_is_never_stored_and_files_are_private() {
+    let mut store = start_store(1, true).await;
+    let lane = &store.lanes[0];
+    let number = format!("4{}", "1".repeat(15));
+    let description = lane.get_json("/v1/openapi.json").await;
+    let secrets = [number.clone(), format!(";{number}=30121010000?")];
+    let commands = secrets
+        .map(|secret| commands_with(&secret, &description))
+        .concat();
+    assert!(commands.len() > 150, "{}", commands.len());
+    assert_eq!(
+        lane.refusal(&format!("in {number} 1")).await,
+        Refusal::WrongPin
+    );
+    lane.sign_in_as(Role::Manager).await;
+    // Try once without an open sale and once with one.
+    for _ in 0..2 {
+        for command in &commands {
+            assert!(
+                lane.try_execute(command.clone()).await.is_err(),
+                "{command:?}"
+            );
         }
-        let request = CommandRequest {
-            id: Some(number.clone()),
-            command: command("cash"),
-        };
-        lane.client.execute(&request).await.unwrap().unwrap();
-        assert!(!import_succeeds(&lane.client, "items", &soap(&number, "1.00")).await);
-        assert!(
-            !import_succeeds(
-                &lane.client,
-                "settings",
-                &format!("store_name = '{number}'")
-            )
+        lane.scan(ITEM).await;
+    }
+    let request = CommandRequest {
+        id: Some(number.clone()),
+        command: command("cash"),
+    };
+    lane.client.execute(&request).await.unwrap().unwrap();
+    assert!(!import_succeeds(&lane.client, "items", &soap(&number, "1.00")).await);
+    assert!(
+        !import_succeeds(
+            &lane.client,
+            "settings",
+            &format!("store_name = '{number}'")
+        )
+        .await
+    );
+    assert!(
+        lane.client
+            .get_json(&format!("/v1/customers/{number}"))
             .await
-        );
+            .is_err()
+    );
+    store.wait_uploaded().await;
+    assert!(!lane.run_cli("export", &[]).contains(&number));
+    assert!(!is_stored(store.dir.path(), &number));
+    assert!(!is_in_journals_at_hq(&store, &number));
+
+    store.lanes[0].stop();
+    let dir = store.lane_dir(1);
+    let mode = |path: &Path| fs::metadata(path).map_or(0, |data| data.permissions().mode());
+    for path in paths(&dir) {
+        fs::set_permissions(&path, fs::Permissions::from_mode(mode(&path) | 0o044)).unwrap();
+    }
+    store.lanes[0].restart().await;
+    for path in [paths(&dir), paths(&store.hq_dir())].concat() {
+        assert_eq!(mode(&path) & 0o077, 0, "{path:?}");
+    }
+}
+
+#[tokio::test]
+async fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
+    let store = start_store(1, true).await;
+    let lane = &store.lanes[0];
+    let dir = path_str(&lane.dir);
+    let client = |authorization| lane.client.clone().with_authorization(authorization);
+    let cashier = Authorization::Manager("301".into(), Pin("1357".to_owned()));
+    for authorization in [
+        Authorization::None,
+        cashier,
+        Authorization::Token("0".to_owned()),
+    ] {
+        assert!(client(authorization.clone()).invite().await.is_err());
+        assert!(!import_succeeds(&client(authorization), "items", &soap("Soap", "0.01")).await);
+    }
+    assert_eq!(run_json(&["invite", dir]).0, 1);
+    assert!(import_succeeds(&lane.client, "items", &soap("Soap", "2.00")).await);
+    let (_, issued) = run_json(&with_manager_auth(&[
+        "token", dir, "erp", "--scope", "catalog",
+    ]));
+    let token = issued["secret"].as_str().unwrap();
+    let program = client(Authorization::Token(token.to_owned()));
+    assert!(import_succeeds(&program, "items", &soap("Soap", "0.01")).await);
+    let promoted = "employee_id,name,role,pin\n301,Nia,manager,1357\n";
+    assert!(!import_succeeds(&program, "employees", promoted).await);
+    assert!(program.invite().await.is_err());
+    assert!(import_succeeds(&lane.client, "employees", promoted).await);
+    run_lanemesh(&with_manager_auth(&["token", dir, "erp", "--revoke"]));
+    assert!(!import_succeeds(&program, "items", &soap("Soap", "2.00")).await);
+
+    let customer = &sample::customers()[0];
+    let search = format!("/v1/customers?search={}", customer.id);
+    assert!(lane.client.get_json(&search).await.is_err());
+    lane.sign_in().await;
+    lane.get_json(&search).await;
+    store.wait_uploaded().await;
+    let journal = lane.run_cli("export", &[]);
+    for words in [
+        [
+            "program: erp",
+            "item X1 price",
+            r#""before":"2.00""#,
+            r#""after":"0.01""#,
+        ],
+        [r#""by":"101""#, "employee 301 role", "cashier", "manager"],
+        [
+            r#""by":"101""#,
+            "promotion lantern-coupon",
+            "before",
+            "after",
+        ],
+        ["no manager", "setting store_name", "before", "after"],
+        [r#""by":"201""#, "Audit", "viewed-customers", &customer.id.0],
+    ] {
         assert!(
-            lane.client
-                .get_json(&format!("/v1/customers/{number}"))
-                .await
-                .is_err()
+            journal
+                .lines()
+                .any(|line| words.iter().all(|word| line.contains(word))),
+            "{words:?}"
         );
-        store.wait_uploaded().await;
-        assert!(!export_journal(lane).contains(&number));
-        assert!(!is_stored(store.dir.path(), &number));
-        assert!(!is_in_journals_at_hq(&store, &number));
-
-        store.lanes[0].stop();
-        let dir = store.lane_dir(1);
-        let mode = |path: &Path| fs::metadata(path).map_or(0, |data| data.permissions().mode());
-        for path in paths(&dir) {
-            fs::set_permissions(&path, fs::Permissions::from_mode(mode(&path) | 0o044)).unwrap();
-        }
-        store.lanes[0] = Lane::start(&dir).await;
-        for path in [paths(&dir), paths(&store.hq_dir())].concat() {
-            assert_eq!(mode(&path) & 0o077, 0, "{path:?}");
-        }
-    });
+    }
+    assert!(!journal.contains("argon2") && !journal.contains(&customer.name));
+    assert!(is_in_journals_at_hq(&store, "item X1 price"));
+    assert!(!is_stored(store.dir.path(), token));
+    assert!(!is_in_journals_at_hq(&store, token));
+    store.assert_verified();
 }
 
-#[test]
-fn changes_need_a_manager_or_a_token_and_leave_a_trace() {
-    runtime().block_on(async {
-        let store = Store::start(1, true).await;
-        let lane = &store.lanes[0];
-        let dir = path_str(&lane.dir);
-        let client = |authorization| lane.client.clone().with_authorization(authorization);
-        let cashier = Authorization::Manager("301".into(), Pin("1357".to_owned()));
-        for authorization in [
-            Authorization::None,
-            cashier,
-            Authorization::Token("0".to_owned()),
-        ] {
-            assert!(client(authorization.clone()).invite().await.is_err());
-            assert!(!import_succeeds(&client(authorization), "items", &soap("Soap", "0.01")).await);
-        }
-        assert_eq!(run_json(&["invite", dir]).0, 1);
-        assert!(import_succeeds(&lane.client, "items", &soap("Soap", "2.00")).await);
-        let (_, issued) = run_json(&with_manager_auth(&[
-            "token", dir, "erp", "--scope", "catalog",
-        ]));
-        let token = issued["secret"].as_str().unwrap();
-        let program = client(Authorization::Token(token.to_owned()));
-        assert!(import_succeeds(&program, "items", &soap("Soap", "0.01")).await);
-        let promoted = "employee_id,name,role,pin\n301,Nia,manager,1357\n";
-        assert!(!import_succeeds(&program, "employees", promoted).await);
-        assert!(program.invite().await.is_err());
-        assert!(import_succeeds(&lane.client, "employees", promoted).await);
-        run_lanemesh(&with_manager_auth(&["token", dir, "erp", "--revoke"]));
-        assert!(!import_succeeds(&program, "items", &soap("Soap", "2.00")).await);
+#[tokio::test]
+async fn pins_badges_and_store_credits_cannot_be_guessed() {
+    let store = start_store(1, false).await;
+    let lane = &store.lanes[0];
+    let own = lane.view().await.lane;
+    let mut errors = String::new();
+    for _ in 0..8 {
+        errors += &lane
+            .client
+            .retire_lane(own, "102", "0000")
+            .await
+            .unwrap_err()
+            .to_string();
+    }
+    assert!(errors.contains("Too many wrong PINs"), "{errors}");
+    let issue = with_manager_auth(&["badge", path_str(&lane.dir), "102"]);
+    let [lost, badge] = [(); 2].map(|()| run_json(&issue).1["secret"].as_str().unwrap().to_owned());
+    assert_eq!(
+        lane.refusal(&format!("in 102 {lost}")).await,
+        Refusal::WrongPin
+    );
+    lane.execute(Command::Session(SessionCommand::SignIn {
+        employee: "".into(),
+        pin: Pin(badge.clone()),
+    }))
+    .await;
+    store.wait_replicated().await;
+    let exceptions = lane.get_json("/v1/exceptions").await;
+    assert_eq!(exceptions[0]["kind"], "wrong-pins");
+    assert!(!is_stored(store.dir.path(), &badge));
 
-        let customer = &harness::sample::customers()[0];
-        let search = format!("/v1/customers?search={}", customer.id);
-        assert!(lane.client.get_json(&search).await.is_err());
-        lane.sign_in().await;
-        lane.client.get_json(&search).await.unwrap();
-        store.wait_uploaded().await;
-        let journal = export_journal(lane);
-        for words in [
-            [
-                "program: erp",
-                "item X1 price",
-                r#""before":"2.00""#,
-                r#""after":"0.01""#,
-            ],
-            [r#""by":"101""#, "employee 301 role", "cashier", "manager"],
-            [r#""by":"101""#, "promotion pasta-night", "before", "after"],
-            ["no manager", "setting store_name", "before", "after"],
-            [r#""by":"201""#, "Audit", "viewed-customers", &customer.id.0],
-        ] {
-            assert!(
-                journal
-                    .lines()
-                    .any(|line| words.iter().all(|word| line.contains(word))),
-                "{words:?}"
-            );
-        }
-        assert!(!journal.contains("argon2") && !journal.contains(&customer.name));
-        assert!(is_in_journals_at_hq(&store, "item X1 price"));
-        assert!(!is_stored(store.dir.path(), token));
-        assert!(!is_in_journals_at_hq(&store, token));
-        store.assert_verified();
-    });
-}
-
-#[test]
-fn pins_badges_and_store_credits_cannot_be_guessed() {
-    runtime().block_on(async {
-        let store = Store::start(1, false).await;
-        let lane = &store.lanes[0];
-        let own = lane.client.view().await.unwrap().lane;
-        let mut errors = String::new();
-        for _ in 0..8 {
-            errors += &lane
-                .client
-                .retire_lane(own, "102", "0000")
-                .await
-                .unwrap_err()
-                .to_string();
-        }
-        assert!(errors.contains("Too many wrong PINs"), "{errors}");
-        let issue = with_manager_auth(&["badge", path_str(&lane.dir), "102"]);
-        let [lost, badge] =
-            [(); 2].map(|()| run_json(&issue).1["secret"].as_str().unwrap().to_owned());
-        assert_eq!(
-            refusal(lane, &format!("in 102 {lost}")).await,
-            Refusal::WrongPin
-        );
-        lane.execute(Command::Session(SessionCommand::SignIn {
-            employee: "".into(),
-            pin: Pin(badge.clone()),
-        }))
+    let sold = lane.sell(ITEM).await;
+    let forged = format!("scan 1R1{}00000000", sold.detail.store);
+    assert_eq!(lane.refusal(&forged).await, Refusal::InvalidBarcode);
+    lane.execute(command(&format!("return {} 1", sold.barcode())))
         .await;
-        store.wait_replicated().await;
-        let exceptions = lane.client.get_json("/v1/exceptions").await.unwrap();
-        assert_eq!(exceptions[0]["kind"], "wrong-pins");
-        assert!(!is_stored(store.dir.path(), &badge));
-
-        let item = &plain_items(1)[0];
-        lane.scan(item).await;
-        let mut events = lane.execute(command("cash")).await.events.into_iter();
-        let sold = events.find_map(|event| match event {
-            model::Event::Sale(model::SaleEvent::Completed { receipt, .. }) => Some(receipt),
-            _ => None,
-        });
-        let sold = sold.unwrap();
-        let forged = format!("scan 1R1{}00000000", sold.detail.store);
-        assert_eq!(refusal(lane, &forged).await, Refusal::InvalidBarcode);
-        lane.execute(command(&format!("return {} 1", sold.barcode())))
-            .await;
-        lane.execute(command("with credit -")).await;
-        let found = lane.client.get_json("/v1/receipts/1-000002").await.unwrap();
+    lane.execute(command("with credit -")).await;
+    let found = lane.get_json("/v1/receipts/1-000002").await;
+    assert!(
+        found["tenders"].to_string().contains("\"C1-000002\""),
+        "{found}"
+    );
+    lane.scan(ITEM).await;
+    for guess in ["C1-000002", "C1-000002-00000000"] {
+        let refused = lane.refusal(&format!("with credit {guess}")).await;
         assert!(
-            found["tenders"].to_string().contains("\"C1-000002\""),
-            "{found}"
+            matches!(refused, Refusal::UnknownCredit { .. }),
+            "{refused}"
         );
-        lane.scan(item).await;
-        for guess in ["C1-000002", "C1-000002-00000000"] {
-            let refused = refusal(lane, &format!("with credit {guess}")).await;
-            assert!(
-                matches!(refused, Refusal::UnknownCredit { .. }),
-                "{refused}"
-            );
-        }
-        let mut refusals = Vec::new();
-        for _ in 0..6 {
-            refusals.push(refusal(lane, "with credit C1-000003").await);
-        }
-        assert!(
-            refusals
-                .iter()
-                .any(|one| matches!(one, Refusal::TooManyWrongNumbers { .. }))
-        );
-    });
+    }
+    let mut refusals = Vec::new();
+    for _ in 0..6 {
+        refusals.push(lane.refusal("with credit C1-000003").await);
+    }
+    assert!(
+        refusals
+            .iter()
+            .any(|one| matches!(one, Refusal::TooManyWrongNumbers { .. }))
+    );
 }
 
-#[test]
-fn an_exception_is_settled_once_and_records_the_manager() {
-    runtime().block_on(async {
-        let store = Store::start(2, false).await;
-        let [first, second] = [&store.lanes[0], &store.lanes[1]];
-        for _ in 0..3 {
-            refusal(first, "in 301 0000").await;
-        }
-        store.wait_replicated().await;
-        assert_eq!(second.status().await.exceptions, 1);
-        let settle = |lane: &Lane, decision| {
-            run_json(&with_manager_auth(&[
-                "exceptions",
-                path_str(&lane.dir),
-                "--settle",
-                "1",
-                "--decision",
-                decision,
-            ]))
-        };
-        assert_eq!(settle(second, "It was Nia").0, 0);
-        let (_, again) = settle(first, "Nobody knows");
-        assert!(again["error"].to_string().contains("It was Nia"), "{again}");
-        first
-            .wait_for_status("the exception is settled", |status| status.exceptions == 0)
-            .await;
-        let (_, all) = run_json(&["exceptions", path_str(&first.dir), "--all"]);
-        assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
-        assert!(export_journal(second).contains("It was Nia"));
-    });
+#[tokio::test]
+async fn an_exception_is_settled_once_and_records_the_manager() {
+    let store = start_store(2, false).await;
+    let [first, second] = [&store.lanes[0], &store.lanes[1]];
+    for _ in 0..3 {
+        first.refusal("in 301 0000").await;
+    }
+    store.wait_replicated().await;
+    assert_eq!(second.status().await.exceptions, 1);
+    let settle = |lane: &Lane, decision| {
+        run_as_manager(
+            lane,
+            "exceptions",
+            &["--settle", "1", "--decision", decision],
+        )
+    };
+    assert_eq!(settle(second, "It was Nia").0, 0);
+    let (_, again) = settle(first, "Nobody knows");
+    assert!(again["error"].to_string().contains("It was Nia"), "{again}");
+    first
+        .wait_for_status("the exception is settled", |status| status.exceptions == 0)
+        .await;
+    let (_, all) = run_json(&["exceptions", path_str(&first.dir), "--all"]);
+    assert_eq!(all["exceptions"][0]["settled"]["by"], "101");
+    assert!(second.run_cli("export", &[]).contains("It was Nia"));
 }

@@ -7,7 +7,6 @@ use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
 
 use ledger::{CLUSTER_VERSION, DayTotal, Fact, Table};
-use serde_json::Value;
 use storage::{Journal, OfflineState};
 
 mod authorship;
@@ -15,6 +14,8 @@ mod export;
 mod fixture;
 
 use fixture::{LANE_COUNT, StoreFixture, overwrite};
+
+use crate::common::*;
 
 const DIRECTORIES: &str = "lane data directories of one store";
 const FILES: &str = "database files without damage";
@@ -41,25 +42,20 @@ struct VerifyResult {
     json: Value,
 }
 
-fn command(dirs: &[PathBuf], more: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
+fn verify_command(dirs: &[PathBuf], more: &[&str]) -> Command {
+    let mut command = Command::new(LANEMESH);
     command.args(["verify", "--json"]).args(dirs).args(more);
     command.stdin(Stdio::null());
     command
 }
 
 fn parse_result(output: &Output) -> VerifyResult {
-    let json = serde_json::from_slice(&output.stdout).unwrap_or_else(|error| {
-        panic!("{error}: {}", String::from_utf8_lossy(&output.stderr));
-    });
-    VerifyResult {
-        code: output.status.code().unwrap(),
-        json,
-    }
+    let (code, json) = json_output(output);
+    VerifyResult { code, json }
 }
 
 fn verify(dirs: &[PathBuf], more: &[&str]) -> VerifyResult {
-    parse_result(&command(dirs, more).output().unwrap())
+    parse_result(&verify_command(dirs, more).output().unwrap())
 }
 
 /// Verifies all lanes and head office.
@@ -157,7 +153,7 @@ fn an_intact_store_passes_and_everything_is_checked() {
 
 /// Returns the human-readable output of `verify`.
 fn human_output(store: &StoreFixture) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
+    let mut command = Command::new(LANEMESH);
     let output = command.arg("verify").args(store.dirs()).output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     assert_eq!(output.status.success(), text.contains("Nothing was lost"));
@@ -722,7 +718,7 @@ fn waits_for_a_running_store_to_finish_uploading() {
     fs::write(store.dir(1).join("api.json"), "{}").unwrap();
     let hq = RunningHq::start(&store);
     let token_file = RunningHq::token_file(&store);
-    let mut command = command(
+    let mut command = verify_command(
         &store.dirs(),
         &["--hq", &hq.url, "--hq-token-file", &token_file],
     );

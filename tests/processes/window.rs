@@ -2,7 +2,7 @@
 
 use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Child, Command, Stdio};
+use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
@@ -13,36 +13,29 @@ use lane_http::LaneClient;
 use tempfile::TempDir;
 use testkit::display::HeadlessDisplay;
 
-use crate::common::{Store, TIMEOUT, lanemesh_command, path_str, plain_items, runtime, stop};
+use crate::common::*;
 
 /// The minimum time that a person takes between two touches.
 const PAUSE: Duration = Duration::from_millis(400);
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Button positions on a 1280 × 800 screen. Buttons never move.
 const SECOND_TILE: [u32; 2] = [850, 220];
 const EXACT_CASH: [u32; 2] = [845, 640];
-const CARD: [u32; 2] = [805, 742];
+const CARD_KEY: [u32; 2] = [805, 742];
 const NEXT_CUSTOMER: [u32; 2] = [290, 713];
 
 /// A headless X server.
 struct Screen {
-    manager: Option<Child>,
+    manager: Option<KillOnDrop>,
     display: HeadlessDisplay,
-}
-
-impl Drop for Screen {
-    fn drop(&mut self) {
-        if let Some(child) = &mut self.manager {
-            let _ = child.kill();
-            let _ = child.wait();
-        }
-    }
 }
 
 impl Screen {
     /// Starts the server. Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
     fn new() -> Option<Screen> {
+        if !has_program("xdotool") {
+            return None;
+        }
         Some(Screen {
             manager: None,
             display: HeadlessDisplay::start()?,
@@ -59,13 +52,13 @@ impl Screen {
             .stderr(Stdio::null())
             .spawn();
         let Ok(manager) = manager else {
-            assert!(std::env::var_os("CI").is_none(), "openbox is not installed");
-            eprintln!("skipped: openbox is not installed");
+            testkit::skip("openbox");
             return None;
         };
         let output = screen
             .manager
-            .insert(manager)
+            .insert(KillOnDrop(manager))
+            .0
             .stdout
             .as_mut()
             .expect("its output is a pipe");
@@ -86,12 +79,12 @@ impl Screen {
             .env("TZ", "Europe/Berlin")
             .args(["lane", path_str(dir), "--window", "--fullscreen", "--json"])
             .args(more);
-        Process::start(program, &dir.with_extension("out")).expect("the binary runs")
+        spawn(program, dir)
     }
 
     /// Waits until the register's `nth` window (counting from 0) has keyboard focus, and returns the window's
     /// process id.
-    fn wait_for_window(&self, register: &Process, nth: usize) -> u64 {
+    fn wait_for_window(&self, register: &Process, nth: usize) -> u32 {
         let started = Instant::now();
         loop {
             let focus = Command::new("xdotool")
@@ -140,23 +133,16 @@ async fn wait_for_view(
     description: &str,
     condition: impl Fn(&LaneView) -> bool,
 ) -> LaneView {
-    let started = Instant::now();
-    loop {
-        if let Ok(client) = LaneClient::from_dir(dir)
-            && let Ok(view) = client.view().await
-            && condition(&view)
-        {
-            return view;
-        }
-        assert!(
-            started.elapsed() < TIMEOUT,
-            "timed out waiting for {description}"
-        );
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    let view = async || LaneClient::from_dir(dir).ok()?.view().await.ok();
+    let found = wait_for(description, view, |view| {
+        view.as_ref().is_some_and(&condition)
+    })
+    .await;
+    found.expect("a view")
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn a_new_store_sells_without_a_window_manager() {
     if let Some(screen) = Screen::new() {
         sell_by_keys_and_by_touch(&screen);
@@ -164,6 +150,7 @@ fn a_new_store_sells_without_a_window_manager() {
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn a_new_store_sells_under_a_window_manager() {
     if let Some(screen) = Screen::with_window_manager() {
         sell_by_keys_and_by_touch(&screen);
@@ -189,9 +176,8 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     screen.enter(&["Ada", "2580", "2580"]);
     // Choose the sample data, and create the store.
     keys(&["shift+Tab", "shift+Tab", "Return", "Return"]);
-    let runtime = runtime();
     let wait = |description: &str, condition: &dyn Fn(&LaneView) -> bool| {
-        runtime.block_on(wait_for_view(&dir, description, condition))
+        block_on(wait_for_view(&dir, description, condition))
     };
     let view = wait("the store", &|view| view.register.cashier.is_some());
     assert_eq!(view.store_name, "Corner Shop");
@@ -216,31 +202,29 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     let touch_until = |places: &[[u32; 2]], condition: &dyn Fn(&LaneView) -> bool| {
         let mut tries = (0..15).map(|_| {
             places.iter().for_each(|place| screen.touch(*place));
-            runtime.block_on(async {
+            block_on(async {
                 tokio::time::timeout(PAUSE * 8, wait_for_view(&dir, "it", condition)).await
             })
         });
         assert!(tries.any(|result| result.is_ok()), "{places:?} did nothing");
     };
-    for (sales, money) in [(3, EXACT_CASH), (4, CARD)] {
+    for (sales, money) in [(3, EXACT_CASH), (4, CARD_KEY)] {
         touch_until(&[NEXT_CUSTOMER, SECOND_TILE], &|view| {
             view.register.cart.is_some()
         });
         touch_until(&[money], &|view| view.register.receipts == sales);
     }
-    stop(&mut process);
+    process.stop();
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn a_register_joins_a_store_at_its_window() {
     let Some(screen) = Screen::new() else {
         return;
     };
-    let runtime = runtime();
-    let store = runtime.block_on(Store::start(1, false));
-    let invitation = runtime
-        .block_on(store.lanes[0].client.invite())
-        .expect("a code");
+    let store = block_on(start_store(1, false));
+    let invitation = block_on(store.lanes[0].invite());
     let peers: Vec<&str> = invitation
         .addresses
         .iter()
@@ -251,18 +235,11 @@ fn a_register_joins_a_store_at_its_window() {
     screen.wait_for_window(&register, 0);
     screen.xdotool(&["key", "Tab", "Tab", "Return"]);
     screen.enter(&[&invitation.code, "Bakery"]);
-    let view = runtime.block_on(wait_for_view(&dir, "the store's items", |view| {
+    let view = block_on(wait_for_view(&dir, "the store's items", |view| {
         view.status.items > 0
     }));
     assert_eq!((view.lane_number, view.lane_name.as_str()), (2, "Bakery"));
-    stop(&mut register);
-}
-
-fn kill(pid: u64) {
-    let killed = Command::new("kill")
-        .args(["-KILL", &pid.to_string()])
-        .status();
-    assert!(killed.is_ok_and(|killed| killed.success()));
+    register.stop();
 }
 
 /// Returns the items in the open cart, with their quantities.
@@ -276,27 +253,31 @@ fn cart(view: &LaneView) -> Vec<String> {
 /// Types twenty keys per second while the test kills the leader and then the window's own lane. Finally, the
 /// window is killed too.
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
     let Some(screen) = Screen::new() else {
         return;
     };
-    let runtime = runtime();
-    let mut store = runtime.block_on(Store::start(3, false));
-    let leader = runtime.block_on(store.leader_index());
+    let mut store = block_on(start_store(3, false));
+    let leader = block_on(store.leader_index());
     let own = &mut store.lanes[(leader + 1) % 3];
-    runtime.block_on(own.sign_in());
+    block_on(own.sign_in());
     own.stop();
     let dir = own.dir.clone();
     let mut register = screen.start_register(&dir, &[]);
     let lines = |count: usize| {
         let has_them = |view: &LaneView| cart(view).len() >= count;
-        cart(&runtime.block_on(wait_for_view(&dir, &format!("line {count}"), has_them)))
+        cart(&block_on(wait_for_view(
+            &dir,
+            &format!("line {count}"),
+            has_them,
+        )))
     };
     let all_vote = |view: &LaneView| view.status.lanes.iter().all(|lane| lane.voter);
-    runtime.block_on(store.lanes[leader].wait_for_view("the lane votes again", all_vote));
+    block_on(store.lanes[leader].wait_for_view("the lane votes again", all_vote));
     lines(0);
     let client = lane_http::LaneClient::from_dir(&dir).expect("the lane is running");
-    assert!(runtime.block_on(harness::sample::unlock(&client)));
+    assert!(block_on(sample::unlock(client)));
     let window = screen.wait_for_window(&register, 0);
     let items = plain_items(25);
     let keys = items[..24].join("\r") + "\r";
@@ -305,15 +286,13 @@ fn no_keystroke_or_line_is_lost_when_processes_are_killed() {
         lines(3);
         store.lanes[leader].process.kill();
         lines(8);
-        let address = std::fs::read(dir.join(api::API_ADDRESS_FILE)).expect("the lane runs");
-        let address: api::ApiAddress = serde_json::from_slice(&address).expect("an address");
-        kill(address.pid.into());
+        send_signal(api_address(&dir).expect("the lane runs").pid, Signal::Kill);
     });
     lines(24);
-    kill(window);
+    send_signal(window, Signal::Kill);
     screen.wait_for_window(&register, 1);
     screen.enter(&[&items[24]]);
     let typed: Vec<String> = items.iter().map(|item| format!("1 {item}")).collect();
     assert_eq!(lines(25), typed);
-    stop(&mut register);
+    register.stop();
 }

@@ -17,11 +17,11 @@ use egui::accesskit::Role;
 use egui_kittest::Harness;
 use egui_kittest::kittest::{NodeT, Queryable};
 use model::Command;
-use serde_json::{Value, from_value, json};
+use serde_json::from_value;
 use ui::checkout::Checkout;
 use ui::{Event, Key, Modifiers};
 
-use crate::common::{Lane, Store, TIMEOUT, path_str, runtime};
+use crate::common::*;
 
 /// The names of the commands and queries that have succeeded.
 type SucceededNames = Rc<RefCell<BTreeSet<&'static str>>>;
@@ -118,7 +118,7 @@ fn screen(lane: &Lane, succeeded: &SucceededNames) -> Screen {
     screen
 }
 
-fn wait_for(screen: &mut Screen, text: &str) {
+fn wait_for_text(screen: &mut Screen, text: &str) {
     wait_for_visibility(screen, text, true);
 }
 
@@ -166,15 +166,17 @@ fn record_barcodes(screen: &Screen, [receipt_code, note, gift]: &mut [String; 3]
 }
 
 fn play(screen: &mut Screen, step: &str) {
-    match (
-        step.split_at(1),
-        Key::from_name(step).filter(|_| step.len() > 1),
-    ) {
-        (("+", text), _) => return wait_for(screen, text),
+    let key = if step.len() > 1 {
+        Key::from_name(step)
+    } else {
+        None
+    };
+    match (step.split_at(1), key) {
+        (("+", text), _) => return wait_for_text(screen, text),
         (("-", text), _) => return wait_for_visibility(screen, text, false),
         (("[", label), _) => {
             let label = label.trim_end_matches(']');
-            wait_for(screen, label);
+            wait_for_text(screen, label);
             screen
                 .query_all_by_label(label)
                 .rfind(|node| matches!(node.accesskit_node().role(), Role::Button | Role::ComboBox))
@@ -214,26 +216,20 @@ fn faulty_terminal() -> Simulator {
 
 #[test]
 fn every_path_works_on_real_lanes() {
-    let runtime = runtime();
-    let mut store = runtime.block_on(Store::start(2, false));
+    let mut store = block_on(start_full_store(2, false));
     let terminal = faulty_terminal();
     let terminal_at = format!("POI-1@{}", terminal.address());
-    let printer_file = store.dir.path().join("printouts.txt");
+    let printer_file = store.path("printouts.txt");
     // The first lane's printer is turned off.
     let devices: [&[&str]; 2] = [
         &["--terminal", &terminal_at, "--printer", "127.0.0.1:9"],
         &["--printer", path_str(&printer_file)],
     ];
     for (lane, devices) in store.lanes.iter_mut().zip(devices) {
-        lane.stop();
-        *lane = runtime.block_on(Lane::start_with(&lane.dir.clone(), devices));
+        block_on(lane.reopen(devices));
     }
-    runtime.block_on(store.wait_connected());
-    std::fs::write(
-        store.dir.path().join("odd.csv"),
-        "Name;Wieviel\nQuince jelly;3,40\n",
-    )
-    .expect("a file");
+    block_on(store.wait_connected());
+    store.write("odd.csv", "Name;Wieviel\nQuince jelly;3,40\n");
     let succeeded = SucceededNames::default();
     let mut screens = [0, 1].map(|lane| screen(&store.lanes[lane], &succeeded));
     let day = std::fs::read_to_string(concat!(
@@ -244,7 +240,10 @@ fn every_path_works_on_real_lanes() {
     let mut untried: BTreeSet<&str> = Command::NAMES.iter().chain(Query::NAMES).copied().collect();
     let mut codes = <[String; 3]>::default();
     for (number, line) in (1..).zip(day.lines()) {
-        let Some((who, steps)) = line.split_once(": ").filter(|_| !line.starts_with('#')) else {
+        if line.starts_with('#') {
+            continue;
+        }
+        let Some((who, steps)) = line.split_once(": ") else {
             continue;
         };
         eprintln!("window_day.txt:{number}: {line}");
@@ -267,12 +266,11 @@ fn every_path_works_on_real_lanes() {
                 .for_each(|name| assert!(untried.remove(name))),
             (kind, _) => {
                 let file = steps.replace(" / ", "\n").into_bytes();
-                runtime
-                    .block_on(store.lanes[0].client.import(Some(kind), file, &mut |_| ()))
+                block_on(store.lanes[0].client.import(Some(kind), file, &mut |_| ()))
                     .expect("an import");
             }
         }
-        runtime.block_on(store.wait_replicated());
+        block_on(store.wait_replicated());
     }
     untried.retain(|name| !succeeded.borrow().contains(name));
     assert!(untried.is_empty(), "never executed: {untried:?}");
@@ -281,45 +279,34 @@ fn every_path_works_on_real_lanes() {
 
 #[test]
 fn the_first_run_ends_when_staff_are_imported() {
-    let runtime = runtime();
-    let here = tempfile::tempdir().expect("a folder");
-    let dir = here.path().join("lane");
-    assert!(
-        crate::common::run_lanemesh(&["store", "create", path_str(&dir)])
-            .status
-            .success()
-    );
-    let lane = runtime.block_on(Lane::start(&dir));
-    runtime.block_on(lane.wait_for_status("the lane serves windows", |status| {
-        status.is_leader && dir.join("window.json").exists()
+    let store = block_on(start_empty_store());
+    let lane = &store.lanes[0];
+    block_on(lane.wait_for_status("the lane serves windows", |status| {
+        status.is_leader && lane.dir.join("window.json").exists()
     }));
-    let mut screen = screen(&lane, &SucceededNames::default());
-    wait_for(&mut screen, "Welcome");
-    let staff = harness::sample::file_text("employees").into();
-    runtime
-        .block_on(lane.client.import(None, staff, &mut |_| ()))
-        .expect("an import");
-    wait_for(&mut screen, "Sign in");
+    let mut screen = screen(lane, &SucceededNames::default());
+    wait_for_text(&mut screen, "Welcome");
+    block_on(lane.import("employees", sample::file_text("employees")));
+    wait_for_text(&mut screen, "Sign in");
 }
 
 /// Case A6: the only voter of a two-lane store dies.
 #[test]
 fn a_manager_continues_without_a_dead_register_from_the_window() {
-    let runtime = runtime();
-    let mut store = runtime.block_on(Store::start(2, false));
+    let mut store = block_on(start_store(2, false));
     let mut screen = screen(&store.lanes[1], &SucceededNames::default());
     let mut run = |steps: &str| steps.split(", ").for_each(|step| play(&mut screen, step));
     run("+Sign in, 301!, 1357!, +Nia, 20160!, G-1!, F12, F12, +Paid, 12*16328!, +12 items");
-    runtime.block_on(store.wait_replicated());
+    block_on(store.wait_replicated());
     store.lanes[0].process.kill();
     run("+Switch on Lane 1, [Registers], [Work without a register], +per register per day");
     run("101!, 4071, [Accept the risk], +The store is working without Lane 1, +Nia");
     run("Insert, [Gift card], G-1!, +Gift card balance, +$25.00, 5!, +20.00 left, F12, +Paid");
 
-    store.lanes[0] = runtime.block_on(Lane::start(&store.lane_dir(1)));
-    runtime.block_on(store.wait_replicated());
-    runtime.block_on(store.wait_connected());
-    runtime.block_on(
+    block_on(store.lanes[0].restart());
+    block_on(store.wait_replicated());
+    block_on(store.wait_connected());
+    block_on(
         store.lanes[1].wait_for_status("lane 1 has returned", |status| status.exceptions == 0),
     );
     store.assert_verified();

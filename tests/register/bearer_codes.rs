@@ -1,15 +1,11 @@
 //! Bearer codes are masked wherever they are shown again.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
-use api::{API_ADDRESS_FILE, ApiAddress};
-use catalog::Role;
-use model::{Event, Receipt, SaleEvent, Tender};
-use testkit::syntax::command;
+use model::{Event, SaleEvent, Tender};
 
-use crate::common::{Lane, plain_items};
-use crate::driver::{TestDevices, TestStore, block_on};
+use super::driver::{TestDevices, TestStore};
+use crate::common::*;
 
 const GIFT_CARD: &str = "GIFTCARD70413";
 const VOUCHER: &str = "VOUCHER55902";
@@ -21,39 +17,25 @@ promotion = [
 
 /// Runs commands that are separated by slashes, and returns their events.
 fn run(lane: &Lane, commands: &str) -> Vec<Event> {
-    let outputs = commands
-        .split(" / ")
-        .map(|text| block_on(lane.execute(command(text))));
-    outputs.flat_map(|output| output.events).collect()
-}
-
-fn receipt(events: Vec<Event>) -> Receipt {
-    let receipt = events.into_iter().find_map(|event| match event {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
-        _ => None,
-    });
-    receipt.expect("the sale is complete")
+    block_on(lane.run_commands(commands))
 }
 
 /// Issues or presents a code of every kind, and returns the codes. One sale is left suspended, and one open.
 fn use_every_kind_of_code(store: &TestStore) -> Vec<String> {
     let lane = store.lane(1);
-    let item = plain_items(1).remove(0);
     store.import("promotions", PROMOTIONS);
     block_on(lane.sign_in_as(Role::Manager));
     store
         .window(1)
         .scan("20160")
         .scan(GIFT_CARD)
-        .scan(&item)
+        .scan(ITEM)
         .wait_for("2 items");
-    let sold = receipt(run(lane, "cash"));
-    let pay_in_part = format!("scan {item} x 20 / with gift-card {GIFT_CARD} 1");
-    let paid = receipt(run(
-        lane,
-        &format!("{pay_in_part} / with voucher {VOUCHER} 1 / cash"),
-    ));
-    let refunded = receipt(run(lane, "return 1-000001 2 / with credit -"));
+    let sold = block_on(lane.complete_sale("cash"));
+    let pay_in_part = format!("scan {ITEM} x 20 / with gift-card {GIFT_CARD} 1");
+    let paid =
+        block_on(lane.complete_sale(&format!("{pay_in_part} / with voucher {VOUCHER} 1 / cash")));
+    let refunded = block_on(lane.complete_sale("return 1-000001 2 / with credit -"));
     let [Tender::StoreCredit { number, .. }] = &refunded.tenders[..] else {
         panic!("{refunded:?}");
     };
@@ -111,18 +93,8 @@ fn every_request(lane: &Lane) -> Vec<String> {
 
 /// Returns what the event stream sends while `commands` run. The last command must void the sale.
 fn streamed_during(lane: &Lane, commands: &str) -> String {
-    let address = std::fs::read(lane.dir.join(API_ADDRESS_FILE)).expect("the lane runs");
-    let address: ApiAddress = serde_json::from_slice(&address).expect("an address");
-    let token = std::fs::read_to_string(lane.dir.join(api::TOKEN_FILE)).expect("a token");
-    let client = reqwest::Client::builder()
-        .no_proxy()
-        .timeout(Duration::from_secs(30));
-    let request = client
-        .build()
-        .expect("a client")
-        .get(format!("{}/v1/events", address.url));
-    let mut stream =
-        block_on(async { request.bearer_auth(token.trim()).send().await }).expect("a stream");
+    let request = api_request(lane, reqwest::Method::GET, "/v1/events");
+    let mut stream = block_on(async { request.send().await }).expect("a stream");
     let mut text = serde_json::to_string(&run(lane, commands)).expect("JSON");
     let responses = text.len();
     while !text[responses..].contains("cart-voided") {
@@ -174,21 +146,21 @@ fn a_reprint_has_no_coupon_and_needs_an_employee_for_its_barcode() {
     store.attach(1, &devices);
     store.import("promotions", PROMOTIONS);
     let lane = store.lane(1);
-    let sale = format!("scan {} / cash", plain_items(1)[0]);
+    let sale = format!("scan {ITEM} / cash");
     block_on(lane.sign_in());
-    let first = receipt(run(lane, &sale));
+    let first = block_on(lane.complete_sale(&sale));
     let coupon = &first.detail.coupons_printed[0].serial;
     devices.wait_for_printout(coupon);
     run(lane, &sale);
     let print = |document| block_on(lane.client.print(&document)).expect("a print job");
-    print(serde_json::json!({ "receipt": first.id }));
+    print(json!({ "receipt": first.id }));
     let reprint = devices.wait_for_printout("REPRINT");
     assert!(
         reprint.contains(&first.barcode()) && !reprint.contains(coupon),
         "{reprint}"
     );
     run(lane, "out");
-    print(serde_json::json!({ "gift-receipt": first.id }));
+    print(json!({ "gift-receipt": first.id }));
     let gift_receipt = devices.wait_for_printout("GIFT RECEIPT");
     assert!(
         !gift_receipt.contains(&first.gift_barcode()),

@@ -2,11 +2,10 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use catalog::Role;
+use super::driver::{TestDevices, TestStore, TestWindow};
+use crate::common::*;
 
-use crate::driver::{TestDevices, TestStore, TestWindow, block_on};
-
-fn start_store(registers: usize) -> (TestStore, TestDevices) {
+fn open_store(registers: usize) -> (TestStore, TestDevices) {
     let mut store = TestStore::start(registers);
     let devices = TestDevices::start();
     store.attach(1, &devices);
@@ -50,7 +49,7 @@ fn count(window: &mut TestWindow, tens: &str) {
 
 #[test]
 fn two_registers_end_a_day_that_nobody_opened() {
-    let (mut store, devices) = start_store(2);
+    let (mut store, devices) = open_store(2);
     let mut first = store.window(1);
     let mut second = store.window(2);
     sell(first.sign_in(Role::Manager), "MUG");
@@ -119,7 +118,7 @@ fn two_registers_end_a_day_that_nobody_opened() {
 
 #[test]
 fn a_refunded_prepayment_is_printed_and_reported() {
-    let (store, devices) = start_store(1);
+    let (store, devices) = open_store(1);
     let mut window = store.window(1);
     window.sign_in(Role::Manager).scan("MUG").wait_for("1 item");
     window.type_text("4").key("F12");

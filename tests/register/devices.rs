@@ -4,12 +4,12 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpListener;
 use std::time::Duration;
 
-use catalog::Role;
 use devices::nexo::{PaymentBehavior, Simulator};
 use devices::scale::{ScaleLoad, ScaleSimulator};
 use money::{Quantity, Unit};
 
-use crate::driver::{TestDevices, TestStore, TestWindow};
+use super::driver::{TestDevices, TestStore, TestWindow};
+use crate::common::*;
 
 const AVOCADO: &str = "4225";
 

@@ -7,12 +7,12 @@ use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
-use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use api::{LanePort, LaneView, Query, RequestId, Update};
-use catalog::{Role, Settings};
+use catalog::Settings;
 use harness::processes::Process;
+use testkit::wording::assert_plain;
 
 use devices::nexo::{PaymentBehavior, Simulator};
 use devices::printer::PrinterSimulator;
@@ -22,14 +22,11 @@ use lane_http::LaneClient;
 use model::Command;
 use raster::Raster;
 use tempfile::TempDir;
-use testkit::overrides;
-use tokio::runtime::Runtime;
 use ui::checkout::Checkout;
 use ui::contents::{ScreenElement, elements, find_target};
 use ui::state::{Model, TOUCH_DEBOUNCE_MS};
 
-use crate::common::{Lane, Store, lanemesh_command, path_str, runtime};
-use crate::wording::assert_plain;
+use crate::common::*;
 
 const SCREEN_SIZE: Vec2 = vec2(1280.0, 800.0);
 const FRAME_INTERVAL: Duration = Duration::from_millis(15);
@@ -38,28 +35,20 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
 /// then continues without them.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-static RUNTIME: LazyLock<Runtime> = LazyLock::new(runtime);
-
-/// Sends a signal, such as `-STOP`, to a process.
-pub fn send_signal(pid: u64, signal: &str) {
-    let sent = std::process::Command::new("kill")
-        .args([signal, &pid.to_string()])
-        .status();
-    assert!(sent.is_ok_and(|status| status.success()));
-}
-
-pub fn block_on<T>(future: impl Future<Output = T>) -> T {
-    RUNTIME.block_on(future)
-}
-
-/// The sample store. Its registers are numbered from 1.
+/// A test store. Its registers are numbered from 1.
 pub struct TestStore {
     pub processes: Store,
 }
 
 impl TestStore {
     pub fn start(registers: usize) -> TestStore {
-        let processes = block_on(Store::start(registers, false));
+        let processes = block_on(start_store(registers, false));
+        TestStore { processes }
+    }
+
+    /// Starts a store with all of the sample data.
+    pub fn start_full(registers: usize) -> TestStore {
+        let processes = block_on(start_full_store(registers, false));
         TestStore { processes }
     }
 
@@ -81,8 +70,7 @@ impl TestStore {
     /// Kills a lane if it is running, and starts it with these command-line options.
     pub fn restart(&mut self, number: usize, options: &[&str]) {
         self.kill(number);
-        let dir = self.processes.lane_dir(number);
-        self.processes.lanes[number - 1] = block_on(Lane::start_with(&dir, options));
+        block_on(self.processes.lanes[number - 1].reopen(options));
     }
 
     /// Restarts a lane with a simulated printer and terminal.
@@ -95,16 +83,13 @@ impl TestStore {
 
     /// Imports a file, such as `items` or `promotions`.
     pub fn import(&self, kind: &str, text: &str) {
-        let client = &self.lane(1).client;
-        let report = block_on(client.import(Some(kind), text.into(), &mut |_| ()));
-        let report = report.expect("the file imports");
-        assert_eq!(report["problem_count"], 0, "{report}");
+        block_on(self.lane(1).import(kind, text));
         block_on(self.processes.wait_replicated());
     }
 
     /// Imports the sample store's settings with a change.
     pub fn change_settings(&self, change: impl FnOnce(&mut Settings)) {
-        let sample = harness::sample::file_text("settings");
+        let sample = sample::file_text("settings");
         let mut settings: Settings = toml::from_str(sample).expect("the sample settings");
         change(&mut settings);
         self.import("settings", &toml::to_string(&settings).expect("TOML"));
@@ -127,10 +112,10 @@ impl NewRegister {
         program.env(overrides::ENV_VAR, overrides::FAST);
         program.args(["lane", path_str(&dir), "--window", "--supervised"]);
         program.args(options);
-        let process = Process::start(program, &dir.with_extension("out"));
+        let process = spawn(program, &dir);
         NewRegister {
             dir,
-            _process: process.expect("the binary runs"),
+            _process: process,
             _parent: parent,
         }
     }
@@ -172,19 +157,19 @@ impl TestDevices {
     /// Waits for a printout that contains `text`, and returns the newest one.
     #[track_caller]
     pub fn wait_for_printout(&self, text: &str) -> String {
-        let started = Instant::now();
-        loop {
-            let printouts = self.printer.printouts();
-            if let Some(found) = printouts.iter().rfind(|printout| printout.contains(text)) {
-                return found.clone();
-            }
-            let printed = printouts.join("\n");
-            assert!(
-                started.elapsed() < WAIT_TIMEOUT,
-                "'{text}' was not printed:\n{printed}"
+        let find = || {
+            self.printer
+                .printouts()
+                .into_iter()
+                .rfind(|printout| printout.contains(text))
+        };
+        let Some(printout) = poll_blocking(WAIT_TIMEOUT, find) else {
+            panic!(
+                "'{text}' was not printed:\n{}",
+                self.printer.printouts().join("\n")
             );
-            std::thread::sleep(FRAME_INTERVAL);
-        }
+        };
+        printout
     }
 }
 
@@ -364,9 +349,7 @@ impl TestWindow {
     /// Signs in the sample store's first employee with this role, by keyboard.
     #[track_caller]
     pub fn sign_in(&mut self, role: Role) -> &mut TestWindow {
-        let mut employees = harness::sample::employees().into_iter();
-        let employee = employees.find(|employee| employee.role == role);
-        let employee = employee.expect("the sample store has every role");
+        let employee = sample::employee(role);
         self.scan(&employee.number).scan(&employee.pin);
         self.wait_until("the sign-in", |model| model.signed_in_role() == Some(role))
     }
@@ -376,6 +359,16 @@ impl TestWindow {
         let elements = self.elements.iter();
         let texts = elements.flat_map(|element| [element.label.as_str(), element.value.as_str()]);
         Vec::from_iter(texts.filter(|text| !text.is_empty())).join("\n")
+    }
+
+    /// Returns the join code or recovery code on screen.
+    pub fn shown_code(&self) -> String {
+        let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
+        self.text()
+            .lines()
+            .find(is_code)
+            .expect("a code")
+            .to_owned()
     }
 
     pub fn sees(&self, text: &str) -> bool {

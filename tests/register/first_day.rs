@@ -9,15 +9,14 @@ use harness::processes::Process;
 use lane_http::{Authorization, LaneClient};
 use tempfile::TempDir;
 use testkit::display::HeadlessDisplay;
-use testkit::overrides;
+use testkit::wording::assert_plain;
 use ui::contents::{ScreenElement, find_target};
 use ui::state::TOUCH_DEBOUNCE_MS;
 
-use crate::common::{TIMEOUT, lanemesh_command, path_str, stop};
-use crate::driver::{TestDevices, block_on, send_signal};
-use crate::wording::assert_plain;
+use super::driver::TestDevices;
+use crate::common::*;
 
-const POLL_INTERVAL: Duration = Duration::from_millis(10);
+const SCREEN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a screen stays unchanged before it is touched. A window ignores earlier touches.
 const SETTLE_TIME: Duration = Duration::from_millis(TOUCH_DEBOUNCE_MS + 50);
 const CLICK: &str = "click --delay 0 1";
@@ -33,13 +32,16 @@ struct RealRegister {
 
 impl Drop for RealRegister {
     fn drop(&mut self) {
-        stop(&mut self.process);
+        self.process.stop();
     }
 }
 
 impl RealRegister {
     /// Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
     fn start(options: &[&str]) -> Option<RealRegister> {
+        if !has_program("xdotool") {
+            return None;
+        }
         let display = HeadlessDisplay::start()?;
         let parent = TempDir::new().expect("a folder");
         let dir = parent.path().join("register");
@@ -54,7 +56,7 @@ impl RealRegister {
         program
             .env("TZ", "America/New_York")
             .env("LC_ALL", "en_US.UTF-8");
-        let process = Process::start(program, &dir.with_extension("out")).expect("the binary runs");
+        let process = spawn(program, &dir);
         Some(RealRegister {
             dir,
             process,
@@ -89,7 +91,9 @@ impl RealRegister {
         let mut changed = Instant::now();
         let mut screen = self.screen();
         loop {
-            if let Some(found) = find(&screen).filter(|_| changed.elapsed() >= settled) {
+            if changed.elapsed() >= settled
+                && let Some(found) = find(&screen)
+            {
                 return found;
             }
             let labels = Vec::from_iter(
@@ -102,7 +106,7 @@ impl RealRegister {
                 "no {what} in {labels:?}\n{}",
                 self.process.output()
             );
-            sleep(POLL_INTERVAL);
+            sleep(SCREEN_POLL_INTERVAL);
             let now = self.screen();
             if now != screen {
                 (screen, changed) = (now, Instant::now());
@@ -149,7 +153,7 @@ impl RealRegister {
         };
         let touched = Instant::now();
         while self.screen() == before && touched.elapsed() < patience {
-            sleep(POLL_INTERVAL);
+            sleep(SCREEN_POLL_INTERVAL);
         }
     }
 
@@ -249,6 +253,7 @@ fn add_register(first: &RealRegister) -> RealRegister {
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn a_store_opens_sells_and_closes_by_touch_alone() {
     let started = Instant::now();
     let devices = TestDevices::start();
@@ -338,16 +343,18 @@ fn check_keypad(press: impl Fn(&RealRegister, &[ScreenElement])) {
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn taps_during_a_stall_are_handled_in_order() {
     check_keypad(|register, keys| {
         let window = register.process.window_pids()[0];
-        send_signal(window, "-STOP");
+        send_signal(window, Signal::Stop);
         keys.iter().for_each(|key| register.point_at(key, CLICK));
-        send_signal(window, "-CONT");
+        send_signal(window, Signal::Continue);
     });
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn a_long_press_counts_as_a_tap() {
     check_keypad(|register, keys| {
         for key in keys {

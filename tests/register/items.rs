@@ -1,9 +1,7 @@
 //! Tests editing items, custom amounts, tiles, stock lists and search on real lanes.
 
-use catalog::Role;
-
-use crate::common::{path_str, run_lanemesh};
-use crate::driver::{TestStore, TestWindow, block_on};
+use super::driver::{TestStore, TestWindow};
+use crate::common::*;
 
 const UNKNOWN: &str = "4006381333931";
 const BEER: &str = "0410000202234";
@@ -21,7 +19,7 @@ fn wait_for_price(window: &mut TestWindow, store: &TestStore, code: &str, expect
 
 #[test]
 fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
-    let store = TestStore::start(2);
+    let store = TestStore::start_full(2);
     let mut manager = store.window(1);
     let mut cashier = store.window(2);
     cashier
@@ -42,8 +40,12 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
         .tap("Exact cash")
         .wait_for("No change");
     block_on(store.processes.wait_replicated());
-    let export = run_lanemesh(&["export", path_str(&store.lane(1).dir)]);
-    assert!(String::from_utf8_lossy(&export.stdout).contains("custom-amount"));
+    assert!(
+        store
+            .lane(1)
+            .run_cli("export", &[])
+            .contains("custom-amount")
+    );
 
     manager.sign_in(Role::Manager);
     open_manager_menu(&mut manager, "Items");
@@ -126,7 +128,7 @@ fn edits_of_different_fields_at_separated_registers_are_both_kept() {
 
 #[test]
 fn searching_and_counting_stock_work_by_touch() {
-    let store = TestStore::start(1);
+    let store = TestStore::start_full(1);
     let mut window = store.window(1);
     window
         .sign_in(Role::Supervisor)

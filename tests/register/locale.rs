@@ -1,9 +1,9 @@
 //! Dates, times, amounts and explanations follow the store's locale.
 
-use catalog::{Language, Role};
+use catalog::Language;
 
-use crate::common::plain_items;
-use crate::driver::{TestDevices, TestStore};
+use super::driver::{TestDevices, TestStore};
+use crate::common::*;
 
 const ITEMS: &str =
     "item_id,description,price,tax,age_min\nTV,Television,1850.88,none,\nGIN,Gin,20,none,21\n";
@@ -40,7 +40,6 @@ fn a_us_store_shows_and_prints_us_formats() {
 #[test]
 fn a_german_store_explains_prices_in_german() {
     let store = TestStore::start(1);
-    let item = plain_items(1).remove(0);
     store.change_settings(|settings| {
         (settings.language, settings.country) = (Language::German, "DE".parse().ok());
     });
@@ -50,7 +49,7 @@ fn a_german_store_explains_prices_in_german() {
         &format!("schema = 1\npromotion = [{{ {promotion} }}]"),
     );
     let mut window = store.window(1);
-    window.sign_in(Role::Cashier).scan(&item);
+    window.sign_in(Role::Cashier).scan(ITEM);
     window.tap("Mehr").tap("Bonfunktionen").tap("Preisdetails");
     window.wait_for("Dafür fehlen noch 4.99");
 }

@@ -2,15 +2,14 @@
 
 use std::time::Duration;
 
-use catalog::Role;
-
-use crate::driver::{TestDevices, TestStore, TestWindow, block_on, send_signal};
+use super::driver::{TestDevices, TestStore, TestWindow};
+use crate::common::*;
 
 /// A small avocado, which costs $0.99.
 const AVOCADO: &str = "4046";
 
-fn signal(store: &TestStore, lane: usize, signal: &str) {
-    send_signal(store.lane(lane).process.pid().into(), signal);
+fn signal(store: &TestStore, lane: usize, signal: Signal) {
+    send_signal(store.lane(lane).process.pid(), signal);
 }
 
 #[track_caller]
@@ -72,7 +71,7 @@ fn a_payment_in_flight_is_looked_up_but_never_executed_late() {
         .scan(AVOCADO)
         .wait_for("1 item");
     // The lane is killed with the payment in its socket. Only the scan that follows is rung up.
-    signal(&store, 1, "-STOP");
+    signal(&store, 1, Signal::Stop);
     window.tap("Exact cash");
     store.kill(1);
     window.wait_for("will not be repeated").scan(AVOCADO);
@@ -81,10 +80,10 @@ fn a_payment_in_flight_is_looked_up_but_never_executed_late() {
     assert_unpaid(&window);
 
     // The lane is frozen, and finds the payment when it wakes up.
-    signal(&store, 1, "-STOP");
+    signal(&store, 1, Signal::Stop);
     window.tap("Exact cash");
     std::thread::sleep(Duration::from_secs(4));
-    signal(&store, 1, "-CONT");
+    signal(&store, 1, Signal::Continue);
     window.wait_until("the response", |model| model.in_flight.is_none());
     assert_unpaid(&window);
     window.tap("Exact cash").wait_for("No change");

@@ -1,8 +1,7 @@
 //! The list of receipts and the short sheets, against real lanes.
 
-use catalog::Role;
-
-use crate::driver::{TestStore, block_on};
+use super::driver::TestStore;
+use crate::common::*;
 
 #[test]
 fn a_receipt_from_another_register_is_found_and_voided() {

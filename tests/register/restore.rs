@@ -1,21 +1,13 @@
 //! "Restore a store" in first-time setup, against real lanes.
 
-use catalog::Role;
-
-use crate::common::{path_str, plain_items, run_json, with_manager_auth};
-use crate::driver::{NewRegister, TestStore};
+use super::driver::{NewRegister, TestStore};
+use crate::common::*;
 
 #[test]
 fn a_new_register_restores_the_store_and_sells() {
     let mut store = TestStore::start(1);
-    let dir = store.lane(1).dir.clone();
-    let usb = dir.with_file_name("usb");
-    let backup = |options: &[&str]| {
-        run_json(&with_manager_auth(
-            &[&["backup", path_str(&dir)], options].concat(),
-        ))
-        .1
-    };
+    let usb = store.processes.path("usb");
+    let backup = |options: &[&str]| run_as_manager(store.lane(1), "backup", options).1;
     assert_eq!(backup(&["--to", path_str(&usb)])["ok"], true);
     let shown = backup(&["--show-key"]);
     let (start, rest) = shown["recovery_key"].as_str().expect("a key").split_at(9);
@@ -42,7 +34,7 @@ fn a_new_register_restores_the_store_and_sells() {
     window
         .tap("Start selling")
         .sign_in(Role::Cashier)
-        .scan(&plain_items(1)[0]);
+        .scan(ITEM);
     window
         .key("F12")
         .key("F12")

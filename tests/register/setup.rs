@@ -2,10 +2,11 @@
 
 use std::time::Duration;
 
-use catalog::{Language, Role};
+use catalog::Language;
 use lane_http::{Authorization, LaneClient};
 
-use crate::driver::{NewRegister, TestDevices, TestStore, TestWindow, block_on};
+use super::driver::{NewRegister, TestDevices, TestStore, TestWindow};
+use crate::common::*;
 
 /// Touches the control whose label is the window's message with this id.
 #[track_caller]
@@ -79,9 +80,7 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
         .screenshot("setup-devices")
         .tap("Weiter")
         .tap("Code drucken");
-    let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
-    let screen = window.text();
-    devices.wait_for_printout(screen.lines().find(is_code).expect("a recovery code"));
+    devices.wait_for_printout(&window.shown_code());
     window.screenshot("setup-recovery-code").tap("Zur Kasse");
     window.wait_for("Bananen").screenshot("setup-finished");
     assert_eq!(window.view().lane_name, "Kasse 1");
@@ -157,9 +156,7 @@ fn store_details_change_the_receipts_and_tax_rates_of_an_offline_store() {
 #[test]
 fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
     let store = TestStore::start(1);
-    let addresses = block_on(store.lane(1).client.invite())
-        .expect("a code")
-        .addresses;
+    let addresses = block_on(store.lane(1).invite()).addresses;
     let mut peers = Vec::from_iter(addresses.iter().flat_map(|address| ["--peer", address]));
     // Without this, the register would also try the stores of other tests.
     peers.push("--no-mdns");
@@ -169,9 +166,9 @@ fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
         .tap("More")
         .tap("Manager")
         .tap("Add a register");
-    let screen = inviting.wait_for("Waiting for the new register").text();
-    let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
-    let code = screen.lines().find(is_code).expect("a join code");
+    let code = &inviting
+        .wait_for("Waiting for the new register")
+        .shown_code();
 
     let register = NewRegister::start(&peers);
     let mut window = register.window();
@@ -200,7 +197,7 @@ fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
 fn a_manager_enrolls_the_store_after_a_wrong_code() {
     let mut store = TestStore::start(1);
     block_on(store.processes.start_hq());
-    let code = store.processes.enrollment_code();
+    let code = block_on(store.processes.enrollment_code());
     let mut window = store.window(1);
     window
         .sign_in(Role::Manager)

@@ -1,25 +1,13 @@
 //! Tests approvals between registers, the lock, manager access and PIN recovery on real lanes.
 
-use std::time::Duration;
-
 use api::{CommandRequest, LaneProblem};
-use catalog::Role;
-use harness::processes::LaneProcess;
-use model::{ApprovalRequest, Command, DrawerCommand, Pin, Refusal, SessionCommand};
-use testkit::overrides;
+use model::{ApprovalRequest, Pin, Refusal};
 
-use crate::common::{Lane, lanemesh_command, path_str, run_lanemesh};
-use crate::driver::{TestStore, TestWindow, block_on};
-
-fn person(role: Role) -> harness::sample::SampleEmployee {
-    let mut people = harness::sample::employees().into_iter();
-    people
-        .find(|person| person.role == role)
-        .expect("the sample store has every role")
-}
+use super::driver::{TestStore, TestWindow};
+use crate::common::*;
 
 fn touch_pin(window: &mut TestWindow, role: Role) {
-    let person = person(role);
+    let person = sample::employee(role);
     window
         .tap(&person.name)
         .type_by_touch(&person.pin)
@@ -27,11 +15,8 @@ fn touch_pin(window: &mut TestWindow, role: Role) {
 }
 
 fn request_pay_out(lane: &Lane) -> ApprovalRequest {
-    let float = "100".to_owned();
-    block_on(lane.execute(Command::Drawer(DrawerCommand::OpenDrawer { float })));
-    let amount = "20".to_owned();
-    let reason = "Window cleaner".to_owned();
-    let command = Command::Drawer(DrawerCommand::PayOut { amount, reason });
+    block_on(lane.run_commands("drawer 100"));
+    let command = command("pay out 20 Window cleaner");
     let request = block_on(lane.client.request_approval(&command, ""));
     request
         .expect("the lane answers")
@@ -39,8 +24,7 @@ fn request_pay_out(lane: &Lane) -> ApprovalRequest {
 }
 
 fn journal(store: &TestStore) -> String {
-    let output = run_lanemesh(&["export", path_str(&store.lane(1).dir)]);
-    String::from_utf8(output.stdout).expect("JSON lines")
+    store.lane(1).run_cli("export", &[])
 }
 
 #[test]
@@ -49,8 +33,8 @@ fn a_request_is_declined_approved_or_withdrawn_across_registers() {
     let mut first = store.window(1);
     let mut second = store.window(2);
     first.sign_in(Role::Cashier);
-    let cashier = person(Role::Cashier);
-    let supervisor = person(Role::Supervisor);
+    let cashier = sample::employee(Role::Cashier);
+    let supervisor = sample::employee(Role::Supervisor);
     request_pay_out(store.lane(1));
     second
         .tap("Approval requested")
@@ -115,7 +99,7 @@ fn a_three_line_return_asks_for_approval_once() {
     let store = TestStore::start(1);
     let mut window = store.window(1);
     window.sign_in(Role::Cashier);
-    for item in crate::common::plain_items(3) {
+    for item in plain_items(3) {
         window.scan(&item);
     }
     block_on(store.lane(1).pay_cash());
@@ -140,11 +124,8 @@ fn a_three_line_return_asks_for_approval_once() {
 }
 
 /// Starts the lane without the harness's automatic unlock.
-fn start_lane(store: &TestStore) -> LaneProcess {
-    let mut program = lanemesh_command();
-    program.env(overrides::ENV_VAR, overrides::FAST);
-    let started = LaneProcess::start(program, &store.lane(1).dir, &[], Duration::from_secs(30));
-    block_on(started).expect("the lane starts")
+fn launch(store: &TestStore) -> Lane {
+    block_on(Lane::launch(&launcher(), &store.lane(1).dir, &[])).expect("the lane starts")
 }
 
 #[test]
@@ -153,18 +134,18 @@ fn a_shutdown_locks_the_register_but_a_crash_does_not() {
     let mut window = store.window(1);
     window.sign_in(Role::Manager).scan("4225");
     store.kill(1);
-    let mut lane = start_lane(&store);
+    let mut lane = launch(&store);
     assert!(
         !block_on(lane.client.view())
             .expect("a view")
             .register
             .locked
     );
-    crate::common::stop(&mut lane.process);
-    let lane = start_lane(&store);
+    lane.process.stop();
+    let lane = launch(&store);
     let request = CommandRequest {
         id: None,
-        command: crate::common::scan("4225"),
+        command: scan("4225"),
     };
     let refused = block_on(lane.client.execute(&request)).expect("the lane answers");
     assert!(matches!(
@@ -211,18 +192,12 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
         .type_by_touch("7391")
         .tap("Save")
         .wait_for("Lee Park can now sign in");
-    let text = window
+    let code = window
         .tap("Recovery code")
         .tap("Create new code")
         .wait_for("cannot be shown again.")
         .wait_for("previous one")
-        .text();
-    let is_code = |line: &&str| line.len() == 19 && line.matches('-').count() == 3;
-    let code = text
-        .lines()
-        .find(is_code)
-        .expect("the code is shown")
-        .to_owned();
+        .shown_code();
     window.tap("I have saved it").key("Escape").key("Ctrl+L");
     window
         .tap("Lee Park")
@@ -230,7 +205,7 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
         .tap("Enter")
         .wait_until_gone("Register locked");
 
-    let manager = person(Role::Manager);
+    let manager = sample::employee(Role::Manager);
     for expected in [
         "This code replaces the one you used.",
         "not this store's recovery code",
@@ -273,8 +248,8 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
 #[test]
 fn a_manager_resets_a_pin_on_the_command_line() {
     let store = TestStore::start(1);
-    let cashier = person(Role::Cashier);
-    let manager = person(Role::Manager);
+    let cashier = sample::employee(Role::Cashier);
+    let manager = sample::employee(Role::Manager);
     let lane = store.lane(1);
     let reset = |new: &str| {
         let files = ["manager", "new"].map(|name| lane.dir.with_extension(name));
@@ -298,7 +273,5 @@ fn a_manager_resets_a_pin_on_the_command_line() {
         program.output().expect("the binary runs").status.success()
     };
     assert_eq!((reset("0000"), reset("7391")), (false, true));
-    let employee = cashier.number.as_str().into();
-    let pin = Pin("7391".to_owned());
-    block_on(lane.execute(Command::Session(SessionCommand::SignIn { employee, pin })));
+    block_on(lane.run_commands(&format!("in {} 7391", cashier.number)));
 }

@@ -1,9 +1,9 @@
 //! The offer to take over the sale of a register that was killed.
 
-use catalog::Role;
 use ui::numbers::format_total;
 
-use crate::driver::{TestStore, block_on};
+use super::driver::TestStore;
+use crate::common::*;
 
 #[test]
 fn idle_neighbors_offer_a_dead_registers_sale_until_it_returns_or_is_taken() {

@@ -1,13 +1,9 @@
 //! Runs the simulator's command line in a temporary folder.
 
 use std::process::Command;
-use std::time::Duration;
 
 use serde_json::Value;
 use tempfile::TempDir;
-
-/// How long the browser waits for a condition.
-pub const TIMEOUT: Duration = Duration::from_secs(120);
 
 pub struct Workspace(TempDir);
 

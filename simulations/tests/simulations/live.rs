@@ -5,8 +5,8 @@ use std::net::TcpStream;
 use std::process::{Child, Stdio};
 
 use serde_json::Value;
+use testkit::browser::Browser;
 
-use crate::browser::Browser;
 use crate::common::Workspace;
 
 struct Server {

@@ -2,17 +2,15 @@
 
 use std::fs;
 use std::path::Path;
-use std::process::{Command, Output, Stdio};
+use std::process::Output;
 
 use ledger::{Entry, Fact};
-use serde_json::Value;
 
 use super::{LATER_VERSION, StoreFixture};
+use crate::common::*;
 
 fn export(dir: &Path, more: &[&str]) -> Output {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_lanemesh"));
-    command.arg("export").arg(dir).args(more);
-    command.stdin(Stdio::null()).output().unwrap()
+    run_lanemesh(&[&["export", path_str(dir)], more].concat())
 }
 
 fn lines(bytes: &[u8]) -> Vec<Value> {

@@ -1,15 +1,14 @@
 //! Compares the commit of a receipt with a put on etcd, and counts the elections of a store under load.
 
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use futures::future::try_join_all;
-use harness::processes::LaneProcess;
+use harness::{Lane, Store};
 use workload::measurements::Measurement;
 
 use super::etcd::EtcdCluster;
 use super::selling::{Transport, time_receipt};
-use super::store::{leader, print_stage, wait_until_connected};
+use super::store::{print_stage, wait_until_connected};
 
 /// The two systems take turns after this many commits, so that both see the same conditions.
 const TURN_COMMITS: u32 = 20;
@@ -22,12 +21,12 @@ const PROGRESS_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Times `count` commits of each kind, at the leaders and at followers.
 pub(super) async fn compare_with_etcd(
-    dir: &Path,
-    lanes: &[LaneProcess],
+    store: &Store,
     items: &[String],
     count: u32,
 ) -> anyhow::Result<Vec<Measurement>> {
-    let etcd = EtcdCluster::start(dir)?;
+    let lanes = &store.lanes;
+    let etcd = EtcdCluster::start(store.dir.path())?;
     if etcd.is_none() {
         eprintln!("not measured: etcd is not installed (Debian's package is etcd-server)");
     }
@@ -36,7 +35,7 @@ pub(super) async fn compare_with_etcd(
         print_stage(&format!("commits at a {role}"));
         let mut client = etcd.as_ref().map(|it| it.connect(is_leader)).transpose()?;
         wait_until_connected(lanes).await?;
-        let lane = (leader(lanes).await? + usize::from(!is_leader)) % lanes.len();
+        let lane = (store.leader_index().await + usize::from(!is_leader)) % lanes.len();
         let transport = Transport::Http(lanes[lane].client.clone());
         let mut puts = Vec::new();
         let mut sales = [(1, Vec::new()), (SALE_LINES, Vec::new())];
@@ -67,7 +66,7 @@ pub(super) async fn compare_with_etcd(
 
 /// Sells on every lane for `duration`. No lane fails, so every election is spurious.
 pub(super) async fn soak(
-    lanes: &[LaneProcess],
+    lanes: &[Lane],
     items: &[String],
     duration: Duration,
 ) -> anyhow::Result<Vec<Measurement>> {

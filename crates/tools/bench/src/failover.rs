@@ -8,17 +8,15 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
-use audit::VerifyArgs;
+use anyhow::bail;
 use clap::Args;
-use harness::processes::LaneProcess;
+use harness::Lane;
 use node::Report;
-use serde_json::json;
-use workload::measurements::{Measurement, format_table, machine_info};
+use workload::measurements::Measurement;
 
 use super::store::{
-    create_dir, execute, leader, restart_lane, sample_codes, scan_command, sign_in, start_store,
-    void_command, wait_until_connected,
+    execute, report, restart_lane, sample_codes, scan_command, sign_in, start_store, void_command,
+    wait_until_connected,
 };
 
 /// The benchmark fails if a trial takes longer than this.
@@ -37,39 +35,34 @@ pub struct BenchFailoverArgs {
 }
 
 pub async fn run(args: &BenchFailoverArgs) -> anyhow::Result<Report> {
-    let temporary = tempfile::Builder::new()
-        .prefix("lanemesh-bench")
-        .tempdir()?;
-    let dir = args.dir.clone().unwrap_or(temporary.path().to_owned());
-    create_dir(&dir)?;
-    let mut lanes = start_store(&dir, None).await?;
+    let mut store = start_store(args.dir.as_deref(), None).await?;
     let items = sample_codes();
     let mut times = Vec::new();
     for n in 0..args.trials {
-        wait_until_connected(&lanes).await?;
-        let killed = leader(&lanes).await?;
-        let survivors: Vec<usize> = (0..lanes.len()).filter(|index| *index != killed).collect();
+        wait_until_connected(&store.lanes).await?;
+        let killed = store.leader_index().await;
+        let survivors = store.other_indexes(&[killed]);
         // Alternate between the survivors, because the new leader and its follower have different timings.
         let witness = survivors[n as usize % survivors.len()];
-        times.push(run_trial(&mut lanes, killed, witness, &items, n).await?);
+        times.push(run_trial(&mut store.lanes, killed, witness, &items, n).await?);
         if (n + 1).is_multiple_of(PROGRESS_EVERY) {
             print_progress(n + 1, &times);
         }
-        restart_lane(&mut lanes[killed], &[]).await?;
-        sign_in(&lanes[killed].client).await?;
+        restart_lane(&mut store.lanes[killed], &[]).await?;
+        sign_in(&store.lanes[killed].client).await?;
     }
-    wait_until_connected(&lanes).await?;
-    verify_store(&lanes)?;
+    wait_until_connected(&store.lanes).await?;
+    // A fast failover is meaningless if it loses data.
+    store.assert_verified();
     let label = "leader killed (SIGKILL) → next fact committed through a survivor";
     let measurements = [Measurement::from_durations(label, &times, None)];
-    let json = json!({ "ok": true, "bench": "failover", "machine": machine_info(), "measurements": measurements });
-    Ok(Report::success(format_table(&measurements), json))
+    Ok(report("failover", "", &measurements))
 }
 
 /// Kills the leader and returns the time until a new fact is committed for the surviving lane at index
 /// `witness`.
 async fn run_trial(
-    lanes: &mut [LaneProcess],
+    lanes: &mut [Lane],
     leader: usize,
     witness: usize,
     items: &[String],
@@ -95,25 +88,4 @@ fn print_progress(trials: u32, times: &[Duration]) {
         "{trials} trials: p50 {:.0} ms, p99 {:.0} ms, max {:.0} ms",
         so_far.p50, so_far.p99, so_far.max
     );
-}
-
-/// Verifies the store. A fast failover is meaningless if it loses data.
-fn verify_store(lanes: &[LaneProcess]) -> anyhow::Result<()> {
-    let verified = audit::verify(
-        &VerifyArgs {
-            dirs: lanes.iter().map(|lane| lane.dir.clone()).collect(),
-            hq: None,
-            hq_token_file: None,
-            heads: Vec::new(),
-        },
-        |progress| eprintln!("{progress}"),
-    );
-    let findings = verified.context("cannot verify the store")?;
-    if !findings.is_ok() {
-        bail!(
-            "the store failed verification after the trials: {}",
-            findings.to_text()
-        );
-    }
-    Ok(())
 }

@@ -6,13 +6,15 @@
 use std::path::PathBuf;
 use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 
+use ::workload::measurements::{Measurement, format_table, machine_info};
 use anyhow::{Context as _, ensure};
 use clap::Args;
 use futures::future::try_join_all;
+use harness::history::{EntryChain, to_fact};
 use hq::HeadOffice;
 use hq::sql::SqlValue;
 use hq_http::{HqAddress, HqConfig, HttpHqLink};
-use ledger::{CLUSTER_VERSION, Entry, EntryBody, EntryHash, Fact, Head, Hlc};
+use ledger::{Entry, EntryHash, Hlc};
 use model::{Event, LaneId, StoreId};
 use node::Report;
 use promotions::workload::{self, PRICING_TIME};
@@ -20,13 +22,12 @@ use promotions::{Basket, CompiledBook};
 use serde_json::json;
 use sync::HqLink;
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
-use workload::measurements::{Measurement, format_table, machine_info};
 
 use super::promotions::{compile_book, store};
 use super::sale::{BenchRegister, InMemoryCatalog};
 use super::store::print_stage;
 
-const LANE: LaneId = LaneId([1; 16]);
+pub(super) const LANE: LaneId = LaneId([1; 16]);
 const SALE_LINES: usize = 11;
 /// The number of different baskets, and the number of promotions that they are priced with.
 const BASKETS: usize = 1_000;
@@ -88,6 +89,23 @@ impl SendingStore {
             })
         };
         self.sales.chunks(sales_per_batch).map(batch).collect()
+    }
+}
+
+/// Returns the profile of a store whose only lane has this peer id.
+pub(super) fn store_profile(store: StoreId, peer: &str) -> HqStoreProfile {
+    let key = HqLaneKey {
+        lane: LANE,
+        peer: peer.to_owned(),
+    };
+    HqStoreProfile {
+        store,
+        currency: "USD".to_owned(),
+        time_zone: "UTC".to_owned(),
+        lanes: HqLaneKeys {
+            active: vec![key],
+            retired: Vec::new(),
+        },
     }
 }
 
@@ -219,19 +237,7 @@ impl BenchChain {
             let secret = EntryHash::compute(format!("{now:?} {number}").as_bytes()).0;
             let id = StoreId(std::array::from_fn(|index| secret[index]));
             let link = HttpHqLink::new(&self.address, &secret)?;
-            let key = HqLaneKey {
-                lane: LANE,
-                peer: link.peer().to_owned(),
-            };
-            let profile = HqStoreProfile {
-                store: id,
-                currency: "USD".to_owned(),
-                time_zone: "UTC".to_owned(),
-                lanes: HqLaneKeys {
-                    active: vec![key],
-                    retired: Vec::new(),
-                },
-            };
+            let profile = store_profile(id, link.peer());
             let now_ms = u64::try_from(now.as_millis())?;
             let name = format!("Store {id}");
             self.hq.enroll_directly(&name, "", profile, now_ms).await?;
@@ -255,25 +261,10 @@ impl BenchChain {
         count: usize,
     ) -> anyhow::Result<Vec<Vec<Entry>>> {
         let mut register = BenchRegister::open(&self.inventory, &self.book)?.in_store(store);
-        let mut head = Head::default();
+        let mut chain = EntryChain::new(store, LANE);
         let mut journal = |event: Event| {
-            let entry = Entry::from_body(&EntryBody {
-                v: CLUSTER_VERSION,
-                store,
-                lane: LANE,
-                seq: head.next_seq,
-                prev: head.hash,
-                hlc: Hlc::default().tick(PRICING_TIME.unix_ms + head.next_seq * 1_371),
-                fact: Fact::Register {
-                    event,
-                    request: None,
-                },
-            });
-            head = Head {
-                next_seq: entry.seq + 1,
-                hash: entry.hash(),
-            };
-            entry
+            let hlc = Hlc::default().tick(PRICING_TIME.unix_ms + chain.head.next_seq * 1_371);
+            chain.append(hlc, to_fact(event))
         };
         let baskets = self.baskets.iter().cycle().skip(first % self.baskets.len());
         let sell = |basket| {

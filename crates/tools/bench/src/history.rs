@@ -10,13 +10,13 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, ensure};
 use api::Mode;
 use clap::Args;
-use harness::processes::{LaneProcess, current_exe_command};
+use harness::Lane;
+use harness::commands::CASH;
 use ledger::StoreView;
-use model::{Command, TenderCommand};
-use node::Report;
-use serde_json::{Value, json};
+use node::{JoinArgs, NetworkOptions, Report};
+use serde_json::Value;
 use storage::{FileDisk, Snapshots, StateDb};
-use workload::measurements::{Measurement, format_table, machine_info};
+use workload::measurements::Measurement;
 
 use crate::promotions::Dataset;
 use crate::sale::InMemoryCatalog;
@@ -107,13 +107,8 @@ pub async fn run(args: &BenchHistoryArgs) -> anyhow::Result<Report> {
             measurements.push(measured);
         }
     }
-    let text = format!(
-        "{}\nbaseline: the first store\n\n{}",
-        data.source,
-        format_table(&measurements)
-    );
-    let json = json!({ "ok": true, "bench": "history", "machine": machine_info(), "measurements": measurements });
-    Ok(Report::success(text, json))
+    let text = format!("{}\nbaseline: the first store\n\n", data.source);
+    Ok(store::report("history", &text, &measurements))
 }
 
 async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> anyhow::Result<()> {
@@ -145,7 +140,7 @@ async fn build(dir: &Path, data: &Dataset, days: u64, sales: usize) -> anyhow::R
     Ok(())
 }
 
-async fn stop(mut lane: LaneProcess) -> anyhow::Result<()> {
+async fn stop(mut lane: Lane) -> anyhow::Result<()> {
     wait_for_status(&lane.client, |it| {
         it.mode == Mode::Connected && it.unreplicated_entries == 0
     })
@@ -155,7 +150,7 @@ async fn stop(mut lane: LaneProcess) -> anyhow::Result<()> {
 }
 
 /// Makes a sale as soon as the lane has the store's items. Returns the time of each scan.
-async fn sell(lane: &LaneProcess) -> anyhow::Result<Vec<Duration>> {
+async fn sell(lane: &Lane) -> anyhow::Result<Vec<Duration>> {
     static ITEMS: std::sync::LazyLock<Vec<String>> = std::sync::LazyLock::new(store::sample_codes);
     wait_for_status(&lane.client, |status| status.items > 0).await?;
     store::sign_in(&lane.client).await?;
@@ -166,13 +161,7 @@ async fn sell(lane: &LaneProcess) -> anyhow::Result<Vec<Duration>> {
         execute(&lane.client, scan).await?;
         times.push(started.elapsed());
     }
-    let amount = None;
-    let expect = None;
-    execute(
-        &lane.client,
-        Command::Tender(TenderCommand::TenderCash { amount, expect }),
-    )
-    .await?;
+    execute(&lane.client, CASH).await?;
     Ok(times)
 }
 
@@ -189,7 +178,7 @@ async fn measure_lane(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
     }
     let scratch = tempfile::tempdir_in(dir.join(".."))?;
     let started = Instant::now();
-    store::add_lane(scratch.path(), &mut lanes).await?;
+    lanes.push(add_lane(&lanes[0], &scratch.path().join("lane-2")).await?);
     sell(&lanes[1]).await?;
     samples.time("new lane → first sale", started.elapsed());
     if let Some(bytes) = lanes[0].process.resident_bytes() {
@@ -199,6 +188,24 @@ async fn measure_lane(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
         stop(lane).await?;
     }
     Ok(())
+}
+
+/// Joins and starts a lane. Joining runs in this process, so that the time includes only one process start.
+async fn add_lane(member: &Lane, dir: &Path) -> anyhow::Result<Lane> {
+    let invitation = member.invite().await;
+    node::join_store(&JoinArgs {
+        dir: dir.to_owned(),
+        code: invitation.code,
+        lane_name: "Lane 2".to_owned(),
+        again: false,
+        wait: 30,
+        network: NetworkOptions {
+            peers: invitation.addresses,
+            ..NetworkOptions::default()
+        },
+    })
+    .await?;
+    store::start_process(dir, &[]).await
 }
 
 fn bytes_in(path: &Path) -> u64 {
@@ -252,13 +259,8 @@ fn measure_files(dir: &Path, samples: &mut Samples) -> anyhow::Result<()> {
 
 /// Runs a `lanemesh` command on the lane in `dir`, with `scratch` as the working directory.
 fn lanemesh(scratch: &Path, command: &str, dir: &Path, options: &str) -> anyhow::Result<Value> {
-    let mut program = current_exe_command()?;
-    program
-        .env(crate::RUN_AS_LANEMESH, "1")
-        .current_dir(scratch);
-    program
-        .args([command, "--json"])
-        .arg(std::path::absolute(dir)?);
+    let mut program = store::launcher().command(&[command, "--json"])?;
+    program.current_dir(scratch).arg(std::path::absolute(dir)?);
     let output = program.args(options.split_whitespace()).output()?;
     let text = String::from_utf8_lossy(&output.stdout);
     let errors = String::from_utf8_lossy(&output.stderr);

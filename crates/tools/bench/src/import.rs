@@ -6,14 +6,13 @@ use std::time::{Duration, Instant};
 
 use catalog::Gtin;
 use clap::Args;
-use harness::processes::LaneProcess;
-use model::{Command, TenderCommand};
+use harness::Lane;
+use harness::commands::CASH;
 use node::Report;
-use serde_json::json;
-use workload::measurements::{Measurement, format_table, machine_info};
+use workload::measurements::Measurement;
 
 use super::store::{
-    execute, print_stage, sample_codes, scan_command, start_store, wait_for_status,
+    execute, print_stage, report, sample_codes, scan_command, start_store, wait_for_status,
 };
 
 const SCAN_EVERY: Duration = Duration::from_millis(50);
@@ -30,11 +29,9 @@ pub struct BenchImportArgs {
 }
 
 pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
-    let dir = tempfile::Builder::new()
-        .prefix("lanemesh-bench")
-        .tempdir()?;
-    let lanes = start_store(dir.path(), None).await?;
-    let (before, _) = sell(&lanes, |scans| scans >= args.scans).await?;
+    let store = start_store(None, None).await?;
+    let lanes = &store.lanes;
+    let (before, _) = sell(lanes, |scans| scans >= args.scans).await?;
     let file = catalog(args.items);
     let is_done = Cell::new(false);
     let wanted = lanes[0].client.status().await?.items + args.items;
@@ -48,13 +45,13 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
             }
         };
         lanes[0].client.import(None, file, &mut progress).await?;
-        for lane in &lanes {
+        for lane in lanes {
             wait_for_status(&lane.client, |status| status.items == wanted).await?;
         }
         is_done.set(true);
         anyhow::Ok(started.elapsed())
     };
-    let (took, (during, memory)) = tokio::try_join!(import, sell(&lanes, |_| is_done.get()))?;
+    let (took, (during, memory)) = tokio::try_join!(import, sell(lanes, |_| is_done.get()))?;
     let before = Measurement::from_durations("scan, before", &before, None);
     let measurements = [
         Measurement::from_samples(
@@ -72,13 +69,12 @@ pub async fn run(args: &BenchImportArgs) -> anyhow::Result<Report> {
         Measurement::from_durations("scan, during the import", &during, Some(before.p50)),
         before,
     ];
-    let json = json!({ "ok": true, "bench": "import", "machine": machine_info(), "measurements": measurements });
-    Ok(Report::success(format_table(&measurements), json))
+    Ok(report("import", "", &measurements))
 }
 
 /// Sells carts of ten items. Returns the scan latencies and the peak resident bytes of any lane.
 async fn sell(
-    lanes: &[LaneProcess],
+    lanes: &[Lane],
     is_enough: impl Fn(u32) -> bool,
 ) -> anyhow::Result<(Vec<Duration>, u64)> {
     let items = sample_codes();
@@ -89,14 +85,7 @@ async fn sell(
         execute(&lanes[0].client, scan_command(&items, n)).await?;
         times.push(started.elapsed());
         if n % 10 == 9 {
-            execute(
-                &lanes[0].client,
-                Command::Tender(TenderCommand::TenderCash {
-                    amount: None,
-                    expect: None,
-                }),
-            )
-            .await?;
+            execute(&lanes[0].client, CASH).await?;
         }
         memory = lanes
             .iter()

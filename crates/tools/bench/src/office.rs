@@ -11,18 +11,18 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, ensure};
 use clap::Args;
-use harness::processes::{LaneProcess, current_exe_command};
+use harness::Lane;
 use hq_http::HqConfig;
 use ledger::{Ed25519LaneKey, EntryHash};
 use model::StoreId;
 use node::Report;
 use reports::ReportFile;
-use serde_json::json;
-use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile, PackedEntries};
-use workload::measurements::{Measurement, format_table, machine_info};
+use wire::{HqBatch, PackedEntries};
+use workload::measurements::Measurement;
 
-use crate::store::{self, CART_LINES, SETTLE_LIMIT, execute, print_stage};
-use history::{LANE, PastJournal, PastSales};
+use crate::head_office::{LANE, store_profile};
+use crate::store::{self, CART_LINES, execute, print_stage};
+use history::{PastJournal, PastSales};
 
 const YEAR_DAYS: u64 = 365;
 const YEARLY_REPORTS: [&str; 10] = [
@@ -80,12 +80,10 @@ pub async fn run(args: &BenchOfficeArgs) -> anyhow::Result<Report> {
         measurements.extend(Box::pin(measure_chain(&dir.path().join("hq"), &history, args)).await?);
     }
     let text = format!(
-        "{}\nbaseline: the stylesheet for pages, and an idle back office for scans\n\n{}",
-        data.source,
-        format_table(&measurements)
+        "{}\nbaseline: the stylesheet for pages, and an idle back office for scans\n\n",
+        data.source
     );
-    let json = json!({ "ok": true, "bench": "office", "machine": machine_info(), "measurements": measurements });
-    Ok(Report::success(text, json))
+    Ok(store::report("office", &text, &measurements))
 }
 
 /// A signed-in client.
@@ -160,11 +158,7 @@ impl Session {
 }
 
 /// Starts a lane with the catalog and a year of reports. Also returns the receipts derived per second.
-async fn start_lane(
-    dir: &Path,
-    history: &PastSales,
-    receipts: u64,
-) -> anyhow::Result<(LaneProcess, f64)> {
+async fn start_lane(dir: &Path, history: &PastSales, receipts: u64) -> anyhow::Result<(Lane, f64)> {
     print_stage("importing the items");
     node::create_store(dir, "Bench store".to_owned(), "Lane 1".to_owned())?;
     let mut lane = store::start_process(dir, &[]).await?;
@@ -194,14 +188,8 @@ async fn start_lane(
     }
     let rate = receipts as f64 / started.elapsed().as_secs_f64();
     drop(file);
-    let mut lanemesh = current_exe_command()?;
-    lanemesh
-        .env(crate::RUN_AS_LANEMESH, "1")
-        .env_remove("LANEMESH_OFFICE");
-    Ok((
-        LaneProcess::start(lanemesh, dir, &["--until-stdin-closes"], SETTLE_LIMIT).await?,
-        rate,
-    ))
+    let launcher = store::launcher().office(true);
+    Ok((Lane::launch(&launcher, dir, &[]).await?, rate))
 }
 
 async fn measure_store(
@@ -250,7 +238,7 @@ async fn measure_store(
 
 /// Alternates between carts with and without reports, so that the machine's drift affects both alike.
 async fn measure_scans(
-    lane: &LaneProcess,
+    lane: &Lane,
     session: &Session,
     paths: &[String],
     scans: u32,
@@ -290,19 +278,7 @@ async fn add_store(hq: &hq::HeadOffice, history: &PastSales, number: u64) -> any
     let secret = EntryHash::compute(&number.to_be_bytes()).0;
     let store = StoreId(std::array::from_fn(|index| secret[index]));
     let key = Ed25519LaneKey::from_secret(&secret).context("invalid key")?;
-    let active = vec![HqLaneKey {
-        lane: LANE,
-        peer: key.peer().to_owned(),
-    }];
-    let profile = HqStoreProfile {
-        store,
-        currency: "USD".to_owned(),
-        time_zone: "UTC".to_owned(),
-        lanes: HqLaneKeys {
-            active,
-            retired: Vec::new(),
-        },
-    };
+    let profile = store_profile(store, key.peer());
     let name = format!("Store {number}");
     let region = format!("region-{}", number % 12);
     hq.enroll_directly(&name, &region, profile, history.now_ms)

@@ -8,10 +8,11 @@ use anyhow::bail;
 use api::Mode;
 use catalog::CustomerId;
 use futures::future::try_join_all;
-use harness::processes::LaneProcess;
+use harness::Lane;
+use harness::commands::CASH;
 use harness::sample;
 use lane_http::LaneClient;
-use model::{Command, CustomerCommand, ItemCommand, TenderCommand};
+use model::{Command, CustomerCommand};
 use workload::measurements::Measurement;
 
 use super::store::{
@@ -44,7 +45,7 @@ limit = { customer = 1000 }
 /// Times two store queries, first with no pending entries and then with many. Kills the other lanes and does
 /// not restart them.
 pub(super) async fn measure_with_pending(
-    lanes: &mut [LaneProcess],
+    lanes: &mut [Lane],
     items: &[String],
     args: &BenchStoreArgs,
 ) -> anyhow::Result<Vec<Measurement>> {
@@ -121,13 +122,7 @@ impl QueryBench<'_> {
 
     /// Starts a sale to which the limited offer applies.
     async fn open_limited_cart(&self) -> anyhow::Result<()> {
-        let code = LIMITED_ITEM.to_owned();
-        let quantity = None;
-        execute(
-            &self.client,
-            Command::Item(ItemCommand::Scan { code, quantity }),
-        )
-        .await?;
+        execute(&self.client, harness::commands::scan(LIMITED_ITEM)).await?;
         execute(&self.client, self.set_customer(0)).await?;
         let totals = self.client.view().await?.totals;
         let mut promotions = totals.iter().flat_map(|totals| &totals.promotions);
@@ -180,14 +175,7 @@ impl QueryBench<'_> {
             if n.is_multiple_of(CUSTOMER_EVERY) {
                 execute(&self.client, self.set_customer(n / CUSTOMER_EVERY)).await?;
             }
-            execute(
-                &self.client,
-                Command::Tender(TenderCommand::TenderCash {
-                    amount: None,
-                    expect: None,
-                }),
-            )
-            .await?;
+            execute(&self.client, CASH).await?;
             n += 1;
         }
         Ok(())

@@ -9,6 +9,8 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use ::workload::baskets::read_baskets;
+use ::workload::measurements::{Measurement, format_table, machine_info};
 use anyhow::{Context, anyhow};
 use catalog::{Item, ItemId};
 use clap::Args;
@@ -19,8 +21,6 @@ use promotions::{
     Basket, BasketLine, CompiledBook, Pricing, PromotionFile, Shopper, evaluate, evaluate_greedily,
 };
 use serde_json::{Value, json};
-use workload::baskets::read_baskets;
-use workload::measurements::{Measurement, format_table, machine_info};
 
 use super::store::print_stage;
 
@@ -207,7 +207,7 @@ fn compile(store: &Dataset, count: usize) -> anyhow::Result<Vec<Measurement>> {
 
 /// Returns this process's resident memory, or `None` if the system does not report it.
 fn resident_bytes() -> Option<u64> {
-    harness::processes::resident_bytes_of(std::process::id())
+    platform::process::resident_bytes(std::process::id())
 }
 
 pub(super) fn compile_book(text: &str) -> anyhow::Result<CompiledBook> {

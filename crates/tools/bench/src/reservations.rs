@@ -6,7 +6,8 @@ use anyhow::{Context, bail, ensure};
 use api::{CommandRequest, LaneProblem};
 use clap::Args;
 use futures::future::try_join_all;
-use harness::processes::LaneProcess;
+use harness::Lane;
+use harness::commands::CASH;
 use lane_http::LaneClient;
 use ledger::{Grant, Wallet};
 use model::{
@@ -15,13 +16,12 @@ use model::{
 };
 use node::Report;
 use sale::Reservations;
-use serde_json::json;
-use workload::measurements::{Measurement, format_table, machine_info};
+use workload::measurements::Measurement;
 
 use super::promotions::compile_book;
 use super::sale::{BenchRegister, InMemoryCatalog};
 use super::store::{
-    add_lane, execute, print_stage, sample_codes, scan_command, sign_in, start_store,
+    execute, print_stage, report, sample_codes, scan_command, sign_in, start_store,
     wait_for_status, wait_until_connected,
 };
 
@@ -30,10 +30,6 @@ const OFFER: &str = "doorbuster";
 const GIFT_CARD: &str = "20160";
 /// The pause between timed commands, which lets the other lanes go idle.
 const PAUSE: Duration = Duration::from_millis(20);
-const CASH: Command = Command::Tender(TenderCommand::TenderCash {
-    amount: None,
-    expect: None,
-});
 
 #[derive(Debug, Args)]
 pub struct BenchReservationsArgs {
@@ -58,25 +54,21 @@ pub async fn run(args: &BenchReservationsArgs) -> anyhow::Result<Report> {
     print_stage("spending from a share");
     let mut measurements = vec![measure_local_spends(args.spends)?];
     measurements.extend(measure_limited_scans(args.spends)?);
-    let dir = tempfile::Builder::new()
-        .prefix("lanemesh-bench")
-        .tempdir()?;
     print_stage("grants by round trip, in a store of three lanes");
-    let mut lanes = start_store(dir.path(), None).await?;
-    let mut follower = &lanes[1].client;
+    let mut store = start_store(None, None).await?;
+    let mut follower = &store.lanes[1].client;
     if follower.status().await?.is_leader {
-        follower = &lanes[2].client;
+        follower = &store.lanes[2].client;
     }
     measurements.extend(grants(follower, args.grants).await?);
-    wait_until_connected(&lanes).await?;
-    while lanes.len() < args.lanes as usize {
-        print_stage(&format!("lane {} joins", lanes.len() + 1));
-        add_lane(dir.path(), &mut lanes).await?;
+    wait_until_connected(&store.lanes).await?;
+    for number in store.lanes.len() + 1..=args.lanes as usize {
+        print_stage(&format!("lane {number} joins"));
+        store.join_lane(number).await;
     }
     print_stage(&format!("{} lanes sell one limited item", args.lanes));
-    measurements.extend(measure_rush(&lanes, args).await?);
-    let json = json!({ "ok": true, "bench": "reservations", "machine": machine_info(), "measurements": measurements });
-    Ok(Report::success(format_table(&measurements), json))
+    measurements.extend(measure_rush(&store.lanes, args).await?);
+    Ok(report("reservations", "", &measurements))
 }
 
 fn offer(item: &str, limit: u32) -> String {
@@ -296,7 +288,7 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
 }
 
 async fn measure_rush(
-    lanes: &[LaneProcess],
+    lanes: &[Lane],
     args: &BenchReservationsArgs,
 ) -> anyhow::Result<[Measurement; 4]> {
     let items = sample_codes();
@@ -306,7 +298,7 @@ async fn measure_rush(
     let items = &items;
     let selling = (0..)
         .zip(lanes)
-        .map(|(index, LaneProcess { client, .. })| async move {
+        .map(|(index, Lane { client, .. })| async move {
             let before = read_counter(client, "round_trips").await?;
             let mut scans = Vec::new();
             let mut redeemed = 0;
@@ -360,12 +352,8 @@ async fn measure_rush(
 }
 
 /// Imports a promotion file, waits until every lane has it, and signs in at each of them.
-async fn start_offer(lanes: &[LaneProcess], file: String) -> anyhow::Result<()> {
-    let file = file.into_bytes();
-    lanes[0]
-        .client
-        .import(Some("promotions"), file, &mut |_| ())
-        .await?;
+async fn start_offer(lanes: &[Lane], file: String) -> anyhow::Result<()> {
+    lanes[0].import("promotions", &file).await;
     let applied = lanes[0].client.status().await?.applied_index;
     for lane in lanes {
         wait_for_status(&lane.client, |status| {

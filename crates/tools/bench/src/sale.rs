@@ -10,15 +10,17 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use ::workload::measurements::{Measurement, format_table, machine_info};
 use anyhow::{Context as _, anyhow};
 use catalog::{
     BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Gtin, Item,
     ItemCode, ItemId, Reference, Role, Settings, TaxCategory, TaxId,
 };
 use clap::Args;
+use harness::commands::CASH;
 use model::{
-    CartCommand, Command, Event, ItemCommand, LaneId, LineCommand, LocalTime, Pin, Register,
-    SessionCommand, StoreId, TenderCommand, Totals,
+    CartCommand, Command, Event, ItemCommand, LaneId, LineCommand, LocalTime, Register, StoreId,
+    Totals,
 };
 use money::{Currency, Money, Rate, Unit};
 use node::Report;
@@ -26,7 +28,6 @@ use promotions::workload::{self, PRICING_TIME, Product};
 use promotions::{Basket, CompiledBook};
 use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve, price_cart};
 use serde_json::json;
-use workload::measurements::{Measurement, format_table, machine_info};
 
 use super::promotions::{Dataset, compile_book, store};
 use super::store::print_stage;
@@ -178,10 +179,7 @@ impl<'a> BenchRegister<'a> {
             store: StoreId([9; 16]),
             lane_number: 1,
         };
-        register.submit(&Command::Session(SessionCommand::SignIn {
-            employee: EmployeeId::from(CASHIER),
-            pin: Pin(String::new()),
-        }))?;
+        register.submit(&harness::commands::sign_in(CASHIER, ""))?;
         Ok(register)
     }
 
@@ -361,10 +359,7 @@ impl SaleEnding {
     fn command(self) -> Command {
         match self {
             SaleEnding::Voided => void_sale(),
-            SaleEnding::Paid => Command::Tender(TenderCommand::TenderCash {
-                amount: None,
-                expect: None,
-            }),
+            SaleEnding::Paid => CASH,
         }
     }
 }

@@ -8,10 +8,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow, bail};
 use api::{CommandOutput, CommandRequest};
-use harness::processes::LaneProcess;
-use lane::Lane;
+use harness::Lane;
+use harness::commands::CASH;
 use lane_http::LaneClient;
-use model::{Command, TenderCommand};
+use model::Command;
 use node::{LaneOptions, start_lane};
 use workload::measurements::Measurement;
 
@@ -30,7 +30,7 @@ const COMMIT_TIMEOUT: Duration = Duration::from_secs(10);
 /// The transport over which commands reach the lane.
 pub(super) enum Transport {
     /// Direct calls to a lane in this process.
-    InProcess(Lane),
+    InProcess(lane::Lane),
     Http(LaneClient),
 }
 
@@ -61,7 +61,7 @@ impl Transport {
 /// Measures scans and receipts on a lane that runs in this process.
 pub(super) async fn measure_in_process(
     dir: &Path,
-    lane: &mut LaneProcess,
+    lane: &mut Lane,
     items: &[String],
     scans: u32,
 ) -> anyhow::Result<Vec<Measurement>> {
@@ -95,7 +95,7 @@ pub(super) async fn measure_in_process(
 /// Measures scans over HTTP, both back to back and at a fixed pace.
 pub(super) async fn measure_over_http(
     dir: &Path,
-    lanes: &[LaneProcess],
+    lanes: &[Lane],
     items: &[String],
     scans: u32,
 ) -> anyhow::Result<Vec<Measurement>> {
@@ -196,11 +196,7 @@ pub(super) async fn time_receipt(
     for n in scans {
         transport.execute(scan_command(items, n)).await?;
     }
-    let cash = TenderCommand::TenderCash {
-        amount: None,
-        expect: None,
-    };
-    let paid = transport.execute(Command::Tender(cash)).await?;
+    let paid = transport.execute(CASH).await?;
     let started = Instant::now();
     transport.wait_committed(paid.seq).await?;
     Ok(started.elapsed())

@@ -5,16 +5,16 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use api::{CommandOutput, CommandRequest, LaneStatus, Mode};
-use catalog::EmployeeId;
+use catalog::Role;
 use clap::{Args, ValueEnum};
-use harness::processes::{LaneProcess, Process, current_exe_command};
-use harness::sample;
+use harness::processes::Process;
+use harness::wait::{POLL_INTERVAL, poll};
+use harness::{Lane, Launcher, Store, commands, sample};
 use lane_http::LaneClient;
-use model::{CartCommand, Command, ItemCommand, LineCommand, Pin, SessionCommand};
-use money::Unit;
-use node::{JoinArgs, NetworkOptions, Report, create_store, join_store, wait_until_released};
+use model::{CartCommand, Command, LineCommand};
+use node::{Report, wait_until_released};
 use serde_json::json;
 use tokio::task::JoinSet;
 use workload::measurements::{Measurement, format_table, machine_info};
@@ -36,7 +36,6 @@ const READY_LIMIT: Duration = Duration::from_secs(30);
 const WINDOW_POLL_INTERVAL: Duration = Duration::from_millis(5);
 /// The time that a window stays on the screen before it is measured.
 const WINDOW_SETTLE_TIME: Duration = Duration::from_secs(1);
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Debug, Args)]
 pub struct BenchStoreArgs {
@@ -107,31 +106,26 @@ pub enum BenchPart {
 }
 
 pub async fn run(args: &BenchStoreArgs) -> anyhow::Result<Report> {
-    let temporary = tempfile::Builder::new()
-        .prefix("lanemesh-bench")
-        .tempdir()?;
-    let dir = args.dir.clone().unwrap_or(temporary.path().to_owned());
-    create_dir(&dir)?;
     print_stage("a store of three lanes");
-    let mut lanes = start_store(&dir, args.catalog.as_deref()).await?;
+    let mut store = start_store(args.dir.as_deref(), args.catalog.as_deref()).await?;
     let items = sample_codes();
     let mut measurements = Vec::new();
     for part in BenchPart::value_variants() {
         if args.only.is_empty() || args.only.contains(part) {
-            measurements.extend(measure(*part, &dir, &mut lanes, &items, args).await?);
+            measurements.extend(measure(*part, &mut store, &items, args).await?);
         }
     }
-    let json = json!({ "ok": true, "bench": "store", "machine": machine_info(), "measurements": measurements });
-    Ok(Report::success(format_table(&measurements), json))
+    Ok(report("store", "", &measurements))
 }
 
 async fn measure(
     part: BenchPart,
-    dir: &Path,
-    lanes: &mut [LaneProcess],
+    store: &mut Store,
     items: &[String],
     args: &BenchStoreArgs,
 ) -> anyhow::Result<Vec<Measurement>> {
+    let dir = store.dir.path();
+    let lanes = &mut store.lanes;
     match part {
         BenchPart::Selling => {
             let mut measurements =
@@ -141,13 +135,13 @@ async fn measure(
             measurements.extend(measure_over_http(dir, lanes, items, args.scans).await?);
             Ok(measurements)
         }
-        BenchPart::Commits => compare_with_etcd(dir, lanes, items, args.scans / 10).await,
+        BenchPart::Commits => compare_with_etcd(store, items, args.scans / 10).await,
         BenchPart::Soak => soak(lanes, items, Duration::from_secs(args.soak_s)).await,
         BenchPart::Throughput => {
             throughputs(lanes, items, Duration::from_millis(args.throughput_ms)).await
         }
         BenchPart::Idle => measure_idle(lanes, args.process.idle_time()).await,
-        BenchPart::Failover => failovers(lanes, items, args.kills).await,
+        BenchPart::Failover => failovers(store, items, args.kills).await,
         BenchPart::Start => measure_startup(&mut lanes[0], args.process.starts).await,
         BenchPart::Pending => measure_with_pending(lanes, items, args).await,
     }
@@ -162,13 +156,21 @@ pub(super) fn print_stage(label: &str) {
     eprintln!("measuring: {label} …");
 }
 
+/// Returns a launcher that runs this executable as `lanemesh`, without a back office.
+pub(super) fn launcher() -> Launcher {
+    let launcher = Launcher::new(|| Ok(platform::process::current_exe_command()?));
+    launcher.office(false).env(RUN_AS_LANEMESH, "1")
+}
+
+/// Returns a benchmark's report. The text for people is `heading`, followed by a table.
+pub(super) fn report(name: &str, heading: &str, measurements: &[Measurement]) -> Report {
+    let json = json!({ "ok": true, "bench": name, "machine": machine_info(), "measurements": measurements });
+    Report::success(format!("{heading}{}", format_table(measurements)), json)
+}
+
 /// Starts a lane process in `dir`, using this executable. The lane exits when this process does.
-pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<LaneProcess> {
-    let mut lanemesh = current_exe_command()?;
-    lanemesh.env("LANEMESH_OFFICE", "off");
-    lanemesh.env(RUN_AS_LANEMESH, "1");
-    let args = [&["--until-stdin-closes"], extra_args].concat();
-    LaneProcess::start(lanemesh, dir, &args, READY_LIMIT).await
+pub(super) async fn start_process(dir: &Path, extra_args: &[&str]) -> anyhow::Result<Lane> {
+    Lane::launch(&launcher(), dir, extra_args).await
 }
 
 /// Waits until another lane can be started in `dir`.
@@ -179,10 +181,7 @@ pub(super) async fn wait_for_dir(dir: &Path) -> anyhow::Result<()> {
 }
 
 /// Kills a lane and restarts it in the same data directory.
-pub(super) async fn restart_lane(
-    lane: &mut LaneProcess,
-    extra_args: &[&str],
-) -> anyhow::Result<()> {
+pub(super) async fn restart_lane(lane: &mut Lane, extra_args: &[&str]) -> anyhow::Result<()> {
     lane.process.kill();
     // With `--window`, the killed process is only the supervisor. The lane is its child, and holds the
     // directory until it has shut down.
@@ -191,57 +190,35 @@ pub(super) async fn restart_lane(
     Ok(())
 }
 
+/// Starts a store in a new directory inside `parent`, and signs in at every lane.
 pub(super) async fn start_store(
-    dir: &Path,
+    parent: Option<&Path>,
     catalog: Option<&Path>,
-) -> anyhow::Result<Vec<LaneProcess>> {
-    let first = dir.join("lane-1");
-    create_store(&first, "Bench store".to_owned(), "Lane 1".to_owned())?;
-    let mut lanes = vec![start_process(&first, &[]).await?];
-    import(&lanes[0].client, catalog).await?;
-    while lanes.len() < LANES {
-        add_lane(dir, &mut lanes).await?;
+) -> anyhow::Result<Store> {
+    let parent = parent.map_or_else(std::env::temp_dir, Path::to_owned);
+    create_dir(&parent)?;
+
+    let mut store = Store::new(launcher(), Vec::new(), &parent);
+    store.create(None).await;
+    import(&store.lanes[0].client, catalog).await?;
+    for number in 2..=LANES {
+        store.join_lane(number).await;
     }
-    for lane in &lanes {
-        let voting = |status: &LaneStatus| {
-            status.lanes.iter().filter(|lane| lane.voter).count() == LANES
-                && status.lanes.iter().all(|lane| lane.reachable)
-                && status.leader.is_some()
-        };
-        wait_for_status(&lane.client, voting).await?;
+
+    store.wait_connected().await;
+    for lane in &store.lanes {
         sign_in(&lane.client).await?;
     }
-    Ok(lanes)
-}
-
-pub(super) async fn add_lane(dir: &Path, lanes: &mut Vec<LaneProcess>) -> anyhow::Result<()> {
-    let number = lanes.len() + 1;
-    let invitation = lanes[0].client.invite().await?;
-    let joined = dir.join(format!("lane-{number}"));
-    join_store(&JoinArgs {
-        dir: joined.clone(),
-        code: invitation.code,
-        lane_name: format!("Lane {number}"),
-        again: false,
-        wait: 30,
-        network: NetworkOptions {
-            peers: invitation.addresses,
-            ..NetworkOptions::default()
-        },
-    })
-    .await?;
-    lanes.push(start_process(&joined, &[]).await?);
-    Ok(())
+    Ok(store)
 }
 
 pub(super) async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyhow::Result<()> {
-    for file in sample::SAMPLE_FILES {
-        let mut text = file.text.to_owned();
-        if file.kind == "promotions" {
+    for (kind, mut text) in sample::full() {
+        if kind == "promotions" {
             text.push_str(LIMITED_PROMOTION);
         }
         client
-            .import(Some(file.kind), text.into_bytes(), &mut |_| ())
+            .import(Some(kind), text.into_bytes(), &mut |_| ())
             .await?;
     }
     if let Some(catalog) = catalog {
@@ -254,23 +231,13 @@ pub(super) async fn import(client: &LaneClient, catalog: Option<&Path>) -> anyho
 
 /// Returns the codes of sample items that can be scanned without a prompt.
 pub(super) fn sample_codes() -> Vec<String> {
-    const CODES: usize = 200;
-    let items = sample::parse_items(sample::file_text("items").as_bytes()).into_iter();
-    let by_the_piece = items.filter(|item| item.sold_by == Unit::Each && item.age_min.is_none());
-    let plain = by_the_piece.filter(|item| item.selling.is_default());
-    plain.take(CODES).map(|item| item.id.0).collect()
+    sample::plain_items().take(200).collect()
 }
 
 pub(super) async fn sign_in(client: &LaneClient) -> anyhow::Result<()> {
-    let people = sample::employees();
-    let person = people.first().context("the sample store has employees")?;
-    let command = Command::Session(SessionCommand::SignIn {
-        employee: EmployeeId(person.number.clone()),
-        pin: Pin(person.pin.clone()),
-    });
     let register = client.view().await?.register;
     if register.cashier.is_none() || register.locked {
-        execute(client, command).await?;
+        execute(client, sample::employee(Role::Manager).sign_in()).await?;
     }
     Ok(())
 }
@@ -279,20 +246,17 @@ pub(super) async fn wait_for_status(
     client: &LaneClient,
     settled: impl Fn(&LaneStatus) -> bool,
 ) -> anyhow::Result<()> {
-    let started = Instant::now();
-    loop {
-        if client.status().await.is_ok_and(|status| settled(&status)) {
-            return Ok(());
-        }
-        if started.elapsed() > SETTLE_LIMIT {
-            bail!("the lanes did not settle within {SETTLE_LIMIT:?}");
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
+    let probe = async || client.status().await.is_ok_and(|status| settled(&status));
+    let outcome = poll(SETTLE_LIMIT, POLL_INTERVAL, probe, |is_settled| *is_settled).await;
+    ensure!(
+        outcome.is_ok(),
+        "the lanes did not settle within {SETTLE_LIMIT:?}"
+    );
+    Ok(())
 }
 
 /// Waits until every lane is a voter, can reach every peer, and has had its entire journal applied.
-pub(super) async fn wait_until_connected(lanes: &[LaneProcess]) -> anyhow::Result<()> {
+pub(super) async fn wait_until_connected(lanes: &[Lane]) -> anyhow::Result<()> {
     let connected = |status: &LaneStatus| {
         status.mode == Mode::Connected
             && status.leader.is_some()
@@ -317,10 +281,7 @@ pub(super) async fn execute(
 }
 
 pub(super) fn scan_command(items: &[String], n: u32) -> Command {
-    Command::Item(ItemCommand::Scan {
-        code: items[n as usize % items.len()].clone(),
-        quantity: None,
-    })
+    commands::scan(&items[n as usize % items.len()])
 }
 
 pub(super) fn void_command() -> Command {
@@ -330,7 +291,7 @@ pub(super) fn void_command() -> Command {
 }
 
 async fn throughputs(
-    lanes: &[LaneProcess],
+    lanes: &[Lane],
     items: &[String],
     duration: Duration,
 ) -> anyhow::Result<Vec<Measurement>> {
@@ -352,7 +313,7 @@ async fn throughputs(
 /// Returns facts per second with `in_flight` concurrent commands across all lanes. Each command produces one
 /// fact. The clock runs until the last fact is committed.
 async fn throughput(
-    lanes: &[LaneProcess],
+    lanes: &[Lane],
     items: &[String],
     in_flight: usize,
     duration: Duration,
@@ -399,7 +360,7 @@ async fn throughput(
     Ok(facts as f64 / elapsed.as_secs_f64())
 }
 
-async fn journal_ends(lanes: &[LaneProcess]) -> anyhow::Result<Vec<u64>> {
+async fn journal_ends(lanes: &[Lane]) -> anyhow::Result<Vec<u64>> {
     let mut ends = Vec::new();
     for lane in lanes {
         ends.push(lane.client.status().await?.journal_seq);
@@ -407,12 +368,9 @@ async fn journal_ends(lanes: &[LaneProcess]) -> anyhow::Result<Vec<u64>> {
     Ok(ends)
 }
 
-async fn measure_idle(
-    lanes: &[LaneProcess],
-    duration: Duration,
-) -> anyhow::Result<Vec<Measurement>> {
+async fn measure_idle(lanes: &[Lane], duration: Duration) -> anyhow::Result<Vec<Measurement>> {
     print_stage("idle lanes");
-    let cpu = |lane: &LaneProcess| lane.process.cpu_time().unwrap_or_default();
+    let cpu = |lane: &Lane| lane.process.cpu_time().unwrap_or_default();
     let before: Vec<Duration> = lanes.iter().map(cpu).collect();
     tokio::time::sleep(duration).await;
     let used = lanes
@@ -438,7 +396,7 @@ async fn measure_idle(
 /// Kills the leader repeatedly. Measures the time to the next committed fact, and the longest response time
 /// that a cashier on a surviving lane sees during the failover.
 async fn failovers(
-    lanes: &mut [LaneProcess],
+    store: &mut Store,
     items: &[String],
     kills: u32,
 ) -> anyhow::Result<Vec<Measurement>> {
@@ -447,9 +405,10 @@ async fn failovers(
     let mut gaps = Vec::new();
     for _ in 0..kills {
         // A lane that was restarted may not be a voter again yet.
-        wait_until_connected(lanes).await?;
-        let leader = leader(lanes).await?;
-        let others: Vec<usize> = (0..lanes.len()).filter(|i| *i != leader).collect();
+        wait_until_connected(&store.lanes).await?;
+        let leader = store.leader_index().await;
+        let others = store.other_indexes(&[leader]);
+        let lanes = &mut store.lanes;
         let stop = Arc::new(AtomicBool::new(false));
         let cashier = tokio::spawn(longest_wait(
             lanes[others[1]].client.clone(),
@@ -484,21 +443,6 @@ async fn failovers(
     ])
 }
 
-pub(super) async fn leader(lanes: &[LaneProcess]) -> anyhow::Result<usize> {
-    let started = Instant::now();
-    loop {
-        for (index, lane) in lanes.iter().enumerate() {
-            if lane.client.status().await?.is_leader {
-                return Ok(index);
-            }
-        }
-        if started.elapsed() > SETTLE_LIMIT {
-            bail!("no leader was elected within {SETTLE_LIMIT:?}");
-        }
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
-
 /// Scans every 10 ms until `stop` is set, and returns the longest response time.
 async fn longest_wait(
     client: LaneClient,
@@ -524,10 +468,7 @@ async fn longest_wait(
 }
 
 /// Measures startup without and with a window. Leaves the lane running without a window.
-async fn measure_startup(
-    lane: &mut LaneProcess,
-    starts: usize,
-) -> anyhow::Result<Vec<Measurement>> {
+async fn measure_startup(lane: &mut Lane, starts: usize) -> anyhow::Result<Vec<Measurement>> {
     print_stage("lane startup");
     let times = start_times(lane, starts).await?;
     let mut measurements = vec![Measurement::from_durations(
@@ -552,7 +493,7 @@ async fn measure_startup(
 /// Measures the time from process start until the window is on the screen, and the memory use in MB at that
 /// point. Requires a display.
 pub(super) async fn measure_first_frames(
-    lane: &mut LaneProcess,
+    lane: &mut Lane,
     starts: usize,
 ) -> anyhow::Result<(Vec<Duration>, Vec<f64>)> {
     let mut times = Vec::new();
@@ -578,11 +519,9 @@ pub(super) async fn window_restart_times(
 ) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     for nth in 0..starts {
-        let pid = wait_for_window(process, nth).await?.to_string();
+        let pid = wait_for_window(process, nth).await?;
         let killed = Instant::now();
-        std::process::Command::new("kill")
-            .args(["-KILL", &pid])
-            .status()?;
+        platform::process::signal(pid, platform::process::Signal::Kill)?;
         wait_for_window(process, nth + 1).await?;
         times.push(killed.elapsed());
         tokio::time::sleep(WINDOW_SETTLE_TIME).await;
@@ -591,7 +530,7 @@ pub(super) async fn window_restart_times(
 }
 
 /// Waits for the lane's `nth` window (counting from 0) and returns that window's process id.
-async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u64> {
+async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u32> {
     let started = Instant::now();
     loop {
         if let Some(pid) = process.window_pids().get(nth) {
@@ -605,7 +544,7 @@ async fn wait_for_window(process: &Process, nth: usize) -> anyhow::Result<u64> {
     }
 }
 
-async fn start_times(lane: &mut LaneProcess, starts: usize) -> anyhow::Result<Vec<Duration>> {
+async fn start_times(lane: &mut Lane, starts: usize) -> anyhow::Result<Vec<Duration>> {
     let mut times = Vec::new();
     for _ in 0..starts {
         restart_lane(lane, &[]).await?;

@@ -8,6 +8,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
+use ::workload::measurements::{Measurement, format_table, machine_info};
 use anyhow::ensure;
 use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
 use clap::Args;
@@ -21,7 +22,6 @@ use promotions::workload;
 use serde_json::json;
 use tokio::runtime::Handle;
 use ui::{Context, Event, Key, Modifiers};
-use workload::measurements::{Measurement, format_table, machine_info};
 
 use super::promotions::store;
 use super::sale::InMemoryCatalog;
@@ -295,14 +295,10 @@ async fn measure_startup(dir: &Path, args: &ProcessBenchArgs) -> anyhow::Result<
             .resident_bytes()
             .map(|bytes| bytes as f64 / 1e6),
     );
-    let window = lane
-        .process
-        .window_pids()
-        .last()
-        .and_then(|pid| u32::try_from(*pid).ok());
+    let window = lane.process.window_pids().last().copied();
     let of_window = || {
         window
-            .and_then(harness::processes::cpu_time_of)
+            .and_then(platform::process::cpu_time)
             .ok_or_else(|| anyhow::anyhow!("the window's process is gone"))
     };
     let window_before = of_window()?;

@@ -163,6 +163,7 @@ fn sale() {
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn store() {
     let mut command = bench(
         "store --scans 10 --throughput-ms 50 --idle-ms 50 --kills 1 --starts 1 --pending 10 --soak-s 0",
@@ -186,6 +187,7 @@ fn store() {
 }
 
 #[test]
+#[ignore = "needs a display; run with --include-ignored"]
 fn ui() {
     let Some(display) = HeadlessDisplay::start() else {
         return;

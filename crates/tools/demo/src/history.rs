@@ -14,17 +14,18 @@ use std::path::PathBuf;
 
 use anyhow::Context;
 use catalog::{Customer, Item, Role};
+use fastrand::Rng;
+use harness::commands::{CARD, CASH};
 use jiff::ToSpan;
 use jiff::civil::Date;
 use ledger::Fact;
 use model::{
     CartCommand, Command, CountedCash, CustomerCommand, DrawerCommand, ItemCommand, LaneCondition,
-    LineCommand, PaymentMethod, Pin, PricingCommand, ReturnCommand, SessionCommand, StatusChange,
-    StockCommand, StockOperation, TenderCommand,
+    LineCommand, PricingCommand, ReturnCommand, SessionCommand, StatusChange, StockCommand,
+    StockOperation,
 };
 use money::Money;
 
-use harness::robots::SplitMix64;
 use harness::sample::{self, SampleEmployee};
 use registers::PastStore;
 
@@ -68,21 +69,17 @@ fn is_staple(item: &Item) -> bool {
     is_plain && STAPLES.contains(&item.id.0.as_str())
 }
 
-fn sample_items() -> Vec<Item> {
-    sample::parse_items(sample::file_text("items").as_bytes())
-}
-
 /// Returns an item file with costs and opening stock. The staples get theirs from deliveries instead.
 pub fn stock_file() -> Vec<u8> {
     let mut text = "item_id,cost,stock,min_stock\n".to_owned();
-    let mut rng = SplitMix64(crate::SEED);
-    for item in sample_items() {
+    let mut rng = Rng::with_seed(crate::SEED);
+    for item in sample::items() {
         let id = &item.id;
         let cost = format_cents(cost_minor(&item));
         if is_staple(&item) {
             let _ = writeln!(text, "{id},,,{STAPLE_MIN_STOCK}");
         } else if item.selling.is_default() {
-            let _ = writeln!(text, "{id},{cost},{},", rng.within(12..=60));
+            let _ = writeln!(text, "{id},{cost},{},", rng.u64(12..=60));
         }
     }
     text.into_bytes()
@@ -107,7 +104,7 @@ enum Happening {
 /// Decides what happens in the store.
 struct Shopkeeper {
     store: PastStore,
-    rng: SplitMix64,
+    rng: Rng,
     /// The staples and their stock.
     shelves: Vec<(Item, u64)>,
     customers: Vec<Customer>,
@@ -118,7 +115,7 @@ struct Shopkeeper {
 
 impl Shopkeeper {
     fn new(store: PastStore) -> Shopkeeper {
-        let mut staples: Vec<Item> = sample_items().into_iter().filter(is_staple).collect();
+        let mut staples: Vec<Item> = sample::items().into_iter().filter(is_staple).collect();
         staples.sort_by_key(|item| STAPLES.iter().position(|id| *id == item.id.0));
         // The cards that the demo suggests keep their offers for a first purchase.
         let suggested = sample::suggested_cards();
@@ -128,7 +125,7 @@ impl Shopkeeper {
         customers.truncate(30);
         Shopkeeper {
             store,
-            rng: SplitMix64(crate::SEED),
+            rng: Rng::with_seed(crate::SEED),
             shelves: staples.into_iter().map(|item| (item, 0)).collect(),
             customers,
             staff: sample::employees(),
@@ -187,7 +184,7 @@ impl Shopkeeper {
             let sales = (dollars * traffic).div_ceil(BASKET_MINOR_MAX);
             let budget_minor = dollars * traffic / sales;
             for place in 0..sales {
-                let offset_ms = (place * HOUR_MS + self.rng.below(50 * MINUTE_MS)) / sales;
+                let offset_ms = (place * HOUR_MS + self.rng.u64(..50 * MINUTE_MS)) / sales;
                 plan.push((
                     opens_ms + hour * HOUR_MS + offset_ms,
                     Happening::Sale { budget_minor },
@@ -219,12 +216,7 @@ impl Shopkeeper {
     fn sign_in(&mut self, lane: usize, role: Role, turn: usize) -> anyhow::Result<()> {
         let mut people = self.staff.iter().filter(|it| it.role == role).cycle();
         let person = people.nth(turn).context("nobody has this role")?;
-        let employee = person.number.as_str().into();
-        let pin = Pin(person.pin.clone());
-        self.store.run(
-            lane,
-            Command::Session(SessionCommand::SignIn { employee, pin }),
-        )
+        self.store.run(lane, person.sign_in())
     }
 
     fn sign_out(&mut self, lane: usize) -> anyhow::Result<()> {
@@ -335,14 +327,19 @@ impl Shopkeeper {
     }
 
     fn serve_customer(&mut self, budget_minor: u64) -> anyhow::Result<()> {
-        let lane = self.rng.below(self.store.lanes.len() as u64) as usize;
+        let lane = self.rng.u64(..self.store.lanes.len() as u64) as usize;
         let lines = self.scan_basket(lane, budget_minor)?;
         if lines == 0 {
             return Ok(());
         }
-        if self.rng.below(4) == 0 {
+        if self.rng.u64(..4) == 0 {
             self.store.commit()?;
-            let customer = self.rng.choose(&self.customers).id.clone();
+            let customer = self
+                .rng
+                .choice(&self.customers)
+                .context("no customer")?
+                .id
+                .clone();
             self.store.run(
                 lane,
                 Command::Customer(CustomerCommand::SetCustomer { customer }),
@@ -353,14 +350,14 @@ impl Shopkeeper {
         } else {
             90
         };
-        let incident = self.rng.below(one_in);
+        let incident = self.rng.u64(..one_in);
         if let Some(command) = correction(incident, lines) {
             self.store.run(lane, command)?;
         }
         if self.store.lanes[lane].register.cart.is_none() {
             return Ok(());
         }
-        let by_card = incident != 4 && self.rng.below(100) < 62;
+        let by_card = incident != 4 && self.rng.u64(..100) < 62;
         self.pay(lane, by_card)?;
         match incident {
             4 => self.refund_last_sale(lane),
@@ -378,8 +375,8 @@ impl Shopkeeper {
         let mut taken = Vec::new();
         let mut left_minor = budget_minor;
         for _ in 0..6 {
-            let among = self.rng.within(4..=self.shelves.len() as u64 * 3 / 2);
-            let rank = self.rng.below(among.min(self.shelves.len() as u64)) as usize;
+            let among = self.rng.u64(4..=self.shelves.len() as u64 * 3 / 2);
+            let rank = self.rng.u64(..among.min(self.shelves.len() as u64)) as usize;
             let (item, stock) = &mut self.shelves[rank];
             let price = item.price.minor().unsigned_abs();
             let pieces = ((left_minor.min(1400) + price / 3) / price.max(1)).min(4);
@@ -402,20 +399,9 @@ impl Shopkeeper {
     }
 
     fn pay(&mut self, lane: usize, by_card: bool) -> anyhow::Result<()> {
-        let amount = None;
-        let expect = None;
-        let tender = if by_card {
-            let with = PaymentMethod::Card { tip: None };
-            TenderCommand::Tender {
-                with,
-                amount,
-                expect,
-            }
-        } else {
-            TenderCommand::TenderCash { amount, expect }
-        };
-        match self.store.run(lane, Command::Tender(tender)) {
-            Ok(()) => self.store.approve_card(lane, self.rng.below(10_000)),
+        let tender = if by_card { CARD } else { CASH };
+        match self.store.run(lane, tender) {
+            Ok(()) => self.store.approve_card(lane, self.rng.u64(..10_000)),
             // The store has a minimum for cards.
             Err(_) if by_card => self.pay(lane, false),
             Err(error) => Err(error),

@@ -336,7 +336,9 @@ impl RunningDemo<'_> {
         let began = Instant::now();
         let mut stats = DemoStats::default();
         let work = self.prepare_work(loaded, &mut stats).await?.map(Arc::new);
-        if let Some(work) = work.as_ref().filter(|_| self.plays_story) {
+        if self.plays_story
+            && let Some(work) = &work
+        {
             self.print_office_links().await;
             let mut stop = self.stop.clone();
             stats.story = tokio::select! {
@@ -431,7 +433,7 @@ impl RunningDemo<'_> {
         Ok(if self.folder.has_custom_catalog() {
             sample::parse_items_file(&self.folder.read_catalog()?)
         } else {
-            sample::parse_items(sample::file_text("items").as_bytes())
+            sample::items()
         })
     }
 

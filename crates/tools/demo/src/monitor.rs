@@ -122,7 +122,11 @@ impl FleetMonitor {
     /// Returns the status of the lane at this index, if it responded to the last poll.
     pub fn lane_status(&self, index: usize) -> Option<&LaneStatus> {
         let seen = self.lanes.get(index)?;
-        seen.status.as_ref().filter(|_| seen.is_responding)
+        if seen.is_responding {
+            seen.status.as_ref()
+        } else {
+            None
+        }
     }
 
     /// Returns the index of the lane that is the leader in the latest term, if it responded to the last poll.
@@ -241,7 +245,7 @@ impl LaneMonitor {
 
     fn row(&self, lane: &FleetMember, robot: bool) -> LaneRow {
         let status = self.status.as_ref();
-        let up = status.filter(|_| self.is_responding);
+        let up = if self.is_responding { status } else { None };
         LaneRow {
             name: lane.process.title.clone(),
             pid: lane.process.pid(),

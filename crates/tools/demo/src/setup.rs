@@ -5,17 +5,17 @@
 //! exception is the sample history, which only the run that creates the store adds.
 
 use std::path::Path;
-use std::process::Stdio;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context, bail};
 use api::{LaneView, Mode};
+use harness::Launcher;
+use harness::wait::poll;
 use lane::Identity;
 use lane_http::{Invitation, LaneClient};
 use ledger::StoreEnrollment;
 use providers::SharedDisk;
-use serde_json::Value;
 use storage::FileDisk;
 use tokio::time::Instant;
 
@@ -34,7 +34,7 @@ const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(30);
 /// How long a lane may go without progress while it connects and catches up.
 const STALL_TIMEOUT: Duration = Duration::from_secs(60);
 /// How long to search for the store over multicast before falling back to explicit addresses.
-const MULTICAST_TIMEOUT_S: u64 = 8;
+const MULTICAST_TIMEOUT_S: &str = "8";
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The sample files that are still imported when the user supplies a catalog.
@@ -261,46 +261,17 @@ fn store_name() -> String {
 
 /// Runs `lanemesh hq enroll` and `lanemesh store create`.
 async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
-    let mut enroll = tokio::process::Command::from(self_command()?);
-    enroll
-        .args(["hq", "enroll", "--name", &store_name()])
-        .args(["--region", "Hudson Valley"])
-        .args(["--url", &hq_url(demo_root), "--dir"])
-        .arg(demo_root.hq_dir());
-    let issued = enroll
-        .stdin(Stdio::null())
-        .kill_on_drop(true)
-        .output()
-        .await?;
-    if !issued.status.success() {
-        let reason = String::from_utf8_lossy(&issued.stderr);
-        bail!("head office issued no enrollment code: {}", reason.trim());
-    }
-    let mut command = tokio::process::Command::from(self_command()?);
-    command
-        .args(["store", "create", "--json", "--name", &store_name()])
-        .args(["--hq-code", String::from_utf8_lossy(&issued.stdout).trim()])
-        .arg(demo_root.lane_dir(1));
-    match run_json_command(command).await? {
-        Ok(()) => Ok(()),
-        Err(reason) => bail!("the store could not be created: {reason}"),
-    }
-}
+    let launcher = Launcher::new(self_command);
+    let name = store_name();
+    let url = hq_url(demo_root);
 
-/// Runs a subcommand that was given `--json`. The inner result holds the error that the subcommand reported.
-async fn run_json_command(
-    mut command: tokio::process::Command,
-) -> anyhow::Result<Result<(), String>> {
-    command.stdin(Stdio::null()).kill_on_drop(true);
-    let output = command.output().await?;
-    if output.status.success() {
-        return Ok(Ok(()));
-    }
-    let response: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
-    let reason = response["error"]
-        .as_str()
-        .unwrap_or("it exited without an error message");
-    Ok(Err(reason.to_owned()))
+    let options = ["--name", &name, "--region", "Hudson Valley", "--url", &url];
+    let code = launcher
+        .enrollment_code(&demo_root.hq_dir(), &options)
+        .await?;
+    launcher
+        .create_store(&demo_root.lane_dir(1), &name, Some(&code))
+        .await
 }
 
 /// Waits until the lane's API responds.
@@ -401,15 +372,24 @@ async fn join(
     let title = &member.process.title;
     console.show_progress(&format!("{title} is joining …"));
     let invitation = retry_while_busy(async || Ok(client.invite().await?)).await?;
+    let launcher = Launcher::new(self_command);
+    let Invitation {
+        code, addresses, ..
+    } = &invitation;
+    let options = ["--lane-name", title, "--wait", MULTICAST_TIMEOUT_S];
     *try_multicast = *try_multicast
         && client.status().await?.warnings.is_empty()
-        && run_join(member, &invitation, &[]).await?.is_ok();
+        && launcher
+            .join(&member.dir, code, &[], &options)
+            .await
+            .is_ok();
     if *try_multicast {
         return Ok(());
     }
     retry_while_busy(async || {
-        let joined = run_join(member, &invitation, &invitation.addresses).await?;
-        joined.map_err(|reason| anyhow::anyhow!("{title} could not join: {reason}"))
+        let options = ["--lane-name", title];
+        let joined = launcher.join(&member.dir, code, addresses, &options).await;
+        joined.with_context(|| format!("{title} could not join"))
     })
     .await
 }
@@ -417,35 +397,9 @@ async fn join(
 /// Repeats a step that needs a commit. An import returns once it is journaled, and on a slow machine, a commit
 /// can time out while the store is still applying a large catalog.
 async fn retry_while_busy<T>(step: impl AsyncFn() -> anyhow::Result<T>) -> anyhow::Result<T> {
-    let deadline = Instant::now() + START_TIMEOUT;
-    loop {
-        match step().await {
-            Err(_) if Instant::now() < deadline => tokio::time::sleep(20 * POLL_INTERVAL).await,
-            result => return result,
-        }
-    }
-}
-
-/// Runs `lanemesh join`. The inner result holds the error that the command reported.
-async fn run_join(
-    member: &FleetMember,
-    invitation: &Invitation,
-    peers: &[String],
-) -> anyhow::Result<Result<(), String>> {
-    let wait_s = if peers.is_empty() {
-        MULTICAST_TIMEOUT_S
-    } else {
-        START_TIMEOUT.as_secs()
-    };
-    let mut command = tokio::process::Command::from(self_command()?);
-    command
-        .args(["join", "--json", "--code", invitation.code.as_str()])
-        .args(["--lane-name", member.process.title.as_str()])
-        .args(["--wait", wait_s.to_string().as_str()])
-        .args(peers.iter().flat_map(|peer| ["--peer", peer.as_str()]))
-        .args((!peers.is_empty()).then_some("--no-mdns"))
-        .arg(&member.dir);
-    run_json_command(command).await
+    let (Ok(result) | Err(result)) =
+        poll(START_TIMEOUT, 20 * POLL_INTERVAL, step, Result::is_ok).await;
+    result
 }
 
 /// Waits until all lanes are connected and have caught up with the first lane, because their catalogs are

@@ -11,7 +11,11 @@ use std::time::Duration;
 use anyhow::{Context, bail, ensure};
 use api::{CommandOutput, LaneStatus, LaneView, Mode};
 use catalog::EmployeeId;
-use model::{Cart, CartCommand, Command, ItemCommand, Pin, Receipt, SessionCommand, TenderCommand};
+use harness::commands::CASH;
+use harness::robots::{
+    Pace, RetryingClient, RobotCashier, RobotCrew, RobotError, RobotReport, WorkQueue, find_receipt,
+};
+use model::{Cart, CartCommand, Command, ItemCommand, Pin, Receipt, SessionCommand};
 use serde::Serialize;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -19,9 +23,6 @@ use super::RunningDemo;
 use super::board::{format_elapsed, format_thousands};
 use super::monitor::{DemoTotals, FleetMonitor};
 use super::result::{fetch_lane_totals, format_totals_line, run_verify};
-use super::robots::{
-    Pace, RetryingClient, RobotCashier, RobotCrew, RobotError, RobotReport, WorkQueue, find_receipt,
-};
 
 /// The smallest number of lanes that keeps a quorum when the leader dies.
 pub const LANES_MIN: u32 = 3;
@@ -560,11 +561,7 @@ impl ScriptedCashier {
     }
 
     async fn pay(&mut self) -> anyhow::Result<Receipt> {
-        let cash = Command::Tender(TenderCommand::TenderCash {
-            amount: None,
-            expect: None,
-        });
-        let done = self.run(cash).await?;
+        let done = self.run(CASH).await?;
         find_receipt(&done)
             .cloned()
             .context("paying did not complete the sale")

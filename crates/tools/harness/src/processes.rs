@@ -10,9 +10,10 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, bail};
-use api::API_ADDRESS_FILE;
-use lane_http::LaneClient;
+use anyhow::Context;
+use platform::process::{self, Signal};
+
+use crate::wait::{TIMEOUT, poll, poll_blocking};
 
 /// How often to poll a child while waiting for it.
 const POLL_INTERVAL: Duration = Duration::from_millis(5);
@@ -95,18 +96,26 @@ impl Process {
         if std::mem::replace(&mut self.is_frozen, is_frozen) == is_frozen {
             return Ok(());
         }
-        #[cfg(unix)]
-        {
-            use rustix::process::{Pid, Signal, kill_process};
-            let signal = if is_frozen {
-                Signal::STOP
-            } else {
-                Signal::CONT
-            };
-            Ok(kill_process(Pid::from_child(&self.child), signal)?)
+        let signal = if is_frozen {
+            Signal::Stop
+        } else {
+            Signal::Continue
+        };
+        process::signal(self.pid(), signal)
+    }
+
+    /// Sends SIGTERM and waits for the process to exit. Panics if it does not.
+    pub fn stop(&mut self) {
+        if self.exit_status().is_none() {
+            process::signal(self.pid(), Signal::Terminate).expect("a child accepts signals");
         }
-        #[cfg(not(unix))]
-        Err(io::Error::other("only Unix can freeze a process"))
+
+        let exit = poll_blocking(TIMEOUT, || self.exit_status());
+        assert!(
+            exit.is_some(),
+            "the process did not exit: {}",
+            self.output()
+        );
     }
 
     /// Closes the process's standard input, which asks it to exit.
@@ -120,113 +129,60 @@ impl Process {
         if self.set_frozen(false).is_err() {
             return self.kill();
         }
-        let started = Instant::now();
-        while self.exit_status().is_none() {
-            if started.elapsed() >= limit {
-                return self.kill();
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
+        let exit = poll(
+            limit,
+            POLL_INTERVAL,
+            async || self.exit_status(),
+            Option::is_some,
+        )
+        .await;
+        if exit.is_err() {
+            self.kill();
         }
     }
 
     /// Returns the process ids of the windows that this process has opened, oldest first. The ids are read
     /// from its `--json` output.
-    pub fn window_pids(&self) -> Vec<u64> {
+    pub fn window_pids(&self) -> Vec<u32> {
         let output = self.output();
         let lines = output
             .lines()
             .filter_map(|line| line.parse::<serde_json::Value>().ok());
         lines
             .filter(|line| line["window"] == true)
-            .filter_map(|line| line["pid"].as_u64())
+            .filter_map(|line| u32::try_from(line["pid"].as_u64()?).ok())
             .collect()
     }
 
     /// Returns the ids of this process and its children.
     fn process_tree(&self) -> Vec<u32> {
-        let pid = self.pid();
-        let children =
-            std::fs::read_to_string(format!("/proc/{pid}/task/{pid}/children")).unwrap_or_default();
-        children
-            .split_whitespace()
-            .flat_map(str::parse)
-            .chain([pid])
-            .collect()
+        let mut pids = process::children(self.pid());
+        pids.push(self.pid());
+        pids
     }
 
     /// Returns the resident memory of this process and its children, in bytes.
     pub fn resident_bytes(&self) -> Option<u64> {
         match self.process_tree()[..] {
-            [only] => resident_bytes_of(only),
+            [only] => process::resident_bytes(only),
             // The processes share one executable, so use the proportional set size (PSS), which counts shared
             // pages only once.
             ref all => all
                 .iter()
-                .map(|pid| bytes_in(&format!("/proc/{pid}/smaps_rollup"), "Pss:"))
+                .map(|pid| process::proportional_bytes(*pid))
                 .sum(),
         }
     }
 
     /// Returns the CPU time used so far by this process and its children.
     pub fn cpu_time(&self) -> Option<Duration> {
-        self.process_tree().into_iter().map(cpu_time_of).sum()
+        self.process_tree().into_iter().map(process::cpu_time).sum()
     }
 }
 
 impl Drop for Process {
     fn drop(&mut self) {
         self.kill();
-    }
-}
-
-/// Returns a command that runs the current executable.
-pub fn current_exe_command() -> anyhow::Result<Command> {
-    let program = std::env::current_exe().context("cannot find the current executable")?;
-    Ok(Command::new(program))
-}
-
-/// A lane process and a client for its API.
-pub struct LaneProcess {
-    pub dir: PathBuf,
-    pub process: Process,
-    pub client: LaneClient,
-    /// The time from starting the process to its first API response.
-    pub ready_after: Duration,
-}
-
-impl LaneProcess {
-    /// Runs `program lane DIR …` and waits until its API responds. Output goes to `DIR.out`. Fails if the
-    /// process exits or does not respond within `limit`.
-    pub async fn start(
-        mut program: Command,
-        dir: &Path,
-        extra_args: &[&str],
-        limit: Duration,
-    ) -> anyhow::Result<LaneProcess> {
-        // A killed lane leaves a stale address file behind.
-        let _ = std::fs::remove_file(dir.join(API_ADDRESS_FILE));
-        program.arg("lane").arg(dir).args(extra_args);
-        let mut process = Process::start(program, &dir.with_extension("out"))?;
-        loop {
-            if let Ok(client) = LaneClient::from_dir(dir)
-                && client.status().await.is_ok()
-            {
-                return Ok(LaneProcess {
-                    dir: dir.to_owned(),
-                    ready_after: process.uptime(),
-                    process,
-                    client: client.with_authorization(crate::sample::manager_credentials()),
-                });
-            }
-            if process.exit_status().is_some() || process.uptime() > limit {
-                bail!(
-                    "the lane in {} did not start: {}",
-                    dir.display(),
-                    process.output()
-                );
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
     }
 }
 
@@ -256,36 +212,11 @@ pub fn read_text_from_offset(path: &Path, from: u64) -> String {
 }
 
 fn exit_of(status: ExitStatus) -> ProcessExit {
-    #[cfg(unix)]
-    if let Some(signal) = std::os::unix::process::ExitStatusExt::signal(&status) {
+    if let Some(signal) = process::exit_signal(status) {
         return ProcessExit::Killed(signal);
     }
     match status.code() {
         Some(0) => ProcessExit::Closed,
         code => ProcessExit::Failed(code.unwrap_or(-1)),
     }
-}
-
-/// Returns a process's resident memory in bytes, or `None` if the OS does not report it.
-pub fn resident_bytes_of(pid: u32) -> Option<u64> {
-    bytes_in(&format!("/proc/{pid}/status"), "VmRSS:")
-}
-
-fn bytes_in(file: &str, name: &str) -> Option<u64> {
-    let status = std::fs::read_to_string(file).ok()?;
-    let line = status.lines().find_map(|line| line.strip_prefix(name))?;
-    let kib: u64 = line.split_whitespace().next()?.parse().ok()?;
-    Some(kib * 1024)
-}
-
-/// Returns the CPU time that a process has used so far.
-pub fn cpu_time_of(pid: u32) -> Option<Duration> {
-    /// Clock ticks per second, as Linux reports them to user space.
-    const TICKS: u64 = 100;
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).ok()?;
-    // The command name in parentheses may contain any character, so parse only what follows it.
-    let fields: Vec<&str> = stat.rsplit_once(')')?.1.split_whitespace().collect();
-    let user: u64 = fields.get(11)?.parse().ok()?;
-    let system: u64 = fields.get(12)?.parse().ok()?;
-    Some(Duration::from_millis((user + system) * 1000 / TICKS))
 }

@@ -8,7 +8,7 @@ use std::io::Read;
 use catalog::{Customer, Import, Item, Record, Role};
 use flate2::read::MultiGzDecoder;
 use lane_http::Authorization;
-use money::Currency;
+use money::{Currency, Unit};
 use serde::Deserialize;
 
 /// A file of the sample store.
@@ -52,6 +52,70 @@ pub fn file_text(kind: &str) -> &'static str {
     file.map_or("", |file| file.text)
 }
 
+/// The kind and text of the files that a new store imports, in dependency order.
+pub type DataFiles = Vec<(&'static str, String)>;
+
+/// The first items that can be scanned without a prompt. The [`small`] store has all of them.
+pub const PLAIN_ITEMS: [u32; 25] = [
+    10003, 10004, 10022, 10023, 10024, 10028, 10029, 10031, 10032, 10040, 10041, 10043, 10047,
+    10048, 10049, 10050, 10052, 10053, 10057, 10058, 10061, 10062, 10063, 10065, 10066,
+];
+/// The small store's other items: bananas, jam, coffee, a beer and a gift card.
+const NAMED_ITEMS: [u32; 5] = [10001, 16239, 16328, 19032, 20160];
+const SMALL_CUSTOMERS: std::ops::Range<u32> = 500_001..500_006;
+/// The small store's promotions. Neither applies unless a customer or a coupon is added to the sale.
+const SMALL_PROMOTIONS: [&str; 2] = ["points", "lantern-coupon"];
+
+/// Returns the whole sample store.
+pub fn full() -> DataFiles {
+    SAMPLE_FILES
+        .map(|file| (file.kind, file.text.to_owned()))
+        .into()
+}
+
+/// Returns a part of the sample store that imports quickly: 30 items, every employee, and a few customers and
+/// promotions.
+pub fn small() -> DataFiles {
+    let mut files = full();
+    files.retain(|(kind, _)| *kind != "recalls");
+
+    for (kind, text) in &mut files {
+        let (separator, starts): (&str, Vec<String>) = match *kind {
+            "items" => {
+                let ids = PLAIN_ITEMS.iter().chain(&NAMED_ITEMS);
+                ("\n", ids.map(|id| format!("{id},")).collect())
+            }
+            "customers" => ("\n", SMALL_CUSTOMERS.map(|id| format!("{id},")).collect()),
+            "promotions" => (
+                "[[promotion]]\n",
+                SMALL_PROMOTIONS.map(|id| format!("id = {id:?}")).into(),
+            ),
+            _ => continue,
+        };
+
+        let mut parts = text.split(separator);
+        let header = parts.next();
+        let records =
+            parts.filter(|part| starts.iter().any(|start| part.starts_with(start.as_str())));
+        *text = Vec::from_iter(header.into_iter().chain(records)).join(separator);
+    }
+    files
+}
+
+pub fn items() -> Vec<Item> {
+    parse_items(file_text("items").as_bytes())
+}
+
+/// Returns the ids of all items that can be scanned without a prompt.
+pub fn plain_items() -> impl Iterator<Item = String> {
+    items()
+        .into_iter()
+        .filter(|item| {
+            item.sold_by == Unit::Each && item.age_min.is_none() && item.selling.is_default()
+        })
+        .map(|item| item.id.0)
+}
+
 /// An employee of the sample store, including the plain-text PIN that a real store would never reveal.
 #[derive(Clone, Debug, PartialEq, Eq, Deserialize)]
 pub struct SampleEmployee {
@@ -62,6 +126,18 @@ pub struct SampleEmployee {
     pub pin: String,
 }
 
+impl SampleEmployee {
+    pub fn sign_in(&self) -> model::Command {
+        crate::commands::sign_in(&self.number, &self.pin)
+    }
+}
+
+/// Returns the first employee with this role.
+pub fn employee(role: Role) -> SampleEmployee {
+    let found = employees().into_iter().find(|person| person.role == role);
+    found.expect("the sample store has every role")
+}
+
 /// Returns all employees, in file order.
 pub fn employees() -> Vec<SampleEmployee> {
     rows(file_text("employees"))
@@ -69,12 +145,8 @@ pub fn employees() -> Vec<SampleEmployee> {
 
 /// Returns the credentials of the first manager, which are used for imports and invitations.
 pub fn manager_credentials() -> Authorization {
-    let found = employees()
-        .into_iter()
-        .find(|person| person.role == Role::Manager);
-    found.map_or(Authorization::None, |person| {
-        Authorization::Manager(person.number.as_str().into(), model::Pin(person.pin))
-    })
+    let person = employee(Role::Manager);
+    Authorization::Manager(person.number.as_str().into(), model::Pin(person.pin))
 }
 
 /// A code that the user can try scanning, and the feature that it demonstrates.
@@ -143,13 +215,17 @@ fn rows<T: for<'a> Deserialize<'a>>(csv: &str) -> Vec<T> {
 
 /// Unlocks a lane that locked when it was shut down, as the sample employee who was signed in. Returns whether
 /// that was necessary and succeeded.
-pub async fn unlock(client: &lane_http::LaneClient) -> bool {
+pub async fn unlock(client: lane_http::LaneClient) -> bool {
     let register = client
         .view()
         .await
         .map(|view| view.register)
         .unwrap_or_default();
-    let Some(cashier) = register.cashier.filter(|_| register.locked) else {
+    if !register.locked {
+        return false;
+    }
+
+    let Some(cashier) = register.cashier else {
         return false;
     };
     let Some(person) = employees()
@@ -158,10 +234,7 @@ pub async fn unlock(client: &lane_http::LaneClient) -> bool {
     else {
         return false;
     };
-    let command = model::Command::Session(model::SessionCommand::SignIn {
-        employee: cashier.employee,
-        pin: model::Pin(person.pin),
-    });
+    let command = person.sign_in();
     let request = api::CommandRequest { id: None, command };
     matches!(client.execute(&request).await, Ok(Ok(_)))
 }
@@ -180,6 +253,17 @@ mod tests {
         assert_eq!(
             parse_items(file_text("items").as_bytes()).len(),
             count(file_text("items"))
+        );
+    }
+
+    #[test]
+    fn the_small_store_is_part_of_the_sample() {
+        let files = std::collections::BTreeMap::from_iter(small());
+        assert_eq!(parse_items(files["items"].as_bytes()).len(), 30);
+        assert!(
+            plain_items()
+                .take(25)
+                .eq(PLAIN_ITEMS.map(|id| id.to_string()))
         );
     }
 

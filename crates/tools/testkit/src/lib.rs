@@ -3,6 +3,7 @@
 //! `LANEMESH_DATA` names a directory of third-party data files. Tests use these files if they are present,
 //! and print a notice otherwise.
 
+pub mod browser;
 pub mod display;
 mod files;
 pub mod golden;
@@ -11,6 +12,7 @@ pub mod postgres;
 pub mod scenario;
 pub mod syntax;
 pub mod totals;
+pub mod wording;
 
 pub use files::files_with;
 

@@ -5,6 +5,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use catalog::{Language, Permission};
 use egui::{Context, Event, Modifiers, PointerButton, Pos2, RawInput, Rect, pos2, vec2};
+use testkit::wording::{assert_plain, technical_detail};
 use ui::commands::{Action, COMMANDS, Key, command_info};
 use ui::contents::{ScreenElement, elements};
 use ui::keys::{decode_event, message_for_input};
@@ -14,7 +15,6 @@ use ui::state::Model;
 use ui::update::update;
 
 use super::scenes::{SCENES, open_scene};
-use super::wording::{assert_plain, technical_detail};
 
 /// The situations from which the search starts, as scene steps. None of them has a panel or a sheet open, so
 /// the search must find its own way into those.

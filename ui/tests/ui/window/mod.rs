@@ -26,8 +26,6 @@ mod payments;
 mod registers;
 #[path = "../../../examples/pictures/scenes.rs"]
 mod scenes;
-#[path = "../../../examples/support/wording.rs"]
-mod wording;
 
 use crate::support;
 use scenes::SCENES;

@@ -7,11 +7,11 @@ use std::path::Path;
 use std::sync::{Arc, mpsc};
 
 use anyhow::{Context as _, anyhow, ensure};
+use harness::history::{EntryChain, ROWS_MAX, copy_tables, lane_started, to_fact};
 use ledger::{
-    CLUSTER_VERSION, DepartureReason, Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc,
-    MemoryTables, Outcome, Proposal, StoreView, Table, Tables,
+    DepartureReason, Ed25519LaneKey, Entry, Fact, Hlc, MemoryTables, Outcome, Proposal, StoreView,
 };
-use model::{Command, DrawerCommand, Event, LocalTime, StoreId};
+use model::{Command, DrawerCommand, LocalTime, StoreId};
 use promotions::{Basket, workload};
 use reports::ReportFile;
 use sale::Reservations;
@@ -24,15 +24,13 @@ const DAY_MS: u64 = 86_400_000;
 const OPENS_AT_MS: u64 = DAY_MS / 3;
 const OPEN_MS: u64 = DAY_MS / 2;
 const SALE_LINES: usize = 10;
-/// More rows than any table has.
-const ROWS_MAX: usize = 100_000_000;
 /// The number of entries that are added to the reports at once.
 const REPORT_ENTRIES: usize = 100_000;
 
 struct PastLane<'a> {
     register: BenchRegister<'a>,
     key: Ed25519LaneKey,
-    head: Head,
+    chain: EntryChain,
     hlc: Hlc,
     unsealed: Vec<Entry>,
 }
@@ -48,37 +46,18 @@ impl PastLane<'_> {
                 *request = Some(format!(
                     "window-{:x}-{}",
                     at_ms / DAY_MS,
-                    self.head.next_seq
+                    self.chain.head.next_seq
                 ));
             }
             // Even intervals would compress unrealistically well.
-            at_ms += 500 + 7 * u64::from(self.head.hash.0[0]);
+            at_ms += 500 + 7 * u64::from(self.chain.head.hash.0[0]);
             self.hlc = self.hlc.tick(at_ms);
-            let v = CLUSTER_VERSION;
-            let seq = self.head.next_seq;
-            let prev = self.head.hash;
-            let hlc = self.hlc;
-            let entry = Entry::from_body(&EntryBody {
-                v,
-                store,
-                lane,
-                seq,
-                prev,
-                hlc,
-                fact,
-            });
-            (self.head.next_seq, self.head.hash) = (seq + 1, entry.hash());
-            entries.push(entry);
+            entries.push(self.chain.append(self.hlc, fact));
         }
         ledger::sign_entries(store, lane, &self.key, &mut entries);
         self.unsealed.extend_from_slice(&entries);
         entries
     }
-}
-
-fn to_fact(event: Event) -> Fact {
-    let request = None;
-    Fact::Register { event, request }
 }
 
 struct PastStore<'a> {
@@ -126,24 +105,14 @@ impl<'a> PastStore<'a> {
             peer,
             now_ms,
         })?;
-        let (head, hlc, unsealed) = Default::default();
         let mut lane = PastLane {
             register,
             key,
-            head,
-            hlc,
-            unsealed,
+            chain: EntryChain::new(self.id, lane),
+            hlc: Hlc::default(),
+            unsealed: Vec::new(),
         };
-        let release = env!("CARGO_PKG_VERSION").to_owned();
-        let supports = CLUSTER_VERSION;
-        self.ingest(lane.write(
-            self.id,
-            [Fact::LaneStarted {
-                name,
-                release,
-                supports,
-            }],
-        ))?;
+        self.ingest(lane.write(self.id, [lane_started(name)]))?;
         self.lanes.push(lane);
         Ok(())
     }
@@ -155,7 +124,7 @@ impl<'a> PastStore<'a> {
             let lane = &mut self.lanes[n % lanes];
             let offset_ms = OPEN_MS * n as u64 / baskets.len() as u64;
             lane.register.now.unix_ms =
-                day_ms + OPENS_AT_MS + offset_ms + 37 * u64::from(lane.head.hash.0[1]);
+                day_ms + OPENS_AT_MS + offset_ms + 37 * u64::from(lane.chain.head.hash.0[1]);
             let events = lane.register.sell(basket)?;
             entries.extend(lane.write(self.id, events.into_iter().map(to_fact)));
         }
@@ -208,21 +177,6 @@ impl<'a> PastStore<'a> {
             .transaction(|stored| copy_tables(&self.tables, stored))?;
         Ok(state.writer.make_durable()?)
     }
-}
-
-/// Makes `to` equal to `from`.
-fn copy_tables(from: &dyn Tables, to: &mut dyn Tables) -> anyhow::Result<()> {
-    for table in Table::ALL {
-        for (key, _) in to.scan(table, &[], ROWS_MAX)? {
-            if from.get(table, &key)?.is_none() {
-                to.set(table, &key, None)?;
-            }
-        }
-        for (key, value) in from.scan(table, &[], ROWS_MAX)? {
-            to.set(table, &key, Some(&value))?;
-        }
-    }
-    Ok(())
 }
 
 /// Writes `days` days of sales, ending yesterday. The caller must then discard the lane's Raft log.

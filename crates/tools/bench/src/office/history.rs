@@ -4,26 +4,24 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::{Context as _, ensure};
 use catalog::{EmployeeId, Item};
-use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Hlc};
-use model::{Event, LaneId, LocalTime, Receipt, SaleEvent, StockEvent, StockOperation, StoreId};
+use harness::history::{EntryChain, to_fact};
+use ledger::{Entry, Hlc};
+use model::{Event, LocalTime, Receipt, SaleEvent, StockEvent, StockOperation, StoreId};
 use money::UnitCost;
 use promotions::workload;
 
 use super::BenchOfficeArgs;
+use crate::head_office::LANE;
 use crate::promotions::{Dataset, compile_book};
 use crate::sale::{BenchRegister, InMemoryCatalog};
 
-pub const LANE: LaneId = LaneId([1; 16]);
 const HOUR_MS: u64 = 3_600_000;
 const DAY_MS: u64 = 24 * HOUR_MS;
 const OPENS_AT_HOUR: u64 = 7;
 const OPEN_HOURS: u64 = 14;
 const BASKETS_MAX: u64 = 3_000;
 
-pub struct PastJournal {
-    store: StoreId,
-    head: Head,
-}
+pub struct PastJournal(EntryChain);
 
 pub fn receipt_number(number: u64) -> String {
     format!("{}-{:06}", 1 + number % 3, 1 + number / 3)
@@ -31,30 +29,12 @@ pub fn receipt_number(number: u64) -> String {
 
 impl PastJournal {
     pub fn new(store: StoreId) -> PastJournal {
-        PastJournal {
-            store,
-            head: Head::default(),
-        }
+        PastJournal(EntryChain::new(store, LANE))
     }
 
     fn write(&mut self, at: LocalTime, event: Event) -> Entry {
-        let entry = Entry::from_body(&EntryBody {
-            v: CLUSTER_VERSION,
-            store: self.store,
-            lane: LANE,
-            seq: self.head.next_seq,
-            prev: self.head.hash,
-            hlc: Hlc::default().tick(at.unix_ms),
-            fact: Fact::Register {
-                event,
-                request: None,
-            },
-        });
-        self.head = Head {
-            next_seq: entry.seq + 1,
-            hash: entry.hash(),
-        };
-        entry
+        self.0
+            .append(Hlc::default().tick(at.unix_ms), to_fact(event))
     }
 
     fn sell(&mut self, mut receipt: Receipt, number: u64, at: LocalTime) -> Entry {

@@ -7,11 +7,11 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use catalog::{CustomerField, Reference, Role};
+use harness::history::{EntryChain, copy_tables, lane_started, to_fact};
 use jiff::tz::TimeZone;
 use lane::Identity;
 use ledger::{
-    CLUSTER_VERSION, CustomerRecord, Entry, EntryBody, Fact, Head, Hlc, MemoryTables, Proposal,
-    StoreView, Table, Tables,
+    CustomerRecord, Entry, Fact, Head, Hlc, MemoryTables, Proposal, StoreView, Table, Tables,
 };
 use model::{
     CardApproval, CardResponse, CardTransaction, Command, Event, LocalTime, Pin, Refusal, Register,
@@ -25,15 +25,13 @@ use harness::sample::{self, SampleEmployee};
 
 /// The time that each command takes.
 const STEP_MS: u64 = 2_000;
-/// More rows than any table of the sample store has.
-const ROWS_MAX: usize = 1_000_000;
 const APPEND_ENTRIES: usize = 500;
 
 pub(super) struct PastLane {
     dir: PathBuf,
     identity: Identity,
     pub register: Register,
-    head: Head,
+    chain: EntryChain,
     entries: Vec<Entry>,
 }
 
@@ -55,11 +53,7 @@ impl PastStore {
     pub fn open(founder: &Path, dirs: &[PathBuf]) -> anyhow::Result<PastStore> {
         let state = OfflineState::open(founder)?;
         let mut tables = MemoryTables::default();
-        for table in Table::ALL {
-            for (key, value) in state.tables().scan(table, &[], ROWS_MAX)? {
-                tables.set(table, &key, Some(&value))?;
-            }
-        }
+        copy_tables(state.tables(), &mut tables)?;
         // Customers are kept outside the replicated state.
         for customer in sample::customers() {
             let mut record = CustomerRecord::new(customer.id.clone(), None);
@@ -70,25 +64,23 @@ impl PastStore {
             tables.set(Table::Customer, key, Some(&record.to_bytes()))?;
         }
         let lanes = dirs.iter().map(|dir| {
+            let identity = Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?;
             anyhow::Ok(PastLane {
                 dir: dir.clone(),
-                identity: Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?,
+                chain: EntryChain::new(identity.store, identity.lane),
+                identity,
                 register: Register::default(),
-                head: Head::default(),
                 entries: Vec::new(),
             })
         });
         let book = PromotionFile::parse(sample::file_text("promotions"))
             .and_then(|file| CompiledBook::compile(&file, sample::CURRENCY));
-        let manager = sample::employees()
-            .into_iter()
-            .find(|person| person.role == Role::Manager);
         let zone = TimeZone::get(&StoreView::new(&tables).settings().time_zone);
         Ok(PastStore {
             tables,
             index: state.applied_index()?,
             book: book.map_err(|problems| anyhow!("invalid promotions: {problems:?}"))?,
-            manager: manager.context("the store has no manager")?,
+            manager: sample::employee(Role::Manager),
             hlc: Hlc::default(),
             unapplied: Vec::new(),
             zone: zone.unwrap_or(TimeZone::UTC),
@@ -101,30 +93,14 @@ impl PastStore {
     pub fn record(&mut self, lane: usize, fact: Fact) {
         let lane = &mut self.lanes[lane];
         self.hlc = self.hlc.tick(self.now_ms);
-        let entry = Entry::from_body(&EntryBody {
-            v: CLUSTER_VERSION,
-            store: lane.identity.store,
-            lane: lane.identity.lane,
-            seq: lane.head.next_seq,
-            prev: lane.head.hash,
-            hlc: self.hlc,
-            fact,
-        });
-        lane.head = Head {
-            next_seq: entry.seq + 1,
-            hash: entry.hash(),
-        };
+        let entry = lane.chain.append(self.hlc, fact);
         lane.entries.push(entry.clone());
         self.unapplied.push(entry);
     }
 
     pub fn start_lanes(&mut self) {
         for lane in 0..self.lanes.len() {
-            let started = Fact::LaneStarted {
-                name: self.lanes[lane].identity.lane_name.clone(),
-                release: env!("CARGO_PKG_VERSION").to_owned(),
-                supports: CLUSTER_VERSION,
-            };
+            let started = lane_started(self.lanes[lane].identity.lane_name.clone());
             self.record(lane, started);
         }
     }
@@ -201,7 +177,7 @@ impl PastStore {
         let PastLane {
             identity,
             register,
-            head,
+            chain,
             ..
         } = &self.lanes[lane];
         let store = StoreView::new(&self.tables);
@@ -222,18 +198,14 @@ impl PastStore {
             lookups: None,
             reservations: Reservations::UNCONTENDED,
             terminal: Some("sample"),
-            keyed_hash: &|text| ledger::short_digest(&[&head.hash.0, text.as_bytes()].concat()),
+            keyed_hash: &|text| {
+                ledger::short_digest(&[&chain.head.hash.0, text.as_bytes()].concat())
+            },
             pin_matches: &|_, _| true,
         };
         for event in rule(register, &context).map_err(|refusal| anyhow!("{refusal:?}"))? {
             sale::evolve(&mut self.lanes[lane].register, &event);
-            self.record(
-                lane,
-                Fact::Register {
-                    event,
-                    request: None,
-                },
-            );
+            self.record(lane, to_fact(event));
         }
         Ok(())
     }

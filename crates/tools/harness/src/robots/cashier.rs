@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use api::CommandOutput;
 use catalog::{CustomerId, EmployeeId, Role};
+use fastrand::Rng;
 use model::{
     Cart, CartCommand, CartEvent, CartId, Command, CustomerCommand, Event, ItemCommand,
     LineCommand, Pin, Receipt, Refusal, Register, SaleEvent, SessionCommand, TenderCommand,
@@ -19,6 +20,7 @@ use workload::baskets::{ShoppingTrip, TripScan};
 use super::crew::RobotReport;
 use super::retrying_client::{RetryingClient, RobotError};
 use super::work::{RobotJob, SuspendedJob, WorkQueue};
+use crate::commands::CASH;
 use crate::sample::{self, SampleEmployee};
 
 /// How often to check whether a person has finished their sale on the robot's lane.
@@ -125,7 +127,7 @@ impl RobotCashier {
             currency: sample::CURRENCY,
             shadow_register: Register::default(),
             gift_cards: Vec::new(),
-            pauses: 0,
+            rng: Rng::with_seed(ledger::short_digest(self.lane.as_bytes())),
             stop: stop.clone(),
         };
         while !*stop.borrow() {
@@ -178,7 +180,7 @@ pub(super) struct Shift<'a> {
     pub shadow_register: Register,
     /// The numbers of the unspent gift cards sold at this lane.
     pub gift_cards: Vec<String>,
-    pauses: u64,
+    rng: Rng,
     stop: watch::Receiver<bool>,
 }
 
@@ -314,11 +316,10 @@ impl Shift<'_> {
         }
         // Resend the attempt's final commands to find out whether they already ran. If so, the lane replays
         // the original response. Otherwise it refuses them, because no cart is open.
-        let pay = Command::Tender(TenderCommand::TenderCash {
-            amount: None,
-            expect: None,
-        });
-        for (step, command) in [("pay", pay), ("aside", Command::Cart(CartCommand::Suspend))] {
+        for (step, command) in [
+            ("pay", CASH),
+            ("aside", Command::Cart(CartCommand::Suspend)),
+        ] {
             match self.run_step(basket, attempt, step, command).await {
                 Ok(_) => return Ok(true),
                 Err(RobotError::Refused { .. }) => {}
@@ -402,11 +403,7 @@ impl Shift<'_> {
     /// Signs in, unless someone else already has. Retries if the PIN is rejected, because a lane that has
     /// just joined may not have the employee list yet.
     async fn sign_in(&mut self) -> Result<(), RobotError> {
-        let person = &self.cashier.person;
-        let sign_in = Command::Session(SessionCommand::SignIn {
-            employee: EmployeeId::from(person.number.as_str()),
-            pin: Pin(person.pin.clone()),
-        });
+        let sign_in = self.cashier.person.sign_in();
         for tries in 1.. {
             let response = self.lane.execute(None, sign_in.clone()).await;
             match response {
@@ -598,11 +595,7 @@ impl Shift<'_> {
         if range_ms.is_empty() {
             return;
         }
-        self.pauses += 1;
-        let hash = blake3::hash(format!("{}/{}", self.cashier.lane, self.pauses).as_bytes());
-        let random = u64::from(u16::from_le_bytes([hash.as_bytes()[0], hash.as_bytes()[1]]));
-        let span = range_ms.end - range_ms.start;
-        let rest_ms = range_ms.start + random * span / (u64::from(u16::MAX) + 1);
+        let rest_ms = self.rng.u64(range_ms.clone());
         tokio::select! {
             () = tokio::time::sleep(Duration::from_millis(rest_ms)) => {}
             _ = self.stop.wait_for(|stop| *stop) => {}
@@ -621,8 +614,7 @@ fn with_approval(command: &Command, refusal: &Refusal) -> Option<Command> {
         Command::Session(SessionCommand::Approved { command, .. }) => command.clone(),
         _ => Box::new(command.clone()),
     };
-    let mut people = sample::employees().into_iter();
-    let person = people.find(|person| person.role == needs)?;
+    let person = sample::employee(needs);
     let approved = Command::Session(SessionCommand::Approved {
         employee: EmployeeId(person.number),
         pin: Pin(person.pin),

@@ -19,6 +19,8 @@ pub struct RobotReport {
     pub baskets: u64,
     /// The number of receipts that the robots were handed, including refunds.
     pub receipts: u64,
+    /// The ids of those receipts, without the refunds.
+    pub sale_receipts: Vec<String>,
     pub lines: u64,
     /// The sum of the receipts' gross totals, in minor units.
     pub gross_minor: i64,
@@ -46,6 +48,7 @@ impl RobotReport {
     fn add(&mut self, other: RobotReport) {
         self.baskets += other.baskets;
         self.receipts += other.receipts;
+        self.sale_receipts.extend(other.sale_receipts);
         self.lines += other.lines;
         self.gross_minor += other.gross_minor;
         self.retries += other.retries;

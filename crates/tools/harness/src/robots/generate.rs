@@ -3,6 +3,7 @@
 //! The same items and shopper number produce the same basket on every machine.
 
 use catalog::{Customer, EmbeddedLayout, EmbeddedValueKind, Gtin, Item, ItemCode, SellingOptions};
+use fastrand::Rng;
 use money::{Money, Quantity, Rounding};
 use workload::baskets::{LineAmount, ShopperBehavior, ShoppingTrip, TripLine};
 
@@ -54,12 +55,12 @@ impl TripGenerator {
 
     /// Returns the basket for the given shopper. Shoppers are numbered from 1.
     pub fn generate_trip(&self, number: u64) -> ShoppingTrip {
-        let mut rng = SplitMix64(self.seed ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
+        let mut rng = Rng::with_seed(self.seed ^ number.wrapping_mul(0x9e37_79b9_7f4a_7c15));
         // Take the smaller of two random numbers to get many small baskets and few large ones.
-        let lines = 1 + rng.below(LINES_MAX).min(rng.below(LINES_MAX));
+        let lines = 1 + rng.u64(..LINES_MAX).min(rng.u64(..LINES_MAX));
         let customer = self.customer(&mut rng);
         let mut lines: Vec<TripLine> = (0..lines).map(|_| self.line(&mut rng)).collect();
-        if let (0, Some(code)) = (rng.below(GIFT_CARD_ONE_IN), &self.gift_card) {
+        if let (0, Some(code)) = (rng.u64(..GIFT_CARD_ONE_IN), &self.gift_card) {
             lines.push(TripLine {
                 code: code.clone(),
                 quantity: LineAmount::Pieces(1),
@@ -75,15 +76,15 @@ impl TripGenerator {
     }
 
     /// Picks the loyalty customer for a shopper, if any.
-    fn customer(&self, rng: &mut SplitMix64) -> Option<&Customer> {
-        if rng.below(100) >= WITH_CARD_PERCENT {
+    fn customer(&self, rng: &mut Rng) -> Option<&Customer> {
+        if rng.u64(..100) >= WITH_CARD_PERCENT {
             return None;
         }
-        let from = match rng.below(REGULAR_ONE_IN) {
+        let from = match rng.u64(..REGULAR_ONE_IN) {
             0 if !self.regulars.is_empty() => &self.regulars,
             _ => &self.customers,
         };
-        (!from.is_empty()).then(|| rng.choose(from))
+        (!from.is_empty()).then(|| choose(rng, from))
     }
 
     /// Returns the basket id for the given shopper.
@@ -96,12 +97,12 @@ impl TripGenerator {
         id.strip_prefix("robot-")?.parse().ok()
     }
 
-    fn line(&self, rng: &mut SplitMix64) -> TripLine {
-        let item = match rng.below(SPECIAL_ONE_IN) {
-            0 if !self.special.is_empty() => rng.choose(&self.special),
-            _ => rng.choose(&self.items),
+    fn line(&self, rng: &mut Rng) -> TripLine {
+        let item = match rng.u64(..SPECIAL_ONE_IN) {
+            0 if !self.special.is_empty() => choose(rng, &self.special),
+            _ => choose(rng, &self.items),
         };
-        let grams = rng.within(GRAMS);
+        let grams = rng.u64(GRAMS);
         let (code, quantity) = match item.codes.iter().find(|code| is_label(code)) {
             Some(ItemCode::Embedded(number)) => (
                 price_barcode(*number, label_price(item, grams)),
@@ -116,11 +117,11 @@ impl TripGenerator {
             }
             // Most items are bought singly. Larger quantities trigger the multi-buy offers.
             _ => {
-                let pieces = match rng.below(10) {
+                let pieces = match rng.u64(..10) {
                     0..=6 => 1,
                     7 => 2,
                     8 => 3,
-                    _ => 2 + rng.below(5),
+                    _ => 2 + rng.u64(..5),
                 };
                 (
                     code_of(item),
@@ -136,8 +137,8 @@ impl TripGenerator {
     }
 }
 
-fn pick_behavior(customer: Option<&Customer>, rng: &mut SplitMix64) -> ShopperBehavior {
-    let roll = rng.below(24);
+fn pick_behavior(customer: Option<&Customer>, rng: &mut Rng) -> ShopperBehavior {
+    let roll = rng.u64(..24);
     if let (Some(known), 0..12) = (customer, roll)
         && !known.detail.is_empty()
     {
@@ -209,33 +210,9 @@ fn price_barcode(item: u32, price: Money) -> String {
     format!("{digits}{check}")
 }
 
-/// SplitMix64. Source: Steele, Lea and Flood, "Fast splittable pseudorandom number generators",
-/// OOPSLA 2014.
-pub struct SplitMix64(pub u64);
-
-impl SplitMix64 {
-    fn next_u64(&mut self) -> u64 {
-        self.0 = self.0.wrapping_add(0x9e37_79b9_7f4a_7c15);
-        let mut mixed = self.0;
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
-    /// Returns a number in `0..end`.
-    pub fn below(&mut self, end: u64) -> u64 {
-        self.next_u64() % end
-    }
-
-    pub fn within(&mut self, range: std::ops::RangeInclusive<u64>) -> u64 {
-        range.start() + self.below(range.end() - range.start() + 1)
-    }
-
-    /// Picks a random element. `from` must not be empty.
-    pub fn choose<'a, T>(&mut self, from: &'a [T]) -> &'a T {
-        let place = self.below(from.len() as u64);
-        &from[usize::try_from(place).unwrap_or(0)]
-    }
+/// Picks a random element, which is the same on 32-bit and 64-bit machines. `from` must not be empty.
+fn choose<'a, T>(rng: &mut Rng, from: &'a [T]) -> &'a T {
+    &from[rng.u64(..from.len() as u64) as usize]
 }
 
 #[cfg(test)]
@@ -245,7 +222,7 @@ mod tests {
     use catalog::{CodeRules, ScannedCode, Settings};
 
     fn shoppers(seed: u64) -> TripGenerator {
-        let items = sample::parse_items(sample::file_text("items").as_bytes());
+        let items = sample::items();
         TripGenerator::new(items, sample::customers(), seed).unwrap()
     }
 

@@ -5,13 +5,13 @@
 use api::CommandOutput;
 use model::{
     CartCommand, Command, Event, LineCommand, PricingCommand, Receipt, ReturnCommand, SaleEvent,
-    TenderCommand,
 };
 use money::Money;
 use workload::baskets::{ShopperBehavior, ShoppingTrip};
 
 use super::cashier::{BasketError, Shift, find_receipt};
 use super::retrying_client::RobotError;
+use crate::commands::CASH;
 
 const RETURN_REASON: &str = "not as expected";
 /// The discount for damaged packaging. It exceeds the cashier's limit, so it requires approval.
@@ -98,8 +98,10 @@ impl Shift<'_> {
         attempt: u32,
         receipt: &Receipt,
     ) -> Result<Option<Money>, BasketError> {
-        let line = receipt.lines.iter().find(|line| !line.voided);
-        let Some(line) = line.filter(|_| basket.behavior == ShopperBehavior::ReturnsItem) else {
+        if basket.behavior != ShopperBehavior::ReturnsItem {
+            return Ok(None);
+        }
+        let Some(line) = receipt.lines.iter().find(|line| !line.voided) else {
             return Ok(None);
         };
         // Set `reference` to mark this as a robot's cart. If the cart is left open, a later robot will then
@@ -115,16 +117,8 @@ impl Shift<'_> {
             restock: true,
             serial: None,
         });
-        let refund = Command::Tender(TenderCommand::TenderCash {
-            amount: None,
-            expect: None,
-        });
         let mut done = None;
-        for (step, command) in [
-            ("back-open", open),
-            ("back", return_item),
-            ("refund", refund),
-        ] {
+        for (step, command) in [("back-open", open), ("back", return_item), ("refund", CASH)] {
             done = self.try_step(basket, attempt, step, command).await?;
             if done.is_none() {
                 let reason = RETURN_REASON.to_owned();

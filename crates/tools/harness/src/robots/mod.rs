@@ -21,7 +21,6 @@ mod work;
 pub use cashier::find_receipt;
 pub use cashier::{Pace, RobotCashier};
 pub use crew::{RobotCrew, RobotReport};
-pub use generate::SplitMix64;
 pub use generate::TripGenerator;
 pub use progress::{ProgressFile, SalesBaseline};
 pub use retrying_client::{RetryingClient, RobotError};

@@ -8,6 +8,7 @@ use workload::baskets::{ShopperBehavior, ShoppingTrip};
 
 use super::cashier::{BasketError, FinishedBasket, Shift, find_receipt};
 use super::retrying_client::RobotError;
+use crate::commands::{CARD, CASH};
 
 /// How often to poll for the card terminal's response.
 const CARD_POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -33,6 +34,7 @@ impl Shift<'_> {
             return self.give_up(basket, attempt).await;
         };
         self.record_receipt(basket, &receipt);
+        self.report.sale_receipts.push(receipt.id.to_string());
         let refund = self.act_after_payment(basket, attempt, &receipt).await?;
         self.report.receipts += 1 + u64::from(refund.is_some());
         let gross = receipt.totals.gross;
@@ -86,12 +88,7 @@ impl Shift<'_> {
         attempt: u32,
         cart: CartId,
     ) -> Result<Option<Receipt>, BasketError> {
-        let card = Command::Tender(TenderCommand::Tender {
-            with: PaymentMethod::Card { tip: None },
-            amount: None,
-            expect: None,
-        });
-        let requested = self.try_step(basket, attempt, "card", card).await?;
+        let requested = self.try_step(basket, attempt, "card", CARD).await?;
         if requested.is_none() {
             return Ok(None);
         }
@@ -147,11 +144,7 @@ impl Shift<'_> {
         {
             // The cash did not cover the total, because an offer expired after the total was read. Pay the
             // rest.
-            let rest = Command::Tender(TenderCommand::TenderCash {
-                amount: None,
-                expect: None,
-            });
-            done = self.run_step(basket, attempt, "pay-rest", rest).await;
+            done = self.run_step(basket, attempt, "pay-rest", CASH).await;
         }
         match done {
             Ok(done) => {

@@ -310,7 +310,7 @@ mod tests {
     fn generated_baskets_continue_from_the_last_number() {
         let dir = tempfile::tempdir().unwrap();
         let path = dir.path().join("p.jsonl");
-        let items = sample::parse_items(sample::file_text("items").as_bytes());
+        let items = sample::items();
         let shoppers = TripGenerator::new(items, Vec::new(), 1).unwrap();
         let open = || {
             let progress = ProgressFile::open(&path).unwrap();

@@ -4,7 +4,14 @@
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
-use catalog::Language;
+/// The English messages of the window and of the domain crates. They are read at run time, so that editing a
+/// message does not rebuild every test.
+static SOURCES: LazyLock<[String; 2]> = LazyLock::new(|| {
+    ["ui", "crates/domain/i18n"].map(|dir| {
+        let path = format!("{}/../../../{dir}/texts/en.ftl", env!("CARGO_MANIFEST_DIR"));
+        std::fs::read_to_string(path).expect("the English messages")
+    })
+});
 
 /// Fragments of OS errors, library errors and Rust's debug output, in lowercase.
 const ERROR_FRAGMENTS: [&str; 16] = [
@@ -81,16 +88,14 @@ fn is_internal_id(word: &str) -> bool {
 /// Returns whether a word is the id of a message, such as `refusal-no-sale`.
 fn is_message_id(word: &str) -> bool {
     static IDS: LazyLock<BTreeSet<&str>> = LazyLock::new(|| {
-        let sources =
-            [&ui::texts::TEXTS, &i18n::TEXTS].map(|texts| texts.fluent_source(Language::English));
-        let lines = sources.into_iter().flat_map(str::lines);
+        let lines = SOURCES.iter().flat_map(|source| source.lines());
         lines
             .filter_map(|line| Some(line.split_once(" =")?.0))
             .collect()
     });
     // Some ids, such as `sign-in`, are also ordinary words, which the English messages then contain.
     let is_word = || {
-        let values = ui::texts::TEXTS.fluent_source(Language::English).lines();
+        let values = SOURCES[0].lines();
         values
             .filter_map(|line| line.split_once(" = "))
             .any(|(_, value)| value.contains(word))

@@ -6,7 +6,6 @@ mod bad_entries;
 mod bad_input;
 mod cards;
 mod closing_time;
-mod common;
 mod crash;
 mod customers;
 mod day;
@@ -32,16 +31,17 @@ mod printing;
 mod publications;
 mod real_baskets;
 mod reference;
+#[cfg(unix)]
 mod repair;
 mod restore;
 mod sample;
 mod scale;
 mod scenarios;
 mod segments;
-mod signing;
 mod store;
 mod training;
 mod transfers;
+#[cfg(unix)]
 mod trust;
 mod verify;
 mod window;

@@ -5,23 +5,18 @@
 //! have reconnected, that every receipt given to a robot is counted exactly once, and that `lanemesh verify`
 //! passes.
 //!
-//! Requires Linux, root, iproute2, nftables and iptables. If any of these is missing, a test prints the
-//! reason and passes, unless the `CI` environment variable is set.
-
-#![cfg(target_os = "linux")]
+//! Requires Linux, root, iproute2, nftables and iptables.
 
 mod attackers;
 mod cables;
-mod cashier;
 mod conflicts;
 mod frozen;
 mod head_office;
 mod joining;
-mod lan;
+pub mod lan;
 mod lossy_link;
 mod partitions;
 mod reservations;
-mod rng;
 mod robots;
 mod store;
 mod takeover;

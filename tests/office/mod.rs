@@ -1,11 +1,7 @@
 //! Tests that use the back office in headless Chromium, against real lanes and a real head office.
 
 mod access;
-mod browser;
 mod chain;
-#[expect(dead_code, reason = "the process tests use the rest")]
-#[path = "../processes/common.rs"]
-mod common;
 mod fixture;
 mod items;
 #[cfg(target_os = "linux")]

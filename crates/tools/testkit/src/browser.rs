@@ -15,7 +15,8 @@ use base64::Engine;
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
-use crate::common::TIMEOUT;
+/// How long the browser waits for a condition.
+const TIMEOUT: Duration = Duration::from_secs(120);
 
 /// The headless shell comes first, because it has the same engine and needs much less CPU time.
 const PROGRAMS: [&str; 4] = [
@@ -52,11 +53,7 @@ impl Browser {
         let mut programs =
             std::env::split_paths(&path).flat_map(|dir| PROGRAMS.map(|it| dir.join(it)));
         let Some(program) = programs.find(|program| program.is_file()) else {
-            assert!(
-                std::env::var_os("CI").is_none(),
-                "Chromium is not installed"
-            );
-            eprintln!("skipped: tests in a browser, because Chromium is not installed");
+            crate::skip("Chromium");
             return None;
         };
         let profile = tempfile::tempdir().expect("a temporary folder");

@@ -1,0 +1,281 @@
+//! The prelude of the end-to-end tests. It connects the harness to the binary under test.
+
+use std::path::Path;
+use std::process::{Child, Command, Output};
+use std::sync::LazyLock;
+
+use api::{CommandOutput, LaneProblem};
+use catalog::EmployeeId;
+use harness::Launcher;
+use harness::processes::Process;
+use model::{Event, Pin, Receipt, Refusal, SaleEvent};
+use tokio::runtime::Runtime;
+
+pub use catalog::Role;
+pub use harness::commands::{CARD, CASH, scan};
+pub use harness::wait::{
+    POLL_INTERVAL, SLOW_POLL_INTERVAL, TIMEOUT, poll, poll_blocking, wait_for, wait_until,
+};
+pub use harness::{Lane, Store, api_address, json_output, path_str, sample, stdout_of};
+pub use platform::process::Signal;
+pub use serde_json::{Value, json};
+pub use testkit::overrides;
+pub use testkit::syntax::command;
+
+pub const LANEMESH: &str = env!("CARGO_BIN_EXE_lanemesh");
+/// An item that can be scanned without a prompt: a small avocado for 0.99.
+pub const ITEM: &str = "10003";
+
+/// The runtime for tests that are not async themselves.
+pub static RUNTIME: LazyLock<Runtime> = LazyLock::new(|| Runtime::new().expect("a runtime"));
+
+pub fn block_on<T>(future: impl Future<Output = T>) -> T {
+    RUNTIME.block_on(future)
+}
+
+/// Returns a launcher for the binary under test, with short timeouts and no back office.
+pub fn launcher() -> Launcher {
+    launcher_via(&[])
+}
+
+/// Like [`launcher`], but passes the command line to another program, such as `ip netns exec NAME`.
+pub fn launcher_via(wrapper: &[&str]) -> Launcher {
+    let words = Vec::from_iter(wrapper.iter().copied().chain([LANEMESH]).map(String::from));
+    let launcher = Launcher::new(move || {
+        let mut command = Command::new(&words[0]);
+        command.args(&words[1..]);
+        Ok(command)
+    });
+    launcher
+        .office(false)
+        .env(overrides::ENV_VAR, overrides::FAST)
+}
+
+/// Starts a store with the default fixture, which is a small part of the sample data.
+pub async fn start_store(lanes: usize, with_hq: bool) -> Store {
+    start_store_with(lanes, with_hq, overrides::FAST).await
+}
+
+/// Like [`start_store`], with other test overrides.
+pub async fn start_store_with(lanes: usize, with_hq: bool, overrides: &str) -> Store {
+    let launcher = launcher().env(overrides::ENV_VAR, overrides);
+    Store::start(launcher, sample::small(), lanes, with_hq).await
+}
+
+/// Starts a store with all of the sample data, which takes much longer to import.
+pub async fn start_full_store(lanes: usize, with_hq: bool) -> Store {
+    Store::start(launcher(), sample::full(), lanes, with_hq).await
+}
+
+/// Starts a store of one lane that has no data, not even employees.
+pub async fn start_empty_store() -> Store {
+    let mut store = Store::new(launcher(), Vec::new(), &std::env::temp_dir());
+    store.create(None).await;
+    store.leader_index().await;
+    store
+}
+
+pub async fn start_lane(dir: &Path, options: &[&str]) -> Lane {
+    Lane::start(&launcher(), dir, options).await
+}
+
+/// Joins a lane in `dir` to the store of `member`, without starting it.
+pub async fn join(member: &Lane, dir: &Path, options: &[&str]) {
+    let invitation = member.invite().await;
+    let joined = launcher()
+        .join(dir, &invitation.code, &invitation.addresses, options)
+        .await;
+    joined.expect("the lane joins");
+}
+
+/// Returns a command for the binary under test, with the shipped timeouts and no back office.
+pub fn lanemesh_command() -> Command {
+    let mut command = Command::new(LANEMESH);
+    command.envs(overrides::NO_OFFICE);
+    command
+}
+
+/// Starts a command in the background, writing its output to `<dir>.out`.
+pub fn spawn(program: Command, dir: &Path) -> Process {
+    Process::start(program, &dir.with_extension("out")).expect("the binary runs")
+}
+
+/// Runs a command to completion.
+pub fn run_lanemesh(arguments: &[&str]) -> Output {
+    launcher().output(arguments)
+}
+
+/// Runs a command that must succeed, and returns its output.
+pub fn run_ok(arguments: &[&str]) -> String {
+    stdout_of(&run_lanemesh(arguments))
+}
+
+/// Runs a command with `--json`, and returns its exit code and the object that it printed.
+pub fn run_json(arguments: &[&str]) -> (i32, Value) {
+    json_output(&run_lanemesh(&[arguments, &["--json"]].concat()))
+}
+
+/// Runs `lanemesh COMMAND DIR OPTIONS --json` as the sample store's first manager.
+pub fn run_as_manager(lane: &Lane, command: &str, options: &[&str]) -> (i32, Value) {
+    let arguments = [&[command, path_str(&lane.dir)], options].concat();
+    run_json(&with_manager_auth(&arguments))
+}
+
+/// Runs `lanemesh hq … --json` at the store's head office.
+pub fn run_hq_command(store: &Store, arguments: &[&str]) -> (i32, Value) {
+    run_json(&[&["hq"], arguments, &["--dir", path_str(&store.hq_dir())]].concat())
+}
+
+/// Appends the credentials of the sample store's first manager to `arguments`. `arguments[1]` must be a
+/// lane's data directory.
+pub fn with_manager_auth<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
+    let file = Path::new(arguments[1]).with_extension("manager-pin");
+    let manager = sample::employee(Role::Manager);
+    std::fs::write(&file, manager.pin).expect("the temporary folder can be written");
+
+    let number: &str = manager.number.leak();
+    let file: &str = path_str(&file).to_owned().leak();
+    [arguments, &["--manager", number, "--pin-file", file]].concat()
+}
+
+/// Returns the number and PIN of the first sample employee with this role.
+pub fn credentials(role: Role) -> (EmployeeId, Pin) {
+    let person = sample::employee(role);
+    (EmployeeId(person.number), Pin(person.pin))
+}
+
+/// Returns `count` items of the default fixture that can be scanned without a prompt.
+pub fn plain_items(count: usize) -> Vec<String> {
+    sample::PLAIN_ITEMS[..count]
+        .iter()
+        .map(u32::to_string)
+        .collect()
+}
+
+/// Returns a client for plain HTTP, which needs no CA certificates.
+pub fn http() -> reqwest::Client {
+    let builder = reqwest::Client::builder().no_proxy().tls_certs_only([]);
+    builder.timeout(TIMEOUT).build().expect("a client")
+}
+
+/// Starts an authenticated request to a lane's API, for tests that look at the HTTP response itself.
+pub fn api_request(lane: &Lane, method: reqwest::Method, path: &str) -> reqwest::RequestBuilder {
+    let address = api_address(&lane.dir).expect("the lane runs");
+    let token = std::fs::read_to_string(lane.dir.join(api::TOKEN_FILE)).expect("a token");
+    http()
+        .request(method, address.url + path)
+        .bearer_auth(token.trim())
+}
+
+pub fn send_signal(pid: u32, signal: Signal) {
+    platform::process::signal(pid, signal).expect("the process runs");
+}
+
+/// Returns whether a program is installed. If not, reports that the test is skipped.
+pub fn has_program(name: &str) -> bool {
+    let is_installed = Command::new(name).arg("--version").output().is_ok();
+    if !is_installed {
+        testkit::skip(name);
+    }
+    is_installed
+}
+
+/// Runs a program other than `lanemesh`, and returns whether it succeeded.
+pub fn succeeds(program: &str, arguments: &[&str]) -> bool {
+    let ran = Command::new(program).args(arguments).output();
+    ran.is_ok_and(|output| output.status.success())
+}
+
+/// Copies the contents of a directory, keeping their times and permissions.
+pub fn copy_dir(from: &Path, to: &Path) {
+    assert!(succeeds(
+        "cp",
+        &["-a", path_str(&from.join(".")), path_str(to)]
+    ));
+}
+
+/// Sets the size limit for a lane's files, such as `1:` or `unlimited:`.
+pub fn limit_files(lane: &Lane, limit: &str) {
+    let pid = lane.process.pid().to_string();
+    assert!(succeeds(
+        "prlimit",
+        &["--pid", &pid, &format!("--fsize={limit}")]
+    ));
+}
+
+/// Returns a generator whose seed is `LANEMESH_SEED`, or else the time.
+pub fn seeded_rng() -> fastrand::Rng {
+    let seed = match std::env::var("LANEMESH_SEED") {
+        Ok(text) => text.parse().expect("a number"),
+        Err(_) => jiff::Timestamp::now().as_microsecond().unsigned_abs(),
+    };
+    println!("repeat with LANEMESH_SEED={seed}");
+    fastrand::Rng::with_seed(seed)
+}
+
+/// A child process that does not outlive a failed test.
+pub struct KillOnDrop(pub Child);
+
+impl Drop for KillOnDrop {
+    fn drop(&mut self) {
+        let _ = self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// Returns the refusal that a problem must be.
+pub fn into_refusal(problem: LaneProblem) -> Refusal {
+    match problem {
+        LaneProblem::Refused { refusal, .. } => refusal,
+        other => panic!("{other:?}"),
+    }
+}
+
+/// Returns the last receipt that these events completed.
+pub fn receipt_in(events: Vec<Event>) -> Option<Receipt> {
+    events.into_iter().rev().find_map(|event| match event {
+        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
+        _ => None,
+    })
+}
+
+/// Operates a lane with commands in the syntax of [`testkit::syntax`], separated by ` / `.
+pub trait Script {
+    /// Stops at the first refusal, or returns the output of the last command.
+    async fn try_commands(&self, commands: &str) -> Result<CommandOutput, Refusal>;
+
+    /// Executes commands that must succeed, and returns their events.
+    async fn run_commands(&self, commands: &str) -> Vec<Event>;
+
+    /// Executes commands that complete a sale.
+    async fn complete_sale(&self, commands: &str) -> Receipt {
+        receipt_in(self.run_commands(commands).await).expect("a receipt")
+    }
+
+    /// Executes commands, one of which must be refused.
+    async fn refusal(&self, commands: &str) -> Refusal {
+        self.try_commands(commands).await.expect_err(commands)
+    }
+}
+
+impl Script for Lane {
+    async fn try_commands(&self, commands: &str) -> Result<CommandOutput, Refusal> {
+        let mut last = None;
+        for words in commands.split(" / ") {
+            last = Some(
+                self.try_execute(command(words))
+                    .await
+                    .map_err(into_refusal)?,
+            );
+        }
+        Ok(last.expect("a command"))
+    }
+
+    async fn run_commands(&self, commands: &str) -> Vec<Event> {
+        let mut events = Vec::new();
+        for words in commands.split_terminator(" / ") {
+            events.extend(self.execute(command(words)).await.events);
+        }
+        events
+    }
+}
