@@ -358,7 +358,8 @@ HQ           40999  1,500 entries behind         98,765.43 USD    3,066
     fn renders_every_head_office_state() {
         let check = |up: bool, lag: Option<u64>, expected: &str| {
             let mut board = board();
-            (board.hq.up, board.hq.lag) = (up, lag);
+            board.hq.up = up;
+            board.hq.lag = lag;
             let lines = render(&board, BoardColors::Plain);
             let hq = lines.iter().find(|line| line.starts_with("HQ")).unwrap();
             assert!(hq.contains(&format!("  {expected}  ")), "{hq}");

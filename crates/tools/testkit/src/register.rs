@@ -144,7 +144,8 @@ impl TestCatalog {
                 special_item("cheese", Kilogram, 0, |s| s.open_price = true),
                 special_item("phone", Each, 29900, |s| s.ask_serial = true),
                 special_item("bottle", Each, 25, |s| {
-                    (s.fee, s.is_deposit) = (true, true);
+                    s.fee = true;
+                    s.is_deposit = true;
                 }),
                 special_item("water", Each, 90, |s| s.linked = vec!["bottle".into()]),
                 special_item("crate", Each, 900, |s| {
@@ -183,7 +184,8 @@ impl TestCatalog {
                 special_item("nuts", Kilogram, 1000, |s| s.tare_grams = 20),
                 special_item("grapes", Pound, 299, |s| s.tare_grams = 9),
                 special_item("gift-card", Each, 0, |s| {
-                    (s.open_price, s.gift_card) = (true, true);
+                    s.open_price = true;
+                    s.gift_card = true;
                 }),
                 special_item("card-25", Each, 2500, |s| s.gift_card = true),
                 special_item("lamp", Each, 5000, |s| s.floor = Some(usd(4500))),
@@ -255,8 +257,12 @@ impl Reference for TestCatalog {
     }
 
     fn price_at(&self, item: &Item, version: BookVersion) -> money::UnitPrice {
-        let mut earlier = self.bread_before.iter().filter(|_| item.id.0 == "bread");
-        earlier
+        if item.id.0 != "bread" {
+            return item.exact_price();
+        }
+
+        self.bread_before
+            .iter()
             .find(|(until, _)| version < *until)
             .map_or(item.exact_price(), |(_, price)| (*price).into())
     }

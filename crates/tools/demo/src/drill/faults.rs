@@ -118,13 +118,15 @@ impl<'a> DrillSchedule<'a> {
                     let Some(due_ms) = again.filter(|due_ms| *due_ms < closing_ms) else {
                         continue;
                     };
-                    (step.due_ms, step.effect) = (due_ms, None);
+                    step.due_ms = due_ms;
+                    step.effect = None;
                 }
                 None => match self.choose_effect(step.fault, leader, fleet) {
                     Some(effect) => {
                         changes.push(format!("{kind} begins: {effect}"));
                         let lasts_ms = self.draw(step.fault.duration).min(closing_ms - step.due_ms);
-                        (step.due_ms, step.effect) = (now_ms + lasts_ms, Some(effect));
+                        step.due_ms = now_ms + lasts_ms;
+                        step.effect = Some(effect);
                     }
                     None => ensure!(in_time, "the {kind} fault finds no lane to act on"),
                 },

@@ -195,7 +195,15 @@ const MAY_USE: &[(&str, &[&str])] = &[
     ),
     (
         "testkit",
-        &["platform", "money", "catalog", "model", "promotions", "sale", "ledger"],
+        &[
+            "platform",
+            "money",
+            "catalog",
+            "model",
+            "promotions",
+            "sale",
+            "ledger",
+        ],
     ),
 ];
 

@@ -12,19 +12,17 @@ impl Merger {
         let written = Vec::from_iter(patch.get("gtin").split(';').flat_map(barcodes_in));
         // An id may double as a barcode. Lightspeed X uses the barcode as the SKU, and Lightspeed R prints
         // its own id on labels.
-        let own = ["item_id", "other_id"]
-            .map(|field| patch.get(field))
-            .into_iter()
-            .filter(|id| patch.is_foreign && id.len() >= 12 && Gtin::parse(id).is_ok());
         let is_new = || {
             store
                 .and_then(|store| store.item(&patch.get("item_id").into()))
                 .is_none()
         };
-        let own = match own {
-            Some(id) if patch.has_field("gtin") || is_new() => Some(id),
-            _ => None,
-        };
+        let mut own = Vec::new();
+        if patch.is_foreign && (patch.has_field("gtin") || is_new()) {
+            own.extend(["item_id", "other_id"].map(|field| patch.get(field)));
+            own.retain(|id| id.len() >= 12 && Gtin::parse(id).is_ok());
+        }
+
         let texts = written.iter().map(String::as_str).chain(own);
         let system_id = patch.get("other_id");
         let sequence_number = system_id
@@ -107,10 +105,12 @@ impl Merger {
     }
 
     fn normalize_barcode(&mut self, text: &str, line: u64) -> String {
-        let padded = match text.parse::<u64>() {
-            Ok(digits) if (9..=14).contains(&text.len()) => format!("{digits:013}"),
-            _ => text.to_owned(),
+        let digits = if (9..=14).contains(&text.len()) {
+            text.parse::<u64>().ok()
+        } else {
+            None
         };
+        let padded = digits.map_or(text.to_owned(), |digits| format!("{digits:013}"));
         // A number with at most eleven significant digits may be a UPC without its check digit, either
         // unpadded or padded to thirteen digits. Compute the complete UPC.
         let completed = digits

@@ -6,7 +6,6 @@ mod bad_entries;
 mod bad_input;
 mod cards;
 mod closing_time;
-mod common;
 mod crash;
 mod customers;
 mod day;
@@ -32,6 +31,7 @@ mod printing;
 mod publications;
 mod real_baskets;
 mod reference;
+#[cfg(unix)]
 mod repair;
 mod restore;
 mod sample;
@@ -41,6 +41,7 @@ mod segments;
 mod store;
 mod training;
 mod transfers;
+#[cfg(unix)]
 mod trust;
 mod verify;
 mod window;
