@@ -15,8 +15,8 @@ use openraft::errors::{
 };
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, StreamAppendError,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use openraft::type_config::alias::SnapshotOf;
 use openraft::{EntryPayload, OptionalSend, RPCTypes};
@@ -267,7 +267,7 @@ impl RaftNetworkV2<Types> for Connection {
         &mut self,
         mut request: AppendEntriesRequest<Types>,
         _option: RPCOption,
-    ) -> RpcResult<AppendEntriesResponse<Types>> {
+    ) -> RpcResult<AppendResult<Types>> {
         let has_skipped = self.skip_known_entries(&mut request).await?;
 
         // openraft's own timeout is one heartbeat interval, which is too short for a node with a slow disk.
@@ -286,7 +286,6 @@ impl RaftNetworkV2<Types> for Connection {
 
         let count = request.entries.len();
         let bytes = truncate_batch(&mut request.entries, self.batch.bytes_max());
-        let is_partial = request.entries.len() < count;
         debug_assert!(
             count == 0 || !request.entries.is_empty(),
             "a batch keeps at least one entry"
@@ -297,42 +296,39 @@ impl RaftNetworkV2<Types> for Connection {
             .last()
             .map(|entry| entry.log_id)
             .or(request.prev_log_id);
-        // Only replication counts as progress. A heartbeat can match an entry that is not durable yet.
-        let last = if self.append_class == StreamClass::Append {
-            last
-        } else {
-            None
-        };
 
         let body = RaftRequest::Append(request);
         let answer = self.call(self.append_class, RPCTypes::AppendEntries, limit, body);
         match answer.await.inspect_err(|_| self.batch.record_failure())? {
             // openraft would attribute the conflict to the entry that it asked about, so make it ask again.
-            RaftResponse::Append(AppendEntriesResponse::Conflict) if has_skipped => {
+            RaftResponse::Append(Err(StreamAppendError::Conflict(_))) if has_skipped => {
                 self.log_end = Some(FollowerLogEnd::default());
                 Err(unreachable("its log does not end where it said"))
             }
-            RaftResponse::Append(AppendEntriesResponse::Conflict) if must_match => {
+            RaftResponse::Append(Err(StreamAppendError::Conflict(_))) if must_match => {
                 logs.mark_rolled_back(self.target);
                 Err(unreachable("it has lost entries that it acknowledged"))
             }
             // A clone of this node asked for that vote. openraft would adopt it without stepping down, and then
             // send heartbeats but no entries. A vote for nobody in the next term makes it a follower.
-            RaftResponse::Append(AppendEntriesResponse::HigherVote(vote))
+            RaftResponse::Append(Err(StreamAppendError::HigherVote(vote)))
                 if vote.leader_id.node_id == self.shared.me && !vote.committed =>
             {
                 let next = Vote::new(vote.leader_id.term.saturating_add(1), 0);
-                Ok(AppendEntriesResponse::HigherVote(next))
+                Ok(Err(AppendError::HigherVote(next)))
             }
-            RaftResponse::Append(response) => {
-                if matches!(response, AppendEntriesResponse::Success) {
-                    logs.record(self.target, term, last.map(|id| id.index()));
-                    self.batch.record_success(bytes);
-                    if is_partial {
-                        return Ok(AppendEntriesResponse::PartialSuccess(last));
-                    }
-                }
-                Ok(response)
+            RaftResponse::Append(Err(rejection)) => Ok(Err(rejection.into())),
+            RaftResponse::Append(Ok(_)) => {
+                // Only replication counts as progress. A heartbeat can match an entry that is not durable yet.
+                let durable = if self.append_class == StreamClass::Append {
+                    last
+                } else {
+                    None
+                };
+                logs.record(self.target, term, durable.map(|id| id.index()));
+                self.batch.record_success(bytes);
+
+                Ok(Ok(last))
             }
             other => Err(unexpected(&other)),
         }

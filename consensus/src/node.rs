@@ -691,14 +691,11 @@ impl Inner {
             .detector
             .record_message(leader, now, &self.timing);
 
-        let is_from_leader = !matches!(
-            response,
-            openraft::raft::AppendEntriesResponse::HigherVote(_)
-        );
+        let is_from_leader = !matches!(response, Err(openraft::raft::AppendError::HigherVote(_)));
         if is_from_leader {
             self.liveness.record_leader_contact(leads_quorum, committed);
         }
-        Ok(RaftResponse::Append(response))
+        Ok(RaftResponse::Append(response.map_err(Into::into)))
     }
 
     fn log_end(&self) -> FollowerLogEnd {

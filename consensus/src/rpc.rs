@@ -2,8 +2,8 @@
 
 use bytes::Bytes;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest,
-    TransferLeaderResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, SnapshotResponse, StreamAppendError, StreamAppendResult,
+    TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use serde::{Deserialize, Serialize};
 use storage::{RowKey, SnapshotSeal};
@@ -48,7 +48,7 @@ pub enum RaftRequest {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub enum RaftResponse {
-    Append(AppendEntriesResponse<Types>),
+    Append(StreamAppendResult<Types>),
     LogEnd(FollowerLogEnd),
     Vote(VoteResponse<Types>),
     TransferLeader(TransferLeaderResponse<Types>),
@@ -100,7 +100,7 @@ impl RaftResponse {
     /// Returns the term that the receiver of this response may adopt.
     pub fn term(&self) -> Option<u64> {
         match self {
-            RaftResponse::Append(AppendEntriesResponse::HigherVote(vote))
+            RaftResponse::Append(Err(StreamAppendError::HigherVote(vote)))
             | RaftResponse::Vote(VoteResponse { vote, .. })
             | RaftResponse::SnapshotInstalled(SnapshotResponse { vote }) => {
                 Some(vote.leader_id.term)

@@ -9,7 +9,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 
 use catalog::Reference;
-use model::{Cart, CartEvent, Event, Line, LocalTime, Refusal, Register};
+use model::{Cart, CartEvent, CartPhase, Event, Line, LocalTime, Refusal, Register};
 use money::{Currency, Money, UnitPrice};
 use promotions::{CompiledBook, changes_between};
 

@@ -508,10 +508,10 @@ impl Instance {
                     0
                 };
                 state[rules.at] = (count_so_far + 1) % of;
-                if count_so_far + 1 == *of {
-                    if let Some((word, _)) = rules.sets {
-                        state[word] += 1;
-                    }
+                if count_so_far + 1 == *of
+                    && let Some((word, _)) = rules.sets
+                {
+                    state[word] += 1;
                 }
                 off - kind.standalone
             }
