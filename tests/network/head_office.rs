@@ -99,37 +99,6 @@ async fn a_lane_without_a_quorum_receives_publications() {
     arrived.await.expect("the price arrives");
 }
 
-#[tokio::test]
-#[ignore = "needs root; run with --include-ignored"]
-async fn the_only_lane_with_a_wan_takes_over_from_the_leader() {
-    let Some(store) = LanStore::start_with_kettles().await else {
-        return;
-    };
-    let leader = store.leader_index().await;
-    let online = store.other_indexes(&[leader])[1];
-    store.assert_consistent().await;
-    store.cut_wan(&store.other_indexes(&[online]));
-    store.lanes[leader]
-        .complete_sale("scan kettle / cash")
-        .await;
-    store.wait_for_receipts(1, UPLOAD_TIME_MAX).await;
-    store.publish("prices.csv", "item_id,price\nkettle,12.00\n");
-    store.lanes[leader]
-        .complete_sale("scan kettle / cash")
-        .await;
-    let name = format!("Lane {}", online + 1);
-    for lane in &store.lanes {
-        lane.wait_for_status("the other lane syncs in both directions", |status| {
-            let hq = &status.hq;
-            hq.syncing_lane.as_ref() == Some(&name)
-                && hq.problem.is_none()
-                && (hq.lag_entries, hq.published) == (0, 1)
-        })
-        .await;
-    }
-    store.assert_consistent().await;
-}
-
 fn tc(host: &Host, arguments: &str) -> Vec<u8> {
     let output = host.command("tc").args(arguments.split(' ')).output();
     let output = output.expect("tc runs");

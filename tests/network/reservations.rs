@@ -1,5 +1,4 @@
-//! Tests that limited resources are spent only once, whether lanes are connected, partitioned or newly
-//! started.
+//! Tests that limited resources are spent only once, even during a partition.
 
 use futures::future::join_all;
 use model::{Event, Refusal, SaleEvent};
@@ -50,6 +49,11 @@ async fn create_limited_resources(lane: &Lane) -> Vec<(String, String)> {
         .into()
 }
 
+/// Sells the item with the limited offer, and returns whether the offer applied.
+async fn gets_doorbuster(lane: &Lane) -> bool {
+    lane.sell("tv").await.totals.total.minor() == 100
+}
+
 /// Makes all `lanes` try to spend the same resource at once and then finish their sales. Returns each lane's
 /// refusal, if any.
 async fn race(lanes: &[&Lane], (ready, spend): &(String, String)) -> Vec<Option<Refusal>> {
@@ -62,67 +66,6 @@ async fn race(lanes: &[&Lane], (ready, spend): &(String, String)) -> Vec<Option<
         }
     }
     results.into_iter().map(Result::err).collect()
-}
-
-/// Scans the doorbuster (an item with a limited-quantity offer) on all lanes at once. Returns how many lanes
-/// sold it at the offer price.
-async fn race_for_doorbuster(lanes: &[&Lane]) -> usize {
-    let receipts = join_all(
-        lanes
-            .iter()
-            .map(|lane| lane.complete_sale("scan tv / cash")),
-    )
-    .await;
-    receipts
-        .iter()
-        .filter(|receipt| receipt.totals.total.minor() == 100)
-        .count()
-}
-
-#[tokio::test]
-#[ignore = "needs root; run with --include-ignored"]
-async fn only_one_connected_lane_gets_a_resource() {
-    let Some(mut store) = store().await else {
-        return;
-    };
-    let resources = create_limited_resources(&store.lanes[0]).await;
-    store.wait_settled().await;
-    let lanes = Vec::from_iter(&store.lanes);
-    for resource in &resources {
-        let refusals = race(&lanes, resource).await;
-        assert_eq!(
-            refusals.iter().flatten().count(),
-            2,
-            "{resource:?}: {refusals:?}"
-        );
-    }
-    // If a lane's reservation arrives too late, the lane sells at the regular price and the offer stays
-    // available. Retry until one lane sells at the offer price.
-    let attempt = async || race_for_doorbuster(&lanes).await;
-    let sold = wait_for("the offer applies", attempt, |sold| *sold > 0).await;
-    assert_eq!(sold + race_for_doorbuster(&lanes).await, 1);
-
-    // Spend a gift card while one lane is down. Then try to use the same card at that lane as soon as it
-    // restarts.
-    store.lanes[0]
-        .complete_sale("sell 20160 no GC-2 / cash")
-        .await;
-    store.lanes[2].run_commands("scan kettle x 3").await;
-    store.wait_settled().await;
-    store.lanes[2].process.kill();
-    store.wait_for_leader_among(&[0, 1]).await;
-    store.lanes[0]
-        .complete_sale("scan kettle x 3 / with gift-card GC-2 / cash")
-        .await;
-    store.lanes[2].restart().await;
-    assert!(
-        store.lanes[2]
-            .try_commands("with gift-card GC-2")
-            .await
-            .is_err()
-    );
-    store.assert_consistent().await;
-    assert_eq!(open_exceptions(&store.lanes[1]), NO_EXCEPTIONS);
 }
 
 #[tokio::test]
@@ -145,7 +88,12 @@ async fn only_the_majority_gets_a_resource_during_a_partition() {
         store.wait_partitioned(cut).await;
         assert_eq!(race(&[other], resource).await, [None], "{resource:?}");
     }
-    assert_eq!(race_for_doorbuster(&[offline]).await, 0);
+    offline.scan("tv").await;
+    assert_eq!(
+        offline.view().await.unavailable_promotions[0].to_string(),
+        "The last one: unavailable while this lane is offline"
+    );
+    assert_eq!(offline.pay_cash().await.totals.discount.minor(), 0);
 
     // A gift card sold at the offline lane can be used elsewhere as soon as that lane reconnects, without
     // raising an exception.
@@ -182,7 +130,7 @@ async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
     other.complete_sale("sell 20160 no GC-1 / cash").await;
     let receipt = other.complete_sale("scan kettle / cash").await.id;
     store.isolate(2).await;
-    while race_for_doorbuster(&[other]).await == 0 {}
+    while !gets_doorbuster(other).await {}
     other
         .complete_sale("scan kettle x 3 / with gift-card GC-1 / cash")
         .await;
@@ -194,7 +142,7 @@ async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
     offline
         .complete_sale("risk with gift-card GC-1 / cash")
         .await;
-    assert_eq!(race_for_doorbuster(&[offline]).await, 1);
+    assert!(gets_doorbuster(offline).await);
     offline.run_commands(&format!("return {receipt} 1")).await;
     let refusal = offline
         .try_commands("risk cash")

@@ -18,7 +18,7 @@ fn shown_code(browser: &Browser, id: &str) -> String {
     code.as_str().expect("a code").to_owned()
 }
 
-fn origin(link: &str) -> &str {
+pub fn origin(link: &str) -> &str {
     link.split_once("/sign-in").expect("a link").0
 }
 

@@ -1,22 +1,17 @@
-//! Follows the links from the demo's two addresses, and checks every kind of page that it finds.
+//! Follows the links from the demo's two addresses, and checks the layout of every kind of page in Chromium.
 //!
 //! Each page is checked in English on a light laptop screen, and in another language on a dark phone screen. It
 //! must pass axe-core's rules for WCAG 2.2 AA and must not scroll sideways. `LANEMESH_AXE` names axe-core's
 //! script. If `LANEMESH_SCREENSHOTS` names a directory, the test also saves pictures of every page there.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use testkit::browser::{Browser, LAPTOP, PHONE};
 
+use super::pages::{STARTS, find_pages, page_name};
 use crate::common::*;
-
-/// The parameters that select a different kind of page, rather than different data.
-const VIEW_PARAMETERS: [&str; 5] = ["by", "kind", "group", "do", "csv"];
-
-/// The home page, and the pages that only a form leads to.
-const STARTS: [&str; 3] = ["/", "/scan?code=16328", "/items/bulk?id=16328"];
 
 const AXE_RUN: &str = "axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21a', 'wcag21aa', 'wcag22aa'],
         resultTypes: ['violations'], preload: false })
@@ -31,46 +26,15 @@ struct Crawler {
     problems: Vec<String>,
 }
 
-/// Returns a name that all links to the same kind of page share, such as `store-reports-item`.
-fn page_name(host: &str, link: &str) -> String {
-    let (path, query) = link.split_once('?').unwrap_or((link, ""));
-    let mut name = format!("{host}{}", if path == "/" { "/today" } else { path });
-    for (key, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
-        if VIEW_PARAMETERS.contains(&key) {
-            name = format!("{name}/{value}");
-        }
-    }
-    name.replace('/', "-")
-}
-
 impl Crawler {
     fn crawl(&mut self, host: &str, starts: &[&str]) {
-        let mut queue = VecDeque::from_iter(starts.iter().map(|link| link.to_string()));
-        let mut seen = BTreeSet::new();
-        while let Some(link) = queue.pop_front() {
+        for link in find_pages(starts, |link| self.browser.fetch(link)) {
             let name = page_name(host, &link);
-            let is_one_store = link.contains("scope=store");
-            if !seen.insert((name.clone(), is_one_store)) {
-                continue;
-            }
-            let (status, body) = self.browser.fetch(&link);
-            if status != 200 {
-                self.problems
-                    .push(format!("{host} {link}: status {status}"));
-            } else if body.starts_with("<!DOCTYPE") {
-                let links = body
-                    .split(" href=\"")
-                    .skip(1)
-                    .filter_map(|it| it.split(['"', '#']).next());
-                let links = links.filter(|it| it.starts_with('/') && !it.starts_with("/assets/"));
-                queue.extend(links.map(|it| it.replace("&amp;", "&")));
-                // The variants of a shared page are checked at the store, so head office only has to load them.
-                let is_variant =
-                    name != page_name(host, link.split('?').next().unwrap_or_default());
-                let is_known = is_variant && self.pages.contains(&page_name("store", &link));
-                if !is_known && self.pages.insert(name.clone()) {
-                    self.check_page(&name, &link);
-                }
+            // The variants of a shared page are checked at the store.
+            let is_variant = name != page_name(host, link.split('?').next().unwrap_or_default());
+            let is_known = is_variant && self.pages.contains(&page_name("store", &link));
+            if !is_known && self.pages.insert(name.clone()) {
+                self.check_page(&name, &link);
             }
         }
     }

@@ -1,4 +1,4 @@
-//! Tests that use the back office in headless Chromium, against real lanes and a real head office.
+//! Tests that use the back office over HTTP or in headless Chromium, against real lanes and a real head office.
 
 mod access;
 mod chain;
@@ -7,6 +7,7 @@ mod items;
 #[cfg(target_os = "linux")]
 mod lanes;
 mod offers;
+mod pages;
 mod phones;
 mod sales;
 mod staff;

@@ -7,7 +7,7 @@ use super::fixture::{hq_link, lane_link, start_office};
 use crate::common::*;
 
 /// Sells three kettles and a mug on three receipts, and takes one kettle back: 64.10 in net sales.
-async fn sell(lane: &Lane) {
+pub async fn sell(lane: &Lane) {
     let items = "item_id,description,department,price,tax,cost,stock\n\
                  K1,Zinc <b>Kettle</b>,Household,28.80,none,14.40,50\n\
                  M1,Zebra Mug,Household,6.50,none,,\n";
@@ -69,7 +69,7 @@ fn read_reports(browser: &Browser) -> Vec<String> {
     }))
 }
 
-fn search_receipts(browser: &Browser) {
+pub fn search_receipts(fetch: impl Fn(&str) -> (u64, String)) {
     for (query, expected) in [
         ("q=1-3", "3"),
         ("q=$35.30", "2"),
@@ -80,7 +80,7 @@ fn search_receipts(browser: &Browser) {
         ("q=nobody", ""),
         ("lane=x", ""),
     ] {
-        let (status, csv) = browser.fetch(&format!("/receipts?{query}&csv=receipts"));
+        let (status, csv) = fetch(&format!("/receipts?{query}&csv=receipts"));
         let found = csv
             .lines()
             .filter_map(|row| row.strip_prefix("1-00000")?.get(..1));
@@ -90,9 +90,9 @@ fn search_receipts(browser: &Browser) {
             "{query}"
         );
     }
-    let (_, pdf) = browser.fetch("/receipts/view?id=1-000002&pdf=1");
+    let (_, pdf) = fetch("/receipts/view?id=1-000002&pdf=1");
     assert!(pdf.starts_with("%PDF"), "{pdf}");
-    assert_eq!(browser.fetch("/receipts/view?id=1-000009").0, 404);
+    assert_eq!(fetch("/receipts/view?id=1-000009").0, 404);
 }
 
 #[tokio::test]
@@ -111,9 +111,7 @@ async fn an_owner_finds_the_best_sellers_and_their_receipts() {
 
     let [chain, own] = [hq_link(&store), lane_link(lane)].map(|link| {
         browser.open(&link);
-        let exports = read_reports(&browser);
-        search_receipts(&browser);
-        exports
+        read_reports(&browser)
     });
     assert_eq!(chain, own);
 

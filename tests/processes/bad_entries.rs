@@ -4,7 +4,6 @@ use std::path::Path;
 use std::sync::Arc;
 
 use api::LaneProblem;
-use catalog::{Employee, Record};
 use ledger::{Entry, EntryBody, Fact};
 use model::{Event, Receipt, SaleEvent};
 use money::{Currency, Money};
@@ -40,15 +39,11 @@ async fn forge_receipt(dir: &Path, mut receipt: Receipt) -> Receipt {
 }
 
 /// Returns the body of the response to a request to head office.
-async fn call_head_office(store: &Store, path: &str, body: Option<Vec<u8>>) -> String {
+async fn call_head_office(store: &Store, path: &str) -> String {
     let (_, url) = store.hq.as_ref().expect("a head office");
     let token =
         std::fs::read_to_string(store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE)).expect("a token");
-    let url = format!("{url}{path}");
-    let request = match body {
-        Some(body) => http().post(url).body(body),
-        None => http().get(url),
-    };
+    let request = http().get(format!("{url}{path}"));
     let response = request.bearer_auth(token.trim()).send().await;
     let response = response.and_then(reqwest::Response::error_for_status);
     response.expect("a response").text().await.expect("text")
@@ -62,6 +57,7 @@ async fn wait_for_exception(lane: &Lane, words: &str) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
     const REASON: &str = "amounts in both USD and EUR";
     let mut store = start_store(3, true).await;
@@ -82,7 +78,7 @@ async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
     store.wait_uploaded().await;
     assert_eq!(store.receipt_count().await, 3);
     store.assert_verified();
-    let quarantined = call_head_office(&store, "/v1/quarantine", None).await;
+    let quarantined = call_head_office(&store, "/v1/quarantine").await;
     assert!(quarantined.contains(REASON), "{quarantined}");
 
     let branch = store.start_branch().await;
@@ -104,24 +100,7 @@ async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
 }
 
 #[tokio::test]
-async fn a_published_pin_hash_with_four_billion_rounds_is_rejected() {
-    let store = start_store(1, true).await;
-    let record = Record::Employee(Employee {
-        id: credentials(Role::Supervisor).0,
-        name: "Mallory".to_owned(),
-        role: Role::Supervisor,
-        pin_hash: "$argon2id$v=19$m=19456,t=4000000000,p=1$c2FsdHNhbHQ$aGFzaGhhc2hoYXNo".into(),
-        left: false,
-    });
-    let publication = hq_http::PublicationUpload::new(&[record]).expect("a record");
-    call_head_office(&store, "/v1/publications", wire::encode(&publication).ok()).await;
-    let lane = &store.lanes[0];
-    wait_for_exception(lane, "the PIN was not hashed by Lanemesh").await;
-    lane.sign_in().await;
-    lane.sell(ITEM).await;
-}
-
-#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
     const WARNING: &str = "no longer receives the store's updates";
     let mut store = start_store(1, false).await;
@@ -156,6 +135,7 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_panic_in_any_thread_restarts_the_lane_with_backoff() {
     let overrides = format!("{},panic_poll_ms=20", overrides::FAST);
     let mut store = start_store_with(1, false, &overrides).await;

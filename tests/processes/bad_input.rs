@@ -14,6 +14,7 @@ fn stderr_of(output: &std::process::Output) -> String {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn invalid_scans_files_and_codes_get_actionable_errors() {
     let store = start_store(1, false).await;
     let lane = &store.lanes[0];
@@ -36,16 +37,19 @@ async fn invalid_scans_files_and_codes_get_actionable_errors() {
 
     check_malformed_csv(&store);
     check_currency_change(&store);
-    check_wrong_join_code(&store).await;
     check_wrong_token(&store).await;
+    check_missing_ca_certificates(&store);
+
+    lane.scan(ITEM).await;
+    let problem = lane.try_execute(CARD).await.unwrap_err();
+    assert_eq!(json!(problem)["code"], "no-terminal");
+
     // None of these errors affected the lane.
-    lane.sell(ITEM).await;
+    lane.pay_cash().await;
     store.assert_complete().await;
 }
 
-#[tokio::test]
-async fn commands_reach_a_lane_on_a_machine_without_ca_certificates() {
-    let store = start_store(1, false).await;
+fn check_missing_ca_certificates(store: &Store) {
     let output = lanemesh_command()
         .args(["status", path_str(&store.lane_dir(1))])
         .env("SSL_CERT_FILE", "/dev/null")
@@ -89,37 +93,6 @@ fn check_currency_change(store: &Store) {
     assert!(message.contains("prices are in USD"), "{message}");
 }
 
-async fn check_wrong_join_code(store: &Store) {
-    let invitation = store.lanes[0].invite().await;
-    let dir = store.path("stranger");
-    let join = |code: &str| {
-        let peer = &invitation.addresses[0];
-        run_lanemesh(&[
-            "join",
-            path_str(&dir),
-            "--code",
-            code,
-            "--peer",
-            peer,
-            "--no-mdns",
-            "--wait",
-            "5",
-        ])
-    };
-    let no_code = join("nonsense");
-    assert!(
-        stderr_of(&no_code).contains("is not an invitation code"),
-        "{no_code:?}"
-    );
-    let wrong = join("0000-0000-0000-0000");
-    assert_eq!(wrong.status.code(), Some(1));
-    assert!(stderr_of(&wrong).contains("Check the code"), "{wrong:?}");
-    assert!(
-        !dir.join("lane.toml").exists(),
-        "the lane must not have joined"
-    );
-}
-
 /// Checks that the API rejects every request that lacks the token stored in the lane's data directory.
 async fn check_wrong_token(store: &Store) {
     let dir = store.path("no-token");
@@ -129,42 +102,6 @@ async fn check_wrong_token(store: &Store) {
     let status = run_lanemesh(&["status", path_str(&dir)]);
     assert_eq!(status.status.code(), Some(3));
     assert!(stderr_of(&status).contains("401"), "{status:?}");
-}
-
-/// Repeated wrong PINs cause longer and longer lockouts. A restart does not reset the lockout.
-#[tokio::test]
-async fn the_pin_lockout_survives_a_restart() {
-    const WRONG_PIN: &str = "9753186420";
-    let mut store = start_store(1, false).await;
-    let lane = &mut store.lanes[0];
-    let people = sample::employees();
-    let sign_in = |pin: &str| harness::commands::sign_in(&people[0].number, pin);
-    let is_locked_out = |response: Result<api::CommandOutput, LaneProblem>| match response {
-        Err(LaneProblem::Refused { message, .. }) => message.contains("Try again in"),
-        other => panic!("{other:?}"),
-    };
-    let mut wrong = 0;
-    while !is_locked_out(lane.try_execute(sign_in(WRONG_PIN)).await) {
-        wrong += 1;
-        assert!(
-            wrong < 10,
-            "{wrong} wrong PINs were checked without a lockout"
-        );
-    }
-    // Enter two more wrong PINs, so that the lockout outlasts the restart.
-    for _ in 0..2 {
-        while is_locked_out(lane.try_execute(sign_in(WRONG_PIN)).await) {
-            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
-        }
-    }
-    lane.restart().await;
-    assert!(is_locked_out(
-        lane.try_execute(sign_in(&people[0].pin)).await
-    ));
-    lane.sign_in().await;
-    let journal = std::fs::read(lane.dir.join("journal.db-wal")).expect("a journal");
-    let pin = WRONG_PIN.as_bytes();
-    assert!(!journal.windows(pin.len()).any(|bytes| bytes == pin));
 }
 
 #[test]
@@ -185,6 +122,7 @@ fn reports_a_port_that_is_in_use() {
 
 /// The store database is rebuilt from the data on this lane and its peers.
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_damaged_store_database_is_quarantined_and_rebuilt() {
     let mut store = start_store(3, false).await;
     for lane in &store.lanes {

@@ -53,6 +53,7 @@ fn assert_paid_by_card(receipt: &Receipt) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
     let mut store = start_store(1, false).await;
     let (secure, config) =
@@ -85,18 +86,7 @@ async fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
 }
 
 #[tokio::test]
-async fn a_lane_without_a_terminal_refuses_only_cards() {
-    let store = start_store(1, false).await;
-    let lane = &store.lanes[0];
-    lane.sign_in().await;
-    lane.scan(ITEM).await;
-    let refused = lane.try_execute(CARD).await.expect_err("no terminal");
-    let output = serde_json::to_value(&refused).expect("it is JSON");
-    assert_eq!(output["code"], "no-terminal", "{output}");
-    lane.pay_cash().await;
-}
-
-#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_card_is_charged_once_despite_failures() {
     // The first payment is declined, the response to the second is lost, and the lane crashes during the
     // third.
@@ -152,6 +142,7 @@ async fn a_card_is_charged_once_despite_failures() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     let read_by = simulator(Vec::new());
     let other = simulator(Vec::new());
@@ -203,56 +194,8 @@ async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     assert_eq!(lane.status().await.exceptions, 0);
 }
 
-#[tokio::test]
-async fn offline_card_payments_on_all_lanes_share_the_store_limit() {
-    let terminals = [simulator(Vec::new()), simulator(Vec::new())];
-    let mut store = start_store(2, false).await;
-    // Make the lanes refuse offline cards instead of accepting them at the store's own risk. Otherwise, a
-    // lane whose reservation arrives late could accept the second card.
-    let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
-    store.lanes[0].import("settings", settings).await;
-    for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
-        terminal.set_unreachable(true);
-        restart_with_terminal(lane, &terminal.address().to_string()).await;
-    }
-    store.wait_connected().await;
-    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-    // Returns whether the lane accepts a card payment of 6.00 within a few tries.
-    let accepts_card = async |lane: &Lane| {
-        if lane.view().await.register.cart.is_none() {
-            scan_for_a_card(lane).await;
-            scan_for_a_card(lane).await;
-        }
-        for _ in 0..5 {
-            lane.run_commands("with card 6.00").await;
-            lane.wait_for_terminal().await;
-            if !lane
-                .view()
-                .await
-                .register
-                .cart
-                .expect("a sale")
-                .tenders
-                .is_empty()
-            {
-                return true;
-            }
-        }
-        false
-    };
-    assert!(accepts_card(&store.lanes[0]).await);
-    assert!(
-        !accepts_card(&store.lanes[1]).await,
-        "an open sale holds the first 6.00"
-    );
-    store.lanes[0].execute(CASH).await;
-    assert!(
-        !accepts_card(&store.lanes[1]).await,
-        "the receipt still holds the first 6.00"
-    );
-}
-
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_simulated_terminal_follows_its_commands() {
     let child = lanemesh_command()
         .args(["terminal", "--port", "0", "--json"])

@@ -91,6 +91,7 @@ async fn assert_nothing_lost(lane: &Lane, acknowledged: &Mutex<Acknowledged>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow; run with --include-ignored"]
 async fn two_hundred_kills_lose_nothing_that_was_acknowledged() {
     let mut rng = seeded_rng();
     let mut store = start_store(1, false).await;

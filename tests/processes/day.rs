@@ -1,114 +1,8 @@
-//! Tests the parts of a cashier's day that involve more than one lane. The tests drive real lanes through
-//! their API.
+//! Tests the reports and the end of day through the API of real lanes.
 
-use model::{CartEvent, DrawerEvent, Event, LaneDayStatus, SaleEvent};
+use model::{DrawerEvent, Event, LaneDayStatus};
 
 use crate::common::*;
-
-/// Starts tomorrow's business day early, so that a test stays in one day even if it runs at midnight.
-async fn open_tomorrow(lane: &Lane) -> model::BusinessDay {
-    let day = lane.view().await.now.business_day().next();
-    lane.run_commands(&format!("open day {day}")).await;
-    day
-}
-
-#[tokio::test]
-async fn a_sale_suspended_on_one_lane_resumes_on_another() {
-    let store = start_store(2, false).await;
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
-    first.sign_in().await;
-    second.sign_in().await;
-    first.scan(ITEM).await;
-    first.run_commands("note for Grace").await;
-    let done = first.execute(command("suspend")).await;
-    let Some(Event::Sale(SaleEvent::Suspended { ticket, open, .. })) = done.events.first() else {
-        panic!("{done:?}");
-    };
-    let path = format!("/v1/tickets/{ticket}?format=text");
-    let document = first.get_text(&path).await;
-    assert!(document.contains("NOT A RECEIPT"), "{document}");
-    let barcode = open.ticket_barcode(ticket);
-    assert!(
-        document.contains(&format!("*{ticket}*")),
-        "the secret is masked: {document}"
-    );
-    store.wait_replicated().await;
-    assert!(second.try_execute(scan(ticket)).await.is_err());
-    let resumed = second.execute(scan(&barcode)).await;
-    // Only the response that issued the ticket contains its secret.
-    let mut open = open.clone();
-    open.ticket_secret = None;
-    let expected = |event: &Event| matches!(event, Event::Sale(SaleEvent::Resumed { open: o, .. }) if *o == open);
-    assert!(
-        matches!(&resumed.events[..], [first, Event::Cart(CartEvent::ReservationsHeld { .. })] if expected(first)),
-        "{resumed:?}"
-    );
-    second.pay_cash().await;
-    store.wait_replicated().await;
-    let again = first
-        .try_execute(command(&format!("resume {ticket}")))
-        .await;
-    assert!(again.is_err(), "{again:?}");
-}
-
-#[tokio::test]
-async fn a_quote_from_one_lane_is_listed_and_sold_at_another() {
-    let store = start_store(2, false).await;
-    let first = &store.lanes[0];
-    let second = &store.lanes[1];
-    first.sign_in().await;
-    second.sign_in().await;
-    let listed = async |lane: &Lane| lane.get_json("/v1/tickets").await;
-    first.scan(ITEM).await;
-    let done = first.execute(command("keep quote 2099-12-24")).await;
-    let Some(Event::Sale(SaleEvent::Suspended { ticket, open, .. })) = done.events.first() else {
-        panic!("{done:?}");
-    };
-    let path = format!("/v1/tickets/{ticket}?format=text");
-    let document = first.get_text(&path).await;
-    for words in ["QUOTE - NOT A RECEIPT", "Valid until 12/24/2099", "TOTAL"] {
-        assert!(document.contains(words), "{document}");
-    }
-    assert_eq!(listed(first).await[0]["kind"], "quote");
-    store.wait_replicated().await;
-    let rows = listed(second).await;
-    assert_eq!(rows.as_array().map(Vec::len), Some(1), "{rows}");
-    assert_eq!(rows[0]["ticket"], ticket.as_str());
-    second.execute(scan(&open.ticket_barcode(ticket))).await;
-    assert_eq!(listed(second).await, json!([]));
-    second.pay_cash().await;
-}
-
-#[tokio::test]
-async fn a_drawer_and_a_day_from_open_to_close() {
-    let mut store = start_store(1, false).await;
-    let lane = &mut store.lanes[0];
-    lane.sign_in_as(Role::Manager).await;
-    let day = open_tomorrow(lane).await;
-    lane.run_commands("drawer 100").await;
-    lane.sell(ITEM).await;
-    lane.run_commands("drop 50").await;
-    lane.restart().await;
-    let report = lane.get_json("/v1/reports/x").await;
-    assert_eq!(report["receipts"]["count"], 1);
-    assert_eq!(report["drops"]["amount"], 5000);
-    let taken = report["tenders"]["cash"]["amount"].as_i64().expect("cash");
-    let done = lane.execute(command("count 0.01x4000")).await;
-    let Event::Drawer(DrawerEvent::DrawerCounted { expected, .. }) = &done.events[0] else {
-        panic!("{done:?}");
-    };
-    assert_eq!(expected.minor(), 10_000 + taken - 5000);
-    lane.run_commands("z").await;
-    lane.run_commands("close day").await;
-    lane.wait_replicated().await;
-    let path = &format!("/v1/reports/day?day={day}");
-    let report = lane.get_json(path).await;
-    assert_eq!(report["sum"]["receipts"]["amount"], taken);
-    assert_eq!(report["lanes"][0]["closed"], true);
-    let document = lane.get_text("/v1/reports/x?format=text").await;
-    assert!(document.contains("X report"), "{document}");
-}
 
 #[tokio::test]
 async fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
@@ -126,7 +20,11 @@ async fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
     let open = first.get_json(path).await;
     assert_eq!(open["closed"], Value::Null);
     assert_eq!(open["sum"]["receipts"]["count"], 2);
+    assert_eq!(open["sum"]["receipts"]["amount"], 198);
+
     first.run_commands("close day").await;
+    first.wait_replicated().await;
+    assert_eq!(first.get_json(path).await["lanes"][0]["closed"], true);
     let done = first
         .execute(command(&format!("close store {}", sold.day)))
         .await;
@@ -161,6 +59,11 @@ async fn reports_are_printed_once_and_then_reprinted() {
         assert!(document.contains(title), "{document}");
         assert_eq!(document.contains("*** REPRINT ***"), reprint, "{document}");
     }
+    lane.run_commands("drawer 100 / drop 50 / count 10x5").await;
+    assert_eq!(
+        lane.get_json("/v1/reports/x").await["drops"]["amount"],
+        5000
+    );
     lane.sell(ITEM).await;
     check(lane, "x", "X report", false).await;
     check(lane, "x", "X report", true).await;

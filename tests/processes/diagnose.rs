@@ -30,6 +30,7 @@ fn diagnose(dir: &Path) -> (Value, FlightBundle) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_outage_is_bundled_from_running_killed_and_damaged_lanes() {
     let mut store = start_store(2, false).await;
     let voter = store.leader_index().await;

@@ -55,6 +55,7 @@ async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_running_store_enrolls_at_any_lane_and_follows_head_office_when_it_moves() {
     let mut store = start_store(2, false).await;
     store.lanes[0].sign_in().await;

@@ -3,17 +3,17 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use bytes::Bytes;
 use ledger::{
     Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc, Incarnation, Outcome, Proposal, sign_entries,
 };
-use mesh::{LaneKey, ListenOn, Mesh, MeshConfig};
+use mesh::{LaneKey, Mesh};
 use model::{Event, SaleEvent};
-use providers::{FrameStream, Network, PeerId, StreamClass};
+use providers::{FrameStream, Network, StreamClass};
 use serde_bytes::ByteBuf;
 use storage::OfflineJournal;
-use wire::{Frame, Hello, LaneRequest, LaneResponse};
+use wire::{Hello, LaneRequest, LaneResponse};
 
+use super::non_members::{send_request, start_peer};
 use crate::common::*;
 
 fn identity(dir: &Path) -> lane::Identity {
@@ -64,14 +64,7 @@ struct Thief {
 impl Thief {
     async fn connect(stolen: &Path, secret: &[u8], addresses: &[String]) -> Thief {
         let key = LaneKey::from_bytes(secret).expect("a key");
-        let mesh = Mesh::start(key, MeshConfig::new(ListenOn::loopback(0))).await;
-        let mesh = mesh.expect("loopback is available");
-        let known = Vec::from_iter(addresses.iter().filter_map(|it| it.split_once("/p2p/")));
-        let peer = PeerId(known[0].1.to_owned());
-        for (address, _) in known {
-            mesh.add_address(&peer, address);
-        }
-        mesh.set_members([peer.clone()].into());
+        let (mesh, peer) = start_peer(key, addresses).await;
         let stream = mesh.open(&peer, StreamClass::Replication).await;
         let lane = identity(stolen).lane;
         let hello = Hello {
@@ -92,15 +85,7 @@ impl Thief {
     }
 
     async fn call(&mut self, request: LaneRequest) -> LaneResponse {
-        let frame = Frame::Request { id: 1, request }.encode().expect("a frame");
-        let sent = self.stream.sink.send(Bytes::from(frame)).await;
-        sent.expect("the stream is open");
-        let frame = tokio::time::timeout(TIMEOUT, self.stream.source.recv()).await;
-        let frame = frame.expect("a response").expect("the stream is open");
-        match Frame::decode(&frame.expect("a frame")) {
-            Ok(Frame::Response { response, .. }) => response,
-            other => panic!("{other:?}"),
-        }
+        send_request(&mut self.stream, 1, request).await
     }
 
     /// Repeats a request until the lane has accepted the thief as the stolen lane's new process.
@@ -132,6 +117,7 @@ impl Thief {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
     let mut store = start_store(3, false).await;
     let victim_dir = store.lane_dir(2);

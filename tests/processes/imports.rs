@@ -28,6 +28,7 @@ async fn new_store() -> Store {
 /// Covers cases I7 to I13, R2 and R10. Each exported file has two items. One is coffee, which costs 10.00
 /// plus 10% tax and has 30 bags in stock.
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn each_export_imports_into_a_new_store_and_sells() {
     let exports = Path::new(env!("CARGO_MANIFEST_DIR")).join("../tests/processes/exports");
     for export in exports.read_dir().expect("exports").flatten() {
@@ -60,6 +61,7 @@ fn each_export_imports_into_a_new_store_and_sells() {
 
 /// Covers case I25 for every sample item, for settings, and for publications from head office.
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn missing_columns_leave_fields_unchanged() {
     let store = start_full_store(1, true).await;
     let lane = &store.lanes[0];
@@ -117,10 +119,13 @@ async fn missing_columns_leave_fields_unchanged() {
             "{field}"
         );
     }
+
+    check_ban_on_unknown_items(lane);
 }
 
 /// Covers cases I15, I17, I19, I20, R2 and S7. Also tests importing with a column map.
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn unusual_codes_scan_and_overlaps_are_reported() {
     let store = new_store().await;
     let lane = &store.lanes[0];
@@ -182,12 +187,10 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     }
 }
 
-#[tokio::test]
-async fn warns_about_a_ban_on_unknown_items() {
-    let store = start_store(1, false).await;
+fn check_ban_on_unknown_items(lane: &Lane) {
     let goods = r#"departments = ["produce", "wien"], items = ["0"], attributes = { a = "b" }"#;
     let settings = format!("[[not_sold]]\ngoods = {{ {goods} }}");
-    let warnings = import(&store.lanes[0], "settings.toml", &settings, &[])["warnings"].to_string();
+    let warnings = import(lane, "settings.toml", &settings, &[])["warnings"].to_string();
     for name in ["'wien'", "item 0", "a=b"] {
         assert!(warnings.contains(name), "{warnings}");
     }
@@ -248,6 +251,7 @@ const FOREIGN_FILE_CASES: &[(&str, &str, &str)] = &[
 ];
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn files_from_other_systems_are_never_misread() {
     let store = new_store().await;
     let lane = &store.lanes[0];
@@ -262,10 +266,8 @@ async fn files_from_other_systems_are_never_misread() {
     }
 }
 
-#[tokio::test]
-async fn a_preview_names_the_promotions_and_bans_that_a_file_removes() {
-    let store = new_store().await;
-    let lane = &store.lanes[0];
+/// Checks that a preview names the promotions and bans that a file removes.
+fn check_preview_of_removals(lane: &Lane) {
     let offers = |ids: &[&str]| {
         let one =
             |id| format!("[[promotion]]\nid = '{id}'\nname = 'Sale'\ntotal_percent_off = 5\n");
@@ -320,9 +322,12 @@ async fn written_barcodes_win_and_dated_rows_wait() {
         "{report}"
     );
     assert_eq!(lane.sell("1").await.totals.total.to_string(), "1.50");
+
+    check_preview_of_removals(lane);
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn opening_balances_are_imported_once() {
     let store = start_store(2, true).await;
     let first = &store.lanes[0];

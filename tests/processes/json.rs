@@ -147,6 +147,7 @@ fn commands_report_a_missing_lane_in_json() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn commands_at_a_running_lane_print_json() {
     let store = start_store(1, false).await;
     let files = Files::write(store.dir.path());
@@ -190,6 +191,10 @@ async fn commands_at_a_running_lane_print_json() {
     join.extend(["--peer", &invitation.addresses[0]]);
     let wrong = [&join[..], &["--code", "0000-0000-0000-0000"]].concat();
     check_refused(&wrong, FAILED, "Check the code");
+    let malformed = run_lanemesh(&[&join[..], &["--code", "nonsense"]].concat());
+    assert!(String::from_utf8_lossy(&malformed.stderr).contains("is not an invitation code"));
+    assert!(!dir.join("lane.toml").exists(), "the lane has joined");
+
     let right = [&join[..], &["--code", &invitation.code]].concat();
     check(&right, DONE, &["store", "lane", "number"]);
 }

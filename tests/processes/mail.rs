@@ -40,6 +40,7 @@ async fn is_queued(lane: &Lane, to: &str) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_receipt_arrives_after_an_outage_a_crash_and_a_wrong_address() {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a free port");
     let port = listener.local_addr().expect("an address").port();

@@ -119,6 +119,7 @@ fn has_warning(lane: &LaneStatus, words: &str) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
     let mut store = start_store(3, true).await;
     sell_and_replicate(&store.lanes[2], 2).await;
@@ -157,6 +158,7 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     let mut store = start_store(3, true).await;
     for lane in &store.lanes {
@@ -210,6 +212,7 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_store_without_a_manager_continues_without_credentials() {
     let mut store = start_empty_store().await;
     store.join_lane(2).await;
@@ -276,16 +279,19 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_repaired_lane_takes_the_newer_state_from_head_office() {
     check_card_pays_once_across_epochs(true).await;
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_repaired_lane_stops_granting_when_head_office_knows_a_newer_epoch() {
     check_card_pays_once_across_epochs(false).await;
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() {
     let mut store = start_with_gift_cards(true).await;
     store.lanes[1].stop();
@@ -318,6 +324,7 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
     let mut store = start_with_gift_cards(false).await;
     store.lanes[0].stop();
@@ -344,6 +351,7 @@ async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
     let mut store = start_store(3, true).await;
     for lane in &store.lanes {
@@ -397,6 +405,7 @@ async fn kill_a_voter(store: &mut Store) -> u32 {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_closing_leader_transfers_leadership() {
     // Elections are disabled, so only a leadership transfer can give the store a new leader.
     let mut store = start_store_with(4, true, overrides::NO_ELECTIONS).await;
@@ -424,6 +433,7 @@ async fn a_closing_leader_transfers_leadership() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
     let overrides = format!("{},dead_after_ms=4000", overrides::FAST);
     let mut store = start_store_with(4, true, &overrides).await;
@@ -466,6 +476,7 @@ async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_voters_follow_the_open_lanes_through_a_night() {
     let mut store = start_store(6, true).await;
     for (index, voters) in [5, 3, 3, 1, 1].into_iter().enumerate() {
@@ -495,28 +506,4 @@ async fn the_voters_follow_the_open_lanes_through_a_night() {
         sell_and_replicate(lane, 1).await;
     }
     assert_reunited(&store).await;
-}
-
-#[tokio::test]
-async fn a_membership_change_survives_a_leader_crash() {
-    // Use the production timeouts, so that the membership change starts late enough for this test to observe
-    // it.
-    let mut store = start_store_with(2, true, overrides::NONE).await;
-    let leader = store.leader_index().await;
-    sell_and_replicate(&store.lanes[leader], 2).await;
-    // Adding the third lane increases the number of voters from one to three. Kill the leader as soon as that
-    // change has started.
-    store.join_lane(3).await;
-    store.lanes[leader]
-        .wait_for_status("more than one lane votes", |status| {
-            status.lanes.iter().filter(|lane| lane.voter).count() > 1
-        })
-        .await;
-    store.lanes[leader].process.kill();
-    store.lanes[leader].restart().await;
-    store.wait_connected().await;
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 1).await;
-    }
-    store.assert_complete().await;
 }

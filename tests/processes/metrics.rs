@@ -20,6 +20,7 @@ fn value(text: &str, metric: &str, label: &str) -> Option<u64> {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn metrics_show_sales_and_outages_and_match_the_manual() {
     let mut store = start_store(1, true).await;
     let address = store.reserve_address();

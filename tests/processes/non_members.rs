@@ -22,18 +22,18 @@ impl Random for FixedRandom {
     }
 }
 
-/// Starts a non-member node that has its own key and treats `lane` as a peer.
-async fn non_member(lane: &PeerId, addresses: &[String]) -> Arc<Mesh> {
-    let key = LaneKey::generate(&FixedRandom);
-    let config = MeshConfig::new(ListenOn::loopback(0));
-    let mesh = Mesh::start(key, config)
-        .await
-        .expect("loopback is available");
-    for address in addresses {
-        mesh.add_address(lane, address);
+/// Starts a node with this key that treats the lane at an invitation's addresses as its peer.
+pub async fn start_peer(key: LaneKey, addresses: &[String]) -> (Arc<Mesh>, PeerId) {
+    let mesh = Mesh::start(key, MeshConfig::new(ListenOn::loopback(0))).await;
+    let mesh = mesh.expect("loopback is available");
+
+    let known = Vec::from_iter(addresses.iter().filter_map(|it| it.split_once("/p2p/")));
+    let peer = PeerId(known[0].1.to_owned());
+    for (address, _) in known {
+        mesh.add_address(&peer, address);
     }
-    mesh.set_members([lane.clone()].into());
-    mesh
+    mesh.set_members([peer.clone()].into());
+    (mesh, peer)
 }
 
 async fn with_timeout<T>(description: &str, work: impl Future<Output = T>) -> T {
@@ -57,7 +57,7 @@ fn member_requests() -> Vec<LaneRequest> {
     ]
 }
 
-async fn send_request(stream: &mut FrameStream, id: u64, request: LaneRequest) -> LaneResponse {
+pub async fn send_request(stream: &mut FrameStream, id: u64, request: LaneRequest) -> LaneResponse {
     let frame = Frame::encode(&Frame::Request { id, request }).expect("a request");
     let sent = stream.sink.send(Bytes::from(frame)).await;
     sent.expect("the stream is open");
@@ -94,17 +94,10 @@ async fn refuses_every_request_from_a_non_member() {
     let store = start_store(1, false).await;
     let lane = &store.lanes[0];
     lane.sign_in().await;
-    let invitation = lane.invite().await;
-    let known = invitation.addresses.iter();
-    let known: Vec<(&str, &str)> = known.filter_map(|a| a.split_once("/p2p/")).collect();
-    let peer = PeerId(known[0].1.to_owned());
-    let addresses: Vec<String> = known
-        .iter()
-        .map(|(address, _)| (*address).to_owned())
-        .collect();
+    let addresses = lane.invite().await.addresses;
     send_garbage_on_tcp(&addresses);
 
-    let stranger = non_member(&peer, &addresses).await;
+    let (stranger, peer) = start_peer(LaneKey::generate(&FixedRandom), &addresses).await;
     for class in StreamClass::ALL {
         if class != StreamClass::Join {
             let opened = with_timeout("a refusal", stranger.open(&peer, class)).await;

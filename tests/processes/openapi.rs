@@ -158,6 +158,7 @@ async fn the_api_matches_its_openapi_description() {
     let store = start_store(1, false).await;
     let lane = &store.lanes[0];
     let mut api = ValidatingClient::connect(lane).await;
+    super::reference::check_api_reference(&api.description);
     assert_eq!(api.commands(), Command::NAMES.iter().copied().collect());
     let customer = &sample::customers()[0].id;
     let (cashier, Pin(cashiers_pin)) = credentials(Role::Cashier);

@@ -11,6 +11,11 @@ use crate::common::*;
 /// Enough time for head office to respond, even on a busy machine.
 const HQ_RESPONSE_TIME: Duration = Duration::from_secs(4);
 
+/// Executes commands that must succeed without a manager's approval.
+async fn run(lane: &Lane, commands: &str) -> CommandOutput {
+    lane.try_commands(commands).await.expect(commands)
+}
+
 fn return_units(receipt: &str, pieces: i64) -> Command {
     command(&format!("return {receipt} 1 x {pieces}"))
 }
@@ -49,6 +54,7 @@ fn is_returned(refusal: &Refusal) -> bool {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() {
     let mut home = start_store(1, true).await;
     let branch = home.start_branch().await;
@@ -94,6 +100,7 @@ async fn items_can_be_returned_in_another_store_once_head_office_has_the_sale() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn concurrent_returns_in_two_stores_are_refunded_only_once() {
     let home = start_store(1, true).await;
     let mut branch = home.start_branch().await;
@@ -117,10 +124,7 @@ async fn concurrent_returns_in_two_stores_are_refunded_only_once() {
     branch.lanes[0].restart().await;
     let refunder = &branch.lanes[0];
     execute_with_retry(refunder, "cash").await;
-    seller
-        .try_commands("resume S1-1")
-        .await
-        .expect("the sale resumes");
+    run(seller, "resume S1-1").await;
     wait_for(
         "the return is known",
         async || seller.refusal("cash").await,
@@ -137,6 +141,7 @@ async fn execute_with_retry(lane: &Lane, commands: &str) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     let mut store = start_store(1, true).await;
     let other = store.start_branch().await;
@@ -162,32 +167,18 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
     }
     let sales =
         "sell 20160 no GC-1 / cash / scan kettle x 30 / customer 900 / coupon LANTERN:7 / cash";
-    home.try_commands(sales).await.expect("the sales complete");
+    run(home, sales).await;
     // Both stores have imported this customer.
-    home.try_commands("scan kettle x 20 / customer 500002 / cash")
-        .await
-        .expect("the sale completes");
+    run(home, "scan kettle x 20 / customer 500002 / cash").await;
     home.wait_uploaded().await;
 
-    branch
-        .try_commands("scan kettle x 4")
-        .await
-        .expect("the scan succeeds");
+    run(branch, "scan kettle x 4").await;
     execute_with_retry(branch, "with gift-card GC-1 10.00").await;
-    branch
-        .try_commands("cash / scan kettle / customer 900")
-        .await
-        .expect("the scan succeeds");
+    run(branch, "cash / scan kettle / customer 900").await;
     execute_with_retry(branch, "with points 1.00").await;
-    branch
-        .try_commands("cash / scan kettle / customer 500002")
-        .await
-        .expect("the scan succeeds");
+    run(branch, "cash / scan kettle / customer 500002").await;
     execute_with_retry(branch, "with points 1.00").await;
-    branch
-        .try_commands("cash")
-        .await
-        .expect("the sale completes");
+    run(branch, "cash").await;
     // Head office may respond after the scan but before the payment.
     let scanned = branch
         .try_commands("scan kettle x 3 / coupon LANTERN:7")
@@ -201,25 +192,16 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
         matches!(refusal, Refusal::CouponAtOtherStore { .. }),
         "{refusal:?}"
     );
-    branch
-        .try_commands("void sale")
-        .await
-        .expect("the sale is voided");
+    run(branch, "void sale").await;
     branch.wait_uploaded().await;
 
     // The gift card's remaining balance moves back to the first store. That store can then accept the
     // card without head office, but no other store can.
-    home.try_commands("scan kettle x 4")
-        .await
-        .expect("the scan succeeds");
+    run(home, "scan kettle x 4").await;
     execute_with_retry(home, "with gift-card GC-1 5.00").await;
     store.hq_process().kill();
     let home = &store.lanes[0];
-    let paid = receipt(
-        home.try_commands("with gift-card GC-1 / cash")
-            .await
-            .expect("this store holds the card's balance"),
-    );
+    let paid = receipt(run(home, "with gift-card GC-1 / cash").await);
     assert_eq!(paid.tenders[1].amount().minor(), 1000);
     assert!(
         home.try_commands("scan kettle / customer 900 / with points")
@@ -231,13 +213,11 @@ async fn gift_cards_points_and_coupons_are_spent_once_in_the_whole_chain() {
         matches!(refusal, Refusal::BalanceAtOtherStore { .. }),
         "{refusal:?}"
     );
-    branch
-        .try_commands("customer 900 / with points / cash")
-        .await
-        .expect("this store holds the points");
+    run(branch, "customer 900 / with points / cash").await;
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() {
     let mut store = start_store(1, true).await;
     let other = store.start_branch().await;
@@ -250,9 +230,7 @@ async fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() 
     .await;
     store.lanes[0].wait_uploaded().await;
     store.hq_process().kill();
-    lane.try_commands("scan kettle x 3 / coupon LANTERN:7 / cash")
-        .await
-        .expect("the coupon is accepted");
+    run(lane, "scan kettle x 3 / coupon LANTERN:7 / cash").await;
     lane.wait_replicated().await;
     let reservations = lane.get_json("/v1/reservations").await;
     assert!(
@@ -272,6 +250,7 @@ async fn a_coupon_that_head_office_cannot_check_is_a_recorded_risk_or_refused() 
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn points_are_reversed_when_another_store_refunds_the_items() {
     let store = start_store(1, true).await;
     let other = store.start_branch().await;
@@ -285,7 +264,7 @@ async fn points_are_reversed_when_another_store_refunds_the_items() {
             .await;
     }
     let sale = format!("scan {ITEM} x 20 / customer 900 / cash");
-    let sold = receipt(home.try_commands(&sale).await.expect("the sale completes"));
+    let sold = receipt(run(home, &sale).await);
     assert!(sold.totals.points_total() > 0);
     home.wait_uploaded().await;
     execute_with_retry(branch, &format!("return {} 1", sold.full_code())).await;
@@ -302,6 +281,7 @@ fn export(source: &[&str], format: &str) -> String {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller() {
     let mut store = start_store(1, true).await;
     let other = store.start_branch().await;
@@ -313,12 +293,9 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
     let two = sold(home, ITEM, 2).await;
     let sales =
         format!("sell 20160 no GC-1 / cash / scan {ITEM} x 20 / with voucher V-2200 1 / cash");
-    home.try_commands(&sales).await.expect("the sales complete");
+    run(home, &sales).await;
     home.wait_uploaded().await;
-    branch
-        .try_commands(&format!("scan {ITEM} x 20"))
-        .await
-        .expect("the scan succeeds");
+    run(branch, &format!("scan {ITEM} x 20")).await;
     execute_with_retry(branch, "with gift-card GC-1 1.00").await;
     let strict = "[offline]\ncoupons_need_head_office = true\n";
     branch.import("settings", strict).await;
@@ -327,13 +304,8 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
         matches!(refusal, Refusal::VoucherAtOtherStore { .. }),
         "{refusal:?}"
     );
-    branch
-        .try_commands("cash")
-        .await
-        .expect("the sale completes");
-    home.try_commands("close store")
-        .await
-        .expect("the day closes");
+    run(branch, "cash").await;
+    run(home, "close store").await;
     home.wait_uploaded().await;
     store.lanes[0].stop();
 
@@ -343,10 +315,7 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
         matches!(refusal, Refusal::OtherStoreRiskNeeded { .. }),
         "{refusal:?}"
     );
-    branch
-        .try_commands("risk cash")
-        .await
-        .expect("the manager accepts the risk");
+    run(branch, "risk cash").await;
     branch.wait_uploaded().await;
 
     let lane_dir = store.lane_dir(1);

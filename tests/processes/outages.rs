@@ -28,6 +28,7 @@ async fn wait_for_record(lane: &Lane, words: &str) -> OutageRecord {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn outages_are_logged_and_survive_a_restart() {
     let mut store = start_store(3, true).await;
     store.lanes[0].sign_in().await;

@@ -104,6 +104,7 @@ async fn queued_receipts_survive_a_crash() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_lane_can_print_into_a_file_and_only_on_request() {
     let mut store = start_store(1, false).await;
     let printouts = store.path("printouts.txt");
@@ -129,6 +130,7 @@ async fn a_lane_can_print_into_a_file_and_only_on_request() {
 const LOGO: &[u8] = include_bytes!("logo.png");
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
     let simulator = PrinterSimulator::start(0).expect("a free port");
     let mut store = start_store(1, false).await;
@@ -201,6 +203,7 @@ async fn run_until(arguments: &[&str], is_wanted: impl Fn(i32, &str) -> bool) ->
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn queued_jobs_can_be_redirected_to_another_lane() {
     let [first, second] = [0, 0].map(|port| PrinterSimulator::start(port).expect("a port"));
     let mut store = start_store(2, false).await;
@@ -250,22 +253,14 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
         code == 1 && error_text.contains("No print jobs are waiting"),
         "{output}"
     );
-}
 
-#[tokio::test]
-async fn jobs_are_redirected_automatically_if_configured() {
-    let [first, second] = [0, 0].map(|port| PrinterSimulator::start(port).expect("a port"));
-    let mut store = start_store(2, false).await;
-    restart_with_printer(&mut store.lanes[0], &first).await;
-    restart_with_printer(&mut store.lanes[1], &second).await;
-    store.wait_connected().await;
-    first.set_rows_left(Some(0));
+    // A setting makes the redirection automatic.
     let lane = &store.lanes[0];
-    let settings = "print_redirect_after_s = 1\nstore_name = \"Two\"\n";
-    lane.import("settings", settings).await;
-    lane.sign_in().await;
+    wait_until("the queue is empty", async || queued_jobs(lane).await == 0).await;
+    first.set_rows_left(Some(0));
+    lane.import("settings", "print_redirect_after_s = 1").await;
     lane.sell(ITEM).await;
-    wait_until("the receipt", async || second.printouts().len() == 1).await;
-    assert!(!second.printouts()[0].contains("REPRINT"));
-    assert!(first.printouts().is_empty());
+    wait_until("the receipt", async || second.printouts().len() == 3).await;
+    assert!(!second.printouts()[2].contains("REPRINT"));
+    assert_eq!(first.printouts().len(), 1);
 }

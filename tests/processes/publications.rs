@@ -22,6 +22,7 @@ async fn price_after(lane: &Lane, number: u64) -> i64 {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn publications_take_effect_at_every_lane() {
     let mut store = start_store(2, true).await;
     let (code, published) = publish(&store, "2.50", None);
@@ -73,6 +74,7 @@ async fn publications_take_effect_at_every_lane() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_catalog_and_the_records_that_it_needs_take_effect_in_one_step() {
     let store = start_store(1, true).await;
     let items = (0..3000).map(|n| format!("new-{n},Jam {},preserves,2.00,jam\n", n * 7919));

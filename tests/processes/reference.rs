@@ -80,9 +80,6 @@ fn api_page(openapi: &Value) -> String {
     page
 }
 
-#[tokio::test]
-async fn the_api_reference_is_current() {
-    let store = start_store(1, false).await;
-    let openapi = store.lanes[0].get_json("/v1/openapi.json").await;
-    check("api.md", &api_page(&openapi));
+pub fn check_api_reference(openapi: &Value) {
+    check("api.md", &api_page(openapi));
 }

@@ -146,6 +146,7 @@ impl Patient {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_lane_on_its_own_rebuilds_every_database() {
     let mut lane = Patient::start(1, false).await;
     for (files, bits) in [
@@ -172,6 +173,7 @@ async fn a_lane_on_its_own_rebuilds_every_database() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn flipped_bits_change_no_number_and_no_total() {
     let mut lane = Patient::start(3, false).await;
     let id = lane.sell().await;
@@ -204,6 +206,7 @@ async fn flipped_bits_change_no_number_and_no_total() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_lane_repairs_worse_damage_from_its_peers() {
     let mut lane = Patient::start(3, false).await;
     lane.stop();
@@ -228,6 +231,7 @@ async fn a_lane_repairs_worse_damage_from_its_peers() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
     let mut lane = Patient::start(1, true).await;
     lane.stop();
@@ -241,6 +245,7 @@ async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
 
 /// `LANEMESH_BIT_FLIPS` sets the number of flips, and `LANEMESH_SEED` varies them.
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn random_bit_flips_do_no_harm() {
     let setting =
         |name, default| std::env::var(name).map_or(default, |text| text.parse().expect("a number"));

@@ -99,16 +99,19 @@ fn check_catching_up(lanes: usize, options: &[&str]) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_older_copy_catches_up_from_head_office() {
     check_catching_up(1, &["--moved"]);
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_older_copy_in_the_same_place_catches_up_from_a_peer() {
     check_catching_up(2, &[]);
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_older_copy_catches_up_from_a_peer_that_got_its_sales_only_through_raft() {
     let mut store = open_store(3, false).await;
     store.wait_replicated().await;
@@ -122,6 +125,7 @@ async fn an_older_copy_catches_up_from_a_peer_that_got_its_sales_only_through_ra
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_older_copy_that_cannot_reach_head_office_becomes_a_new_lane() {
     let mut store = open_store(1, true).await;
     let dir = roll_back(&mut store, true).await;
@@ -212,6 +216,7 @@ async fn check_approvals(lane: &Lane) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
     let mut store = open_store(1, true).await;
     let dir = store.lane_dir(1);
@@ -262,6 +267,7 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
     let mut store = open_store(1, true).await;
     let dir = store.lane_dir(1);

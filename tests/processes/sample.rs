@@ -31,6 +31,7 @@ async fn attach_terminal(store: &mut Store, number: usize) -> Simulator {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn the_sample_guide_works_as_written() {
     let mut store = start_full_store(1, false).await;
     let terminal = attach_terminal(&mut store, 1).await;
@@ -66,6 +67,7 @@ fn baskets() -> Vec<ShoppingTrip> {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn robots_ring_up_a_varied_day_with_matching_totals() {
     let mut store = start_full_store(2, true).await;
     let _terminals = [

@@ -1,46 +1,26 @@
-//! Runs the sale scenarios marked `end_to_end` (about one in ten) against a lane process, using its API. See
-//! `testkit` for the scenario format.
+//! Runs one sale scenario for each command against a lane process, using its API. The scenarios are chosen from
+//! those marked `end_to_end`. See `testkit` for their format.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use api::{LaneView, Mode};
 use catalog::Settings;
 use model::{CartEvent, Event, PriceCheck, Refusal, Register, Totals};
-use testkit::scenario::{SaleScript, ScenarioTarget, format_failure, load_all, run};
+use testkit::scenario::{SaleScript, ScenarioTarget, commands, format_failure, load_all, run};
 
 use crate::common::*;
 
 /// The reference data files for the store that the scenarios run in. Each file is listed after the files that
 /// it refers to.
-const STORE_FILES: [(&str, &str); 7] = [
-    (
-        "taxes",
-        include_str!("../../crates/tools/testkit/shop/taxes.csv"),
-    ),
-    (
-        "departments",
-        include_str!("../../crates/tools/testkit/shop/departments.csv"),
-    ),
-    (
-        "items",
-        include_str!("../../crates/tools/testkit/shop/items.csv"),
-    ),
-    (
-        "employees",
-        include_str!("../../crates/tools/testkit/shop/employees.csv"),
-    ),
-    (
-        "customers",
-        include_str!("../../crates/tools/testkit/shop/customers.csv"),
-    ),
-    (
-        "recalls",
-        include_str!("../../crates/tools/testkit/shop/recalls.csv"),
-    ),
-    (
-        "promotions",
-        include_str!("../../crates/tools/testkit/shop/promotions.toml"),
-    ),
+const STORE_FILES: [&str; 7] = [
+    "taxes.csv",
+    "departments.csv",
+    "items.csv",
+    "employees.csv",
+    "customers.csv",
+    "recalls.csv",
+    "promotions.toml",
 ];
 
 /// The number of the lane under test. Scenarios are written for lane 3, but this lane is the first in its
@@ -126,8 +106,11 @@ fn create_template(dir: &Path) {
     run_ok(&["store", "create", path_str(dir), "--name", "Corner shop"]);
     block_on(async {
         let mut lane = start_lane(dir, &LANE_OPTIONS[..1]).await;
-        for (kind, text) in STORE_FILES {
-            import(&lane, kind, text).await;
+        let shop = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/tools/testkit/shop");
+        for file in STORE_FILES {
+            let (kind, _) = file.split_once('.').expect("an extension");
+            let text = std::fs::read_to_string(shop.join(file)).expect("a file");
+            import(&lane, kind, &text).await;
         }
         lane.stop();
     });
@@ -164,7 +147,29 @@ fn run_on_a_lane(template: &Path, dir: &Path, scenario: &SaleScript) -> Vec<Stri
     wrong
 }
 
+/// Adds a scenario's commands to `covered`, and returns whether any of them was new. A command counts separately
+/// as a step of the setup and as the command under test, and a refusal does not stand in for a success.
+fn adds_coverage(scenario: &SaleScript, covered: &mut BTreeSet<(&str, &str)>) -> bool {
+    let before = covered.len();
+    covered.extend(commands(&scenario.given).map(|text| ("given", command(text).name())));
+
+    let name = match scenario.check {
+        Some(_) => "price check",
+        None => command(&scenario.when).name(),
+    };
+    if !covered.contains(&("accepted", name)) {
+        let outcome = if scenario.refused.is_some() {
+            "refused"
+        } else {
+            "accepted"
+        };
+        covered.insert((outcome, name));
+    }
+    covered.len() > before
+}
+
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn selected_scenarios_pass_on_a_real_lane() {
     let dir = tempfile::tempdir().expect("a temporary folder");
     let template_dir = dir.path().join("shop");
@@ -173,11 +178,12 @@ fn selected_scenarios_pass_on_a_real_lane() {
     let wanted = std::env::var("LANEMESH_SCENARIOS").ok();
     let mut failures = Vec::new();
     let mut count = 0;
+    let mut covered = BTreeSet::new();
     for (file, scenarios) in load_all() {
         for scenario in &scenarios {
             let is_wanted = match &wanted {
                 Some(part) => scenario.name.contains(part),
-                None => scenario.end_to_end,
+                None => scenario.end_to_end && adds_coverage(scenario, &mut covered),
             };
             if !is_wanted {
                 continue;

@@ -71,6 +71,7 @@ async fn keep_days(lane: &Lane, days: u32) {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
     let mut store = open_store(2, false).await;
     // Nothing may be dropped, because there is neither a head office nor a backup.
@@ -112,6 +113,7 @@ async fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn old_segments_are_left_to_head_office_and_fetched_again() {
     let mut store = open_store(2, true).await;
     let first = &store.lanes[0];
@@ -144,6 +146,7 @@ async fn old_segments_are_left_to_head_office_and_fetched_again() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     let store = open_store(2, false).await;
     let first = &store.lanes[0];
@@ -182,6 +185,7 @@ fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn sealed_receipts_are_found_reported_and_refunded_once() {
     let store = open_store(2, false).await;
     let first = &store.lanes[0];

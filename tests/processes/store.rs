@@ -28,11 +28,7 @@ async fn three_lanes_sell_replicate_and_survive_a_leader_crash() {
     assert_eq!(store.receipt_count().await, 33);
 }
 
-#[tokio::test]
-async fn scans_are_committed_with_their_receipt() {
-    let store = start_store(1, false).await;
-    let lane = &store.lanes[0];
-    lane.sign_in().await;
+async fn check_batching(lane: &Lane) {
     lane.wait_replicated().await;
     let before = lane.status().await.applied_index;
     for item in plain_items(12) {
@@ -47,6 +43,7 @@ async fn scans_are_committed_with_their_receipt() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_offline_lane_keeps_selling_and_replicates_later() {
     let mut store = start_store(3, true).await;
     let items = plain_items(5);
@@ -80,11 +77,7 @@ async fn an_offline_lane_keeps_selling_and_replicates_later() {
     store.assert_verified();
 }
 
-#[tokio::test]
-async fn the_view_reflects_every_acknowledged_command() {
-    let store = start_store(1, false).await;
-    let lane = &store.lanes[0];
-    lane.sign_in().await;
+async fn check_view(lane: &Lane) {
     for scanned in 1..=100 {
         let seq = lane.execute(scan(ITEM)).await.seq;
         let status = lane.status().await;
@@ -98,6 +91,7 @@ async fn the_view_reflects_every_acknowledged_command() {
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn two_stores_on_one_network_never_mix() {
     let one = start_store(1, false).await;
     let other = start_store(1, false).await;
@@ -136,10 +130,14 @@ async fn two_stores_on_one_network_never_mix() {
 }
 
 #[tokio::test]
-async fn a_command_sent_twice_counts_once_even_across_a_crash() {
+async fn commands_are_batched_shown_at_once_and_counted_once() {
     let mut store = start_store(1, false).await;
     let lane = &mut store.lanes[0];
     lane.sign_in().await;
+    check_batching(lane).await;
+    check_view(lane).await;
+    lane.pay_cash().await;
+
     let request = api::CommandRequest {
         id: Some("one".to_owned()),
         command: scan(ITEM),

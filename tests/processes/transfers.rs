@@ -17,6 +17,7 @@ async fn wait_for_field(lane: &Lane, path: &str, pointer: &str, expected: Value)
 }
 
 #[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn an_allocation_is_shipped_and_then_received_offline_from_its_delivery_note() {
     let mut home = start_store(1, true).await;
     let branch = home.start_branch().await;

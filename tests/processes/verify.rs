@@ -1,7 +1,7 @@
 //! Runs `lanemesh verify` and `lanemesh export` on intact stores and on stores that each have one injected
 //! fault. Every fault must be detected, with no false positives.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::fs;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
@@ -147,6 +147,7 @@ fn an_intact_store_passes_and_everything_is_checked() {
         (HQ, entries),
         (HQ_TOTALS, lanes),
     ]);
+    assert_eq!(expected.len(), 15, "the names are unique");
     assert_eq!(result.counts(), expected);
     assert_eq!(result.notes(), Vec::<&str>::new());
 }
@@ -728,24 +729,4 @@ fn waits_for_a_running_store_to_finish_uploading() {
     let result = parse_result(&verifying.wait_with_output().unwrap());
     result.assert_ok();
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);
-}
-
-#[test]
-fn check_names_are_unique() {
-    let names = [
-        DIRECTORIES,
-        FILES,
-        CHAINS,
-        REPLICAS_MATCH,
-        JOURNALS_COMPLETE,
-        APPLIED,
-        RECEIPTS,
-        TOTALS,
-        STOCK,
-        HASHES,
-        AGREEMENT,
-        HQ,
-        HQ_TOTALS,
-    ];
-    assert_eq!(BTreeSet::from(names).len(), names.len());
 }

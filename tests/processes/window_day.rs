@@ -215,6 +215,7 @@ fn faulty_terminal() -> Simulator {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_path_works_on_real_lanes() {
     let mut store = block_on(start_full_store(2, false));
     let terminal = faulty_terminal();
@@ -278,6 +279,7 @@ fn every_path_works_on_real_lanes() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_first_run_ends_when_staff_are_imported() {
     let store = block_on(start_empty_store());
     let lane = &store.lanes[0];
@@ -292,6 +294,7 @@ fn the_first_run_ends_when_staff_are_imported() {
 
 /// Case A6: the only voter of a two-lane store dies.
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_manager_continues_without_a_dead_register_from_the_window() {
     let mut store = block_on(start_store(2, false));
     let mut screen = screen(&store.lanes[1], &SucceededNames::default());

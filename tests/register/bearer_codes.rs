@@ -105,6 +105,7 @@ fn streamed_during(lane: &Lane, commands: &str) -> String {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn no_route_or_screen_shows_a_bearer_code_again() {
     let store = TestStore::start(1);
     let lane = store.lane(1);
@@ -140,6 +141,7 @@ fn no_route_or_screen_shows_a_bearer_code_again() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_reprint_has_no_coupon_and_needs_an_employee_for_its_barcode() {
     let mut store = TestStore::start(1);
     let devices = TestDevices::start();

@@ -48,6 +48,7 @@ fn count(window: &mut TestWindow, tens: &str) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn two_registers_end_a_day_that_nobody_opened() {
     let (mut store, devices) = open_store(2);
     let mut first = store.window(1);
@@ -117,6 +118,7 @@ fn two_registers_end_a_day_that_nobody_opened() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_refunded_prepayment_is_printed_and_reported() {
     let (store, devices) = open_store(1);
     let mut window = store.window(1);

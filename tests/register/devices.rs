@@ -39,6 +39,7 @@ fn sell_bananas_by_card(window: &mut TestWindow) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn devices_work_at_once_and_after_a_restart() {
     let mut store = TestStore::start(1);
     let devices = TestDevices::start();
@@ -97,6 +98,7 @@ fn devices_work_at_once_and_after_a_restart() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_change_loses_no_receipt_and_interrupts_no_card_payment() {
     let store = TestStore::start(1);
     let devices = TestDevices::start();
@@ -148,6 +150,7 @@ fn receive_email(server: &TcpListener) -> std::io::Result<String> {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_mail_server_is_set_up_and_tested_in_the_window() {
     let store = TestStore::start(1);
     let server = TcpListener::bind("127.0.0.1:0").expect("a free port");

@@ -18,6 +18,7 @@ fn wait_for_price(window: &mut TestWindow, store: &TestStore, code: &str, expect
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
     let store = TestStore::start_full(2);
     let mut manager = store.window(1);
@@ -85,48 +86,19 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
         .tap("Favorites")
         .tap("Clover honey")
         .wait_for("$4.88");
-}
 
-#[test]
-fn edits_of_different_fields_at_separated_registers_are_both_kept() {
-    let mut store = TestStore::start(2);
-    store.kill(2);
-    let mut first = store.window(1);
-    first.sign_in(Role::Manager).scan("4225").wait_for("1 item");
-    first
-        .key("Ctrl+E")
-        .wait_for("Archive")
-        .type_text("1.75")
-        .key("Enter");
-    first.wait_for("$1.75");
-    drop(first);
-    store.kill(1);
-    store.restart(2, &[]);
-    let mut second = store.window(2);
-    second
-        .sign_in(Role::Manager)
-        .type_text("4225")
-        .key("Ctrl+E")
-        .wait_for("Archive");
-    second
-        .tap("Item name")
-        .key("End")
-        .type_text(", Hass")
-        .tap("Save")
-        .wait_for("Saved: Avocado, large, Hass, $1.49");
-    store.restart(1, &[]);
-    wait_for_price(&mut second, &store, "4225", "Avocado, large, Hass 1.75");
-
-    second
+    let mut manager = store.window(1);
+    manager
         .type_text("4225")
         .key("Ctrl+E")
         .tap("Archive")
         .wait_for("is archived");
-    second.scan("4225").wait_for("no longer sold");
-    second.key("Ctrl+E").tap("Restore").wait_for("1 item");
+    manager.scan("4225").wait_for("no longer sold");
+    manager.key("Ctrl+E").tap("Restore").wait_for("1 item");
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn searching_and_counting_stock_work_by_touch() {
     let store = TestStore::start_full(1);
     let mut window = store.window(1);

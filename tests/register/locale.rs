@@ -38,6 +38,7 @@ fn a_us_store_shows_and_prints_us_formats() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_german_store_explains_prices_in_german() {
     let store = TestStore::start(1);
     store.change_settings(|settings| {

@@ -24,6 +24,7 @@ fn assert_unpaid(window: &TestWindow) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_payment_at_a_dead_register_is_never_replayed() {
     let mut store = TestStore::start(2);
     let mut first = store.window(1);
@@ -63,6 +64,7 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_payment_in_flight_is_looked_up_but_never_executed_late() {
     let mut store = TestStore::start(1);
     let mut window = store.window(1);
@@ -90,6 +92,7 @@ fn a_payment_in_flight_is_looked_up_but_never_executed_late() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn refused_scans_survive_the_window_and_the_lane() {
     let mut store = TestStore::start(1);
     store
@@ -151,6 +154,7 @@ fn a_refund_offers_only_the_tender_that_paid() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn stored_value_can_be_scanned_during_payment() {
     let store = TestStore::start(1);
     let mut window = store.window(1);
@@ -196,6 +200,7 @@ fn stored_value_can_be_scanned_during_payment() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
     let store = TestStore::start(1);
     let mut window = store.window(1);

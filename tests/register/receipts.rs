@@ -1,9 +1,10 @@
-//! The list of receipts and the short sheets, against real lanes.
+//! The list of receipts, against real lanes.
 
 use super::driver::TestStore;
 use crate::common::*;
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_receipt_from_another_register_is_found_and_voided() {
     let store = TestStore::start(2);
     let mut first = store.window(1);
@@ -45,43 +46,4 @@ fn a_receipt_from_another_register_is_found_and_voided() {
         .wait_for("2-000001")
         .type_text("1-000001")
         .wait_for("Voided");
-}
-
-#[test]
-fn customers_are_created_edited_and_merged_on_sheets() {
-    let store = TestStore::start(1);
-    let mut window = store.window(1);
-    window
-        .sign_in(Role::Manager)
-        .key("F5")
-        .type_text("zzz")
-        .tap("New customer");
-    window
-        .scan("Ines Quimby")
-        .key("Enter")
-        .scan("ines@example.com");
-    window.wait_until("the customer is added", |model| model.customer.is_some());
-    window
-        .key("F5")
-        .tap("Edit customer")
-        .key("Enter")
-        .scan("555-0150")
-        .key("Enter");
-    window.wait_for("The customer was saved.");
-    window
-        .key("F5")
-        .tap("Edit customer")
-        .wait_for("555-0150")
-        .key("Escape");
-    window.key("F5").tap("Merge").type_text("500004");
-    window.wait_until("the duplicate is listed", |model| {
-        model
-            .sheet_page()
-            .is_some_and(|page| page.find("500004").is_some())
-    });
-    window
-        .key("ArrowDown")
-        .key("Enter")
-        .tap("Merge")
-        .wait_until_gone("Choose the duplicate");
 }

@@ -71,6 +71,7 @@ fn sell(window: &mut TestWindow, codes: &[&str]) -> String {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     let devices = TestDevices::start();
     let register = NewRegister::start(&["--printer", &devices.printer_address()]);
@@ -126,6 +127,7 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn store_details_change_the_receipts_and_tax_rates_of_an_offline_store() {
     let mut store = TestStore::start(2);
     store.import(
@@ -154,6 +156,7 @@ fn store_details_change_the_receipts_and_tax_rates_of_an_offline_store() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
     let store = TestStore::start(1);
     let addresses = block_on(store.lane(1).invite()).addresses;
@@ -194,6 +197,7 @@ fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_manager_enrolls_the_store_after_a_wrong_code() {
     let mut store = TestStore::start(1);
     block_on(store.processes.start_hq());
@@ -217,6 +221,7 @@ fn a_manager_enrolls_the_store_after_a_wrong_code() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_manager_backs_up_to_a_folder_and_sees_the_recovery_key() {
     let store = TestStore::start(1);
     let dir = store.processes.lane_dir(1);

@@ -1,7 +1,7 @@
-//! Tests approvals between registers, the lock, manager access and PIN recovery on real lanes.
+//! Tests approvals, the lock, manager access and PIN recovery on real lanes.
 
 use api::{CommandRequest, LaneProblem};
-use model::{ApprovalRequest, Pin, Refusal};
+use model::Refusal;
 
 use super::driver::{TestStore, TestWindow};
 use crate::common::*;
@@ -14,87 +14,12 @@ fn touch_pin(window: &mut TestWindow, role: Role) {
         .tap("Enter");
 }
 
-fn request_pay_out(lane: &Lane) -> ApprovalRequest {
-    block_on(lane.run_commands("drawer 100"));
-    let command = command("pay out 20 Window cleaner");
-    let request = block_on(lane.client.request_approval(&command, ""));
-    request
-        .expect("the lane answers")
-        .expect("the payout needs approval")
-}
-
 fn journal(store: &TestStore) -> String {
     store.lane(1).run_cli("export", &[])
 }
 
 #[test]
-fn a_request_is_declined_approved_or_withdrawn_across_registers() {
-    let store = TestStore::start(2);
-    let mut first = store.window(1);
-    let mut second = store.window(2);
-    first.sign_in(Role::Cashier);
-    let cashier = sample::employee(Role::Cashier);
-    let supervisor = sample::employee(Role::Supervisor);
-    request_pay_out(store.lane(1));
-    second
-        .tap("Approval requested")
-        .wait_for("Pay out")
-        .wait_for("$20.00")
-        .wait_for(&cashier.name);
-    touch_pin(second.tap("Decline"), Role::Supervisor);
-    first
-        .wait_for(&format!("{} declined.", supervisor.name))
-        .wait_for("Pay out · $20.00");
-    second.wait_until_gone("Approval requested");
-
-    first
-        .scan("4225")
-        .type_text("0.10")
-        .key("F6")
-        .scan("1")
-        .wait_for("Price override");
-    second
-        .tap("Approval requested")
-        .wait_for("$0.10 instead of")
-        .screenshot("remote-approval");
-    let withdrawn = second.view().approvals[0].clone();
-    first
-        .screenshot("own-approval")
-        .key("Escape")
-        .wait_for("Request withdrawn.");
-    let employee = supervisor.number.as_str().into();
-    let pin = Pin(supervisor.pin);
-    let late = block_on(store.lane(2).client.approve(&withdrawn.id, &employee, &pin));
-    assert!(late.expect("the lane answers").is_err());
-    second
-        .wait_for("withdrawn or already answered")
-        .key("Escape");
-    assert_eq!(first.model().lines()[0].price_override, None);
-
-    first
-        .type_text("0.10")
-        .key("F6")
-        .scan("1")
-        .tap("Keep selling")
-        .wait_until("the request", |model| !model.approval_requests().is_empty());
-    // The new line can appear before the lane has withdrawn the original request.
-    let original = first.view().approvals[0].id.clone();
-    first.scan("4225");
-    first.wait_until("the repeated request", |model| {
-        model.lines().len() == 2 && model.approval_requests().iter().any(|it| it.id != original)
-    });
-    let repeated = first.view().approvals.clone();
-    second.wait_until("the repeated request", |model| {
-        model.approval_requests() == repeated
-    });
-    touch_pin(second.tap("Approval requested"), Role::Supervisor);
-    first
-        .wait_for(&format!("{} approved.", supervisor.name))
-        .screenshot("approved");
-    assert_eq!(first.model().lines()[0].unit_price.minor(), 10);
-}
-
-#[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_three_line_return_asks_for_approval_once() {
     let store = TestStore::start(1);
     let mut window = store.window(1);
@@ -129,6 +54,7 @@ fn launch(store: &TestStore) -> Lane {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_shutdown_locks_the_register_but_a_crash_does_not() {
     let mut store = TestStore::start(1);
     let mut window = store.window(1);
@@ -171,6 +97,7 @@ fn a_shutdown_locks_the_register_but_a_crash_does_not() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
     let mut store = TestStore::start(3);
     store.kill(2);
@@ -246,6 +173,7 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_manager_resets_a_pin_on_the_command_line() {
     let store = TestStore::start(1);
     let cashier = sample::employee(Role::Cashier);

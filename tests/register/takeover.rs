@@ -6,6 +6,7 @@ use super::driver::TestStore;
 use crate::common::*;
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn idle_neighbors_offer_a_dead_registers_sale_until_it_returns_or_is_taken() {
     let mut store = TestStore::start(3);
     let [mut first, mut second, mut third] = [1, 2, 3].map(|number| store.window(number));

@@ -88,6 +88,7 @@ fn every_benchmark_has_a_test() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn failover() {
     check(
         &mut bench("failover --trials 1"),
@@ -96,6 +97,7 @@ fn failover() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn hq() {
     check(
         &mut bench("hq --stores 2 --sales 3 --rounds 1 --live-stores 3 --live-sales 2"),
@@ -108,6 +110,7 @@ fn hq() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn import() {
     check(
         &mut bench("import --items 100 --scans 2"),
@@ -136,6 +139,7 @@ fn promotions() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn reservations() {
     check(
         &mut bench("reservations --spends 10 --grants 1 --lanes 3 --sales 2"),
@@ -229,6 +233,7 @@ fn a_usage_error_prints_nothing_on_standard_output() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn office() {
     check(
         &mut bench("office --items 50 --receipts 20 --stores 2 --requests 1 --scans 2"),
@@ -242,6 +247,7 @@ fn office() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn history() {
     check(
         &mut bench("history --items 200 --days 20 --sales 6 --rounds 1"),

@@ -11,7 +11,7 @@
 //! - `cart`, `receipt`, `report`, `lane`: rows expected for the open sale, the last receipt, the period
 //!   totals and the lane. A row that starts with `!` must be absent.
 //! - `settings`: the store's settings, in the format of the settings file.
-//! - `end_to_end`: also run the scenario against a lane process. A lane process does not expose its period
+//! - `end_to_end`: the scenario can also run against a lane process. A lane process does not expose its period
 //!   totals or its drawer contents. In training mode, it does not expose its real register either.
 //!
 //! Every scenario must have at least one expectation.
@@ -50,20 +50,20 @@ pub struct File {
 #[serde(deny_unknown_fields)]
 pub struct SaleScript {
     pub name: String,
-    /// Whether to also run the scenario against a lane process.
+    /// Whether the scenario can also run against a lane process.
     #[serde(default)]
     pub end_to_end: bool,
     #[serde(default)]
     pub settings: Settings,
     #[serde(default)]
-    given: String,
+    pub given: String,
     #[serde(default)]
-    when: String,
-    check: Option<String>,
+    pub when: String,
+    pub check: Option<String>,
     #[serde(default)]
     price: Vec<String>,
     then: Option<String>,
-    refused: Option<String>,
+    pub refused: Option<String>,
     hint: Option<String>,
     #[serde(default)]
     cart: Vec<String>,
@@ -189,7 +189,8 @@ fn format_events(events: &[Event]) -> Vec<String> {
         .collect()
 }
 
-fn commands(text: &str) -> impl Iterator<Item = &str> {
+/// Splits a list of commands at each `/`.
+pub fn commands(text: &str) -> impl Iterator<Item = &str> {
     text.split('/')
         .map(str::trim)
         .filter(|text| !text.is_empty())

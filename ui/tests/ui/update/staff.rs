@@ -133,6 +133,10 @@ fn the_cashier_is_told_what_was_approved_or_declined() {
 
 #[test]
 fn a_request_for_the_sale_survives_further_scans_until_escape() {
+    let mut approved = as_cashier(&format!("{OVERRIDE} {{10002}} <Enter>"));
+    assert!(on_lane(&mut approved, |lane| lane.answer_remotely(true)));
+    assert!(approved.model.lines()[0].price_override.is_some());
+
     let mut checkout = as_cashier(&format!("{OVERRIDE} {{10002}} <Enter>"));
     assert_eq!(checkout.model.approval_requests().len(), 1);
     checkout.run_script("<Esc>");

@@ -40,7 +40,7 @@ fn all_scenarios_pass() {
     assert!(count >= SCENARIOS_MIN, "only {count} scenarios were found");
     assert!(
         10 * end_to_end >= count,
-        "only {end_to_end} of {count} scenarios run end to end"
+        "only {end_to_end} of {count} scenarios can run end to end"
     );
     names.sort();
     names.dedup();

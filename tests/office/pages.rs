@@ -1,0 +1,129 @@
+//! Requests every kind of page of a store and of its head office, without a browser.
+
+use std::collections::{BTreeSet, VecDeque};
+
+use catalog::Language;
+
+use super::access::{first_cookie, http_client, origin};
+use super::fixture::{hq_link, lane_link, start_office};
+use super::sales::{search_receipts, sell};
+use crate::common::*;
+
+/// The parameters that select a different kind of page, rather than different data.
+const VIEW_PARAMETERS: [&str; 5] = ["by", "kind", "group", "do", "csv"];
+
+/// The home page, and the pages that only a form leads to.
+pub const STARTS: [&str; 3] = ["/", "/scan?code=16328", "/items/bulk?id=16328"];
+
+const MESSAGES: [&str; 3] = [
+    include_str!("../../crates/back-office/office/texts/en.ftl"),
+    include_str!("../../crates/back-office/office-hq/texts/en.ftl"),
+    include_str!("../../crates/back-office/office-lane/texts/en.ftl"),
+];
+
+/// Returns a name that all links to the same kind of page share, such as `store-reports-item`.
+pub fn page_name(host: &str, link: &str) -> String {
+    let (path, query) = link.split_once('?').unwrap_or((link, ""));
+    let mut name = format!("{host}{}", if path == "/" { "/today" } else { path });
+    for (key, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
+        if VIEW_PARAMETERS.contains(&key) {
+            name = format!("{name}/{value}");
+        }
+    }
+    name.replace('/', "-")
+}
+
+/// Follows links, all of which must load, and returns one link to each kind of HTML page.
+pub fn find_pages(starts: &[&str], fetch: impl Fn(&str) -> (u64, String)) -> Vec<String> {
+    let mut queue = VecDeque::from_iter(starts.iter().map(|link| link.to_string()));
+    let mut seen = BTreeSet::new();
+    let mut pages = Vec::new();
+    while let Some(link) = queue.pop_front() {
+        if !seen.insert((page_name("", &link), link.contains("scope=store"))) {
+            continue;
+        }
+
+        let (status, body) = fetch(&link);
+        assert_eq!(status, 200, "{link}: {body}");
+        if body.starts_with("<!DOCTYPE") {
+            let links = body
+                .split(" href=\"")
+                .skip(1)
+                .filter_map(|it| it.split(['"', '#']).next());
+            let links = links.filter(|it| it.starts_with('/') && !it.starts_with("/assets/"));
+            queue.extend(links.map(|it| it.replace("&amp;", "&")));
+            pages.push(link);
+        }
+    }
+    pages
+}
+
+/// Returns the ids of the messages, except those that are also ordinary words.
+fn message_ids() -> BTreeSet<&'static str> {
+    let lines = MESSAGES.into_iter().flat_map(str::lines);
+    let ids = lines.filter_map(|line| Some(line.split_once(" =")?.0));
+    ids.filter(|id| id.contains('-')).collect()
+}
+
+/// Checks all pages that a sign-in link leads to, which must include `expected`.
+fn check_host(link: &str, expected: &str) {
+    let stranger = http_client().tls_certs_only([]).build().unwrap();
+    let visit = |url: &str| block_on(async { stranger.get(url).send().await.unwrap() });
+    let cookie = first_cookie(&visit(link));
+    let url = |path: &str| format!("{}{path}", origin(link));
+    let client = http();
+    let fetch_in = |language: &str, path: &str| {
+        block_on(async {
+            let cookies = format!("{cookie}; lanemesh-language={language}");
+            let response = client
+                .get(url(path))
+                .header("cookie", cookies)
+                .send()
+                .await
+                .unwrap();
+            (
+                u64::from(response.status().as_u16()),
+                response.text().await.unwrap(),
+            )
+        })
+    };
+    let fetch = |path: &str| fetch_in("en", path);
+
+    poll_blocking(TIMEOUT, || fetch("/receipts").1.find("1-000004")).expect("the last receipt");
+    search_receipts(fetch);
+
+    let ids = message_ids();
+    let pages = find_pages(&STARTS, fetch);
+    assert!(
+        pages.iter().any(|page| page.starts_with(expected)),
+        "{pages:?}"
+    );
+    for page in pages {
+        let is_public = page.starts_with("/connect");
+        assert!(
+            is_public || visit(&url(&page)).status() == 303,
+            "{page} needs no session"
+        );
+
+        for language in Language::ALL {
+            let code = language.code();
+            let (status, body) = fetch_in(code, &page);
+            assert!(
+                status == 200 && body.contains(&format!("<html lang=\"{code}\"")),
+                "{page}: {body}"
+            );
+            let untranslated = body.split(['<', '>']).find(|text| ids.contains(text));
+            assert_eq!(untranslated, None, "{page} in {code}");
+        }
+    }
+}
+
+#[test]
+fn every_page_needs_a_session_and_loads_in_every_language() {
+    let store = block_on(start_office(1, true));
+    block_on(sell(&store.lanes[0]));
+    block_on(store.wait_uploaded());
+
+    check_host(&lane_link(&store.lanes[0]), "/receipts/view");
+    check_host(&hq_link(&store), "/admin");
+}
