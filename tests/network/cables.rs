@@ -2,7 +2,6 @@
 
 use super::robots::Robots;
 use super::store::LanStore;
-use crate::common::*;
 
 /// The /24 network prefix that the lanes move to, as if the router had been replaced.
 const NEXT_NETWORK: &str = "10.78.0";

@@ -249,7 +249,7 @@ fn load_real_data(dir: &Path) -> anyhow::Result<Dataset> {
         let first = problems.first().map(ToString::to_string);
         anyhow!("{} cannot be used: {first:?}", path.display())
     })?;
-    let line = |line: &workload::baskets::TripLine| {
+    let line = |line: &::workload::baskets::TripLine| {
         let product = products.get(&ItemId(line.code.clone()))?;
         Some(workload::line_of(product, i64::from(line.piece_count()?)))
     };
