@@ -4,12 +4,14 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::io::Write;
 use std::net::{Ipv4Addr, TcpListener};
+use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
 use api::{LaneStatus, Mode};
 use lane_http::LaneClient;
+use testkit::display::HeadlessDisplay;
 
 use crate::common::*;
 
@@ -158,10 +160,10 @@ fn numbers(report: &Value, list: &str, field: &str) -> Vec<u64> {
 
 /// Writes baskets of sample items to `path` and returns the grand total in cents. Each line has a custom
 /// total, which is not always divisible by the line's quantity.
-fn write_baskets(path: &Path, baskets: u64) -> u64 {
+fn write_baskets(path: &Path, baskets: RangeInclusive<u64>) -> u64 {
     let mut text = String::from("basket_id,product_id,quantity,sales_value,retail_disc\n");
     let mut cents = 0;
-    for basket in 1..=baskets {
+    for basket in baskets {
         for line in 1..=1 + basket % 9 {
             let item = 11001 + (basket * 7 + line * 3) % 60;
             let paid = 100 + basket * 13 + line;
@@ -239,7 +241,12 @@ fn without_a_display_the_demo_plays_black_friday() {
         assert!(narration.contains(words), "{narration}");
     }
 
-    assert!(narration.contains("Chain    http://"), "{narration}");
+    let (opening, _) = narration.split_once("Chain    http://").expect(&narration);
+    assert!(opening.contains("--keep-running"), "{narration}");
+    assert!(
+        !opening.contains("incomplete") && !opening.contains("Skipped"),
+        "{narration}"
+    );
     let history = demo.journal(&Value::from(3));
     assert_eq!(history.matches("\"store-closed\"").count(), 2);
 
@@ -262,6 +269,40 @@ fn without_a_display_the_demo_plays_black_friday() {
     let (_, afterward) = narration.split_once("Nothing was lost").unwrap();
     assert!(afterward.contains("sales/min"), "{narration}");
     demo.assert_nothing_is_left();
+}
+
+#[test]
+#[ignore = "needs a display; run with --include-ignored"]
+fn the_window_shows_progress_and_then_a_healthy_store() {
+    let Some(display) = HeadlessDisplay::start() else {
+        return;
+    };
+
+    let demo = Demo::new();
+    for run in ["first", "second"] {
+        let file = demo.dir.with_file_name(run);
+        let mut command = lanemesh(&["demo", "--history-days", "1", "--dir"]);
+        command.arg(&demo.dir).env("DISPLAY", &display);
+        command
+            .env("LANEMESH_SCREEN_FILE", &file)
+            .envs(overrides::NO_OFFICE);
+        let mut process = spawn(command, &file);
+
+        let screen = || fs::read_to_string(&file).ok();
+        let is_progress = |text: &str| text.contains("Preparing the demo store");
+        let first = wait_long("the window", screen);
+        // An existing store can be ready before the window is.
+        assert!(is_progress(&first) || run == "second", "{first}");
+
+        let next = wait_long("the store", || screen().filter(|text| !is_progress(text)));
+        assert!(next.contains("Sign in"), "{run}: {next}");
+        assert!(next.contains("Connected"), "{run}: {next}");
+        assert!(!next.contains("cannot be reached"), "{run}: {next}");
+        let lanes = demo.status(1).unwrap().lanes;
+        assert_eq!(lanes.iter().filter(|lane| lane.reachable).count(), 3);
+
+        process.stop();
+    }
 }
 
 /// Runs the demo in a pseudoterminal, using the `script` program from util-linux.
@@ -333,9 +374,24 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
 }
 
 #[test]
-fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
+fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
     let demo = Demo::new();
-    let first = demo.run(&["--fresh", "--robots", "2", "--seconds", "15"]);
+    let silent = |args: &[&str]| {
+        let mut command = demo.command(args);
+        command.stdout(Stdio::null()).stderr(Stdio::null());
+        command.spawn().unwrap()
+    };
+
+    // Kill the demo during setup.
+    let interrupted = silent(&["--fresh", "--robots", "0"]);
+    wait_long("lane 2", || demo.pid(2));
+    let refused = demo.command(&["--fresh"]).output().unwrap();
+    let refusal = json_output(&refused).1["error"].to_string();
+    assert!(refusal.contains("is running on"), "{refusal}");
+    assert_eq!(refused.status.code(), Some(1));
+    demo.kill(interrupted);
+
+    let first = demo.run(&["--robots", "2", "--seconds", "8"]);
     assert_eq!(first["ok"], true, "{first:#}");
     assert_eq!(numbers(&first, "lanes", "number"), [1, 2, 3]);
     for lane in first["lanes"].as_array().unwrap() {
@@ -353,7 +409,7 @@ fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
 
     // Reuse the directory, replay baskets from a file, and kill a lane in the middle of a basket.
     let file = demo.dir.with_file_name("baskets.csv");
-    let cents = write_baskets(&file, 150);
+    let cents = write_baskets(&file, 1..=90);
     let args = ["--baskets", file.to_str().unwrap()];
     let command = demo.command(&args).stdout(Stdio::piped()).spawn().unwrap();
     demo.wait_for_baskets(15);
@@ -379,41 +435,23 @@ fn the_demo_sets_up_a_store_sells_and_resumes_in_the_next_run() {
         (&Value::from(true), &Value::from(0))
     );
     assert_eq!(third["all_lanes"], second["all_lanes"]);
-}
 
-#[test]
-fn a_killed_demo_leaves_no_process_and_the_next_run_resumes() {
-    let demo = Demo::new();
-    let silent = |args: &[&str]| {
-        let mut command = demo.command(args);
-        command.stdout(Stdio::null()).stderr(Stdio::null());
-        command.spawn().unwrap()
-    };
+    // Kill the demo while the robots are in the middle of another file's baskets.
+    let more_cents = write_baskets(&file, 91..=150);
+    let interrupted = silent(&args);
+    demo.wait_for_baskets(90 + 15);
+    demo.kill(interrupted);
 
-    // Kill the demo during setup.
-    let first = silent(&[]);
-    wait_long("lane 2", || demo.pid(2));
-    let refused = demo.command(&["--fresh"]).output().unwrap();
-    let refusal = json_output(&refused).1["error"].to_string();
-    assert!(refusal.contains("is running on"), "{refusal}");
-    assert_eq!(refused.status.code(), Some(1));
-    demo.kill(first);
-
-    // Kill the demo while the robots are in the middle of baskets.
-    let file = demo.dir.with_file_name("baskets.csv");
-    let cents = write_baskets(&file, 90);
-    let args = ["--baskets", file.to_str().unwrap()];
-    let second = silent(&args);
-    demo.wait_for_baskets(15);
-    demo.kill(second);
-
-    let third = demo.run(&args);
-    assert_eq!(third["ok"], true, "{third:#}");
-    assert_eq!(numbers(&third, "lanes", "number"), [1, 2, 3]);
-    assert_eq!(third["file"]["left"], 0);
-    assert_eq!(third["all_lanes"]["receipts"], 90);
-    assert_eq!(third["all_lanes"]["gross_minor"], cents);
-    assert_eq!(third["hq"]["gross_minor"], cents);
+    let last = demo.run(&args);
+    let receipts = third["all_lanes"]["receipts"].as_u64().unwrap();
+    assert_eq!(last["ok"], true, "{last:#}");
+    assert_eq!(last["file"]["left"], 0);
+    assert_eq!(last["all_lanes"]["receipts"], receipts + 60);
+    assert_eq!(
+        last["all_lanes"]["gross_minor"],
+        before + cents + more_cents
+    );
+    assert_eq!(last["hq"]["gross"], last["all_lanes"]["gross"]);
     demo.assert_nothing_is_left();
     verify_demo(&demo.dir);
 }

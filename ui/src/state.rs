@@ -202,6 +202,8 @@ pub struct Model {
     pub staff: StaffState,
     /// The employees to list on the sign-in screen, along with their IDs and PINs. Empty except in the demo.
     pub demo_employees: Vec<DemoEmployee>,
+    /// The demo's current step, until its store is ready.
+    pub demo_step: Option<api::DemoStep>,
     /// Whether the payment screen is shown.
     pub paying: bool,
     /// The receipt of the sale that was just paid, kept until the next sale begins.

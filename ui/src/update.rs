@@ -53,6 +53,14 @@ pub fn update(model: &mut Model, message: Message) -> Vec<Effect> {
     let before = panel_fingerprint(model);
     let notice = notices::NoticeContext::of(model);
     let is_input = !matches!(message, Message::Lane(_) | Message::Clock(_));
+    if is_input && model.demo_step.is_some() {
+        // The progress screen has no controls, and no sale to ask about before it closes.
+        return match message {
+            Message::CloseRequested => vec![Effect::Close],
+            _ => Vec::new(),
+        };
+    }
+
     handle_message(model, message);
     // Rate-limit tile requests, because a large import changes the items many times per second.
     if model.clock_ms >= model.tiles_refresh_at_ms

@@ -10,6 +10,7 @@ mod canvas;
 mod cart;
 mod change;
 mod customer;
+mod demo_progress;
 mod keypad;
 mod keys;
 mod layout;
@@ -48,6 +49,11 @@ pub fn view(model: &Model, ui: &mut Ui, out: &mut Vec<Message>) -> Vec<String> {
     let mut canvas = Canvas::new(ui, model, out, &truncated);
     let c = &mut canvas;
     c.fill_rect(full, 0.0, c.palette.canvas);
+    if let Some(step) = model.demo_step {
+        demo_progress::show(c, full, step);
+        return truncated.into_inner();
+    }
+
     let layout = ScreenLayout::new(full);
     bar::show(c, &layout);
     match model.screen_state() {

@@ -44,9 +44,10 @@ pub struct WindowArgs {
     /// Exit when stdin is closed.
     #[arg(long, hide = true)]
     pub until_stdin_closes: bool,
-    /// List the sample store's employee IDs and PINs on the sign-in screen.
+    /// List the sample store's employee IDs and PINs on the sign-in screen. While this file exists, show the
+    /// step that it names instead of the lane.
     #[arg(long, hide = true)]
-    pub demo: bool,
+    pub demo: Option<PathBuf>,
 }
 
 pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
@@ -91,7 +92,7 @@ pub fn show(
         fullscreen: args.fullscreen,
         dir: Some(args.dir.clone()),
         contents_file: std::env::var_os(CONTENTS_FILE_VAR).map(PathBuf::from),
-        demo_employees: if args.demo {
+        demo_employees: if args.demo.is_some() {
             super::demo::employees()
         } else {
             Vec::new()
@@ -99,7 +100,7 @@ pub fn show(
         ..WindowOptions::default()
     };
     let connect = |context: Context| {
-        let lane = connect(runtime, &args.dir, &context);
+        let lane = connect(runtime, args, &context);
         runtime.spawn(async move {
             super::stdin_ended().await;
             ui::close(&context);
@@ -109,12 +110,12 @@ pub fn show(
     ui::run(options, connect, on_frame)
 }
 
-/// Connects a window to the lane in `dir`. The connection is restored whenever the lane restarts.
-pub fn connect(runtime: &Runtime, dir: &Path, context: &Context) -> Box<dyn LanePort> {
+/// Connects a window to its lane. The connection is restored whenever the lane restarts.
+fn connect(runtime: &Runtime, args: &WindowArgs, context: &Context) -> Box<dyn LanePort> {
     let (requests, queue) = unbounded_channel();
     let (sender, updates) = mpsc::channel();
     let relay = Relay {
-        dir: dir.to_owned(),
+        dir: args.dir.clone(),
         queue,
         unanswered: BTreeMap::new(),
         is_connected: false,
@@ -122,7 +123,7 @@ pub fn connect(runtime: &Runtime, dir: &Path, context: &Context) -> Box<dyn Lane
         updates: sender,
         context: context.clone(),
     };
-    runtime.spawn(relay.run());
+    runtime.spawn(relay.run(args.demo.clone()));
     let characters = SystemRandom
         .next_id()
         .map(|byte| char::from(b'a' + byte % 26));
@@ -182,7 +183,26 @@ struct Relay {
 }
 
 impl Relay {
-    async fn run(mut self) {
+    /// Reports the demo's progress until it removes the file.
+    async fn wait_for_demo(&mut self, step_file: &Path) {
+        let mut shown = String::new();
+        while let Ok(text) = std::fs::read_to_string(step_file) {
+            // The file is briefly empty while it is rewritten.
+            if text != shown
+                && let Ok(step) = serde_json::from_str(&text)
+            {
+                self.deliver(Update::DemoProgress(step));
+                shown = text;
+            }
+            tokio::time::sleep(RECONNECT_INTERVAL).await;
+        }
+    }
+
+    async fn run(mut self, demo_step_file: Option<PathBuf>) {
+        if let Some(file) = demo_step_file {
+            self.wait_for_demo(&file).await;
+        }
+
         while self.run_connection().await.is_err() && !self.queue.is_closed() {
             if std::mem::take(&mut self.is_connected) {
                 self.deliver(Update::Disconnected);

@@ -27,6 +27,7 @@ pub(super) fn apply_update(model: &mut Model, update: Update) {
     match update {
         Update::View(view) => handle_view(model, view),
         Update::CommandResult { request_id, result } => handle_response(model, request_id, result),
+        Update::DemoProgress(step) => model.demo_step = Some(step),
         Update::FirstRun(kind) => first_run::begin_setup(model, kind),
         Update::Disconnected => super::connection::handle_disconnect(model),
         Update::FirstRunFinished => first_run::cancel_setup(model),
@@ -74,6 +75,7 @@ fn handle_view(model: &mut Model, view: Arc<LaneView>) {
     let due_before = model.total_due();
     let before = model.view.replace(view);
     model.view_at_ms = model.clock_ms;
+    model.demo_step = None;
     model.lane_down = None;
     if was_signed_in && !model.is_signed_in() {
         reset_session(model);

@@ -124,6 +124,8 @@ pub enum Update {
     TerminalEvent(Box<Event>),
     /// The connection to the lane's process was lost. The next [`Update::View`] means that it is back.
     Disconnected,
+    /// The demo is still preparing its store. The first [`Update::View`] means that it is ready.
+    DemoProgress(DemoStep),
     /// Setup is required before the lane can sell.
     FirstRun(FirstRun),
     /// Setup was completed elsewhere, for example by importing employees.
@@ -133,6 +135,15 @@ pub enum Update {
         request_id: RequestId,
         reply: Result<QueryReply, LaneProblem>,
     },
+}
+
+/// A step in the preparation of the demo's store.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub enum DemoStep {
+    Starting,
+    Importing,
+    AddingHistory,
+    Connecting,
 }
 
 /// The window's interface to a lane. None of the methods block.

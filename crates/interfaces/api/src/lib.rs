@@ -34,8 +34,8 @@ pub use devices::{
 pub use items::{DepartmentTiles, ItemChanges, ItemDetails, NewItem, TileCatalog, UnknownBarcode};
 pub use json::JsonMessage;
 pub use lane::{
-    CommandOutput, CommandRequest, CommandResult, LanePort, LaneProblem, RequestId, Update,
-    WindowRequest,
+    CommandOutput, CommandRequest, CommandResult, DemoStep, LanePort, LaneProblem, RequestId,
+    Update, WindowRequest,
 };
 pub use outages::{OutageHistory, OutageRecord};
 pub use query::{

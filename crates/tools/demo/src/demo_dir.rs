@@ -114,6 +114,11 @@ impl DemoDir {
         (1..).take_while(|number| self.has_lane(*number)).count() as u32
     }
 
+    /// Returns the file that names the current step of the setup. The window opens the lane once it is gone.
+    pub fn step_file(&self) -> PathBuf {
+        self.dir.join("setup-step.json")
+    }
+
     pub fn hq_port(&self) -> u16 {
         self.state.hq_port
     }

@@ -225,6 +225,7 @@ impl Fleet {
                         "window".into(),
                         demo_root.lane_dir(number).into(),
                         "--demo".into(),
+                        demo_root.step_file().into(),
                         UNTIL_STDIN_CLOSES.into(),
                     ];
                     RestartableProcess::new(

@@ -9,6 +9,7 @@
 
 mod registers;
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 use std::path::PathBuf;
 
@@ -29,7 +30,8 @@ use money::Money;
 use harness::sample::{self, SampleEmployee};
 use registers::PastStore;
 
-pub const DAYS_DEFAULT: u16 = 21;
+/// Enough to compare today with the same day last week. Every further day delays the first sale.
+pub const DAYS_DEFAULT: u16 = 7;
 /// The number of lanes that get a history.
 pub const LANES_MAX: usize = 2;
 
@@ -69,20 +71,25 @@ fn is_staple(item: &Item) -> bool {
     is_plain && STAPLES.contains(&item.id.0.as_str())
 }
 
-/// Returns an item file with costs and opening stock. The staples get theirs from deliveries instead.
-pub fn stock_file() -> Vec<u8> {
-    let mut text = "item_id,cost,stock,min_stock\n".to_owned();
+/// Returns the sample item file with costs and opening stock. The staples get theirs from deliveries instead.
+pub fn items_with_stock() -> String {
+    let items = sample::items();
+    let items = BTreeMap::from_iter(items.iter().map(|item| (item.id.0.as_str(), item)));
     let mut rng = Rng::with_seed(crate::SEED);
-    for item in sample::items() {
-        let id = &item.id;
-        let cost = format_cents(cost_minor(&item));
-        if is_staple(&item) {
-            let _ = writeln!(text, "{id},,,{STAPLE_MIN_STOCK}");
-        } else if item.selling.is_default() {
-            let _ = writeln!(text, "{id},{cost},{},", rng.u64(12..=60));
-        }
+
+    let mut rows = sample::file_text("items").lines();
+    let mut text = format!("{},cost,stock,min_stock\n", rows.next().unwrap_or_default());
+    for row in rows {
+        let _ = match row.split(',').next().and_then(|id| items.get(id)) {
+            Some(item) if is_staple(item) => writeln!(text, "{row},,,{STAPLE_MIN_STOCK}"),
+            Some(item) if item.selling.is_default() => {
+                let cost = format_cents(cost_minor(item));
+                writeln!(text, "{row},{cost},{},", rng.u64(12..=60))
+            }
+            _ => writeln!(text, "{row},,,"),
+        };
     }
-    text.into_bytes()
+    text
 }
 
 /// Writes `days` closed days, and today so far, to the journals of the lanes in `dirs`.
@@ -280,8 +287,8 @@ impl Shopkeeper {
         for lane in 0..self.store.lanes.len() {
             let difference = match (ago, self.careless_lane == Some(lane)) {
                 (1, true) => -2000,
-                (9 | 16, true) => -475,
-                (12, false) => 25,
+                (4 | 5, true) => -475,
+                (3, false) => 25,
                 _ => 0,
             };
             let drawer = self.store.lanes[lane].register.drawer.as_ref();

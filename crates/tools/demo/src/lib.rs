@@ -23,6 +23,7 @@ mod wan;
 
 pub use harness::sample::employees;
 
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -92,7 +93,7 @@ pub struct DemoArgs {
     /// Baskets for the robots to ring up once each (CSV, gzip or plain).
     #[arg(long)]
     pub baskets: Option<PathBuf>,
-    /// Days of sample sales that a new store with several lanes starts with [default: 21, or 0 with --baskets].
+    /// Days of sample sales that a new store with several lanes starts with [default: 7, or 0 with --baskets].
     #[arg(long, conflicts_with = "catalog", value_parser = clap::value_parser!(u16).range(0..=366))]
     pub history_days: Option<u16>,
     /// Stop after this many seconds. With --baskets, the demo also stops when all are rung up.
@@ -242,6 +243,10 @@ async fn demo(
         Some(plan) => plan.introduction(),
         None => opening_line(window, plays_story),
     });
+    if plays_story && !args.keep_running {
+        console.print_line(story::PROLOGUE);
+    }
+
     let mut fleet = Fleet::new(&folder, args.lanes, window.is_ok())?;
     let set_up = tokio::select! {
         set_up = set_up_store(&mut folder, &mut fleet, args, console) => set_up.map(Some),
@@ -261,6 +266,7 @@ async fn demo(
                 keys: None,
                 stop: stop.clone(),
                 warned: BTreeSet::new(),
+                custom_items: OnceCell::new(),
             };
             match &plan {
                 Some(plan) => Ok(Some(Box::pin(drill::run(&mut show, plan)).await)),
@@ -329,6 +335,8 @@ struct RunningDemo<'a> {
     stop: StopRequests,
     /// The lane warnings that have already been shown.
     warned: BTreeSet<String>,
+    /// The items of the user's catalog, which can take long to parse.
+    custom_items: OnceCell<Vec<Item>>,
 }
 
 impl RunningDemo<'_> {
@@ -339,7 +347,6 @@ impl RunningDemo<'_> {
         if self.plays_story
             && let Some(work) = &work
         {
-            self.print_office_links().await;
             let mut stop = self.stop.clone();
             stats.story = tokio::select! {
                 facts = Box::pin(story::play(self, work, &mut stats.robots)) => Some(facts?),
@@ -374,10 +381,6 @@ impl RunningDemo<'_> {
     async fn keep_selling(&mut self, work: &Option<Arc<WorkQueue>>, report: &mut RobotReport) {
         self.console
             .print_introduction(!self.folder.has_custom_catalog());
-        // A replay of baskets is timed, so it does not wait for the back office to start.
-        if self.args.baskets.is_none() {
-            self.print_office_links().await;
-        }
         let robots = work
             .as_deref()
             .map_or(Vec::new(), |work| self.robot_lanes(work));
@@ -385,6 +388,10 @@ impl RunningDemo<'_> {
             let cashiers = robots.iter().map(|number| self.cashier(*number));
             RobotCrew::start(cashiers.collect(), work)
         });
+        // A replay of baskets is timed, so it does not wait for the back office to start.
+        if self.args.baskets.is_none() {
+            self.print_office_links().await;
+        }
         self.keys = DemoKeys::open(self.fleet);
         self.show_board(work, &mut crew, &robots, report).await;
         self.keys = None;
@@ -430,11 +437,13 @@ impl RunningDemo<'_> {
     }
 
     fn items(&self) -> anyhow::Result<Vec<Item>> {
-        Ok(if self.folder.has_custom_catalog() {
-            sample::parse_items_file(&self.folder.read_catalog()?)
-        } else {
-            sample::items()
-        })
+        if !self.folder.has_custom_catalog() {
+            return Ok(sample::items());
+        }
+
+        let bytes = self.folder.read_catalog()?;
+        let parse = || sample::parse_items_file(&bytes);
+        Ok(self.custom_items.get_or_init(parse).clone())
     }
 
     async fn sold_so_far(&self) -> anyhow::Result<SalesBaseline> {

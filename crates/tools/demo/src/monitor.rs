@@ -147,7 +147,7 @@ impl FleetMonitor {
     }
 
     /// Returns the number of entries that head office lacks, according to the most up-to-date lane.
-    fn lag(&self) -> Option<u64> {
+    pub fn lag(&self) -> Option<u64> {
         let ahead = self.statuses().max_by_key(|status| status.applied_index)?;
         ahead.hq.configured.then_some(ahead.hq.lag_entries)
     }

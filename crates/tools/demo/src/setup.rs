@@ -1,5 +1,5 @@
-//! Sets up the demo store: starts head office and the existing lanes, imports the catalog, then adds more
-//! lanes.
+//! Sets up the demo store: starts head office and the existing lanes, imports the catalog while more lanes
+//! join, and then starts those. The window shows a progress screen until all of that is done.
 //!
 //! Each step is skipped if it is already done, so an interrupted setup continues on the next run. The
 //! exception is the sample history, which only the run that creates the store adds.
@@ -8,16 +8,15 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::{Context, bail};
-use api::{LaneView, Mode};
+use anyhow::{Context, bail, ensure};
+use api::{DemoStep, LaneStatus, LaneView, Mode};
 use harness::Launcher;
-use harness::wait::poll;
+use harness::wait::{SLOW_POLL_INTERVAL, poll};
 use lane::Identity;
-use lane_http::{Invitation, LaneClient};
+use lane_http::LaneClient;
 use ledger::StoreEnrollment;
 use providers::SharedDisk;
 use storage::FileDisk;
-use tokio::time::Instant;
 
 use super::console::DemoConsole;
 use super::demo_dir::{self, DemoDir};
@@ -31,14 +30,15 @@ use harness::sample;
 const START_TIMEOUT: Duration = Duration::from_secs(120);
 /// How long processes left over from an interrupted demo may take to exit.
 const LEFTOVER_TIMEOUT: Duration = Duration::from_secs(30);
-/// How long a lane may go without progress while it connects and catches up.
-const STALL_TIMEOUT: Duration = Duration::from_secs(60);
-/// How long to search for the store over multicast before falling back to explicit addresses.
-const MULTICAST_TIMEOUT_S: &str = "8";
+/// How long a lane may go without progress while it connects and catches up. A whole catalog takes effect in a
+/// single log entry.
+const STALL_TIMEOUT: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The sample files that are still imported when the user supplies a catalog.
 const NON_CATALOG_FILES: [&str; 4] = ["settings", "taxes", "employees", "customers"];
+/// The other sample files, in dependency order.
+const CATALOG_FILES: [&str; 4] = ["departments", "items", "recalls", "promotions"];
 
 /// The result of the setup.
 pub struct SetupResult {
@@ -53,45 +53,61 @@ pub async fn set_up_store(
     args: &DemoArgs,
     console: &DemoConsole,
 ) -> anyhow::Result<SetupResult> {
+    let step_file = demo_root.step_file();
+    let begin = |step: DemoStep, text: &str| {
+        console.show_progress(text);
+        std::fs::write(&step_file, serde_json::json!(step).to_string())
+    };
+
+    begin(DemoStep::Starting, "Starting head office and the lanes …")?;
+    // Parse the items while the processes start.
+    std::thread::spawn(sample::items);
     wait_for_leftovers(fleet).await?;
     // A demo that was killed may have left a lane partitioned.
     fleet.reconnect()?;
-    console.show_progress("Starting head office and the lanes …");
     let hq = start_hq(demo_root, fleet).await?;
     let is_new = !demo_root.has_lane(1) || discard_unenrolled_store(demo_root)?;
     if is_new {
         create_store(demo_root).await?;
     }
-    for member in fleet
-        .lanes
-        .iter_mut()
-        .filter(|m| demo_root.has_lane(m.number))
-    {
-        member.start()?;
-    }
-    for member in fleet
-        .lanes
-        .iter_mut()
-        .filter(|m| demo_root.has_lane(m.number))
-    {
-        wait_until_ready(member).await?;
-    }
-    let client = client(&fleet.lanes[0])?;
-    import_all(demo_root, &client, args.catalog.as_deref(), console).await?;
+    start_lanes(demo_root, &mut fleet.lanes).await?;
 
-    let mut try_multicast = true;
-    let days = args.days_of_history();
-    if is_new && days > 0 {
-        add_history(fleet, days, &mut try_multicast, console).await?;
+    begin(DemoStep::Importing, "Importing …")?;
+    let client = client(&fleet.lanes[0])?;
+    let days = if is_new { args.days_of_history() } else { 0 };
+    import_samples(demo_root, &client, &NON_CATALOG_FILES, false, console).await?;
+
+    // Joining needs a commit, so it must not queue behind a catalog of unknown size.
+    let has_own_catalog = args.catalog.is_some() || demo_root.has_custom_catalog();
+    let kinds: &[&str] = if has_own_catalog { &[] } else { &CATALOG_FILES };
+    tokio::try_join!(
+        join_new_lanes(fleet, &client),
+        import_samples(demo_root, &client, kinds, days > 0, console),
+    )?;
+    if let Some(path) = &args.catalog {
+        import_catalog(demo_root, &client, path, console).await?;
     }
-    for member in &mut fleet.lanes {
-        if !demo_root.has_lane(member.number) {
-            join(member, &client, &mut try_multicast, console).await?;
-            member.start()?;
-            wait_until_ready(member).await?;
-        }
+    if is_new {
+        // Otherwise the new lanes would apply the catalog twice: tentatively, and again once it is committed.
+        wait_for_lane(&fleet.lanes[0], |status| status.unreplicated_entries == 0).await?;
     }
-    wait_until_connected(fleet, console).await?;
+
+    if days > 0 {
+        begin(DemoStep::AddingHistory, "Adding sample sales …")?;
+        add_history(demo_root, fleet, days, console).await?;
+    }
+
+    begin(DemoStep::Connecting, "Connecting the lanes …")?;
+    start_lanes(demo_root, &mut fleet.lanes).await?;
+    let is_connected = wait_until_connected(fleet).await?;
+    console.clear_progress();
+    if !is_connected {
+        console.print_line(
+            "Not all lanes have found each other yet. They can sell while they keep trying.",
+        );
+    }
+
+    std::fs::remove_file(&step_file)?;
     Ok(SetupResult {
         hq,
         lane_1: client.view().await?,
@@ -118,60 +134,38 @@ pub async fn office_links(demo_root: &DemoDir, fleet: &Fleet) -> String {
     )
 }
 
-/// Adds the lanes that bring the sample history, and waits until the store has applied it.
+/// Starts the lanes that bring the sample history, one after the other.
 async fn add_history(
+    demo_root: &DemoDir,
     fleet: &mut Fleet,
     days: u16,
-    try_multicast: &mut bool,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
     let (founder, others) = fleet.lanes.split_first_mut().context("there is no lane")?;
     let count = others.len().min(history::LANES_MAX);
-    let first = client(founder)?;
     let members = &mut others[..count];
-    wait_until_committed(&first).await?;
-    for member in &*members {
-        join(member, &first, try_multicast, console).await?;
-    }
+
+    wait_until_committed(founder).await?;
     let dirs = members.iter().map(|member| member.dir.clone()).collect();
-    let (written, imported) = tokio::join!(
-        history::write(founder.dir.clone(), dirs, days),
-        import(
-            &first,
-            Some("items"),
-            history::stock_file(),
-            "sample stock",
-            console
-        ),
-    );
-    if let Err(error) = written.and(imported) {
+    if let Err(error) = history::write(founder.dir.clone(), dirs, days).await {
         console.print_line(&format!("The sample history is incomplete: {error:#}"));
     }
+
     for member in members {
-        let title = &member.process.title;
-        console.show_progress(&format!("{title} is sharing {days} days of sample sales …"));
-        member.start()?;
-        wait_until_ready(member).await?;
-        wait_until_committed(&client(member)?).await?;
+        start_lanes(demo_root, std::slice::from_mut(member)).await?;
+        wait_until_committed(member).await?;
     }
     Ok(())
 }
 
 /// Waits until the store has applied all of a lane's entries.
-async fn wait_until_committed(client: &LaneClient) -> anyhow::Result<()> {
-    let mut moved = (0, Instant::now());
-    loop {
-        let status = client.status().await?;
-        if status.mode == Mode::Connected && status.unreplicated_entries == 0 {
-            return Ok(());
-        }
-        if moved.0 != status.applied_index {
-            moved = (status.applied_index, Instant::now());
-        } else if moved.1.elapsed() >= START_TIMEOUT {
-            bail!("the lanes cannot share the sample history: try --fresh --history-days 0");
-        }
-        tokio::time::sleep(4 * POLL_INTERVAL).await;
-    }
+async fn wait_until_committed(member: &FleetMember) -> anyhow::Result<()> {
+    ensure!(
+        wait_for_lane(member, |status| status.unreplicated_entries == 0).await?,
+        "{} has stopped making progress: try --fresh",
+        member.process.title
+    );
+    Ok(())
 }
 
 /// Waits for any lanes left over from a killed demo to exit. Fails if a lane keeps running, which means that
@@ -181,11 +175,9 @@ async fn wait_for_leftovers(fleet: &Fleet) -> anyhow::Result<()> {
         let Ok(client) = LaneClient::from_dir(&member.dir) else {
             continue;
         };
-        let gone = async {
-            while client.status().await.is_ok() {
-                tokio::time::sleep(POLL_INTERVAL).await;
-            }
-        };
+        let is_gone = async || client.status().await.is_err();
+        let gone = poll(Duration::MAX, POLL_INTERVAL, is_gone, |is_gone| *is_gone);
+        // The timeout also covers a request that a frozen lane never answers.
         if tokio::time::timeout(LEFTOVER_TIMEOUT, gone).await.is_err() {
             bail!(
                 "a lane is already running on {}: close it first",
@@ -203,24 +195,12 @@ async fn start_hq(demo_root: &mut DemoDir, fleet: &mut Fleet) -> anyhow::Result<
     }
     fleet.wan.start(demo_root.hq_port(), fleet.hq_port).await?;
     fleet.hq.start()?;
-    let up = async {
-        loop {
-            if fleet.hq.process.poll_exit().is_some() {
-                bail!(
-                    "head office did not start: {}",
-                    fleet.hq.process.last_error()
-                );
-            }
-            if let Ok(client) = HqClient::new(demo_root)
-                && client.fetch_totals().await.is_ok()
-            {
-                return Ok(client);
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
-        }
-    };
-    let started = tokio::time::timeout(START_TIMEOUT, up).await;
-    started.context("head office is not responding")?
+
+    wait_until_ready(&mut fleet.hq, async |_: &FleetMember| {
+        HqClient::new(demo_root)?.fetch_totals().await
+    })
+    .await?;
+    HqClient::new(demo_root)
 }
 
 /// Returns the URL at which the lanes reach head office.
@@ -274,26 +254,50 @@ async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
         .await
 }
 
-/// Waits until the lane's API responds.
-async fn wait_until_ready(member: &mut FleetMember) -> anyhow::Result<()> {
-    let up = async {
-        loop {
-            if member.process.poll_exit().is_some() {
-                let title = &member.process.title;
-                let last_error = member.process.last_error();
-                bail!("{title} did not start: {last_error}");
-            }
-            if let Ok(client) = client(member)
-                && client.status().await.is_ok()
-            {
-                return Ok(());
-            }
-            tokio::time::sleep(POLL_INTERVAL).await;
+/// Starts those of `lanes` that have joined the store and are not running, and waits until they respond.
+async fn start_lanes(demo_root: &DemoDir, lanes: &mut [FleetMember]) -> anyhow::Result<()> {
+    let mut started = Vec::new();
+    for member in lanes {
+        if demo_root.has_lane(member.number) && member.process.pid().is_none() {
+            member.start()?;
+            started.push(member);
         }
-    };
-    let started = tokio::time::timeout(START_TIMEOUT, up).await;
-    let log = member.process.log_path().display().to_string();
-    started.with_context(|| format!("{} is not responding; see {log}", member.dir.display()))?
+    }
+
+    for member in started {
+        wait_until_ready(member, fetch_status).await?;
+    }
+    Ok(())
+}
+
+/// Waits until a process answers `request`. Fails at once if it exits.
+async fn wait_until_ready<T>(
+    member: &mut FleetMember,
+    request: impl AsyncFn(&FleetMember) -> anyhow::Result<T>,
+) -> anyhow::Result<()> {
+    let probe = async || member.process.poll_exit().is_some() || request(member).await.is_ok();
+    let decided = poll(Duration::MAX, POLL_INTERVAL, probe, |is_decided| {
+        *is_decided
+    });
+    let is_in_time = tokio::time::timeout(START_TIMEOUT, decided).await.is_ok();
+
+    let process = &member.process;
+    let title = &process.title;
+    ensure!(
+        is_in_time,
+        "{title} is not responding; see {}",
+        process.log_path().display()
+    );
+    ensure!(
+        process.pid().is_some(),
+        "{title} did not start: {}",
+        process.last_error()
+    );
+    Ok(())
+}
+
+async fn fetch_status(member: &FleetMember) -> anyhow::Result<LaneStatus> {
+    Ok(client(member)?.status().await?)
 }
 
 /// Returns a client for the lane's current process.
@@ -306,46 +310,59 @@ fn client(member: &FleetMember) -> anyhow::Result<LaneClient> {
     client.with_context(|| format!("{} is not running", member.process.title))
 }
 
-async fn import_all(
+async fn import_samples(
     demo_root: &mut DemoDir,
     client: &LaneClient,
-    catalog: Option<&Path>,
+    kinds: &[&str],
+    with_stock: bool,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
-    let own = catalog.is_some() || demo_root.has_custom_catalog();
-    for file in sample::SAMPLE_FILES {
-        let wanted = !own || NON_CATALOG_FILES.contains(&file.kind);
-        if wanted && !demo_root.is_imported(file.kind) {
-            let bytes = file.text.as_bytes().to_vec();
-            let label = format!("sample {}", file.kind);
-            import(client, Some(file.kind), bytes, &label, console).await?;
-            demo_root.mark_imported(file.kind)?;
+    for &kind in kinds {
+        if demo_root.is_imported(kind) {
+            continue;
         }
-    }
-    if let Some(path) = catalog {
-        let bytes = std::fs::read(path)
-            .with_context(|| format!("cannot read the catalog {}", path.display()))?;
-        let noted = format!("items:{}", blake3::hash(&bytes).to_hex());
-        if !demo_root.is_imported(&noted) {
-            demo_root.save_catalog(&bytes)?;
-            let label = format!("items from {}", path.display());
-            import(client, Some("items"), bytes, &label, console).await?;
-            demo_root.mark_imported(&noted)?;
-        }
+
+        let text = if kind == "items" && with_stock {
+            history::items_with_stock()
+        } else {
+            sample::file_text(kind).to_owned()
+        };
+        let label = format!("sample {kind}");
+        import(client, kind, text.into_bytes(), &label, console).await?;
+        demo_root.mark_imported(kind)?;
     }
     Ok(())
 }
 
+async fn import_catalog(
+    demo_root: &mut DemoDir,
+    client: &LaneClient,
+    path: &Path,
+    console: &DemoConsole,
+) -> anyhow::Result<()> {
+    let bytes = std::fs::read(path)
+        .with_context(|| format!("cannot read the catalog {}", path.display()))?;
+    let noted = format!("items:{}", blake3::hash(&bytes).to_hex());
+    if demo_root.is_imported(&noted) {
+        return Ok(());
+    }
+
+    demo_root.save_catalog(&bytes)?;
+    let label = format!("items from {}", path.display());
+    import(client, "items", bytes, &label, console).await?;
+    demo_root.mark_imported(&noted)
+}
+
 async fn import(
     client: &LaneClient,
-    kind: Option<&str>,
+    kind: &str,
     bytes: Vec<u8>,
     label: &str,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
     let mut progress = |done: u64| console.show_progress(&format!("Importing {label}: {done} …"));
     progress(0);
-    let report = client.import(kind, bytes, &mut progress).await;
+    let report = client.import(Some(kind), bytes, &mut progress).await;
     console.clear_progress();
     let report = report.with_context(|| format!("cannot import {label}"))?;
     let skipped = report["rows_skipped"].as_u64().unwrap_or(0);
@@ -361,89 +378,75 @@ async fn import(
     Ok(())
 }
 
-/// Adds a new lane to the store. The lane finds the store over multicast, or through lane 1's addresses if
-/// multicast is blocked.
-async fn join(
-    member: &FleetMember,
-    client: &LaneClient,
-    try_multicast: &mut bool,
-    console: &DemoConsole,
-) -> anyhow::Result<()> {
-    let title = &member.process.title;
-    console.show_progress(&format!("{title} is joining …"));
-    let invitation = retry_while_busy(async || Ok(client.invite().await?)).await?;
+/// Joins the lanes that are not running yet, in order of their numbers.
+async fn join_new_lanes(fleet: &Fleet, client: &LaneClient) -> anyhow::Result<()> {
     let launcher = Launcher::new(self_command);
-    let Invitation {
-        code, addresses, ..
-    } = &invitation;
-    let options = ["--lane-name", title, "--wait", MULTICAST_TIMEOUT_S];
-    *try_multicast = *try_multicast
-        && client.status().await?.warnings.is_empty()
-        && launcher
-            .join(&member.dir, code, &[], &options)
-            .await
-            .is_ok();
-    if *try_multicast {
-        return Ok(());
+    for member in &fleet.lanes {
+        if member.process.pid().is_some() {
+            continue;
+        }
+
+        let title = &member.process.title;
+        let join = async || {
+            let invitation = client.invite().await?;
+            let options = ["--lane-name", title];
+            launcher
+                .join(
+                    &member.dir,
+                    &invitation.code,
+                    &invitation.addresses,
+                    &options,
+                )
+                .await
+        };
+        // A store that has just restarted may not be able to commit yet.
+        let (Ok(joined) | Err(joined)) =
+            poll(START_TIMEOUT, SLOW_POLL_INTERVAL, join, Result::is_ok).await;
+        joined.with_context(|| format!("{title} could not join"))?;
     }
-    retry_while_busy(async || {
-        let options = ["--lane-name", title];
-        let joined = launcher.join(&member.dir, code, addresses, &options).await;
-        joined.with_context(|| format!("{title} could not join"))
+    Ok(())
+}
+
+/// Waits until every lane has caught up with the first one, because its catalog is incomplete until then, and
+/// until the first lane reaches them all. Returns false if a lane stops making progress.
+async fn wait_until_connected(fleet: &Fleet) -> anyhow::Result<bool> {
+    let first = &fleet.lanes[0];
+    let target = fetch_status(first).await?;
+    for member in &fleet.lanes {
+        let has_caught_up = |status: &LaneStatus| {
+            status.applied_index >= target.committed_index && status.items >= target.items
+        };
+        if !wait_for_lane(member, has_caught_up).await? {
+            return Ok(false);
+        }
+    }
+
+    wait_for_lane(first, |status| {
+        status.lanes.iter().filter(|lane| lane.reachable).count() >= fleet.lanes.len()
     })
     .await
 }
 
-/// Repeats a step that needs a commit. An import returns once it is journaled, and on a slow machine, a commit
-/// can time out while the store is still applying a large catalog.
-async fn retry_while_busy<T>(step: impl AsyncFn() -> anyhow::Result<T>) -> anyhow::Result<T> {
-    let (Ok(result) | Err(result)) =
-        poll(START_TIMEOUT, 20 * POLL_INTERVAL, step, Result::is_ok).await;
-    result
-}
-
-/// Waits until all lanes are connected and have caught up with the first lane, because their catalogs are
-/// incomplete until then. If a lane stops making progress, this tells the user and stops waiting.
-async fn wait_until_connected(fleet: &Fleet, console: &DemoConsole) -> anyhow::Result<()> {
-    let first = client(&fleet.lanes[0])?.status().await?;
-    for member in &fleet.lanes {
-        if !wait_until_caught_up(member, first.committed_index, console).await? {
-            console.clear_progress();
-            console.print_line(
-                "Not all lanes have found each other yet. They can sell while they keep trying.",
-            );
-            return Ok(());
-        }
-    }
-    console.clear_progress();
-    Ok(())
-}
-
-/// Waits until a lane is connected and has applied the log up to `target`. Returns false if the lane stops
-/// making progress.
-async fn wait_until_caught_up(
+/// Waits until a lane is connected and its status satisfies `holds`. Returns false if it stops making progress.
+async fn wait_for_lane(
     member: &FleetMember,
-    target: u64,
-    console: &DemoConsole,
+    holds: impl Fn(&LaneStatus) -> bool,
 ) -> anyhow::Result<bool> {
     let client = client(member)?;
-    let mut moved = (None, Instant::now());
-    loop {
-        let status = client.status().await?;
-        if status.mode == Mode::Connected && status.applied_index >= target {
-            return Ok(true);
-        }
-        let now = (status.mode.clone(), status.applied_index);
-        if moved.0.as_ref() != Some(&now) {
-            moved = (Some(now), Instant::now());
-        } else if moved.1.elapsed() >= STALL_TIMEOUT {
-            return Ok(false);
-        }
-        let title = &member.process.title;
-        console.show_progress(&match status.mode {
-            Mode::Connected => format!("{title} is catching up …"),
-            _ => format!("{title} is looking for the other lanes …"),
+    let is_done = |status: &LaneStatus| status.mode == Mode::Connected && holds(status);
+
+    let mut status = client.status().await?;
+    while !is_done(&status) {
+        let applied_index = status.applied_index;
+        let probe = async || client.status().await;
+        let moved = poll(STALL_TIMEOUT, 2 * POLL_INTERVAL, probe, |now| match now {
+            Ok(now) => is_done(now) || now.applied_index != applied_index,
+            Err(_) => true,
         });
-        tokio::time::sleep(POLL_INTERVAL).await;
+        let Ok(now) = moved.await else {
+            return Ok(false);
+        };
+        status = now?;
     }
+    Ok(true)
 }

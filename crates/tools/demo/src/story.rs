@@ -27,12 +27,17 @@ use super::result::{fetch_lane_totals, format_totals_line, run_verify};
 /// The smallest number of lanes that keeps a quorum when the leader dies.
 pub const LANES_MIN: u32 = 3;
 
+/// The text printed at the start if the demo will exit after the story.
+pub const PROLOGUE: &str = "\
+The back office links below stop working when the story ends.
+To keep them alive, run: cargo run -- demo --keep-running";
+
 /// The text printed after the story finishes successfully.
 pub const EPILOGUE: &str = "\
 The store kept selling through both failures, and the totals match to the cent.
 To browse or break it yourself, run: cargo run -- demo --keep-running";
 
-/// How long the story waits for any condition before it fails.
+/// How long the story waits for any condition before it fails, unless head office is catching up.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(180);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// The number of receipts that each working lane issues in one step of the story.
@@ -113,16 +118,8 @@ struct InterruptedSale {
 
 impl Story<'_, '_> {
     async fn open_the_doors(&mut self) -> anyhow::Result<()> {
-        self.print_heading("The doors open");
+        // Selling needs neither the back office nor a third voter, so the robots start first.
         let lanes = self.lanes.clone();
-        let (leader, items) = self.wait_for_leader().await?;
-        self.narrate(&format!(
-            "{} lanes and head office are running, each in its own process. There is no store \
-             server: the lanes share {} items and have elected {} as their leader.",
-            lanes.len(),
-            format_thousands(items),
-            self.title(leader),
-        ));
         for &lane in &lanes {
             // A person may have left a sale open in an earlier run. Suspend it, or the robot would wait
             // forever.
@@ -136,9 +133,21 @@ impl Story<'_, '_> {
             }
             self.start_robot(lane);
         }
+        self.demo.console.clear_progress();
+        self.demo.print_office_links().await;
+
+        self.print_heading("The doors open");
+        let (leader, items) = self.wait_for_leader().await?;
+        self.narrate(&format!(
+            "{} lanes and head office are running, each in its own process. There is no store \
+             server: the lanes share {} items and have elected {} as their leader.",
+            lanes.len(),
+            format_thousands(items),
+            self.title(leader),
+        ));
         let sold = self.wait_for_sales(&lanes, RECEIPTS_PER_STEP).await?;
         self.narrate(&format!(
-            "Robot cashiers have rung up {sold} receipts. The leader uploads them to head office, \
+            "Robot cashiers ring up {sold} more receipts. The leader uploads them to head office, \
              which has {} so far.",
             self.hq_receipts().await?
         ));
@@ -422,7 +431,8 @@ impl Story<'_, '_> {
         condition: &str,
         observe: impl Fn(&FleetMonitor) -> Option<T>,
     ) -> anyhow::Result<T> {
-        let deadline = Instant::now() + WAIT_TIMEOUT;
+        let mut deadline = Instant::now() + WAIT_TIMEOUT;
+        let mut lowest_lag = u64::MAX;
         self.demo
             .console
             .show_progress(&format!("      Waiting for {condition} …"));
@@ -434,6 +444,14 @@ impl Story<'_, '_> {
             if let Some(value) = observe(&self.demo.watch) {
                 return Ok(value);
             }
+
+            if let Some(lag) = self.demo.watch.lag()
+                && lag < lowest_lag
+            {
+                lowest_lag = lag;
+                deadline = Instant::now() + WAIT_TIMEOUT;
+            }
+
             for crew in self.crews.values_mut() {
                 crew.collect_reports(self.report);
                 ensure!(

@@ -4,6 +4,7 @@
 //! their headers.
 
 use std::io::Read;
+use std::sync::LazyLock;
 
 use catalog::{Customer, Import, Item, Record, Role};
 use flate2::read::MultiGzDecoder;
@@ -102,8 +103,11 @@ pub fn small() -> DataFiles {
     files
 }
 
+/// Returns all items. They are parsed only once, which takes most of a second in an unoptimized build.
 pub fn items() -> Vec<Item> {
-    parse_items(file_text("items").as_bytes())
+    static ITEMS: LazyLock<Vec<Item>> =
+        LazyLock::new(|| parse_items(file_text("items").as_bytes()));
+    ITEMS.clone()
 }
 
 /// Returns the ids of all items that can be scanned without a prompt.

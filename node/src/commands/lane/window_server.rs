@@ -170,7 +170,7 @@ impl Host {
                 let now = Arc::clone(&view.borrow_and_update());
                 writer.send_update(&Update::View(now)).await?;
             }
-            // Employees can also arrive through an import, as in the demo. Setup is then no longer needed.
+            // Employees can also arrive through an import. Setup is then no longer needed.
             if first.is_some() && first_run::required_step(Some(&lane)).is_none() {
                 first = None;
                 if !self.setup_requested.load(Ordering::SeqCst) {

@@ -3,11 +3,11 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use catalog::{CustomerField, Reference, Role};
 use harness::history::{EntryChain, copy_tables, lane_started, to_fact};
+use harness::wait::{POLL_INTERVAL, TIMEOUT, poll};
 use jiff::tz::TimeZone;
 use lane::Identity;
 use ledger::{
@@ -223,12 +223,10 @@ impl PastLane {
             journal.append(entries.to_vec()).await?;
         }
         drop(journal);
-        let unlocked = async {
-            while FileDisk::new(&self.dir).is_err() {
-                tokio::time::sleep(Duration::from_millis(10)).await;
-            }
-        };
-        let unlocked = tokio::time::timeout(Duration::from_secs(60), unlocked).await;
-        unlocked.context("the journal did not close")
+
+        let lock = async || FileDisk::new(&self.dir);
+        let locked = poll(TIMEOUT, POLL_INTERVAL, lock, Result::is_ok).await;
+        ensure!(locked.is_ok(), "the journal did not close");
+        Ok(())
     }
 }

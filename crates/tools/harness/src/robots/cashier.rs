@@ -348,7 +348,10 @@ impl Shift<'_> {
         let mut ages = BTreeSet::new();
         let mut lines = Vec::new();
         for (place, scan) in basket.scans().iter().enumerate() {
-            self.pause(&self.cashier.pace.between_scans_ms).await;
+            // The first basket is scanned at once, so that a store has a sale to show as soon as it opens.
+            if self.report.baskets > 0 {
+                self.pause(&self.cashier.pace.between_scans_ms).await;
+            }
             let line = self.scan_item(basket, attempt, cart, place + 1, scan, &mut ages);
             lines.extend(line.await?);
         }
