@@ -223,7 +223,7 @@ impl TestWindow {
         context.enable_accesskit();
         let pending = Rc::default();
         let lane = TrackedLane {
-            lane: node::connect_window(&RUNTIME, dir, &context),
+            lane: node::connect_window(&RUNTIME, dir, None, &context),
             pending: Rc::clone(&pending),
         };
         let mut window = TestWindow {

@@ -100,7 +100,7 @@ pub fn show(
         ..WindowOptions::default()
     };
     let connect = |context: Context| {
-        let lane = connect(runtime, args, &context);
+        let lane = connect(runtime, &args.dir, args.demo.clone(), &context);
         runtime.spawn(async move {
             super::stdin_ended().await;
             ui::close(&context);
@@ -110,12 +110,17 @@ pub fn show(
     ui::run(options, connect, on_frame)
 }
 
-/// Connects a window to its lane. The connection is restored whenever the lane restarts.
-fn connect(runtime: &Runtime, args: &WindowArgs, context: &Context) -> Box<dyn LanePort> {
+/// Connects a window to the lane in `dir`. The connection is restored whenever the lane restarts.
+pub fn connect(
+    runtime: &Runtime,
+    dir: &Path,
+    demo_step_file: Option<PathBuf>,
+    context: &Context,
+) -> Box<dyn LanePort> {
     let (requests, queue) = unbounded_channel();
     let (sender, updates) = mpsc::channel();
     let relay = Relay {
-        dir: args.dir.clone(),
+        dir: dir.to_owned(),
         queue,
         unanswered: BTreeMap::new(),
         is_connected: false,
@@ -123,7 +128,7 @@ fn connect(runtime: &Runtime, args: &WindowArgs, context: &Context) -> Box<dyn L
         updates: sender,
         context: context.clone(),
     };
-    runtime.spawn(relay.run(args.demo.clone()));
+    runtime.spawn(relay.run(demo_step_file));
     let characters = SystemRandom
         .next_id()
         .map(|byte| char::from(b'a' + byte % 26));

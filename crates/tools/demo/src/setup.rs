@@ -235,7 +235,7 @@ fn discard_unenrolled_store(demo_root: &DemoDir) -> anyhow::Result<bool> {
 }
 
 fn store_name() -> String {
-    let settings = toml::from_str::<catalog::Settings>(sample::file_text("settings"));
+    let settings = catalog::Settings::from_toml(sample::file_text("settings"));
     settings.unwrap_or_default().store_name
 }
 
