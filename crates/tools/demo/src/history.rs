@@ -1,17 +1,14 @@
-//! The sample store's past weeks, which give the back office something to show.
+//! The sample store's past week, which gives the back office something to show.
 //!
-//! The history is written to the journals of lanes that have joined but not started yet. When they start, the
-//! store and head office receive it like the backlog of any lane that was offline. Lane 1 has no history,
-//! because it is already running and a journal's timestamps never decrease.
-//!
-//! The store applies these journals one after the other. So that this gives the same books as their true order,
-//! the first lane receives the deliveries, the last one closes the days, and costs change only at the very end.
+//! The history is written to the journal of a lane that has joined but not started yet, because a journal's
+//! timestamps never decrease. When that lane starts, the store and head office receive the history like the
+//! backlog of any lane that was offline.
 
 mod registers;
 
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use std::path::PathBuf;
+use std::path::Path;
 
 use anyhow::Context;
 use catalog::{Customer, Item, Role};
@@ -32,8 +29,6 @@ use registers::PastStore;
 
 /// Enough to compare today with the same day last week. Every further day delays the first sale.
 pub const DAYS_DEFAULT: u16 = 7;
-/// The number of lanes that get a history.
-pub const LANES_MAX: usize = 2;
 
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
@@ -92,13 +87,14 @@ pub fn items_with_stock() -> String {
     text
 }
 
-/// Writes `days` closed days, and today so far, to the journals of the lanes in `dirs`.
-pub async fn write(founder: PathBuf, dirs: Vec<PathBuf>, days: u16) -> anyhow::Result<()> {
-    let generate = move || Shopkeeper::new(PastStore::open(&founder, &dirs)?).work(days);
-    for lane in tokio::task::spawn_blocking(generate).await??.lanes {
-        lane.save().await?;
-    }
-    Ok(())
+/// Writes `days` closed days, and today so far, to the journal of the lane in `dir`.
+pub async fn write(founder: &Path, dir: &Path, days: u16) -> anyhow::Result<()> {
+    let store = PastStore::open(founder, dir)?;
+    let generate = move || Shopkeeper::new(store).work(days);
+    tokio::task::spawn_blocking(generate)
+        .await??
+        .save(dir)
+        .await
 }
 
 /// Something that happens while the store is open.
@@ -116,8 +112,8 @@ struct Shopkeeper {
     shelves: Vec<(Item, u64)>,
     customers: Vec<Customer>,
     staff: Vec<SampleEmployee>,
-    /// The lane of the cashier who stands out in the loss prevention report, on the days when they work.
-    careless_lane: Option<usize>,
+    /// Whether today's cashier is the one who stands out in the loss prevention report.
+    is_careless: bool,
 }
 
 impl Shopkeeper {
@@ -136,7 +132,7 @@ impl Shopkeeper {
             shelves: staples.into_iter().map(|item| (item, 0)).collect(),
             customers,
             staff: sample::employees(),
-            careless_lane: None,
+            is_careless: false,
         }
     }
 
@@ -156,12 +152,12 @@ impl Shopkeeper {
             }
             self.store.now_ms = opens_ms - 20 * MINUTE_MS;
             if ago == days {
-                self.store.start_lanes();
+                self.store.start_lane();
             }
             if ago == days || ago % 7 == 5 {
                 self.restock(date)?;
             }
-            self.open_drawers(usize::from(ago))?;
+            self.open_drawer(usize::from(ago))?;
             for (at_ms, happening) in self.plan_day(date, opens_ms, end_ms) {
                 self.store.now_ms = self.store.now_ms.max(at_ms);
                 match happening {
@@ -171,7 +167,7 @@ impl Shopkeeper {
             }
             let closes_ms = opens_ms + SALES_BY_HOUR.len() as u64 * HOUR_MS;
             self.store.now_ms = self.store.now_ms.max(closes_ms.min(end_ms));
-            self.count_drawers(ago)?;
+            self.count_drawer(ago)?;
             if ago > 0 {
                 self.close_day()?;
             }
@@ -216,24 +212,23 @@ impl Shopkeeper {
             outage_ms: u64::from(works) * (OUTAGE_MINUTES[1] - OUTAGE_MINUTES[0]) * MINUTE_MS,
             merged: 0,
         }];
-        self.store.record(0, Fact::StatusChanged { changes });
+        self.store.record(Fact::StatusChanged { changes });
     }
 
     /// Signs in the employee with this role whose turn it is.
-    fn sign_in(&mut self, lane: usize, role: Role, turn: usize) -> anyhow::Result<()> {
+    fn sign_in(&mut self, role: Role, turn: usize) -> anyhow::Result<()> {
         let mut people = self.staff.iter().filter(|it| it.role == role).cycle();
         let person = people.nth(turn).context("nobody has this role")?;
-        self.store.run(lane, person.sign_in())
+        self.store.run(person.sign_in())
     }
 
-    fn sign_out(&mut self, lane: usize) -> anyhow::Result<()> {
-        self.store
-            .run(lane, Command::Session(SessionCommand::SignOut))
+    fn sign_out(&mut self) -> anyhow::Result<()> {
+        self.store.run(Command::Session(SessionCommand::SignOut))
     }
 
     /// Receives about ten days' supply of the staples that need it, and writes off a few damaged ones.
     fn restock(&mut self, date: Date) -> anyhow::Result<()> {
-        self.sign_in(0, Role::Manager, 1)?;
+        self.sign_in(Role::Manager, 1)?;
         for (rank, (item, stock)) in (0..).zip(&mut self.shelves) {
             let wanted: u64 = 22 + 200 / (rank + 6);
             let pieces = wanted.saturating_sub(*stock) / 12 * 12;
@@ -241,7 +236,7 @@ impl Shopkeeper {
                 *stock += pieces;
                 let note = date.strftime("DN-%m%d").to_string();
                 self.store
-                    .run(0, delivery(item, pieces, cost_minor(item), note))?;
+                    .run(delivery(item, pieces, cost_minor(item), note))?;
             }
         }
         let (item, stock) = &mut self.shelves[1];
@@ -255,87 +250,66 @@ impl Shopkeeper {
             lot: None,
             cost: None,
         };
-        self.store.run(0, Command::Stock(write_off))?;
-        self.sign_out(0)?;
+        self.store.run(Command::Stock(write_off))?;
+        self.sign_out()?;
         self.store.commit()
     }
 
     fn raise_costs(&mut self) -> anyhow::Result<()> {
-        let lane = self.store.lanes.len() - 1;
-        self.sign_in(lane, Role::Manager, 1)?;
+        self.sign_in(Role::Manager, 1)?;
         for (item, _) in self.shelves.iter().step_by(5).take(3) {
             let cost = cost_minor(item) * 112 / 100;
             self.store
-                .run(lane, delivery(item, 24, cost, "DN-EXPRESS".to_owned()))?;
+                .run(delivery(item, 24, cost, "DN-EXPRESS".to_owned()))?;
         }
-        self.sign_out(lane)
+        self.sign_out()
     }
 
-    fn open_drawers(&mut self, ago: usize) -> anyhow::Result<()> {
-        let lanes = 0..self.store.lanes.len();
-        self.careless_lane = lanes.clone().find(|lane| (ago + lane) % 4 == 1);
-        for lane in lanes {
-            self.sign_in(lane, Role::Cashier, ago + lane)?;
-            let float = "150.00".to_owned();
-            self.store
-                .run(lane, Command::Drawer(DrawerCommand::OpenDrawer { float }))?;
-        }
-        Ok(())
+    fn open_drawer(&mut self, ago: usize) -> anyhow::Result<()> {
+        self.is_careless = ago % 4 == 1;
+        self.sign_in(Role::Cashier, ago)?;
+        let float = "150.00".to_owned();
+        self.store
+            .run(Command::Drawer(DrawerCommand::OpenDrawer { float }))
     }
 
-    fn count_drawers(&mut self, ago: u16) -> anyhow::Result<()> {
-        for lane in 0..self.store.lanes.len() {
-            let difference = match (ago, self.careless_lane == Some(lane)) {
-                (1, true) => -2000,
-                (4 | 5, true) => -475,
-                (3, false) => 25,
-                _ => 0,
-            };
-            let drawer = self.store.lanes[lane].register.drawer.as_ref();
-            let mut left = u32::try_from(drawer.context("no drawer")?.cash_minor + difference)?;
-            let mut counted = Vec::new();
-            for cents in [2000, 500, 100, 25, 1] {
-                let value = format_cents(cents.into());
-                let pieces = left / cents;
-                counted.extend((pieces > 0).then_some(CountedCash {
-                    value,
-                    pieces,
-                    kind: None,
-                }));
-                left %= cents;
-            }
-            self.store.run(
-                lane,
-                Command::Drawer(DrawerCommand::CountDrawer { counted }),
-            )?;
-            self.sign_out(lane)?;
+    fn count_drawer(&mut self, ago: u16) -> anyhow::Result<()> {
+        let difference = match (ago, self.is_careless) {
+            (1, true) => -2000,
+            (5, true) => -475,
+            (3, false) => 25,
+            _ => 0,
+        };
+        let drawer = self.store.register.drawer.as_ref();
+        let mut left = u32::try_from(drawer.context("no drawer")?.cash_minor + difference)?;
+        let mut counted = Vec::new();
+        for cents in [2000, 500, 100, 25, 1] {
+            let value = format_cents(cents.into());
+            let pieces = left / cents;
+            counted.extend((pieces > 0).then_some(CountedCash {
+                value,
+                pieces,
+                kind: None,
+            }));
+            left %= cents;
         }
-        Ok(())
+        self.store
+            .run(Command::Drawer(DrawerCommand::CountDrawer { counted }))?;
+        self.sign_out()
     }
 
     fn close_day(&mut self) -> anyhow::Result<()> {
-        let last = self.store.lanes.len() - 1;
-        for lane in 0..=last {
-            self.sign_in(lane, Role::Manager, 0)?;
-            self.store
-                .run(lane, Command::Drawer(DrawerCommand::CloseDay))?;
-            self.store
-                .run(lane, Command::Drawer(DrawerCommand::ReportZ))?;
-            if lane == last {
-                self.store.commit()?;
-                self.store.run(
-                    lane,
-                    Command::Drawer(DrawerCommand::CloseStore { day: None }),
-                )?;
-            }
-            self.sign_out(lane)?;
-        }
-        Ok(())
+        self.sign_in(Role::Manager, 0)?;
+        self.store.run(Command::Drawer(DrawerCommand::CloseDay))?;
+        self.store.run(Command::Drawer(DrawerCommand::ReportZ))?;
+        self.store.commit()?;
+        self.store
+            .run(Command::Drawer(DrawerCommand::CloseStore { day: None }))?;
+        self.sign_out()
     }
 
     fn serve_customer(&mut self, budget_minor: u64) -> anyhow::Result<()> {
-        let lane = self.rng.u64(..self.store.lanes.len() as u64) as usize;
-        let lines = self.scan_basket(lane, budget_minor)?;
+        let lines = self.scan_basket(budget_minor)?;
         if lines == 0 {
             return Ok(());
         }
@@ -347,38 +321,32 @@ impl Shopkeeper {
                 .context("no customer")?
                 .id
                 .clone();
-            self.store.run(
-                lane,
-                Command::Customer(CustomerCommand::SetCustomer { customer }),
-            )?;
+            self.store
+                .run(Command::Customer(CustomerCommand::SetCustomer { customer }))?;
         }
-        let one_in = if self.careless_lane == Some(lane) {
-            14
-        } else {
-            90
-        };
+        let one_in = if self.is_careless { 14 } else { 90 };
         let incident = self.rng.u64(..one_in);
         if let Some(command) = correction(incident, lines) {
-            self.store.run(lane, command)?;
+            self.store.run(command)?;
         }
-        if self.store.lanes[lane].register.cart.is_none() {
+        if self.store.register.cart.is_none() {
             return Ok(());
         }
         let by_card = incident != 4 && self.rng.u64(..100) < 62;
-        self.pay(lane, by_card)?;
+        self.pay(by_card)?;
         match incident {
-            4 => self.refund_last_sale(lane),
+            4 => self.refund_last_sale(),
             5 => {
                 let reason = "Making change".to_owned();
                 self.store
-                    .run(lane, Command::Drawer(DrawerCommand::NoSale { reason }))
+                    .run(Command::Drawer(DrawerCommand::NoSale { reason }))
             }
             _ => Ok(()),
         }
     }
 
     /// Scans a few different staples, and returns the number of lines.
-    fn scan_basket(&mut self, lane: usize, budget_minor: u64) -> anyhow::Result<usize> {
+    fn scan_basket(&mut self, budget_minor: u64) -> anyhow::Result<usize> {
         let mut taken = Vec::new();
         let mut left_minor = budget_minor;
         for _ in 0..6 {
@@ -400,24 +368,24 @@ impl Shopkeeper {
             let code = item.id.to_string();
             let quantity = Some(pieces.to_string());
             self.store
-                .run(lane, Command::Item(ItemCommand::Scan { code, quantity }))?;
+                .run(Command::Item(ItemCommand::Scan { code, quantity }))?;
         }
         Ok(taken.len())
     }
 
-    fn pay(&mut self, lane: usize, by_card: bool) -> anyhow::Result<()> {
+    fn pay(&mut self, by_card: bool) -> anyhow::Result<()> {
         let tender = if by_card { CARD } else { CASH };
-        match self.store.run(lane, tender) {
-            Ok(()) => self.store.approve_card(lane, self.rng.u64(..10_000)),
+        match self.store.run(tender) {
+            Ok(()) => self.store.approve_card(self.rng.u64(..10_000)),
             // The store has a minimum for cards.
-            Err(_) if by_card => self.pay(lane, false),
+            Err(_) if by_card => self.pay(false),
             Err(error) => Err(error),
         }
     }
 
-    fn refund_last_sale(&mut self, lane: usize) -> anyhow::Result<()> {
+    fn refund_last_sale(&mut self) -> anyhow::Result<()> {
         self.store.commit()?;
-        let last = self.store.lanes[lane].register.last_receipt.as_ref();
+        let last = self.store.register.last_receipt.as_ref();
         let command = ReturnCommand::Return {
             receipt: last.context("no receipt")?.id.to_string(),
             line: 1,
@@ -426,8 +394,8 @@ impl Shopkeeper {
             restock: true,
             serial: None,
         };
-        self.store.run(lane, Command::Return(command))?;
-        self.pay(lane, false)
+        self.store.run(Command::Return(command))?;
+        self.pay(false)
     }
 }
 

@@ -205,7 +205,7 @@ async fn open_and_run(
             moved.display()
         ));
     }
-    demo(args, folder, loaded, plan, &console, stop).await
+    Box::pin(demo(args, folder, loaded, plan, &console, stop)).await
 }
 
 /// The baskets from a file, with a name derived from the file's content hash.

@@ -134,36 +134,31 @@ pub async fn office_links(demo_root: &DemoDir, fleet: &Fleet) -> String {
     )
 }
 
-/// Starts the lanes that bring the sample history, one after the other.
+/// Writes the sample history to the last lane's journal, while the other lanes start and catch up.
 async fn add_history(
     demo_root: &DemoDir,
     fleet: &mut Fleet,
     days: u16,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
-    let (founder, others) = fleet.lanes.split_first_mut().context("there is no lane")?;
-    let count = others.len().min(history::LANES_MAX);
-    let members = &mut others[..count];
+    let [founder, others @ .., last] = &mut fleet.lanes[..] else {
+        return Ok(());
+    };
 
-    wait_until_committed(founder).await?;
-    let dirs = members.iter().map(|member| member.dir.clone()).collect();
-    if let Err(error) = history::write(founder.dir.clone(), dirs, days).await {
+    let (started, written) = tokio::join!(
+        start_lanes(demo_root, others),
+        history::write(&founder.dir, &last.dir, days)
+    );
+    started?;
+    if let Err(error) = written {
         console.print_line(&format!("The sample history is incomplete: {error:#}"));
     }
 
-    for member in members {
-        start_lanes(demo_root, std::slice::from_mut(member)).await?;
-        wait_until_committed(member).await?;
-    }
-    Ok(())
-}
-
-/// Waits until the store has applied all of a lane's entries.
-async fn wait_until_committed(member: &FleetMember) -> anyhow::Result<()> {
+    start_lanes(demo_root, std::slice::from_mut(last)).await?;
     ensure!(
-        wait_for_lane(member, |status| status.unreplicated_entries == 0).await?,
+        wait_for_lane(last, |status| status.unreplicated_entries == 0).await?,
         "{} has stopped making progress: try --fresh",
-        member.process.title
+        last.process.title
     );
     Ok(())
 }

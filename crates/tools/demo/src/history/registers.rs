@@ -1,7 +1,7 @@
-//! Registers that run in memory, on a clock that is set by hand. They follow the same rules as a lane, and
-//! produce the same journal entries.
+//! A register that runs in memory, on a clock that is set by hand. It follows the same rules as a lane, and
+//! produces the same journal entries.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, ensure};
@@ -27,16 +27,12 @@ use harness::sample::{self, SampleEmployee};
 const STEP_MS: u64 = 2_000;
 const APPEND_ENTRIES: usize = 500;
 
-pub(super) struct PastLane {
-    dir: PathBuf,
+/// A copy of the store's state, and the lane that works on it.
+pub(super) struct PastStore {
     identity: Identity,
     pub register: Register,
     chain: EntryChain,
     entries: Vec<Entry>,
-}
-
-/// A copy of the store's state, and the lanes that work on it. Lanes are identified by their index.
-pub(super) struct PastStore {
     tables: MemoryTables,
     index: u64,
     book: CompiledBook,
@@ -45,12 +41,11 @@ pub(super) struct PastStore {
     unapplied: Vec<Entry>,
     pub zone: TimeZone,
     pub now_ms: u64,
-    pub lanes: Vec<PastLane>,
 }
 
 impl PastStore {
-    /// Copies the state of the lane in `founder`. The lanes in `dirs` must have joined, but never started.
-    pub fn open(founder: &Path, dirs: &[PathBuf]) -> anyhow::Result<PastStore> {
+    /// Copies the state of the lane in `founder`. The lane in `dir` must have joined, but never started.
+    pub fn open(founder: &Path, dir: &Path) -> anyhow::Result<PastStore> {
         let state = OfflineState::open(founder)?;
         let mut tables = MemoryTables::default();
         copy_tables(state.tables(), &mut tables)?;
@@ -63,16 +58,8 @@ impl PastStore {
             let key = customer.id.0.as_bytes();
             tables.set(Table::Customer, key, Some(&record.to_bytes()))?;
         }
-        let lanes = dirs.iter().map(|dir| {
-            let identity = Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?;
-            anyhow::Ok(PastLane {
-                dir: dir.clone(),
-                chain: EntryChain::new(identity.store, identity.lane),
-                identity,
-                register: Register::default(),
-                entries: Vec::new(),
-            })
-        });
+
+        let identity = Identity::parse(std::fs::read(dir.join(lane::LANE_FILE))?)?;
         let book = PromotionFile::parse(sample::file_text("promotions"))
             .and_then(|file| CompiledBook::compile(&file, sample::CURRENCY));
         let zone = TimeZone::get(&StoreView::new(&tables).settings().time_zone);
@@ -85,24 +72,23 @@ impl PastStore {
             unapplied: Vec::new(),
             zone: zone.unwrap_or(TimeZone::UTC),
             now_ms: 0,
-            lanes: lanes.collect::<Result<_, _>>()?,
+            chain: EntryChain::new(identity.store, identity.lane),
+            identity,
+            register: Register::default(),
+            entries: Vec::new(),
         })
     }
 
-    /// Adds a fact to a lane's journal.
-    pub fn record(&mut self, lane: usize, fact: Fact) {
-        let lane = &mut self.lanes[lane];
+    /// Adds a fact to the lane's journal.
+    pub fn record(&mut self, fact: Fact) {
         self.hlc = self.hlc.tick(self.now_ms);
-        let entry = lane.chain.append(self.hlc, fact);
-        lane.entries.push(entry.clone());
+        let entry = self.chain.append(self.hlc, fact);
+        self.entries.push(entry.clone());
         self.unapplied.push(entry);
     }
 
-    pub fn start_lanes(&mut self) {
-        for lane in 0..self.lanes.len() {
-            let started = lane_started(self.lanes[lane].identity.lane_name.clone());
-            self.record(lane, started);
-        }
+    pub fn start_lane(&mut self) {
+        self.record(lane_started(self.identity.lane_name.clone()));
     }
 
     /// Makes the entries so far visible to later commands.
@@ -114,11 +100,9 @@ impl PastStore {
     }
 
     /// Executes a command, with the manager's approval if the cashier alone is refused.
-    pub fn run(&mut self, lane: usize, command: Command) -> anyhow::Result<()> {
+    pub fn run(&mut self, command: Command) -> anyhow::Result<()> {
         if self
-            .decide(lane, |register, ctx| {
-                sale::decide_without_fetching(register, &command, ctx)
-            })
+            .decide(|register, ctx| sale::decide_without_fetching(register, &command, ctx))
             .is_ok()
         {
             return Ok(());
@@ -130,15 +114,13 @@ impl PastStore {
             reason: "Routine".to_owned(),
             request: None,
         });
-        self.decide(lane, |register, ctx| {
-            sale::decide_without_fetching(register, &approved, ctx)
-        })
-        .with_context(|| format!("{approved:?} was refused"))
+        self.decide(|register, ctx| sale::decide_without_fetching(register, &approved, ctx))
+            .with_context(|| format!("{approved:?} was refused"))
     }
 
     /// Answers the lane's card request, if it has one.
-    pub fn approve_card(&mut self, lane: usize, digits: u64) -> anyhow::Result<()> {
-        let Some(pending) = &self.lanes[lane].register.cards.in_flight else {
+    pub fn approve_card(&mut self, digits: u64) -> anyhow::Result<()> {
+        let Some(pending) = &self.register.cards.in_flight else {
             return Ok(());
         };
         let number = pending.request.number;
@@ -148,7 +130,7 @@ impl PastStore {
             cash_back: None,
             tip: None,
             transaction: CardTransaction {
-                id: format!("sample-{lane}-{number}"),
+                id: format!("sample-{number}"),
                 time: pending.request.at.to_iso_string(),
             },
             brand: Some(brand.to_owned()),
@@ -162,24 +144,21 @@ impl PastStore {
             signature: false,
         });
         let response = CardResponse::Approved { approval };
-        self.decide(lane, |register, ctx| {
-            sale::handle_card_response(register, number, &response, ctx)
-        })
+        self.decide(|register, ctx| sale::handle_card_response(register, number, &response, ctx))
     }
 
     fn decide(
         &mut self,
-        lane: usize,
         rule: impl FnOnce(&Register, &Context<'_>) -> Result<Vec<Event>, Refusal>,
     ) -> anyhow::Result<()> {
         self.now_ms += STEP_MS;
         let timestamp = jiff::Timestamp::from_millisecond(self.now_ms.try_into()?)?;
-        let PastLane {
+        let PastStore {
             identity,
             register,
             chain,
             ..
-        } = &self.lanes[lane];
+        } = &*self;
         let store = StoreView::new(&self.tables);
         let context = Context {
             reference: &store,
@@ -204,17 +183,15 @@ impl PastStore {
             pin_matches: &|_, _| true,
         };
         for event in rule(register, &context).map_err(|refusal| anyhow!("{refusal:?}"))? {
-            sale::evolve(&mut self.lanes[lane].register, &event);
-            self.record(lane, to_fact(event));
+            sale::evolve(&mut self.register, &event);
+            self.record(to_fact(event));
         }
         Ok(())
     }
-}
 
-impl PastLane {
     /// Writes the journal to the lane's directory, and waits until the directory is unlocked again.
-    pub async fn save(self) -> anyhow::Result<()> {
-        let (journal, _) = Journal::open(Arc::new(FileDisk::new(&self.dir)?), self.identity.store)?;
+    pub async fn save(self, dir: &Path) -> anyhow::Result<()> {
+        let (journal, _) = Journal::open(Arc::new(FileDisk::new(dir)?), self.identity.store)?;
         ensure!(
             journal.head(self.identity.lane) == Head::default(),
             "the lane has already started"
@@ -224,7 +201,7 @@ impl PastLane {
         }
         drop(journal);
 
-        let lock = async || FileDisk::new(&self.dir);
+        let lock = async || FileDisk::new(dir);
         let locked = poll(TIMEOUT, POLL_INTERVAL, lock, Result::is_ok).await;
         ensure!(locked.is_ok(), "the journal did not close");
         Ok(())
