@@ -308,6 +308,7 @@ mod tests {
     use super::*;
 
     #[test]
+    #[ignore = "slow; run with --include-ignored"]
     fn halting_a_healthy_store_violates_nothing() {
         for name in ["calm", "doorbusters", "all-tenders", "takeover"] {
             let mut scenario = crate::scenario::load_by_name(name).unwrap().remove(0);

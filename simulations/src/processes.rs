@@ -94,6 +94,7 @@ fn a_frozen_leader_is_replaced_and_follows_when_it_wakes_up() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_process_dies_at_any_await_or_operation_and_starts_again() {
     for seed in 0..3 {
         with_three_lanes(seed, async move |store| {

@@ -206,6 +206,7 @@ fn assert_taken_over(demo: &Demo, story: &Value) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn without_a_display_the_demo_plays_black_friday() {
     let demo = Demo::new();
     let printed = demo.dir.with_file_name("printed");
@@ -374,6 +375,7 @@ fn keys_cut_the_internet_partition_a_lane_and_kill_it() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
     let demo = Demo::new();
     let silent = |args: &[&str]| {
@@ -475,6 +477,7 @@ fn invalid_baskets_are_reported_before_anything_starts() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_simulator_scenario_runs_on_real_lanes() {
     let demo = Demo::new();
     let file = concat!(

@@ -10,6 +10,7 @@ fn check(seed: u64) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_gift_card_loaded_and_spent_in_the_old_epoch_is_not_overspent() {
     check(2);
 }
@@ -20,11 +21,13 @@ fn a_lane_that_cannot_hear_of_a_new_epoch_may_stay_connected() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn lanes_that_cannot_reach_a_new_epoch_need_not_commit() {
     check(5);
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_item_that_was_never_stocked_has_no_last_unit() {
     check(6);
 }

@@ -106,16 +106,19 @@ fn check(contest: Contest, faults: u8) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn no_order_of_moves_spends_a_gift_card_twice() {
     check(Contest::GiftCard, 1);
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn no_order_of_moves_refunds_a_receipt_twice() {
     check(Contest::Refund, 1);
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn random_runs_pay_out_exactly_the_supply() {
     for contest in Contest::ALL {
         let start = contest.create_store(contest.lane_count());

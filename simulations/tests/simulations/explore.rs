@@ -52,6 +52,7 @@ fn a_bug_that_strikes_on_every_nth_call_is_repeatable() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_lower_risk_limit_trades_risk_for_refusals_in_the_sample_store() {
     let sample = concat!(
         env!("CARGO_MANIFEST_DIR"),

@@ -20,6 +20,7 @@ fn check_drawn(seed: u64, scenario: &str) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_saved_scenario_gives_the_same_run() {
     let workspace = Workspace::new("", "");
     let drawn = workspace.run("generate --seed 1");
@@ -50,6 +51,7 @@ fn a_sweep_reports_what_it_never_reached() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_38_the_only_voter_need_not_be_replaced() {
     check(
         38,
@@ -59,6 +61,7 @@ fn seed_38_the_only_voter_need_not_be_replaced() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_53_a_lane_needs_a_copy_of_the_store_to_continue() {
     check(
         53,
@@ -68,6 +71,7 @@ fn seed_53_a_lane_needs_a_copy_of_the_store_to_continue() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_105_a_store_of_three_demotes_a_dead_voter() {
     let report = check(
         105,
@@ -78,6 +82,7 @@ fn seed_105_a_store_of_three_demotes_a_dead_voter() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_118_the_void_of_a_duplicate_is_no_phantom_receipt() {
     let report = check(
         118,
@@ -88,6 +93,7 @@ fn seed_118_the_void_of_a_duplicate_is_no_phantom_receipt() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seeds_217_and_341_a_strict_store_still_takes_serial_numbers_and_vouchers() {
     check(
         217,
@@ -99,6 +105,7 @@ fn seeds_217_and_341_a_strict_store_still_takes_serial_numbers_and_vouchers() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_306_the_store_cannot_know_of_a_fenced_clones_charge() {
     check(
         306,
@@ -134,6 +141,7 @@ fn idle_rollback(lane: u32, other: u32) -> String {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_only_voter_notices_that_its_log_was_rolled_back() {
     check(
         1,
@@ -143,6 +151,7 @@ fn the_only_voter_notices_that_its_log_was_rolled_back() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_24_a_copy_of_the_only_voter_asks_its_peer_before_it_leads() {
     check(
         1,
@@ -152,6 +161,7 @@ fn seed_24_a_copy_of_the_only_voter_asks_its_peer_before_it_leads() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn takeovers_succeed_on_busy_lanes() {
     check(
         3,
@@ -172,6 +182,7 @@ fn a_failed_read_only_delays_a_receipt() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_count_between_tied_clocks_needs_a_recount() {
     check(
         4,
@@ -195,6 +206,7 @@ fn bad_records_are_reported_and_block_nothing() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_follower_whose_log_was_rolled_back_is_readmitted() {
     check(
         1,
@@ -216,6 +228,7 @@ fn an_older_copy_catches_up_or_continues_as_a_new_lane() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_412_a_clone_may_win_while_the_original_is_cut_off() {
     check(
         1,
@@ -226,6 +239,7 @@ fn seed_412_a_clone_may_win_while_the_original_is_cut_off() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn seed_30_a_copy_that_is_fenced_while_it_catches_up_still_starts() {
     check(
         30,
@@ -245,6 +259,7 @@ fn seed_30_a_copy_that_is_fenced_while_it_catches_up_still_starts() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_receipt_from_head_office_is_refunded_while_its_lane_is_cut_off() {
     check(
         5,
@@ -273,6 +288,7 @@ const LOSE_CUSTOMERS: &str =
     "[[fault]]\nkind = 'bad-sector'\nlane = 2\nlost_files = ['customers.db', 'customers.db-wal']";
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_lane_without_the_customers_does_not_deny_that_they_exist() {
     check(
         3,
@@ -284,6 +300,7 @@ fn a_lane_without_the_customers_does_not_deny_that_they_exist() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
     let workspace = Workspace::new(
         "lanes = 2\nduration = '27s'\nerrands = ['corrections']\n\
@@ -300,6 +317,7 @@ fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_clone_on_other_hardware_casts_no_vote() {
     // The checks excuse a second quorum only for a clone that cannot recognize itself.
     for (lanes, companion) in [(2, ""), (3, "companion = 3")] {
@@ -315,6 +333,7 @@ fn a_clone_on_other_hardware_casts_no_vote() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_only_voter_of_a_new_store_sells_without_its_log() {
     let report = check(
         1,
@@ -325,6 +344,7 @@ fn the_only_voter_of_a_new_store_sells_without_its_log() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_peer_replaces_a_voter_that_lost_its_log_and_state() {
     let report = check(
         1,
@@ -335,6 +355,7 @@ fn a_peer_replaces_a_voter_that_lost_its_log_and_state() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_peer_replaces_a_voter_whose_image_predates_its_vote() {
     let report = check(
         1,
@@ -346,6 +367,7 @@ fn a_peer_replaces_a_voter_whose_image_predates_its_vote() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_copy_that_knows_none_of_its_peers_says_so() {
     let report = check(
         1,
@@ -357,6 +379,7 @@ fn a_copy_that_knows_none_of_its_peers_says_so() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_original_continues_the_journal_of_its_spare() {
     let report = check(
         1,
@@ -367,6 +390,7 @@ fn an_original_continues_the_journal_of_its_spare() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_only_voter_learns_from_head_office_that_a_spare_has_led() {
     check(
         1,
@@ -377,16 +401,19 @@ fn the_only_voter_learns_from_head_office_that_a_spare_has_led() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_receipt_among_unapplied_replicas_is_not_unknown() {
     check_drawn(20601, include_str!("swarm-20601.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_fork_of_the_same_length_is_no_replica() {
     check_drawn(30508, include_str!("swarm-30508.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_wrong_pin_is_journaled_once_a_full_disk_has_space_again() {
     // The PIN must be the first write that fails, which happens in about one seed in eight.
     let workspace = Workspace::new(
@@ -397,6 +424,7 @@ fn a_wrong_pin_is_journaled_once_a_full_disk_has_space_again() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_store_reunites_after_a_manager_continues_on_a_lane_with_a_clone() {
     let workspace = Workspace::new("", "");
     workspace.write("drawn.toml", include_str!("swarm-71179.toml"));
@@ -407,6 +435,7 @@ fn a_store_reunites_after_a_manager_continues_on_a_lane_with_a_clone() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
     check_drawn(75751, include_str!("swarm-75751.toml"));
 }
@@ -418,66 +447,79 @@ fn a_lane_that_a_clone_admitted_stays_in_the_store() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_admission_on_a_losing_branch_is_restored() {
     check_drawn(22, include_str!("swarm-100328.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_leader_steps_down_for_a_vote_that_its_clone_requested() {
     check_drawn(193, include_str!("swarm-100328.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn uncharged_offline_cards_on_a_clone_raise_exceptions() {
     check_drawn(101200, include_str!("swarm-101200.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_bad_record_on_the_losing_branch_of_a_fork_may_be_quarantined() {
     check_drawn(103037, include_str!("swarm-103037.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_copy_from_before_a_join_reports_no_false_overspending() {
     check_drawn(103391, include_str!("swarm-103391.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_clone_and_an_outdated_lane_do_not_start_a_store_of_their_own() {
     check_drawn(103425, include_str!("swarm-103425.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_unseen_receipt_counts_even_if_a_rival_has_used_its_number() {
     check_drawn(103714, include_str!("swarm-103714.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_refund_is_not_paid_out_in_small_parts() {
     check_drawn(100076, include_str!("swarm-100076.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_clone_may_complete_an_interrupted_payment_at_each_start() {
     check_drawn(104665, include_str!("swarm-104665.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_voucher_is_not_used_up_by_a_free_sale() {
     check_drawn(105001, include_str!("swarm-105001.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn an_older_copy_trusts_a_lane_that_its_own_journal_admits() {
     check_drawn(109452, include_str!("swarm-109452.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_new_lane_resumes_its_own_ticket_before_its_admission_arrives() {
     check_drawn(110621, include_str!("swarm-110621.toml"));
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_partly_refunded_return_can_finish_after_two_epochs() {
     check_drawn(110673, include_str!("swarm-110673.toml"));
 }

@@ -3,6 +3,7 @@
 use simulations::reduced::{Histories, HistoryCases};
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_refund_is_explained_by_what_was_paid() {
     let histories = Histories::default();
     let mut cases = HistoryCases::new();

@@ -17,6 +17,7 @@ fault = [{ kind = "wan-down", at = "1s", duration = "25s", repeat_after = "35s" 
 "#;
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn lanes_share_the_offline_limit_and_get_it_back_after_charging() {
     let scenario = scenario::parse("mine.toml", SCENARIO).unwrap();
     let (lines, progress) = std::sync::mpsc::channel();

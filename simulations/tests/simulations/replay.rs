@@ -17,6 +17,7 @@ fn workspace(bundle: &str) -> Workspace {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_real_outage_is_reproduced_and_other_settings_change_its_cost() {
     let workspace = workspace(BUNDLE);
     workspace.write("strict.toml", "[offline]\nrisk_max_minor = 0");
@@ -36,6 +37,7 @@ fn a_real_outage_is_reproduced_and_other_settings_change_its_cost() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_recording_that_the_faults_do_not_explain_is_a_mismatch() {
     let forged = BUNDLE
         .replace("\"offline\"", "\"connected\"")

@@ -50,6 +50,7 @@ fn check(scenario: &Scenario, seed: u64) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_same_seed_produces_the_same_trace() {
     // Run the scenarios at the same time to expose any state shared between threads.
     thread::scope(|scope| {

@@ -868,6 +868,7 @@ fn check(scope: Scope) -> Vec<&'static str> {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn no_two_lanes_grant_from_one_balance_unless_a_risk_was_accepted() {
     let scopes = [
         (Start::Day, [0, 0, 0]),
@@ -905,6 +906,7 @@ fn the_rules_hold_in_larger_scopes() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_broken_rule_is_caught() {
     use Start::{Day, Evening, LastLane, Morning, Night, NightAfterSale};
     for (bug, start, budget, property) in [

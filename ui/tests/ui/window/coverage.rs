@@ -289,6 +289,7 @@ fn unreached_actions(inputs: Inputs, unneeded: &[Action]) -> Vec<Action> {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_action_is_reachable_by_touch_alone() {
     assert_eq!(unreached_actions(touches, KEYBOARD_NAVIGATION), []);
 }

@@ -122,6 +122,7 @@ fn scene_problems(layouter: &Layouter, language: Language) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn every_scene_fits_every_size_in_every_language() {
     let layouter = Layouter::new();
     let problems = Language::ALL

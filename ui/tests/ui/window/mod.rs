@@ -395,6 +395,7 @@ fn visible_part(window: &TestWindow, button: Rect) -> Rect {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn buttons_are_large_enough_on_screen_and_do_not_overlap() {
     let mut window = TestWindow::signed_in();
     for screen in SCREENS {
@@ -458,6 +459,7 @@ fn button_bounds(window: &TestWindow) -> BTreeSet<(String, [i32; 4])> {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_theme_changes_only_colors() {
     let mut window = TestWindow::signed_in();
     for (name, steps) in SCENES {

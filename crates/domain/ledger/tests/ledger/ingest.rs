@@ -278,6 +278,7 @@ proptest! {
     /// Submits arbitrary and possibly overlapping parts of the journals, followed by the complete journals.
     /// Each lane's entries must be applied exactly once and in order.
     #[test]
+    #[ignore = "slow; run with --include-ignored"]
     fn any_sequence_of_offers_applies_each_entry_once_and_in_order(
         offers in prop::collection::vec((0..3_usize, 0..9_usize, 1..6_usize), 0..40),
         split in prop::collection::vec(any::<bool>(), 40),

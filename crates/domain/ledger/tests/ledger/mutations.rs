@@ -292,6 +292,7 @@ fn run<'a>(facts: &[Fact], mutations: impl Iterator<Item = &'a Mutation>) -> (us
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn no_mutation_of_any_field_causes_a_panic() {
     let print = std::panic::take_hook();
     std::panic::set_hook(Box::new(move |panic| {

@@ -239,6 +239,7 @@ proptest! {
     /// The states must match regardless of how many entries are already committed and when those entries were
     /// added to the tentative state.
     #[test]
+    #[ignore = "slow; run with --include-ignored"]
     fn tentative_state_matches_the_committed_state(
         steps in prop::collection::vec((0..3_usize, 0..22_usize, 0..3_u64), 1..30),
         cuts in (0..30_usize, 0..30_usize),

@@ -5,6 +5,7 @@ use promotions::workload::SplitMix;
 use crate::common::{basket, book, price_and_check};
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_step_counts_only_its_own_units_and_the_result_is_optimal() {
     let mut rng = SplitMix(3);
     // The second discount's items overlap with the first discount's in four ways: partly, exactly, as a

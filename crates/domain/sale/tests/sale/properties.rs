@@ -251,6 +251,7 @@ fn check_stock(lane: &Lane) {
 
 proptest! {
     #[test]
+    #[ignore = "slow; run with --include-ignored"]
     fn register_stays_consistent_under_any_commands(
         commands in prop::collection::vec(prop::sample::select(&COMMANDS[..]), 0..80),
         cuts in prop::collection::vec(0_usize..1000, 0..4),

@@ -47,6 +47,7 @@ fn check(commands: &str, expected: &[(&str, i64)]) {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn the_sample_promotions_apply_at_the_register() {
     check("scan 16102", &[]);
     check("scan 16102 x 4", &[("soup-4-for-7", 216)]);

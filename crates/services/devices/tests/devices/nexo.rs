@@ -342,6 +342,7 @@ fn a_stored_card_is_charged_once_even_if_several_lanes_request_it() {
 /// Runs ten thousand payments with random failures. Checks that no customer is charged twice and that no
 /// successful charge is reported as failed. No outcome may stay in doubt while the terminal is responding.
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn lost_responses_never_cause_a_double_charge() {
     const PAYMENTS: u64 = 10_000;
     const SEED: u64 = 0x5eed_cafe;

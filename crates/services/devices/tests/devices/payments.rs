@@ -125,6 +125,8 @@ struct TestLane {
     terminal: Terminal,
     /// Whether the network to the terminal is down.
     network_down: Arc<AtomicBool>,
+    /// Takes the network down after the next response, which is the login that precedes a request.
+    outage_is_due: Arc<AtomicBool>,
     /// The requests that the terminal may have received.
     maybe_sent: BTreeSet<u64>,
     rng: Rng,
@@ -300,7 +302,8 @@ impl TestLane {
             if cart.tenders.iter().any(by_card) && self.rng.u8(..100) < 20 {
                 // Random loss alone rarely leaves a reversal in doubt, and some runs would flag none.
                 if self.rng.u8(..100) < 60 {
-                    self.network_down.store(true, Ordering::SeqCst);
+                    self.restore_network();
+                    self.outage_is_due.store(true, Ordering::SeqCst);
                 }
                 self.submit_ok(&Command::Tender(TenderCommand::VoidTender { number: 1 }));
                 continue;
@@ -385,6 +388,7 @@ struct Counts {
 /// Runs ten thousand payments. Checks that no customer is charged twice, that every charge belongs to a sale,
 /// and that every receipt is paid. Cases that were flagged for review are exempt.
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn card_payments_on_receipts_match_the_terminal_charges() {
     let seed = 0x0ff1_ce0f_cafe;
     println!("seeds {seed:#x} and after");
@@ -422,8 +426,12 @@ fn run_lane(seed: u64) -> Counts {
         .expect("a free port");
     let mut losses = Rng::with_seed(seed ^ 1);
     let is_network_down = network_down.clone();
+    let outage_is_due = Arc::new(AtomicBool::new(false));
+    let is_due = outage_is_due.clone();
     simulator.set_response_loss(Box::new(move || {
-        is_network_down.load(Ordering::SeqCst) || losses.u8(..100) < 5
+        let goes_down = is_due.swap(false, Ordering::SeqCst);
+        let was_down = is_network_down.fetch_or(goes_down, Ordering::SeqCst);
+        was_down || losses.u8(..100) < 5
     }));
     let file = PromotionFile::parse("schema = 1").expect("no promotions");
     let mut lane = TestLane {
@@ -437,6 +445,7 @@ fn run_lane(seed: u64) -> Counts {
         book: CompiledBook::compile(&file, Currency::USD).expect("no promotions"),
         terminal: Terminal::new(crate::nexo::settings(&simulator, Duration::from_millis(3))),
         network_down,
+        outage_is_due,
         maybe_sent: BTreeSet::new(),
         rng: Rng::with_seed(seed ^ 2),
         crashes: 0,

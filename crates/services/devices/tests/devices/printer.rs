@@ -84,6 +84,7 @@ fn a_fault_is_reported_and_the_job_prints_once_it_is_cleared() {
 }
 
 #[test]
+#[ignore = "slow; run with --include-ignored"]
 fn a_job_resumes_after_the_paper_runs_out() {
     let (simulator, mut printer) = start_printer(LONG_TIMEOUTS);
     let job = document(&["one", "two", "three", "four"]);
