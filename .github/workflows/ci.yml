@@ -19,7 +19,17 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup component add clippy rustfmt
+      - uses: taiki-e/install-action@nextest
       - run: .ci/run
+
+  # The README's commands, with only Rust and a C compiler, and without the gate's build settings.
+  readme:
+    runs-on: ubuntu-latest
+    container: rust:1.95-slim-bookworm
+    steps:
+      - uses: actions/checkout@v4
+      - run: cargo run
+      - run: cargo test --workspace
 
   # The gate builds without these features to save time, but packages enable them.
   package-features:
@@ -28,7 +38,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup component add clippy
-      - run: cargo clippy --features accessibility,wayland -- -D warnings
+      - run: cargo clippy --no-default-features --features accessibility,wayland -- -D warnings
 
   # Registers run Linux, but the demo and the simulator must also build on an engineer's laptop.
   laptops:
