@@ -60,14 +60,16 @@ fn cost_minor(item: &Item) -> i64 {
     item.price.minor() * (57 + spread as i64) / 100
 }
 
-fn is_staple(item: &Item) -> bool {
+/// Returns whether the history sells this item.
+pub fn is_staple(item: &Item) -> bool {
     let is_plain =
         item.selling.is_default() && item.age_min.is_none() && !item.sold_by.is_measured();
     is_plain && STAPLES.contains(&item.id.0.as_str())
 }
 
-/// Returns the sample item file with costs and opening stock. The staples get theirs from deliveries instead.
-pub fn items_with_stock() -> String {
+/// Returns a file of the wanted sample items, with costs and opening stock. The staples get theirs from
+/// deliveries instead.
+pub fn items_with_stock(is_wanted: fn(&Item) -> bool) -> String {
     let items = sample::items();
     let items = BTreeMap::from_iter(items.iter().map(|item| (item.id.0.as_str(), item)));
     let mut rng = Rng::with_seed(crate::SEED);
@@ -76,6 +78,7 @@ pub fn items_with_stock() -> String {
     let mut text = format!("{},cost,stock,min_stock\n", rows.next().unwrap_or_default());
     for row in rows {
         let _ = match row.split(',').next().and_then(|id| items.get(id)) {
+            Some(item) if !is_wanted(item) => continue,
             Some(item) if is_staple(item) => writeln!(text, "{row},,,{STAPLE_MIN_STOCK}"),
             Some(item) if item.selling.is_default() => {
                 let cost = format_cents(cost_minor(item));

@@ -1,5 +1,5 @@
-//! Sets up the demo store: starts head office and the existing lanes, imports the catalog while more lanes
-//! join, and then starts those. The window shows a progress screen until all of that is done.
+//! Sets up the demo store: starts head office and the existing lanes, joins more lanes, and imports the items
+//! while those start. The window shows a progress screen until all of that is done.
 //!
 //! Each step is skipped if it is already done, so an interrupted setup continues on the next run. The
 //! exception is the sample history, which only the run that creates the store adds.
@@ -37,8 +37,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// The sample files that are still imported when the user supplies a catalog.
 const NON_CATALOG_FILES: [&str; 4] = ["settings", "taxes", "employees", "customers"];
+/// The sample files that the history needs, besides the items that it sells.
+const PRICING_FILES: [&str; 2] = ["departments", "promotions"];
 /// The other sample files, in dependency order.
-const CATALOG_FILES: [&str; 4] = ["departments", "items", "recalls", "promotions"];
+const ITEM_FILES: [&str; 2] = ["items", "recalls"];
 
 /// The result of the setup.
 pub struct SetupResult {
@@ -70,7 +72,7 @@ pub async fn set_up_store(
     if is_new {
         create_store(demo_root).await?;
     }
-    start_lanes(demo_root, &mut fleet.lanes).await?;
+    start_lanes(&mut fleet.lanes).await?;
 
     begin(DemoStep::Importing, "Importing …")?;
     let client = client(&fleet.lanes[0])?;
@@ -79,26 +81,46 @@ pub async fn set_up_store(
 
     // Joining needs a commit, so it must not queue behind a catalog of unknown size.
     let has_own_catalog = args.catalog.is_some() || demo_root.has_custom_catalog();
-    let kinds: &[&str] = if has_own_catalog { &[] } else { &CATALOG_FILES };
+    let kinds: &[&str] = if has_own_catalog { &[] } else { &PRICING_FILES };
     tokio::try_join!(
         join_new_lanes(fleet, &client),
-        import_samples(demo_root, &client, kinds, days > 0, console),
+        import_samples(demo_root, &client, kinds, false, console),
     )?;
+    if days > 0 {
+        let staples = history::items_with_stock(history::is_staple).into_bytes();
+        import(&client, "items", staples, "sample items", console).await?;
+    }
     if let Some(path) = &args.catalog {
         import_catalog(demo_root, &client, path, console).await?;
     }
     if is_new {
-        // Otherwise the new lanes would apply the catalog twice: tentatively, and again once it is committed.
-        wait_for_lane(&fleet.lanes[0], |status| status.unreplicated_entries == 0).await?;
+        // The history reads the committed state. The new lanes would also apply a large catalog twice:
+        // tentatively, and again once it is committed.
+        wait_for_lane(&fleet.lanes[0], is_replicated).await?;
     }
 
-    if days > 0 {
+    // A new lane spends its first seconds ruling out clones of its peers, which is enough to import the items.
+    let kinds: &[&str] = if has_own_catalog { &[] } else { &ITEM_FILES };
+    tokio::try_join!(
+        start_with_history(&mut fleet.lanes, days, console),
+        import_samples(demo_root, &client, kinds, days > 0, console),
+    )?;
+    if is_new {
+        wait_for_lane(&fleet.lanes[0], is_replicated).await?;
+    }
+
+    if days > 0
+        && let Some(last) = fleet.lanes.last()
+    {
         begin(DemoStep::AddingHistory, "Adding sample sales …")?;
-        add_history(demo_root, fleet, days, console).await?;
+        ensure!(
+            wait_for_lane(last, is_replicated).await?,
+            "{} has stopped making progress: try --fresh",
+            last.process.title
+        );
     }
 
     begin(DemoStep::Connecting, "Connecting the lanes …")?;
-    start_lanes(demo_root, &mut fleet.lanes).await?;
     let is_connected = wait_until_connected(fleet).await?;
     console.clear_progress();
     if !is_connected {
@@ -134,33 +156,30 @@ pub async fn office_links(demo_root: &DemoDir, fleet: &Fleet) -> String {
     )
 }
 
-/// Writes the sample history to the last lane's journal, while the other lanes start and catch up.
-async fn add_history(
-    demo_root: &DemoDir,
-    fleet: &mut Fleet,
+/// Starts the new lanes. The last one first gets `days` of sample history written to its journal.
+async fn start_with_history(
+    lanes: &mut [FleetMember],
     days: u16,
     console: &DemoConsole,
 ) -> anyhow::Result<()> {
-    let [founder, others @ .., last] = &mut fleet.lanes[..] else {
-        return Ok(());
-    };
-
-    let (started, written) = tokio::join!(
-        start_lanes(demo_root, others),
-        history::write(&founder.dir, &last.dir, days)
-    );
-    started?;
-    if let Err(error) = written {
-        console.print_line(&format!("The sample history is incomplete: {error:#}"));
+    if days > 0
+        && let [founder, others @ .., last] = &mut *lanes
+    {
+        let (started, written) = tokio::join!(
+            start_lanes(others),
+            history::write(&founder.dir, &last.dir, days)
+        );
+        started?;
+        if let Err(error) = written {
+            console.print_line(&format!("The sample history is incomplete: {error:#}"));
+        }
     }
 
-    start_lanes(demo_root, std::slice::from_mut(last)).await?;
-    ensure!(
-        wait_for_lane(last, |status| status.unreplicated_entries == 0).await?,
-        "{} has stopped making progress: try --fresh",
-        last.process.title
-    );
-    Ok(())
+    start_lanes(lanes).await
+}
+
+fn is_replicated(status: &LaneStatus) -> bool {
+    status.unreplicated_entries == 0
 }
 
 /// Waits for any lanes left over from a killed demo to exit. Fails if a lane keeps running, which means that
@@ -250,10 +269,10 @@ async fn create_store(demo_root: &DemoDir) -> anyhow::Result<()> {
 }
 
 /// Starts those of `lanes` that have joined the store and are not running, and waits until they respond.
-async fn start_lanes(demo_root: &DemoDir, lanes: &mut [FleetMember]) -> anyhow::Result<()> {
+async fn start_lanes(lanes: &mut [FleetMember]) -> anyhow::Result<()> {
     let mut started = Vec::new();
     for member in lanes {
-        if demo_root.has_lane(member.number) && member.process.pid().is_none() {
+        if member.dir.join(lane::LANE_FILE).exists() && member.process.pid().is_none() {
             member.start()?;
             started.push(member);
         }
@@ -318,7 +337,7 @@ async fn import_samples(
         }
 
         let text = if kind == "items" && with_stock {
-            history::items_with_stock()
+            history::items_with_stock(|item| !history::is_staple(item))
         } else {
             sample::file_text(kind).to_owned()
         };
