@@ -194,6 +194,56 @@ async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     assert_eq!(lane.status().await.exceptions, 0);
 }
 
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn offline_card_payments_on_all_lanes_share_the_store_limit() {
+    let terminals = [simulator(Vec::new()), simulator(Vec::new())];
+    let mut store = start_store(2, false).await;
+    // Make the lanes refuse offline cards instead of accepting them at the store's own risk. Otherwise, a
+    // lane whose reservation arrives late could accept the second card.
+    let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
+    store.lanes[0].import("settings", settings).await;
+    for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
+        terminal.set_unreachable(true);
+        restart_with_terminal(lane, &terminal.address().to_string()).await;
+    }
+    store.wait_connected().await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    // Returns whether the lane accepts a card payment of 6.00 within a few tries.
+    let accepts_card = async |lane: &Lane| {
+        if lane.view().await.register.cart.is_none() {
+            scan_for_a_card(lane).await;
+            scan_for_a_card(lane).await;
+        }
+        for _ in 0..5 {
+            lane.run_commands("with card 6.00").await;
+            lane.wait_for_terminal().await;
+            if !lane
+                .view()
+                .await
+                .register
+                .cart
+                .expect("a sale")
+                .tenders
+                .is_empty()
+            {
+                return true;
+            }
+        }
+        false
+    };
+    assert!(accepts_card(&store.lanes[0]).await);
+    assert!(
+        !accepts_card(&store.lanes[1]).await,
+        "an open sale holds the first 6.00"
+    );
+    store.lanes[0].execute(CASH).await;
+    assert!(
+        !accepts_card(&store.lanes[1]).await,
+        "the receipt still holds the first 6.00"
+    );
+}
+
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn the_simulated_terminal_follows_its_commands() {

@@ -5,6 +5,7 @@ mod backup;
 mod bad_entries;
 mod bad_input;
 mod cards;
+mod closing_time;
 mod crash;
 mod customers;
 mod day;
