@@ -6,6 +6,7 @@ use std::sync::LazyLock;
 
 use api::{CommandOutput, LaneProblem};
 use catalog::EmployeeId;
+use devices::nexo::{PaymentBehavior, Simulator};
 use harness::Launcher;
 use harness::processes::Process;
 use model::{Event, Pin, Receipt, Refusal, SaleEvent};
@@ -129,9 +130,14 @@ pub fn run_hq_command(store: &Store, arguments: &[&str]) -> (i32, Value) {
 /// Appends the credentials of the sample store's first manager to `arguments`. `arguments[1]` must be a
 /// lane's data directory.
 pub fn with_manager_auth<'a>(arguments: &[&'a str]) -> Vec<&'a str> {
+    with_manager_pin(arguments, &sample::employee(Role::Manager).pin)
+}
+
+/// Like [`with_manager_auth`], with a PIN that may be wrong.
+pub fn with_manager_pin<'a>(arguments: &[&'a str], pin: &str) -> Vec<&'a str> {
     let file = Path::new(arguments[1]).with_extension("manager-pin");
     let manager = sample::employee(Role::Manager);
-    std::fs::write(&file, manager.pin).expect("the temporary folder can be written");
+    std::fs::write(&file, pin).expect("the temporary folder can be written");
 
     let number: &str = manager.number.leak();
     let file: &str = path_str(&file).to_owned().leak();
@@ -165,6 +171,33 @@ pub fn api_request(lane: &Lane, method: reqwest::Method, path: &str) -> reqwest:
     http()
         .request(method, address.url + path)
         .bearer_auth(token.trim())
+}
+
+/// Asserts that a value's text contains every part, and shows the text if not.
+macro_rules! assert_contains {
+    ($value:expr, $($part:expr),+) => {{
+        let text = ToString::to_string(&$value);
+        $(assert!(text.contains($part), "{:?} is not in: {text}", $part);)+
+    }};
+}
+pub(crate) use assert_contains;
+
+pub fn stderr_of(output: &Output) -> String {
+    String::from_utf8_lossy(&output.stderr).into_owned()
+}
+
+pub fn identity(dir: &Path) -> lane::Identity {
+    let bytes = std::fs::read(dir.join(lane::LANE_FILE)).expect("an identity");
+    lane::Identity::parse(bytes).expect("an identity")
+}
+
+/// Returns the options with which a lane finds its store without multicast.
+pub fn peer_options(addresses: &[String]) -> Vec<&str> {
+    Vec::from_iter(addresses.iter().flat_map(|address| ["--peer", address]))
+}
+
+pub fn approving_terminal() -> Simulator {
+    Simulator::start(0, Box::new(|_| PaymentBehavior::Approve)).expect("a free port")
 }
 
 pub fn send_signal(pid: u32, signal: Signal) {

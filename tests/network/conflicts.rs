@@ -144,13 +144,10 @@ async fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
     .await;
     store.assert_consistent().await;
     let exceptions = open_exceptions(one);
-    assert!(
-        exceptions.contains("Registers 1 and 3 both changed the phone of customer 500002"),
-        "{exceptions}"
-    );
-    assert!(
-        exceptions.contains("The last Kettle (item kettle) was sold twice"),
-        "{exceptions}"
+    assert_contains!(
+        exceptions,
+        "Registers 1 and 3 both changed the phone of customer 500002",
+        "The last Kettle (item kettle) was sold twice"
     );
     assert_eq!(count_exceptions(&exceptions), 3, "{exceptions}");
     assert_eq!(

@@ -60,10 +60,10 @@ async fn a_lane_without_a_quorum_uploads_and_reports_what_is_missing() {
     }
     lane.wait_for_status("the outage is shown", |status| status.hq.problem.is_some())
         .await;
-    let printed = lane.run_cli("status", &[]);
-    assert!(
-        printed.contains("lacks 4 sales") && printed.contains("cannot be reached"),
-        "{printed}"
+    assert_contains!(
+        lane.run_cli("status", &[]),
+        "lacks 4 sales",
+        "cannot be reached"
     );
 
     store.lan.heal();

@@ -157,10 +157,7 @@ async fn risks_are_recorded_and_a_manager_settles_the_resulting_exceptions() {
     store.assert_consistent().await;
 
     let exceptions = wait_for_exception(other, "Offer last exceeded its limit of 1 by 1").await;
-    assert!(
-        exceptions.contains("was overspent by 25.00"),
-        "{exceptions}"
-    );
+    assert_contains!(exceptions, "was overspent by 25.00");
     assert_eq!(count_exceptions(&exceptions), 2, "{exceptions}");
     for number in 1..=2 {
         let path = format!("/v1/exceptions/{number}/settle");
@@ -219,10 +216,7 @@ async fn ordered_and_serialized_items_are_sold_once() {
     other.complete_sale("sell tv no SN-1 / risk cash").await;
     let exceptions =
         wait_for_exception(other, "Serial number SN-1 of item tv was sold twice").await;
-    assert!(
-        exceptions.contains("The amount at stake is"),
-        "{exceptions}"
-    );
+    assert_contains!(exceptions, "The amount at stake is");
 }
 
 #[tokio::test]
@@ -240,8 +234,5 @@ async fn the_exception_for_a_coupon_used_twice_states_the_amount() {
         .await;
     store.lan.heal();
     let exceptions = wait_for_exception(other, "SAVE:17 was used twice").await;
-    assert!(
-        exceptions.contains("The amount at stake is 1.00"),
-        "{exceptions}"
-    );
+    assert_contains!(exceptions, "The amount at stake is 1.00");
 }

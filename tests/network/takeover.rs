@@ -218,7 +218,7 @@ async fn an_unreachable_lane_is_reported_and_gives_up_its_sale_when_it_returns()
         "9.60 is on both",
         "has 9.60 that belongs to the customer",
     ] {
-        assert!(exceptions.contains(words), "{exceptions}");
+        assert_contains!(exceptions, words);
     }
 
     // An offline lane completes a sale. Meanwhile, another lane takes over the same sale and voids it.

@@ -183,6 +183,5 @@ fn the_accessibility_check_finds_an_unlabeled_field() {
     };
     browser.eval("document.body.innerHTML = '<input>'");
     browser.call("Runtime.evaluate", json!({ "expression": axe }));
-    let problems = browser.eval(AXE_RUN).to_string();
-    assert!(problems.contains("label: <input>"), "{problems}");
+    assert_contains!(browser.eval(AXE_RUN), "label: <input>");
 }

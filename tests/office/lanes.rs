@@ -92,10 +92,7 @@ async fn a_session_and_its_changes_survive_the_serving_lane() {
     browser.expect("from $12.22 to $11.11");
     assert_eq!(scanned_price(other).await, 1111);
     let page = post_price(&browser, "13.33", "");
-    assert!(
-        page.contains("other registers get it when they reconnect"),
-        "{page}"
-    );
+    assert_contains!(page, "other registers get it when they reconnect");
     assert_eq!(scanned_price(other).await, 1333);
     browser.expect_at("/receipts", &format!("{}-000003", 2 - serving));
     browser.expect_at("/lanes/timeline", "Sales: 3");

@@ -40,13 +40,10 @@ fn read_reports(browser: &Browser) -> Vec<String> {
     browser.click("Best sellers");
     browser.expect("Zinc <b>Kettle</b> 2 57.60");
     let items = export(browser);
-    assert!(
-        items.contains(",2,86.40,0.00,28.80,57.60,0.00,28.80,50.0,K1"),
-        "{items}"
-    );
-    assert!(
-        items.contains("Zebra Mug,1,6.50,0.00,0.00,6.50,0.00,,,M1"),
-        "{items}"
+    assert_contains!(
+        items,
+        ",2,86.40,0.00,28.80,57.60,0.00,28.80,50.0,K1",
+        "Zebra Mug,1,6.50,0.00,0.00,6.50,0.00,,,M1"
     );
     browser.click("css:.date-menu summary");
     browser.fill("From", "2025-01-10");

@@ -4,8 +4,8 @@ use std::path::Path;
 use std::sync::Arc;
 
 use api::LaneProblem;
-use ledger::{Entry, EntryBody, Fact};
-use model::{Event, Receipt, SaleEvent};
+use ledger::{Entry, EntryBody};
+use model::Receipt;
 use money::{Currency, Money};
 use storage::{FileDisk, Journal};
 
@@ -21,15 +21,10 @@ async fn forge_receipt(dir: &Path, mut receipt: Receipt) -> Receipt {
     let (journal, _) = Journal::open(disk, identity.store).expect("a journal");
     let head = journal.head(identity.lane);
     let last = journal.read(identity.lane, head.next_seq - 1, 1, 1);
-    let event = Event::Sale(SaleEvent::Completed {
-        cart: receipt.cart,
-        receipt: Box::new(receipt.clone()),
-    });
-    let request = None;
     let entry = Entry::from_body(&EntryBody {
         seq: head.next_seq,
         prev: head.hash,
-        fact: Fact::Register { event, request },
+        fact: testkit::journals::completed_fact(receipt.clone()),
         ..last.expect("an entry")[0].body().expect("a body")
     });
     journal.append(vec![entry]).await.expect("it is appended");
@@ -52,8 +47,7 @@ async fn call_head_office(store: &Store, path: &str) -> String {
 async fn wait_for_exception(lane: &Lane, words: &str) {
     lane.wait_for_status("an exception is raised", |status| status.exceptions > 0)
         .await;
-    let exceptions = lane.get_json("/v1/exceptions").await;
-    assert!(exceptions.to_string().contains(words), "{exceptions:#}");
+    assert_contains!(lane.get_json("/v1/exceptions").await, words);
 }
 
 #[tokio::test]
@@ -78,8 +72,7 @@ async fn a_receipt_with_two_currencies_stops_no_lane_in_any_store() {
     store.wait_uploaded().await;
     assert_eq!(store.receipt_count().await, 3);
     store.assert_verified();
-    let quarantined = call_head_office(&store, "/v1/quarantine").await;
-    assert!(quarantined.contains(REASON), "{quarantined}");
+    assert_contains!(call_head_office(&store, "/v1/quarantine").await, REASON);
 
     let branch = store.start_branch().await;
     branch.lanes[0].sign_in().await;
@@ -124,10 +117,7 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
         lane.stop();
     }
     let log = store.lanes[0].log();
-    assert!(
-        log.contains(WARNING) && log.contains("behind the committed log"),
-        "{log}"
-    );
+    assert_contains!(log, WARNING, "behind the committed log");
     execute_sql("DROP TRIGGER stuck");
     store.lanes[0].restart().await;
     store.wait_replicated().await;

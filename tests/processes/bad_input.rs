@@ -9,10 +9,6 @@ use api::LaneProblem;
 
 use crate::common::*;
 
-fn stderr_of(output: &std::process::Output) -> String {
-    String::from_utf8_lossy(&output.stderr).into_owned()
-}
-
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
 async fn invalid_scans_files_and_codes_get_actionable_errors() {
@@ -24,16 +20,9 @@ async fn invalid_scans_files_and_codes_get_actionable_errors() {
         other => panic!("{other:?}"),
     };
     let unknown = refused(lane.try_execute(scan("4006381333931")).await);
-    assert!(
-        unknown.contains("No item has the code 4006381333931"),
-        "{unknown}"
-    );
+    assert_contains!(unknown, "No item has the code 4006381333931");
     let digit = refused(lane.try_execute(scan("4006381333932")).await);
-    assert!(digit.contains("check digit"), "{digit}");
-    assert!(
-        digit.contains("enter the number under the barcode"),
-        "{digit}"
-    );
+    assert_contains!(digit, "check digit", "enter the number under the barcode");
 
     check_malformed_csv(&store);
     check_currency_change(&store);
@@ -89,8 +78,7 @@ fn check_currency_change(store: &Store) {
         &file,
     ]));
     assert_eq!(refused.status.code(), Some(1));
-    let message = stderr_of(&refused);
-    assert!(message.contains("prices are in USD"), "{message}");
+    assert_contains!(stderr_of(&refused), "prices are in USD");
 }
 
 /// Checks that the API rejects every request that lacks the token stored in the lane's data directory.

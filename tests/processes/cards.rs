@@ -1,5 +1,6 @@
 //! Tests card payments, including failures of the lane and of its terminal.
 
+use std::fmt::Display;
 use std::io::{BufRead, BufReader, Read, Write};
 use std::process::Stdio;
 use std::time::Duration;
@@ -19,12 +20,12 @@ fn simulator(behaviors: Vec<PaymentBehavior>) -> Simulator {
     Simulator::start(0, script).expect("a free port")
 }
 
-async fn restart_with_terminal(lane: &mut Lane, address: &str) {
+async fn restart_with_terminal(lane: &mut Lane, address: impl Display) {
     start_with_terminal(lane, address).await;
     lane.sign_in().await;
 }
 
-async fn start_with_terminal(lane: &mut Lane, address: &str) {
+async fn start_with_terminal(lane: &mut Lane, address: impl Display) {
     let terminal = format!("POI-1@{address}");
     lane.reopen(&["--terminal", &terminal]).await;
 }
@@ -76,7 +77,7 @@ async fn m22_a_card_pays_over_tls_and_prompts_are_shown() {
     assert_paid_by_card(&receipt(lane, 1).await);
 
     let slow = simulator(vec![PaymentBehavior::Delay(Duration::from_secs(60))]);
-    start_with_terminal(lane, &slow.address().to_string()).await;
+    start_with_terminal(lane, slow.address()).await;
     scan_for_a_card(lane).await;
     lane.execute(CARD).await;
     lane.wait_for_view("the prompt", |view| {
@@ -96,7 +97,7 @@ async fn a_card_is_charged_once_despite_failures() {
         PaymentBehavior::Delay(Duration::from_secs(20)),
     ]);
     let mut store = start_store(1, false).await;
-    restart_with_terminal(&mut store.lanes[0], &simulator.address().to_string()).await;
+    restart_with_terminal(&mut store.lanes[0], simulator.address()).await;
     let lane = &mut store.lanes[0];
     scan_for_a_card(lane).await;
     let requested = lane.execute(CARD).await;
@@ -116,27 +117,18 @@ async fn a_card_is_charged_once_despite_failures() {
     })
     .await;
     lane.process.kill();
-    let terminal = format!("POI-1@{}", simulator.address());
-    lane.reopen(&["--terminal", &terminal]).await;
+    start_with_terminal(lane, simulator.address()).await;
     let paid = receipt(lane, 2).await;
     assert_paid_by_card(&paid);
     assert_eq!(simulator.charges().len(), 2);
     let path = format!("/v1/receipts/{}?format=text", paid.id);
-    let document = lane.get_text(&path).await;
-    assert!(document.contains("VISA **** 0119"), "{document}");
+    assert_contains!(lane.get_text(&path).await, "VISA **** 0119");
     let path = format!("/v1/receipts/{}?format=html", paid.id);
     let page = lane.get_text(&path).await;
     let title = format!("<title>Receipt {}</title>", paid.id);
-    assert!(
-        page.contains(&title) && page.contains("VISA **** 0119"),
-        "{page}"
-    );
+    assert_contains!(page, &title, "VISA **** 0119");
     let path = format!("/v1/receipts/{}?attachment=card-slip", paid.id);
-    let slip = lane.get_text(&path).await;
-    assert!(
-        slip.contains("CARD SLIP") && slip.contains("VISA **** 0119"),
-        "{slip}"
-    );
+    assert_contains!(lane.get_text(&path).await, "CARD SLIP", "VISA **** 0119");
     let path = format!("/v1/receipts/{}?format=paper", paid.id);
     assert!(lane.client.get_text(&path).await.is_err());
 }
@@ -151,14 +143,12 @@ async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     let settings = "[offline_cards.brands]\nvisa = 10000\n";
     store.lanes[0].import("settings", settings).await;
     let first = &mut store.lanes[0];
-    let terminal = format!("POI-1@{}", other.address());
     let overrides = "offline_cards_poll_ms=500,adopt_cards_after_ms=3000";
     first.launcher = launcher().env(overrides::ENV_VAR, overrides);
-    first.reopen(&["--terminal", &terminal]).await;
-    first.sign_in().await;
+    restart_with_terminal(first, other.address()).await;
     // Lane 1 must be known to be open, so that lane 2 hands the vote back to it.
     first.wait_replicated().await;
-    restart_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
+    restart_with_terminal(&mut store.lanes[1], read_by.address()).await;
     store.wait_connected().await;
     store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
 
@@ -168,8 +158,7 @@ async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     let paid = receipt(lane, 1).await;
     assert_paid_by_card(&paid);
     let path = format!("/v1/receipts/{}?format=text", paid.id);
-    let document = lane.get_text(&path).await;
-    assert!(document.contains("charged later"), "{document}");
+    assert_contains!(lane.get_text(&path).await, "charged later");
     lane.wait_replicated().await;
     store.lanes[1].process.kill();
     assert_eq!(read_by.charges(), []);
@@ -181,7 +170,7 @@ async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
         !read_by.charges().is_empty()
     })
     .await;
-    start_with_terminal(&mut store.lanes[1], &read_by.address().to_string()).await;
+    start_with_terminal(&mut store.lanes[1], read_by.address()).await;
     let lane = &store.lanes[1];
     lane.wait_for_view("the original lane also resolves the payment", |view| {
         view.register.cards.uncharged.is_empty()
@@ -205,7 +194,7 @@ async fn offline_card_payments_on_all_lanes_share_the_store_limit() {
     store.lanes[0].import("settings", settings).await;
     for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
         terminal.set_unreachable(true);
-        restart_with_terminal(lane, &terminal.address().to_string()).await;
+        restart_with_terminal(lane, terminal.address()).await;
     }
     store.wait_connected().await;
     store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;

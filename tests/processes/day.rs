@@ -43,7 +43,7 @@ async fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
     assert_eq!(closed["sum"], open["sum"]);
     let document = first.get_text(&format!("{path}&format=text")).await;
     for words in ["Store Z report", "Lane 2: NOT CLOSED"] {
-        assert!(document.contains(words), "{document}");
+        assert_contains!(document, words);
     }
     assert!(!document.contains("REPRINT"), "{document}");
 }
@@ -56,7 +56,7 @@ async fn reports_are_printed_once_and_then_reprinted() {
     async fn check(lane: &Lane, path: &str, title: &str, reprint: bool) {
         let path = format!("/v1/reports/{path}?format=text");
         let document = lane.get_text(&path).await;
-        assert!(document.contains(title), "{document}");
+        assert_contains!(document, title);
         assert_eq!(document.contains("*** REPRINT ***"), reprint, "{document}");
     }
     lane.run_commands("drawer 100 / drop 50 / count 10x5").await;

@@ -239,7 +239,7 @@ fn without_a_display_the_demo_plays_black_friday() {
         "{story}"
     );
     for words in ["No display was found", "SIGKILL", "Nothing was lost"] {
-        assert!(narration.contains(words), "{narration}");
+        assert_contains!(narration, words);
     }
 
     let (opening, _) = narration.split_once("Chain    http://").expect(&narration);
@@ -388,8 +388,7 @@ fn the_demo_sells_and_resumes_after_it_or_a_lane_is_killed() {
     let interrupted = silent(&["--fresh", "--robots", "0"]);
     wait_long("lane 2", || demo.pid(2));
     let refused = demo.command(&["--fresh"]).output().unwrap();
-    let refusal = json_output(&refused).1["error"].to_string();
-    assert!(refusal.contains("is running on"), "{refusal}");
+    assert_contains!(json_output(&refused).1["error"], "is running on");
     assert_eq!(refused.status.code(), Some(1));
     demo.kill(interrupted);
 
@@ -471,8 +470,7 @@ fn invalid_baskets_are_reported_before_anything_starts() {
         .command(&["--baskets", file.to_str().unwrap()])
         .output()
         .unwrap();
-    let error = json_output(&output).1["error"].to_string();
-    assert!(error.contains("line 2, quantity: 'x'"), "{error}");
+    assert_contains!(json_output(&output).1["error"], "line 2, quantity: 'x'");
     assert!(!demo.dir.exists());
 }
 

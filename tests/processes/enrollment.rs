@@ -48,8 +48,10 @@ async fn assert_only_a_manager_enrolls(lane: &Lane, code: &str) {
     let cashier = Authorization::Manager("301".into(), model::Pin("1357".to_owned()));
     for authorization in [Authorization::None, cashier, Authorization::Token(token)] {
         let client = lane.client.clone().with_authorization(authorization);
-        let error = client.enroll(code).await.expect_err("it is refused");
-        assert!(error.to_string().contains("manager"), "{error}");
+        assert_contains!(
+            client.enroll(code).await.expect_err("it is refused"),
+            "manager"
+        );
     }
     assert!(!lane.status().await.hq.configured);
 }

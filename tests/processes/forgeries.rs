@@ -16,11 +16,6 @@ use wire::{Hello, LaneRequest, LaneResponse};
 use super::non_members::{send_request, start_peer};
 use crate::common::*;
 
-fn identity(dir: &Path) -> lane::Identity {
-    let bytes = std::fs::read(dir.join(lane::LANE_FILE)).expect("an identity");
-    lane::Identity::parse(bytes).expect("an identity")
-}
-
 fn head(dir: &Path, lane: ledger::LaneId) -> Head {
     let heads = OfflineJournal::open(dir).and_then(|journal| journal.heads());
     heads.expect("a journal")[&lane]
@@ -162,9 +157,8 @@ async fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
     }
     thief.mesh.shutdown().await;
     assert_eq!(store.receipt_count().await, 1);
-    let exceptions = store.lanes[0].client.get_json("/v1/exceptions").await;
-    let exceptions = exceptions.expect("a list").to_string();
-    assert!(exceptions.contains("without its signature"), "{exceptions}");
+    let exceptions = store.lanes[0].get_json("/v1/exceptions").await.to_string();
+    assert_contains!(exceptions, "without its signature");
 
     store.lanes[1].restart().await;
     store.lanes[1].sell(ITEM).await;

@@ -97,12 +97,9 @@ async fn check(store: &Store, full: usize, other: usize, space: &SpaceLimit) {
         }
     }
     let message = stopped.expect("the disk is full");
-    assert!(message.contains("free up space in"), "{message}");
+    assert_contains!(message, "free up space in");
     assert!(message.contains(path_str(&lane.dir)), "{message}");
-    assert!(
-        message.contains("no acknowledged data was lost"),
-        "{message}"
-    );
+    assert_contains!(message, "no acknowledged data was lost");
     let description = "the lane reports why it cannot sell";
     lane.wait_for_status(
         description,
@@ -193,8 +190,7 @@ async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
         lane.restart().await;
         // After a crash, the write-ahead log may still have room for a few entries.
         if is_clean {
-            let mode = lane.status().await.mode;
-            assert!(mode.to_string().contains("the disk is full"), "{mode}");
+            assert_contains!(lane.status().await.mode, "the disk is full");
             let refused = lane.try_execute(scan(ITEM)).await;
             assert!(
                 matches!(refused, Err(LaneProblem::Stopped { .. })),

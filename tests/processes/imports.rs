@@ -145,14 +145,14 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
     let scone = |sku| format!("Token,Item Name,SKU,Price\nTOK,Scone,{sku},3");
     import(lane, "square.csv", &scone(""), &[]);
     let notes = import(lane, "square.csv", &scone("SC"), &[])["summary"]["notes"].to_string();
-    assert!(notes.contains("SC may be item TOK"), "{notes}");
+    assert_contains!(notes, "SC may be item TOK");
     let demoted = import(
         lane,
         "people.csv",
         "employee_id,role\n101,cashier",
         &["--dry-run"],
     );
-    assert!(demoted.to_string().contains("last manager"), "{demoted}");
+    assert_contains!(demoted, "last manager");
     let map = store.path("map.toml");
     let mapped = || {
         import(
@@ -192,7 +192,7 @@ fn check_ban_on_unknown_items(lane: &Lane) {
     let settings = format!("[[not_sold]]\ngoods = {{ {goods} }}");
     let warnings = import(lane, "settings.toml", &settings, &[])["warnings"].to_string();
     for name in ["'wien'", "item 0", "a=b"] {
-        assert!(warnings.contains(name), "{warnings}");
+        assert_contains!(warnings, name);
     }
     assert!(!warnings.contains("'produce'"), "{warnings}");
 }
@@ -334,7 +334,7 @@ async fn opening_balances_are_imported_once() {
     let second = &store.lanes[1];
     let cards = "gift_card_number,balance\nOLD-1,25.00";
     let refusal = import(first, "cards.csv", cards, &[]).to_string();
-    assert!(refusal.contains("opening_balances_store"), "{refusal}");
+    assert_contains!(refusal, "opening_balances_store");
     import(
         first,
         "settings.toml",
@@ -353,15 +353,10 @@ async fn opening_balances_are_imported_once() {
         "gift_card_number,balance\nOLD-2,5",
         &[],
     );
-    assert!(
-        refusal.to_string().contains("Import the file there"),
-        "{refusal}"
-    );
+    assert_contains!(refusal, "Import the file there");
     second.sign_in_as(Role::Manager).await;
-    let ann = second.get_json("/v1/customers/77").await.to_string();
-    assert!(ann.contains(":1200") && ann.contains(":3500"), "{ann}");
-    let card = second.get_json("/v1/gift-cards/OLD-1").await;
-    assert!(card.to_string().contains(":2500"), "{card}");
+    assert_contains!(second.get_json("/v1/customers/77").await, ":1200", ":3500");
+    assert_contains!(second.get_json("/v1/gift-cards/OLD-1").await, ":2500");
     store.wait_replicated().await;
     store.assert_complete().await;
 }

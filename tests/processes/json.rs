@@ -192,7 +192,7 @@ async fn commands_at_a_running_lane_print_json() {
     let wrong = [&join[..], &["--code", "0000-0000-0000-0000"]].concat();
     check_refused(&wrong, FAILED, "Check the code");
     let malformed = run_lanemesh(&[&join[..], &["--code", "nonsense"]].concat());
-    assert!(String::from_utf8_lossy(&malformed.stderr).contains("is not an invitation code"));
+    assert!(stderr_of(&malformed).contains("is not an invitation code"));
     assert!(!dir.join("lane.toml").exists(), "the lane has joined");
 
     let right = [&join[..], &["--code", &invitation.code]].concat();

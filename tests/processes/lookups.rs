@@ -78,7 +78,7 @@ async fn check_tickets(store: &Store, first: &Lane, second: &Lane) {
         "Valid until 12/24/2099",
         "TOTAL",
     ] {
-        assert!(document.contains(words), "{document}");
+        assert_contains!(document, words);
     }
     assert_eq!(first.get_json("/v1/tickets").await[0]["kind"], "quote");
     store.wait_replicated().await;

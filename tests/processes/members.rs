@@ -1,21 +1,16 @@
 //! Tests membership changes: a wiped disk, a lost majority, dead voters, closing time and the next morning.
 //! Each test uses real processes.
 
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use api::{LaneStatus, Mode};
 use model::Refusal;
 
+use super::restore::run;
 use crate::common::*;
 
-async fn is_signed_in(lane: &Lane) -> bool {
-    let view = lane.view().await;
-    view.register.cashier.is_some()
-}
-
 async fn sell_and_replicate(lane: &Lane, sales: usize) {
-    if !is_signed_in(lane).await {
+    if lane.view().await.register.cashier.is_none() {
         // Wait until the new lane's first entry is applied. The employee records come earlier in the log, so
         // by then the lane knows the employees.
         lane.wait_replicated().await;
@@ -27,32 +22,24 @@ async fn sell_and_replicate(lane: &Lane, sales: usize) {
     lane.wait_replicated().await;
 }
 
-/// Writes a PIN file next to the lane's data directory.
-fn pin_file(lane: &Path, pin: &str) -> String {
-    let file = lane.with_extension("pin");
-    std::fs::write(&file, pin).expect("the temporary folder can be written");
-    path_str(&file).to_owned()
+async fn sell_at_every_lane(store: &Store, sales: usize) {
+    for lane in &store.lanes {
+        sell_and_replicate(lane, sales).await;
+    }
 }
 
 fn retire(member: &Lane, lane: u32, pin: &str) -> (i32, Value) {
-    let number = sample::employee(Role::Manager).number;
-    let lane = lane.to_string();
-    let file = pin_file(&member.dir, pin);
-    let arguments = ["retire", path_str(&member.dir), &lane, "--manager", &number];
-    run_json(&[&arguments[..], &["--pin-file", &file]].concat())
+    run_json(&with_manager_pin(
+        &["retire", path_str(&member.dir), &lane.to_string()],
+        pin,
+    ))
 }
 
 fn recover(lane: &Lane, pin: &str) -> (i32, Value) {
-    let number = sample::employee(Role::Manager).number;
-    let file = pin_file(&lane.dir, pin);
-    let arguments = [
-        "recover",
-        path_str(&lane.dir),
-        "--yes",
-        "--manager",
-        &number,
-    ];
-    run_json(&[&arguments[..], &["--pin-file", &file]].concat())
+    run_json(&with_manager_pin(
+        &["recover", path_str(&lane.dir), "--yes"],
+        pin,
+    ))
 }
 
 #[track_caller]
@@ -63,14 +50,6 @@ fn assert_fails((code, report): (i32, Value), words: &str) {
 
 fn voter_count(status: &LaneStatus) -> usize {
     status.lanes.iter().filter(|lane| lane.voter).count()
-}
-
-/// Runs commands that are separated by ` / `.
-async fn run(lane: &Lane, commands: &str) {
-    if !is_signed_in(lane).await {
-        lane.sign_in_as(Role::Manager).await;
-    }
-    lane.run_commands(commands).await;
 }
 
 /// Starts a two-lane store whose first lane has sold two gift cards of 25.00, `GC-1` and `GC-2`. A lane may
@@ -161,9 +140,7 @@ async fn a_wiped_lane_joins_as_a_new_one_and_the_old_one_is_retired() {
 #[ignore = "slow; run with --include-ignored"]
 async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     let mut store = start_store(3, true).await;
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 2).await;
-    }
+    sell_at_every_lane(&store, 2).await;
     store.wait_uploaded().await;
     let pin = sample::employee(Role::Manager).pin;
     // Lane 2 is gone permanently. Lane 1 makes a sale that no other lane sees before it goes down.
@@ -187,8 +164,7 @@ async fn a_store_continues_without_its_majority_and_an_absent_lane_returns() {
     let expected = json!({ "ok": true, "epoch": 2, "without": [1, 2] });
     assert_eq!((code, recovered), (0, expected));
     sell_and_replicate(&last, 1).await;
-    let printed = last.run_cli("status", &[]);
-    assert!(printed.contains("epoch 2"), "{printed}");
+    assert_contains!(last.run_cli("status", &[]), "epoch 2");
 
     // Lane 1 is repaired. It returns under its own number and brings its sale with it.
     let repaired = start_lane(&store.lane_dir(1), &[]).await;
@@ -336,8 +312,7 @@ async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
             status.waiting_for == [2] && has_warning(status, "Switch on Lane 2.")
         })
         .await;
-    let printed = first.run_cli("status", &[]);
-    assert!(printed.contains("waiting for Lane 2"), "{printed}");
+    assert_contains!(first.run_cli("status", &[]), "waiting for Lane 2");
     let refused = pay_with_card(first, "GC-1").await;
     assert!(
         matches!(refused, Err(Refusal::RiskNeeded { .. })),
@@ -354,9 +329,7 @@ async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
 #[ignore = "slow; run with --include-ignored"]
 async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
     let mut store = start_store(3, true).await;
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 1).await;
-    }
+    sell_at_every_lane(&store, 1).await;
     let original = store.lanes[1].dir.clone();
     store.lanes[1].stop();
     let copy = original.with_file_name("copy-of-lane-2");
@@ -367,10 +340,7 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
     let (code, refused) = run_json(&["lane", path_str(&copy)]);
     let error = refused["error"].as_str().expect("words");
     assert_eq!(code, 1, "{refused}");
-    assert!(
-        error.contains("a copy of a lane's data directory"),
-        "{error}"
-    );
+    assert_contains!(error, "a copy of a lane's data directory");
 
     // Force the copied lane to start with `--moved`. This has the same effect as cloning the whole disk.
     let mut clone_lane = start_lane(&copy, &["--moved"]).await;
@@ -385,9 +355,7 @@ async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
         matches!(refused, Err(api::LaneProblem::Stopped { .. })),
         "{refused:?}"
     );
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 1).await;
-    }
+    sell_at_every_lane(&store, 1).await;
     clone_lane.stop();
     store.assert_complete().await;
 }
@@ -409,9 +377,7 @@ async fn kill_a_voter(store: &mut Store) -> u32 {
 async fn a_closing_leader_transfers_leadership() {
     // Elections are disabled, so only a leadership transfer can give the store a new leader.
     let mut store = start_store_with(4, true, overrides::NO_ELECTIONS).await;
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 1).await;
-    }
+    sell_at_every_lane(&store, 1).await;
     let leader = store.leader_index().await;
     let mut closed = store.lanes.remove(leader);
     let before = closed.status().await;
@@ -437,9 +403,7 @@ async fn a_closing_leader_transfers_leadership() {
 async fn lanes_that_are_switched_off_at_the_wall_lose_their_votes() {
     let overrides = format!("{},dead_after_ms=4000", overrides::FAST);
     let mut store = start_store_with(4, true, &overrides).await;
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 1).await;
-    }
+    sell_at_every_lane(&store, 1).await;
 
     // The fourth lane replaces the first dead voter. After the second, one voter is left.
     let mut dead = Vec::new();
@@ -502,8 +466,6 @@ async fn the_voters_follow_the_open_lanes_through_a_night() {
     for lane in &mut store.lanes[1..] {
         lane.restart().await;
     }
-    for lane in &store.lanes {
-        sell_and_replicate(lane, 1).await;
-    }
+    sell_at_every_lane(&store, 1).await;
     assert_reunited(&store).await;
 }

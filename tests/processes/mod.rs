@@ -43,5 +43,5 @@ mod transfers;
 #[cfg(unix)]
 mod trust;
 mod verify;
-mod window;
+pub mod window;
 mod window_day;

@@ -323,18 +323,12 @@ async fn the_books_of_two_stores_agree_and_a_return_at_a_risk_reaches_the_seller
     let at_lane = [path_str(&lane_dir)];
     let at_hq = ["--hq", path_str(&hq_dir)];
     let entry = export(&at_lane, "journal");
-    assert!(
-        entry.contains(",closed,1300,Due from Other Stores,other-store:"),
-        "{entry}"
-    );
+    assert_contains!(entry, ",closed,1300,Due from Other Stores,other-store:");
     // Head office uses the name under which the store was enrolled.
     let entry = entry.replace("Lantern Street Market", "Test store");
     assert_eq!(export(&at_hq, "journal"), entry);
     let owed = export(&at_hq, "liabilities");
-    assert!(
-        owed.contains(",In transit,USD,0.00,") && owed.contains(",All stores,USD,24.00,"),
-        "{owed}"
-    );
+    assert_contains!(owed, ",In transit,USD,0.00,", ",All stores,USD,24.00,");
     let (code, settlement) = run_hq_command(&store, &["settlement"]);
     assert_eq!(
         (code, &settlement["pairs"][0]["received"]),

@@ -60,7 +60,7 @@ async fn outages_are_logged_and_survive_a_restart() {
     // The last change is usually not journaled yet when the lane is told to close.
     store.lanes[0].stop();
     let log = store.lanes[0].log();
-    assert!(log.contains("lane 3 is unreachable"), "{log}");
+    assert_contains!(log, "lane 3 is unreachable");
     assert!(log.contains(&ended.summary), "{log}");
     store.lanes[0].restart().await;
     let after = history(&store.lanes[0]).await;

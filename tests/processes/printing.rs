@@ -4,6 +4,13 @@ use devices::printer::PrinterSimulator;
 
 use crate::common::*;
 
+async fn wait_for_printouts(printer: &PrinterSimulator, count: usize) {
+    wait_until(&format!("{count} printouts"), async || {
+        printer.printouts().len() == count
+    })
+    .await;
+}
+
 /// Restarts a store's only lane with this printer.
 async fn attach_printer(store: &mut Store, printer: &str) {
     let lane = &mut store.lanes[0];
@@ -29,7 +36,7 @@ async fn a_receipt_prints_once_and_the_drawer_opens() {
     attach_printer(&mut store, &simulator.address().to_string()).await;
     let lane = &store.lanes[0];
     lane.sell(ITEM).await;
-    wait_until("a receipt", async || simulator.printouts().len() == 1).await;
+    wait_for_printouts(&simulator, 1).await;
     wait_until("the drawer", async || simulator.drawer_pulse_count() == 1).await;
     let id = lane.last_receipt().await.id.to_string();
     let printouts = simulator.printouts();
@@ -41,12 +48,12 @@ async fn a_receipt_prints_once_and_the_drawer_opens() {
 
     lane.scan(ITEM).await;
     lane.run_commands("suspend").await;
-    wait_until("a ticket", async || simulator.printouts().len() == 2).await;
+    wait_for_printouts(&simulator, 2).await;
     lane.run_commands("no sale change for a customer").await;
     wait_until("the drawer", async || simulator.drawer_pulse_count() == 2).await;
 
     lane.run_cli("printer", &["--receipt", &id]);
-    wait_until("a reprint", async || simulator.printouts().len() == 3).await;
+    wait_for_printouts(&simulator, 3).await;
     assert!(simulator.printouts()[2].contains("REPRINT"));
     let (code, output) = run_json(&["printer", path_str(&lane.dir), "--receipt", "9-9"]);
     assert_eq!((code, output["ok"].as_bool()), (1, Some(false)), "{output}");
@@ -85,7 +92,7 @@ async fn queued_receipts_survive_a_crash() {
     );
 
     simulator.set_rows_left(None);
-    wait_until("two receipts", async || simulator.printouts().len() == 2).await;
+    wait_for_printouts(&simulator, 2).await;
     lane.wait_for_status("the queue is empty", |status| {
         status
             .printer
@@ -143,7 +150,7 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
     std::fs::write(&settings, output).expect("a file");
     let import = with_manager_auth(&["import", path_str(&lane.dir), path_str(&settings)]);
     let missing = run_lanemesh(&import);
-    let error = String::from_utf8_lossy(&missing.stderr).into_owned();
+    let error = stderr_of(&missing);
     assert!(
         !missing.status.success() && error.contains("logo.png"),
         "{error}"
@@ -155,7 +162,7 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
 
     lane.sell(ITEM).await;
     let id = lane.last_receipt().await.id.to_string();
-    wait_until("a receipt", async || simulator.printouts().len() == 1).await;
+    wait_for_printouts(&simulator, 1).await;
     let printout = simulator.printouts().remove(0);
     // Expect the logo and a QR code. The QR code is 29 modules wide at 6 dots per module, and is printed
     // in bands of 64 rows.
@@ -164,15 +171,13 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
     let page = lane
         .get_text(&format!("/v1/receipts/{id}?format=html"))
         .await;
-    assert!(page.contains("data:image/png;base64,"), "{page}");
+    assert_contains!(page, "data:image/png;base64,");
     let link = "<a href=\"https://example.com/1-000001-";
-    assert!(page.contains(link), "{page}");
+    assert_contains!(page, link);
 
     lane.run_cli("printer", &["--gift-receipt", &id]);
-    wait_until("a gift receipt", async || simulator.printouts().len() == 2).await;
-    let printout = simulator.printouts().remove(1);
-    assert!(printout.contains("GIFT RECEIPT"), "{printout}");
-    assert!(printout.contains("|1G1"), "{printout}");
+    wait_for_printouts(&simulator, 2).await;
+    assert_contains!(simulator.printouts().remove(1), "GIFT RECEIPT", "|1G1");
     // The sale was paid in cash and had no refund, so there is no card slip.
     let (code, output) = run_json(&["printer", path_str(&lane.dir), "--card-slip", &id]);
     let error = output["error"].as_str().unwrap_or_default();
@@ -183,7 +188,7 @@ async fn receipts_have_the_logo_and_related_documents_can_be_printed() {
     let gift = lane
         .get_text(&format!("/v1/receipts/{id}?attachment=gift-receipt"))
         .await;
-    assert!(gift.contains("GIFT RECEIPT"), "{gift}");
+    assert_contains!(gift, "GIFT RECEIPT");
 }
 
 async fn restart_with_printer(lane: &mut Lane, printer: &PrinterSimulator) {
@@ -235,7 +240,7 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
         "{output}"
     );
     assert_eq!(output["sent"]["lane_number"].as_u64(), Some(2), "{output}");
-    wait_until("both receipts", async || second.printouts().len() == 2).await;
+    wait_for_printouts(&second, 2).await;
     let printouts = second.printouts().concat();
     for barcode in ["|1R1", "|1R2"] {
         assert_eq!(printouts.matches(barcode).count(), 1, "{printouts}");
@@ -245,7 +250,7 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
     // The local queue is now empty, and the next sale prints locally once there is paper.
     first.set_rows_left(None);
     store.lanes[0].sell(ITEM).await;
-    wait_until("the third receipt", async || first.printouts().len() == 1).await;
+    wait_for_printouts(&first, 1).await;
     assert!(first.printouts()[0].contains("|1R3"));
     let (code, output) = run_json(&redirect);
     let error_text = output["error"].as_str().unwrap_or_default();
@@ -260,7 +265,7 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
     first.set_rows_left(Some(0));
     lane.import("settings", "print_redirect_after_s = 1").await;
     lane.sell(ITEM).await;
-    wait_until("the receipt", async || second.printouts().len() == 3).await;
+    wait_for_printouts(&second, 3).await;
     assert!(!second.printouts()[2].contains("REPRINT"));
     assert_eq!(first.printouts().len(), 1);
 }

@@ -16,7 +16,7 @@ fn succeed(arguments: &[&str]) -> Value {
 }
 
 /// Runs commands as a manager, and returns the number of their last receipt.
-async fn run(lane: &Lane, script: &str) -> String {
+pub async fn run(lane: &Lane, script: &str) -> String {
     if lane.view().await.register.cashier.is_none() {
         lane.sign_in_as(Role::Manager).await;
     }
@@ -28,6 +28,13 @@ async fn run(lane: &Lane, script: &str) -> String {
 
 async fn sell(lane: &Lane, price: &str) -> String {
     run(lane, &format!("sell thing at {price} / cash")).await
+}
+
+/// Joins a second lane, and sells there.
+async fn sell_at_new_lane(store: &mut Store, price: &str) -> String {
+    store.join_lane(2).await;
+    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    sell(&store.lanes[1], price).await
 }
 
 async fn open_store(lanes: usize, with_hq: bool) -> Store {
@@ -58,8 +65,7 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
     })
     .await;
     lane.wait_replicated().await;
-    let listed = succeed(&["exceptions", path_str(&lane.dir)]).to_string();
-    assert!(listed.contains(text), "{listed}");
+    assert_contains!(succeed(&["exceptions", path_str(&lane.dir)]), text);
 }
 
 /// Sells 4.00 at the last lane, copies it, sells 100.00 twice, stops it, and puts the copy back.
@@ -154,11 +160,7 @@ fn back_up(store: &Store, destination: &[&str]) -> String {
 
 /// Kills every lane and moves its directory away. Returns a code with which the store can enroll again.
 fn destroy(store: &mut Store) -> String {
-    let identity = std::fs::read(store.lane_dir(1).join(lane::LANE_FILE)).expect("a lane");
-    let id = lane::Identity::parse(identity)
-        .expect("an identity")
-        .store
-        .to_string();
+    let id = identity(&store.lane_dir(1)).store.to_string();
     for mut lane in store.lanes.drain(..) {
         lane.process.kill();
         drop(std::fs::remove_dir_all(lane.dir.with_extension("gone")));
@@ -223,9 +225,7 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
     let usb = store.path("usb");
     run(&store.lanes[0], "sell 20160 no GC-1 / cash").await;
     let key = back_up(&store, &["--to", path_str(&usb)]);
-    store.join_lane(2).await;
-    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-    sell(&store.lanes[1], "100.00").await;
+    sell_at_new_lane(&mut store, "100.00").await;
     assert_total(&store, 12_500).await;
     let code = destroy(&mut store);
 
@@ -254,9 +254,7 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
     store.lanes.push(start_lane(&dir, &[]).await);
     check_approvals(&store.lanes[0]).await;
     back_up(&store, &["--to-hq"]);
-    store.join_lane(2).await;
-    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-    assert_eq!(sell(&store.lanes[1], "7.00").await, "12-000001");
+    assert_eq!(sell_at_new_lane(&mut store, "7.00").await, "12-000001");
     assert_total(&store, 16_000).await;
 
     let code = destroy(&mut store);
@@ -274,9 +272,7 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
     let old = store.lane_dir(2);
     let usb = store.path("usb");
     let key = back_up(&store, &["--to", path_str(&usb)]);
-    store.join_lane(2).await;
-    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
-    sell(&store.lanes[1], "100.00").await;
+    sell_at_new_lane(&mut store, "100.00").await;
     assert_total(&store, 10_000).await;
     store.hq_process().kill();
     sell(&store.lanes[1], "20.00").await;

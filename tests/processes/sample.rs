@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use devices::nexo::{PaymentBehavior, Simulator};
 use harness::robots::{
     BasketSource, Pace, ProgressFile, RobotCashier, RobotCrew, RobotReport, TripGenerator,
     WorkQueue,
@@ -21,9 +20,8 @@ const BASKET_LINES_MAX: usize = 4;
 const GUIDE: &str = include_str!("../../node/docs/reference/api-tutorial.md");
 
 /// Restarts a lane with a terminal that approves every card.
-async fn attach_terminal(store: &mut Store, number: usize) -> Simulator {
-    let terminal =
-        Simulator::start(0, Box::new(|_| PaymentBehavior::Approve)).expect("a free port");
+async fn attach_terminal(store: &mut Store, number: usize) -> devices::nexo::Simulator {
+    let terminal = approving_terminal();
     let lane = &mut store.lanes[number - 1];
     let at = format!("POI-{number}@{}", terminal.address());
     lane.reopen(&["--terminal", &at]).await;

@@ -57,12 +57,18 @@ async fn wait_sealed(lane: &Lane, Sold(author, seq): Sold, presence: SegmentPres
 
 fn export(lane: &Lane) -> Result<String, String> {
     let output = run_lanemesh(&["export", path_str(&lane.dir), "--format", "csv"]);
-    let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
     if output.status.success() {
-        Ok(text(&output.stdout))
+        Ok(stdout_of(&output))
     } else {
-        Err(text(&output.stderr))
+        Err(stderr_of(&output))
     }
+}
+
+async fn wait_for_export(lane: &Lane, expected: &str) {
+    wait_until("the export is the same", async || {
+        export(lane).as_deref() == Ok(expected)
+    })
+    .await;
 }
 
 async fn keep_days(lane: &Lane, days: u32) {
@@ -78,16 +84,13 @@ async fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
     keep_days(&store.lanes[0], 1).await;
     let sold = sell(&store.lanes[1]).await;
     let expected = export(&store.lanes[1]).expect("an export");
-    assert!(expected.contains("2-000003"), "{expected}");
+    assert_contains!(expected, "2-000003");
     wait_sealed(&store.lanes[0], sold, SegmentPresence::Held).await;
     store.lanes[1].stop();
     store.join_lane(3).await;
     let new = &store.lanes[2];
     wait_sealed(new, sold, SegmentPresence::Held).await;
-    wait_until("the export is the same", async || {
-        export(new).as_ref() == Ok(&expected)
-    })
-    .await;
+    wait_for_export(new, &expected).await;
 
     let file = new
         .dir
@@ -139,10 +142,7 @@ async fn old_segments_are_left_to_head_office_and_fetched_again() {
         "{report:#}"
     );
     keep_days(first, 0).await;
-    wait_until("the export is the same", async || {
-        export(first).as_ref() == Ok(&expected)
-    })
-    .await;
+    wait_for_export(first, &expected).await;
 }
 
 #[tokio::test]
@@ -164,8 +164,7 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     back_up(&new);
     std::fs::remove_dir_all(&old).expect("a folder");
     keep_days(first, 0).await;
-    let is_restored = async || export(second).as_ref() == Ok(&expected);
-    wait_until("the export is the same", is_restored).await;
+    wait_for_export(second, &expected).await;
 }
 
 fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {

@@ -112,11 +112,7 @@ async fn two_stores_on_one_network_never_mix() {
         "5",
     ]);
     assert_eq!(joined.status.code(), Some(1));
-    let stderr = String::from_utf8_lossy(&joined.stderr).into_owned();
-    assert!(
-        stderr.contains("no open invitation with that code"),
-        "{stderr}"
-    );
+    assert_contains!(stderr_of(&joined), "no open invitation with that code");
     for store in [&one, &other] {
         store.lanes[0].sign_in().await;
         store.lanes[0].sell(ITEM).await;

@@ -36,8 +36,7 @@ async fn training_affects_no_totals_and_survives_a_crash() {
     assert_eq!(receipt.id, "T1-000001");
     let path = format!("/v1/receipts/{}?format=text", receipt.id);
     let document = lane.get_text(&path).await;
-    assert!(document.contains("*** TRAINING ***"), "{document}");
-    assert!(document.contains("NOT A RECEIPT"), "{document}");
+    assert_contains!(document, "*** TRAINING ***", "NOT A RECEIPT");
     let report = lane.get_json("/v1/reports/x").await;
     assert_eq!(report["training"], true);
     assert_eq!(report["report"]["receipts"]["count"], 1);

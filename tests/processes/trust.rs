@@ -244,7 +244,7 @@ async fn pins_badges_and_store_credits_cannot_be_guessed() {
             .unwrap_err()
             .to_string();
     }
-    assert!(errors.contains("Too many wrong PINs"), "{errors}");
+    assert_contains!(errors, "Too many wrong PINs");
     let issue = with_manager_auth(&["badge", path_str(&lane.dir), "102"]);
     let [lost, badge] = [(); 2].map(|()| run_json(&issue).1["secret"].as_str().unwrap().to_owned());
     assert_eq!(

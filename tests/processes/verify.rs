@@ -184,8 +184,8 @@ fn the_text_report_lists_the_checks_and_what_to_do() {
 /// Changes one byte inside a string, so that the entry still decodes.
 fn flip_byte(bytes: &[u8]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
-    let at = bytes.windows(5).position(|w| w == b"Apple").unwrap();
-    bytes[at] = b'a';
+    let at = bytes.windows(5).position(|w| w == b"Item ").unwrap();
+    bytes[at] = b'i';
     bytes
 }
 
@@ -269,11 +269,7 @@ fn detects_two_entries_with_the_same_number() {
 fn detects_a_gap_in_the_applied_entries() {
     // The third entry records a lane's start, which affects no totals.
     check(
-        |store| {
-            let key = 3_u64.to_be_bytes();
-            let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
-            store.execute_sql(&store.state_path(1), sql, [&key[..]]);
-        },
+        |store| store.remove_applied(1, 3),
         &[
             [APPLIED, "lane-2/store.db", "Entry 3 in the store's order"],
             [
@@ -285,11 +281,7 @@ fn detects_a_gap_in_the_applied_entries() {
     );
     // The last entry is a sale.
     check(
-        |store| {
-            let key = (store.entries.len() as u64).to_be_bytes();
-            let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
-            store.execute_sql(&store.state_path(1), sql, [&key[..]]);
-        },
+        |store| store.remove_applied(1, 12),
         &[
             [APPLIED, "lane-2/store.db", "Entry 12 in the store's order"],
             [HASHES, "lane-2/store.db", ""],
@@ -411,7 +403,7 @@ fn accepts_a_lane_that_is_behind() {
         store.write_journal(lane, &store.entries[before..]);
         store.apply_entries(lane, &store.entries[before..]);
     }
-    store.send_to_hq(store.entries.len());
+    store.send_to_hq(&store.entries);
     verify_all(&store).assert_ok();
     // Verifying only the lane that is behind also finds no problem.
     let hq = store.hq_dir().display().to_string();
@@ -446,20 +438,19 @@ fn unreplicated_entries_are_noted_and_fail_only_the_head_office_check() {
 
 #[test]
 fn detects_an_entry_missing_at_head_office() {
-    check(
-        |store| store.edit_hq_journal(0, |entries| entries.retain(|entry| entry.seq != 2)),
-        &[
-            [HQ, "head office", "Entry 2 of lane 1 (11111111) is missing"],
-            [HQ_TOTALS, "head office", "lane 1 (11111111), 2026-11-27"],
-        ],
-    );
-    check(
-        |store| store.edit_hq_journal(0, |entries| entries.retain(|entry| entry.seq != 4)),
-        &[
-            [HQ, "head office", "Entry 4 of lane 1 (11111111) is missing"],
-            [HQ_TOTALS, "head office", "lane 1 (11111111), 2026-11-27"],
-        ],
-    );
+    for seq in [2, 4] {
+        check(
+            |store| store.edit_hq_journal(0, |entries| entries.retain(|entry| entry.seq != seq)),
+            &[
+                [
+                    HQ,
+                    "head office",
+                    &format!("Entry {seq} of lane 1 (11111111) is missing"),
+                ],
+                [HQ_TOTALS, "head office", "lane 1 (11111111), 2026-11-27"],
+            ],
+        );
+    }
     check(
         |store| fs::remove_dir_all(store.hq_dir()).unwrap(),
         &[[HQ, "head office", "Head office could not be checked"]],
@@ -515,7 +506,7 @@ fn reports_entries_that_head_office_quarantined() {
             let lane = entry.lane;
             let mut entries = [entry];
             ledger::sign_entries(store.store, lane, &fixture::key_of(lane), &mut entries);
-            store.send_batch(store.hq_batch_of(&entries));
+            store.send_to_hq(&entries);
         },
         &[[
             HQ,
@@ -528,7 +519,7 @@ fn reports_entries_that_head_office_quarantined() {
 #[test]
 fn notes_a_fork_that_head_office_keeps() {
     let store = StoreFixture::create(1);
-    store.send_batch(store.hq_batch_of(&[store.forked_last_entry(2)]));
+    store.send_to_hq(&[store.forked_last_entry(2)]);
     let result = verify_all(&store);
     result.assert_ok();
     assert!(result.notes()[0].contains("lane 3 (13131313) forked at entry 4"));
@@ -543,18 +534,18 @@ fn accepts_entries_from_a_later_release() {
     let result = verify_all(&store);
     result.assert_ok();
     let notes = result.notes().join("\n");
-    assert!(
-        notes.contains("1 entries are from a newer release"),
-        "{notes}"
+    assert_contains!(
+        notes,
+        "1 entries are from a newer release",
+        "was quarantined"
     );
-    assert!(notes.contains("was quarantined"), "{notes}");
 }
 
 #[test]
 fn detects_a_duplicate_receipt() {
     let store = StoreFixture::create_with(|store| {
         let again = fixture::receipt(store.lane_id(1), "2-000001", 201);
-        store.record(1, fixture::sale_fact(again));
+        store.record(1, testkit::journals::completed_fact(again));
     });
     let message = "Receipt 2-000001";
     verify_all(&store).assert_found(&[
@@ -654,58 +645,33 @@ fn verifies_a_running_lane() {
     verify_all(&store).assert_ok();
 }
 
-/// A head office that serves HTTP.
-struct RunningHq {
-    runtime: tokio::runtime::Runtime,
-    running: hq_http::RunningHq,
-    url: String,
-}
+/// Serves the store's head office over HTTP. Returns the server, its URL and the path of its token file.
+fn serve_hq(store: &StoreFixture) -> (hq_http::RunningHq, String, String) {
+    let config = hq_http::HqConfig::new(store.hq_dir(), ([127, 0, 0, 1], 0).into());
+    let running = block_on(hq_http::serve(config)).unwrap();
 
-impl RunningHq {
-    fn start(store: &StoreFixture) -> RunningHq {
-        let runtime = tokio::runtime::Runtime::new().unwrap();
-        let config = hq_http::HqConfig::new(store.hq_dir(), ([127, 0, 0, 1], 0).into());
-        let running = runtime.block_on(hq_http::serve(config)).unwrap();
-        RunningHq {
-            url: format!("http://{}", running.local_addr()),
-            runtime,
-            running,
-        }
-    }
-
-    fn token_file(store: &StoreFixture) -> String {
-        store
-            .hq_dir()
-            .join(hq_http::ADMIN_TOKEN_FILE)
-            .display()
-            .to_string()
-    }
-
-    fn upload(&self, batch: wire::HqBatch) {
-        let stored = self.runtime.block_on(self.running.hq().ingest(batch, 0));
-        stored.unwrap();
-    }
+    let url = format!("http://{}", running.local_addr());
+    let token_file = store.hq_dir().join(hq_http::ADMIN_TOKEN_FILE);
+    (running, url, path_str(&token_file).to_owned())
 }
 
 #[test]
 fn verifies_head_office_over_http() {
     let store = StoreFixture::create(1);
-    let hq = RunningHq::start(&store);
-    let token_file = RunningHq::token_file(&store);
-    let known = ["--hq", &hq.url, "--hq-token-file", &token_file];
+    let (server, url, token_file) = serve_hq(&store);
+    let known = ["--hq", &url, "--hq-token-file", &token_file];
     let result = verify(&store.dirs(), &known);
     result.assert_ok();
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);
 
-    let unknown = verify(&store.dirs(), &["--hq", &hq.url]);
+    let unknown = verify(&store.dirs(), &["--hq", &url]);
     assert_eq!(unknown.code, 1);
-    let error = unknown.json["error"].as_str().unwrap();
-    assert!(error.contains("--hq-token-file"), "{error}");
+    assert_contains!(unknown.json["error"].as_str().unwrap(), "--hq-token-file");
     let wrong = store.root().join("wrong-token").display().to_string();
     fs::write(&wrong, "x".repeat(64)).unwrap();
-    let refused = verify(&store.dirs(), &["--hq", &hq.url, "--hq-token-file", &wrong]);
+    let refused = verify(&store.dirs(), &["--hq", &url, "--hq-token-file", &wrong]);
     refused.assert_found(&[[HQ, "", "token"]]);
-    hq.runtime.block_on(hq.running.shutdown());
+    block_on(server.shutdown());
     verify(&store.dirs(), &known).assert_found(&[[HQ, "", "did not respond"]]);
 }
 
@@ -717,16 +683,16 @@ fn waits_for_a_running_store_to_finish_uploading() {
     store.write_journal(1, &store.entries[before..]);
     // Make the lane look as if it were running.
     fs::write(store.dir(1).join("api.json"), "{}").unwrap();
-    let hq = RunningHq::start(&store);
-    let token_file = RunningHq::token_file(&store);
+    let (server, url, token_file) = serve_hq(&store);
     let mut command = verify_command(
         &store.dirs(),
-        &["--hq", &hq.url, "--hq-token-file", &token_file],
+        &["--hq", &url, "--hq-token-file", &token_file],
     );
     command.stdout(Stdio::piped()).stderr(Stdio::piped());
     let verifying = command.spawn().unwrap();
-    hq.upload(store.hq_batch(store.entries.len()));
+    block_on(server.hq().ingest(store.hq_batch_of(&store.entries), 0)).unwrap();
     let result = parse_result(&verifying.wait_with_output().unwrap());
     result.assert_ok();
     assert_eq!(result.counts()[HQ], store.entries.len() as u64);
+    block_on(server.shutdown());
 }

@@ -4,10 +4,9 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use std::thread::sleep;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use api::LaneView;
-use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
 use harness::processes::Process;
 use lane_http::LaneClient;
 use tempfile::TempDir;
@@ -25,14 +24,14 @@ const CARD_KEY: [u32; 2] = [805, 742];
 const NEXT_CUSTOMER: [u32; 2] = [290, 713];
 
 /// A headless X server.
-struct Screen {
+pub struct Screen {
     manager: Option<KillOnDrop>,
-    display: HeadlessDisplay,
+    pub display: HeadlessDisplay,
 }
 
 impl Screen {
     /// Starts the server. Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
-    fn new() -> Option<Screen> {
+    pub fn new() -> Option<Screen> {
         if !has_program("xdotool") {
             return None;
         }
@@ -85,25 +84,21 @@ impl Screen {
     /// Waits until the register's `nth` window (counting from 0) has keyboard focus, and returns the window's
     /// process id.
     fn wait_for_window(&self, register: &Process, nth: usize) -> u32 {
-        let started = Instant::now();
-        loop {
+        let focused = poll_blocking(TIMEOUT, || {
+            let pid = *register.window_pids().get(nth)?;
             let focus = Command::new("xdotool")
                 .env("DISPLAY", &self.display)
                 .args(["getwindowfocus", "-f", "getwindowpid"])
                 .output()
                 .expect("xdotool is installed");
-            if let Some(pid) = register.window_pids().get(nth)
-                && String::from_utf8_lossy(&focus.stdout).trim() == pid.to_string()
-            {
-                sleep(PAUSE);
-                return *pid;
-            }
-            assert!(started.elapsed() < TIMEOUT, "{}", register.output());
-            sleep(POLL_INTERVAL);
-        }
+            (String::from_utf8_lossy(&focus.stdout).trim() == pid.to_string()).then_some(pid)
+        });
+
+        sleep(PAUSE);
+        focused.unwrap_or_else(|| panic!("{}", register.output()))
     }
 
-    fn xdotool(&self, arguments: &[&str]) {
+    pub fn xdotool(&self, arguments: &[&str]) {
         let done = Command::new("xdotool")
             .env("DISPLAY", &self.display)
             .args(arguments)
@@ -162,8 +157,7 @@ fn a_new_store_sells_under_a_window_manager() {
 fn sell_by_keys_and_by_touch(screen: &Screen) {
     let here = TempDir::new().expect("a temporary folder");
     let dir = here.path().join("register");
-    let approves: PaymentScript = Box::new(|_| PaymentBehavior::Approve);
-    let terminal = Simulator::start(0, approves).expect("a free port");
+    let terminal = approving_terminal();
     let at = format!("POI-1@{}", terminal.address());
     let mut process = screen.start_register(&dir, &["--terminal", &at]);
     screen.wait_for_window(&process, 0);
@@ -186,16 +180,13 @@ fn sell_by_keys_and_by_touch(screen: &Screen) {
     sleep(PAUSE);
     keys(&["Return", "Return"]);
 
-    screen.enter(&["4225"]);
-    wait("the scan", &|view| view.register.cart.is_some());
-    sleep(PAUSE);
-    screen.xdotool(&["key", "F12", "F12"]);
-    wait("the sale by keys", &|view| view.register.receipts == 1);
-    screen.enter(&["4225"]);
-    wait("the scan", &|view| view.register.cart.is_some());
-    sleep(PAUSE);
-    screen.xdotool(&["key", "F11"]);
-    wait("the card sale by keys", &|view| view.register.receipts == 2);
+    for (sales, payment) in [(1, &["F12", "F12"][..]), (2, &["F11"])] {
+        screen.enter(&["4225"]);
+        wait("the scan", &|view| view.register.cart.is_some());
+        sleep(PAUSE);
+        keys(payment);
+        wait("the sale by keys", &|view| view.register.receipts == sales);
+    }
 
     // A screen ignores touches for a moment after it appears. On a busy machine the screen may appear late,
     // so retry the touches.
@@ -225,11 +216,7 @@ fn a_register_joins_a_store_at_its_window() {
     };
     let store = block_on(start_store(1, false));
     let invitation = block_on(store.lanes[0].invite());
-    let peers: Vec<&str> = invitation
-        .addresses
-        .iter()
-        .flat_map(|address| ["--peer", address])
-        .collect();
+    let peers = peer_options(&invitation.addresses);
     let dir = store.lane_dir(2);
     let mut register = screen.start_register(&dir, &peers);
     screen.wait_for_window(&register, 0);

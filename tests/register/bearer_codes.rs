@@ -136,7 +136,7 @@ fn no_route_or_screen_shows_a_bearer_code_again() {
         &store.window(1).wait_for("Coupon BACK").text(),
     );
     let streamed = streamed_during(lane, "suspend / resume S1-1 / untender 1 / void sale");
-    assert!(streamed.contains("0413"), "{streamed}");
+    assert_contains!(streamed, "0413");
     assert_masked("events and responses", &streamed);
 }
 

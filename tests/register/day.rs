@@ -128,10 +128,10 @@ fn a_refunded_prepayment_is_printed_and_reported() {
     window.key("F7").wait_for("On hold").key("F7");
     window.wait_until("the sale", |model| model.has_tenders());
     window.key("Insert").tap("Cancel payments");
-    let slip = devices.wait_for_printout("Refund of prepayment");
-    assert!(
-        slip.contains("-4.00") && slip.contains("Approved by"),
-        "{slip}"
+    assert_contains!(
+        devices.wait_for_printout("Refund of prepayment"),
+        "-4.00",
+        "Approved by"
     );
     open_from_manager_menu(&mut window, "Sales and reports");
     window

@@ -169,7 +169,7 @@ fn the_mail_server_is_set_up_and_tested_in_the_window() {
         .tap("Save and test");
     window.wait_for("A test message was sent to store@example.com");
     let email = inbox.join().expect("the server runs").expect("an email");
-    assert!(email.contains("Subject: Test message"), "{email}");
+    assert_contains!(email, "Subject: Test message");
     assert!(window.view().can_email);
     window
         .tap("Send test email")

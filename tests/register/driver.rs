@@ -14,7 +14,7 @@ use catalog::Settings;
 use harness::processes::Process;
 use testkit::wording::assert_plain;
 
-use devices::nexo::{PaymentBehavior, Simulator};
+use devices::nexo::Simulator;
 use devices::printer::PrinterSimulator;
 use egui::epaint::ClippedShape;
 use egui::{Context, Event, Key, Modifiers, PointerButton, Pos2, RawInput, Rect, Vec2, pos2, vec2};
@@ -139,10 +139,9 @@ pub struct TestDevices {
 impl TestDevices {
     /// Starts devices whose terminal approves every card.
     pub fn start() -> TestDevices {
-        let terminal = Simulator::start(0, Box::new(|_| PaymentBehavior::Approve));
         TestDevices {
             printer: PrinterSimulator::start(0).expect("a free port"),
-            terminal: terminal.expect("a free port"),
+            terminal: approving_terminal(),
         }
     }
 
@@ -300,6 +299,11 @@ impl TestWindow {
         };
         self.frame(vec![Event::PointerMoved(pos), button(true)]);
         self.input(vec![button(false)])
+    }
+
+    #[track_caller]
+    pub fn open_from_manager_menu(&mut self, label: &str) -> &mut TestWindow {
+        self.tap("More").tap("Manager").tap(label)
     }
 
     /// Types on the on-screen keypad or keyboard.

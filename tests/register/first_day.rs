@@ -1,20 +1,19 @@
 //! A store's first day in real windows on a headless X server, by touch alone.
 
 use std::path::PathBuf;
-use std::process::Command;
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
 use harness::processes::Process;
 use lane_http::{Authorization, LaneClient};
 use tempfile::TempDir;
-use testkit::display::HeadlessDisplay;
 use testkit::wording::assert_plain;
 use ui::contents::{ScreenElement, find_target};
 use ui::state::TOUCH_DEBOUNCE_MS;
 
 use super::driver::TestDevices;
 use crate::common::*;
+use crate::processes::window::Screen;
 
 const SCREEN_POLL_INTERVAL: Duration = Duration::from_millis(10);
 /// How long a screen stays unchanged before it is touched. A window ignores earlier touches.
@@ -26,7 +25,7 @@ const OWNER_PIN: &str = "2580";
 struct RealRegister {
     dir: PathBuf,
     process: Process,
-    display: HeadlessDisplay,
+    server: Screen,
     _parent: TempDir,
 }
 
@@ -39,10 +38,7 @@ impl Drop for RealRegister {
 impl RealRegister {
     /// Returns `None` if Xvfb is not installed, except in CI, where that is a failure.
     fn start(options: &[&str]) -> Option<RealRegister> {
-        if !has_program("xdotool") {
-            return None;
-        }
-        let display = HeadlessDisplay::start()?;
+        let server = Screen::new()?;
         let parent = TempDir::new().expect("a folder");
         let dir = parent.path().join("register");
         let mut program = lanemesh_command();
@@ -50,7 +46,7 @@ impl RealRegister {
             .args(["lane", path_str(&dir), "--window", "--fullscreen"])
             .args(options);
         program
-            .env("DISPLAY", &display)
+            .env("DISPLAY", &server.display)
             .env(overrides::ENV_VAR, overrides::FAST);
         program.env("LANEMESH_SCREEN_FILE", dir.with_extension("json"));
         program
@@ -60,7 +56,7 @@ impl RealRegister {
         Some(RealRegister {
             dir,
             process,
-            display,
+            server,
             _parent: parent,
         })
     }
@@ -132,11 +128,7 @@ impl RealRegister {
     /// Moves the pointer to a target, and then runs xdotool commands.
     fn point_at(&self, target: &ScreenElement, commands: &str) {
         let commands = format!("mousemove {:.0} {:.0} {commands}", target.x, target.y);
-        let mut xdotool = Command::new("xdotool");
-        xdotool
-            .env("DISPLAY", &self.display)
-            .args(commands.split(' '));
-        assert!(xdotool.status().expect("xdotool is installed").success());
+        self.server.xdotool(&Vec::from_iter(commands.split(' ')));
     }
 
     /// Touches a target, and waits until the screen changes.
@@ -232,7 +224,7 @@ fn add_register(first: &RealRegister) -> RealRegister {
         .expect("the lane runs")
         .with_authorization(owner);
     let addresses = block_on(client.invite()).expect("an invitation").addresses;
-    let peers = Vec::from_iter(addresses.iter().flat_map(|address| ["--peer", address]));
+    let peers = peer_options(&addresses);
     let second = RealRegister::start(&peers).expect("Xvfb is installed");
     let code = first.open_from_manager_menu("Add a register").wait(
         "join code",

@@ -6,10 +6,6 @@ use crate::common::*;
 const UNKNOWN: &str = "4006381333931";
 const BEER: &str = "0410000202234";
 
-fn open_manager_menu(window: &mut TestWindow, entry: &str) {
-    window.tap("More").tap("Manager").tap(entry);
-}
-
 fn wait_for_price(window: &mut TestWindow, store: &TestStore, code: &str, expected: &str) {
     window.wait_until(expected, |_| {
         let check = block_on(store.lane(2).client.check_price(code)).expect("the lane answers");
@@ -49,7 +45,7 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
     );
 
     manager.sign_in(Role::Manager);
-    open_manager_menu(&mut manager, "Items");
+    manager.open_from_manager_menu("Items");
     manager
         .tap(UNKNOWN)
         .wait_for("Item name")
@@ -119,7 +115,7 @@ fn searching_and_counting_stock_work_by_touch() {
         .wait_for("Amir Hollis");
     window.key("Escape").key("Escape");
 
-    open_manager_menu(&mut window, "Inventory");
+    window.open_from_manager_menu("Inventory");
     window
         .tap("Count")
         .wait_for("Scan each item")

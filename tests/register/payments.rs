@@ -206,9 +206,7 @@ fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
     let mut window = store.window(1);
     window
         .sign_in(Role::Manager)
-        .tap("More")
-        .tap("Manager")
-        .tap("Payment types");
+        .open_from_manager_menu("Payment types");
     window
         .tap("Standalone card terminal")
         .tap("Add payment type")

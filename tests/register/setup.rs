@@ -160,15 +160,13 @@ fn store_details_change_the_receipts_and_tax_rates_of_an_offline_store() {
 fn a_register_joins_after_a_wrong_code_and_the_inviting_register_notices() {
     let store = TestStore::start(1);
     let addresses = block_on(store.lane(1).invite()).addresses;
-    let mut peers = Vec::from_iter(addresses.iter().flat_map(|address| ["--peer", address]));
+    let mut peers = peer_options(&addresses);
     // Without this, the register would also try the stores of other tests.
     peers.push("--no-mdns");
     let mut inviting = store.window(1);
     inviting
         .sign_in(Role::Manager)
-        .tap("More")
-        .tap("Manager")
-        .tap("Add a register");
+        .open_from_manager_menu("Add a register");
     let code = &inviting
         .wait_for("Waiting for the new register")
         .shown_code();
@@ -205,9 +203,7 @@ fn a_manager_enrolls_the_store_after_a_wrong_code() {
     let mut window = store.window(1);
     window
         .sign_in(Role::Manager)
-        .tap("More")
-        .tap("Manager")
-        .tap("Head office");
+        .open_from_manager_menu("Head office");
     // The code lacks its last characters.
     window.type_text(&code[..code.len() - 4]).tap("Connect");
     window
@@ -229,9 +225,7 @@ fn a_manager_backs_up_to_a_folder_and_sees_the_recovery_key() {
     let mut window = store.window(1);
     window
         .sign_in(Role::Manager)
-        .tap("More")
-        .tap("Manager")
-        .tap("Backup");
+        .open_from_manager_menu("Backup");
     window
         .wait_for("no backup yet")
         .screenshot("backup-none")

@@ -105,9 +105,7 @@ fn a_manager_adds_a_cashier_and_recovers_a_pin_without_a_quorum() {
     let mut window = store.window(1);
     window
         .sign_in(Role::Cashier)
-        .tap("More")
-        .tap("Manager")
-        .tap("Employees");
+        .open_from_manager_menu("Employees");
     touch_pin(&mut window, Role::Manager);
     window
         .tap("Add employee")

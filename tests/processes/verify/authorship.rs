@@ -1,8 +1,9 @@
 //! Tests of the lanes' signatures, the heads on Z reports, and the list of each journal's holders.
 
 use ledger::{JournalMark, sign_entries};
+use testkit::journals::completed_fact;
 
-use super::fixture::{StoreFixture, key_of, receipt, sale_fact};
+use super::fixture::{StoreFixture, key_of, receipt};
 use super::{SIGNED, verify, verify_all};
 
 const HEADS: &str = "printed heads found in their journals";
@@ -11,7 +12,10 @@ const HEADS: &str = "printed heads found in their journals";
 fn a_history_that_was_rewritten_and_signed_again_does_not_match_the_printed_head() {
     let with_sale = |minor: i64| {
         StoreFixture::create_with(|store| {
-            store.record(0, sale_fact(receipt(store.lane_id(0), "1-000009", minor)));
+            store.record(
+                0,
+                completed_fact(receipt(store.lane_id(0), "1-000009", minor)),
+            );
             store.sell(0);
         })
     };

@@ -13,6 +13,13 @@ fn export(dir: &Path, more: &[&str]) -> Output {
     run_lanemesh(&[&["export", path_str(dir)], more].concat())
 }
 
+#[track_caller]
+fn assert_export_fails(dir: &Path, more: &[&str], message: &str) {
+    let output = export(dir, more);
+    assert_eq!(output.status.code(), Some(1));
+    assert_contains!(stderr_of(&output), message);
+}
+
 fn lines(bytes: &[u8]) -> Vec<Value> {
     let text = std::str::from_utf8(bytes).unwrap();
     text.lines()
@@ -44,7 +51,7 @@ fn exports_all_journals_or_a_single_one() {
         let output = export(&store.dir(1), more);
         assert!(output.status.success());
         assert_eq!(labels(&lines(&output.stdout)), by_lane(lanes));
-        let stderr = String::from_utf8(output.stderr).unwrap();
+        let stderr = stderr_of(&output);
         assert_eq!(
             stderr,
             format!("{} entries exported.\n", by_lane(lanes).len())
@@ -90,8 +97,7 @@ fn an_entry_from_a_later_release_is_exported_as_raw_bytes() {
             .unwrap()
             .contains(&format!("version {LATER_VERSION}"))
     );
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert!(stderr.contains("1 of them cannot be read"), "{stderr}");
+    assert_contains!(stderr_of(&output), "1 of them cannot be read");
 }
 
 #[test]
@@ -122,26 +128,20 @@ fn the_output_file_is_written_atomically() {
 #[test]
 fn reports_export_errors() {
     let store = StoreFixture::create(1);
-    let check = |dir: &Path, more: &[&str], message: &str| {
-        let output = export(dir, more);
-        assert_eq!(output.status.code(), Some(1));
-        let stderr = String::from_utf8(output.stderr).unwrap();
-        assert!(stderr.contains(message), "{stderr}");
-    };
-    check(&store.dir(0), &["--lane", "7"], "there is no lane 7");
-    check(
+    assert_export_fails(&store.dir(0), &["--lane", "7"], "there is no lane 7");
+    assert_export_fails(
         &store.dir(0),
         &["--lane", "x"],
         "neither a lane number nor a lane id",
     );
-    check(store.root(), &[], "is not a lane's data directory");
-    check(
+    assert_export_fails(store.root(), &[], "is not a lane's data directory");
+    assert_export_fails(
         &store.dir(0),
         &["--out", "/nowhere/x"],
         "/nowhere/x cannot be written",
     );
     fs::remove_file(store.journal_path(0)).unwrap();
-    check(&store.dir(0), &[], "journal.db");
+    assert_export_fails(&store.dir(0), &[], "journal.db");
 }
 
 #[test]
@@ -150,9 +150,7 @@ fn receipts_are_exported_as_a_table_and_as_a_poslog() {
     let receipts = |text: &str| -> usize { text.matches("<ReceiptNumber>").count() };
     let run = |more: &[&str]| {
         let output = export(&store.dir(1), more);
-        let text = |bytes| String::from_utf8(bytes).unwrap();
-        assert!(output.status.success(), "{}", text(output.stderr));
-        (text(output.stdout), text(output.stderr))
+        (stdout_of(&output), stderr_of(&output))
     };
     let (log, stderr) = run(&["--format", "poslog"]);
     let sold = receipts(&log);
@@ -179,15 +177,16 @@ fn receipts_are_exported_as_a_table_and_as_a_poslog() {
 #[test]
 fn the_day_filter_needs_a_receipt_format_and_a_valid_date() {
     let store = StoreFixture::create(1);
-    let check = |more: &[&str], expected: &str| {
-        let output = export(&store.dir(0), more);
-        assert_eq!(output.status.code(), Some(1));
-        let stderr = String::from_utf8(output.stderr).unwrap();
-        assert!(stderr.contains(expected), "{stderr}");
-    };
-    check(&["--day", "2026-11-27"], "requires --format csv");
-    check(&["--from", "2026-11-27"], "require --format journal");
+    assert_export_fails(
+        &store.dir(0),
+        &["--day", "2026-11-27"],
+        "requires --format csv",
+    );
+    assert_export_fails(
+        &store.dir(0),
+        &["--from", "2026-11-27"],
+        "require --format journal",
+    );
     let output = export(&store.dir(0), &["--format", "csv", "--day", "today"]);
-    let stderr = String::from_utf8(output.stderr).unwrap();
-    assert!(stderr.contains("'today' is not a valid date"), "{stderr}");
+    assert_contains!(stderr_of(&output), "'today' is not a valid date");
 }

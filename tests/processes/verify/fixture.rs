@@ -6,21 +6,19 @@ use std::io::{Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use catalog::{BookVersion, DepartmentId, EmployeeId, Item, ItemId, Record, TaxId};
+use catalog::Record;
 use futures::executor::block_on;
+use harness::history::lane_started;
 use hq::HeadOffice;
 use hq::sql::{Cbor, SqlValue, ToSqlValue};
 use ledger::{Entry, EntryBody, Fact, Head, Hlc, LaneId, Proposal, StoreId, apply};
-use model::{
-    CartId, Event, Line, LineData, LineTax, LocalTime, Receipt, SaleEvent, Tender, Totals,
-};
-use money::{Currency, Money, Quantity, Rate, Unit};
+use model::{CartId, Receipt};
 use providers::SharedDisk;
 use rusqlite::Connection;
 use storage::{FileDisk, Journal, RaftLogDb, StateDb, StateTransaction, StorageError, WriteRetry};
+use testkit::journals::{self, DAY, completed_fact, item};
 use wire::{HqBatch, HqLane, HqRoster, PackedEntries};
 
-const DAY: &str = "2026-11-27";
 pub const LANE_COUNT: usize = 3;
 /// 10:00 on [`DAY`].
 const OPENED_MS: u64 = 1_795_773_600_000;
@@ -48,100 +46,11 @@ pub fn key_of(lane: LaneId) -> ledger::Ed25519LaneKey {
     ledger::Ed25519LaneKey::from_secret(&[lane.0, lane.0].concat()).unwrap()
 }
 
-fn usd(minor: i64) -> Money {
-    Money::from_minor(minor, Currency::USD)
-}
-
-/// Returns the line that every sale has: two units of one item.
-fn line() -> Line {
-    Line::from(LineData {
-        number: 1,
-        item: ItemId::from("4711"),
-        code: "4711".to_owned(),
-        description: "Apple juice".to_owned(),
-        department: DepartmentId::from("drinks"),
-        brand: None,
-        quantity: Quantity::each(2),
-        unit_price: usd(100),
-        deposit: None,
-        tax: LineTax {
-            id: TaxId::from("standard"),
-            name: "Standard".to_owned(),
-            rate: Rate::ZERO,
-            included: false,
-            parts: Vec::new(),
-        },
-        price_override: None,
-        voided: false,
-        detail: Default::default(),
-    })
-}
-
+/// Returns a receipt for two units of the store's only item.
 pub fn receipt(lane: LaneId, id: &str, minor: i64) -> Receipt {
-    let at = LocalTime {
-        unix_ms: OPENED_MS,
-        offset_minutes: 0,
-    };
-    let zero = usd(0);
     Receipt {
         id: id.into(),
-        cart: CartId { lane, number: 1 },
-        lane_name: "Lane".to_owned(),
-        store_name: "Corner shop".to_owned(),
-        cashier: EmployeeId::from("101"),
-        cashier_name: "Ada".to_owned(),
-        customer: None,
-        day: DAY.parse().unwrap(),
-        opened_at: at,
-        priced_at: at,
-        book: BookVersion(1),
-        reference: None,
-        lines: vec![line()],
-        totals: Totals {
-            lines: Vec::new(),
-            promotions: Vec::new(),
-            taxes: Vec::new(),
-            gross: usd(minor),
-            discount: zero,
-            deposits: zero,
-            tax_added: zero,
-            tax_included: zero,
-            total: usd(minor),
-            points: Vec::new(),
-            next_coupons: Vec::new(),
-            gifts: Default::default(),
-        },
-        tenders: vec![Tender::Cash { amount: usd(minor) }],
-        change: zero,
-        detail: Default::default(),
-    }
-}
-
-pub fn sale_fact(receipt: Receipt) -> Fact {
-    Fact::Register {
-        event: Event::Sale(SaleEvent::Completed {
-            cart: receipt.cart,
-            receipt: Box::new(receipt),
-        }),
-        request: None,
-    }
-}
-
-fn item() -> Item {
-    Item {
-        id: ItemId::from("4711"),
-        description: "Apple juice".to_owned(),
-        department: DepartmentId::from("drinks"),
-        brand: None,
-        sold_by: Unit::Each,
-        price: usd(100),
-        tax: TaxId::from("standard"),
-        age_min: None,
-        deposit: None,
-        codes: Vec::new(),
-        selling: Default::default(),
-        archived: false,
-        price_excess: 0,
+        ..journals::receipt(CartId { lane, number: 1 }, DAY, &[("4711", 2000, minor)])
     }
 }
 
@@ -160,16 +69,7 @@ impl StoreFixture {
             entries: Vec::new(),
         };
         for lane in 0..LANE_COUNT {
-            let name = format!("Lane {}", lane + 1);
-            let release = "1".to_owned();
-            store.record(
-                lane,
-                Fact::LaneStarted {
-                    name,
-                    release,
-                    supports: ledger::CLUSTER_VERSION,
-                },
-            );
+            store.record(lane, lane_started(format!("Lane {}", lane + 1)));
         }
         for _ in 0..3 {
             (0..LANE_COUNT).for_each(|lane| store.sell(lane));
@@ -198,7 +98,7 @@ impl StoreFixture {
             self.write_journal(lane, &self.entries);
             self.apply_entries(lane, &self.entries);
         }
-        self.send_to_hq(self.entries.len());
+        self.send_to_hq(&self.entries);
     }
 
     pub fn lane_id(&self, lane: usize) -> LaneId {
@@ -257,7 +157,7 @@ impl StoreFixture {
         let sales = self.lanes[lane].sales;
         let id = format!("{}-{sales:06}", lane + 1);
         let receipt = receipt(self.lane_id(lane), &id, 200 + sales as i64);
-        self.record(lane, sale_fact(receipt));
+        self.record(lane, completed_fact(receipt));
     }
 
     /// Returns a lane's entries, in order.
@@ -280,7 +180,7 @@ impl StoreFixture {
             hash: before.hash(),
         };
         let receipt = receipt(self.lane_id(lane), "9-000009", 999);
-        self.seal(1, lane, head, sale_fact(receipt))
+        self.seal(1, lane, head, completed_fact(receipt))
     }
 
     /// Locks a data directory, waiting until its previous owner has released it.
@@ -342,7 +242,8 @@ impl StoreFixture {
                     if let Some(command) = &command {
                         apply(tables, index, command).unwrap();
                     } else {
-                        let edit = ledger::Edit::new("Ada", vec![Record::Item(item())]);
+                        let edit =
+                            ledger::Edit::new("Ada", vec![Record::Item(item("4711", 100, &[]))]);
                         ledger::apply_edit(tables, index, edit, 0).unwrap().unwrap();
                     }
                     tables.set_applied_index(index)
@@ -382,11 +283,6 @@ impl StoreFixture {
         commands
     }
 
-    /// Returns the first `count` entries as a batch for head office.
-    pub fn hq_batch(&self, count: usize) -> HqBatch {
-        self.hq_batch_of(&self.entries[..count])
-    }
-
     pub fn hq_batch_of(&self, entries: &[Entry]) -> HqBatch {
         let name = |lane: &Lane, number: u32| HqLane {
             lane: lane.id,
@@ -405,12 +301,8 @@ impl StoreFixture {
         }
     }
 
-    /// Sends the first `count` entries to head office.
-    pub fn send_to_hq(&self, count: usize) {
-        self.send_batch(self.hq_batch(count));
-    }
-
-    pub fn send_batch(&self, batch: HqBatch) {
+    pub fn send_to_hq(&self, entries: &[Entry]) {
+        let batch = self.hq_batch_of(entries);
         let opened = HeadOffice::open(self.lock_disk(&self.hq_dir())).unwrap();
         if block_on(opened.hq.stores()).unwrap().is_empty() {
             let profile = wire::HqStoreProfile {
@@ -429,11 +321,9 @@ impl StoreFixture {
 
     /// Changes the entries that head office holds of a lane's journal, behind its back.
     pub fn edit_hq_journal(&self, lane: usize, edit: impl FnOnce(&mut Vec<Entry>)) {
-        let mut entries =
-            Vec::from_iter(self.entries_of(lane).iter().map(|entry| (*entry).clone()));
-        let store = entries[0].store_id().unwrap();
+        let mut entries = Vec::from_iter(self.entries_of(lane).into_iter().cloned());
         edit(&mut entries);
-        let packed = Cbor(PackedEntries::pack(store, &entries).unwrap());
+        let packed = Cbor(PackedEntries::pack(self.store, &entries).unwrap());
         let SqlValue::Bytes(packed) = packed.to_sql_value() else {
             unreachable!("CBOR is stored as bytes");
         };
@@ -464,8 +354,14 @@ impl StoreFixture {
         self.dir(lane).join("journal.db")
     }
 
-    pub fn state_path(&self, lane: usize) -> PathBuf {
-        self.dir(lane).join("store.db")
+    /// Removes the entry at this position in the store's order from a lane's state.
+    pub fn remove_applied(&self, lane: usize, position: u64) {
+        let sql = "DELETE FROM kv WHERE tbl = 2 AND key = ?1";
+        self.execute_sql(
+            &self.dir(lane).join("store.db"),
+            sql,
+            [&position.to_be_bytes()[..]],
+        );
     }
 
     /// In the journal of `lane`, replaces the bytes of an entry that lane `origin` created.

@@ -218,6 +218,10 @@ async fn read_counter(client: &LaneClient, name: &str) -> anyhow::Result<u64> {
 async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement; 3]> {
     let items = sample_codes();
     let cent = || Some("0.01".to_owned());
+    let cent_in_cash = Command::Tender(TenderCommand::TenderCash {
+        amount: cent(),
+        expect: None,
+    });
     let mut cash = Vec::new();
     let mut cards = Vec::new();
     let before = read_counter(client, "round_trips").await?;
@@ -234,15 +238,7 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
             chosen: Vec::new(),
             lot: None,
         });
-        for command in [
-            card,
-            CASH,
-            scan_command(&items, n),
-            Command::Tender(TenderCommand::TenderCash {
-                amount: cent(),
-                expect: None,
-            }),
-        ] {
+        for command in [card, CASH, scan_command(&items, n), cent_in_cash.clone()] {
             execute(client, command).await?;
         }
         let seq = client.status().await?.journal_seq;
@@ -261,16 +257,7 @@ async fn grants(client: &LaneClient, count: u32) -> anyhow::Result<[Measurement;
         ));
         let seq = client.status().await?.journal_seq;
         client.wait_until_committed(seq).await?;
-        cash.push(
-            timed(
-                client,
-                Command::Tender(TenderCommand::TenderCash {
-                    amount: cent(),
-                    expect: None,
-                }),
-            )
-            .await?,
-        );
+        cash.push(timed(client, cent_in_cash.clone()).await?);
         execute(client, CASH).await?;
     }
     ensure!(

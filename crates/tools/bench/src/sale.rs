@@ -19,8 +19,7 @@ use catalog::{
 use clap::Args;
 use harness::commands::CASH;
 use model::{
-    CartCommand, Command, Event, ItemCommand, LaneId, LineCommand, LocalTime, Register, StoreId,
-    Totals,
+    Command, Event, ItemCommand, LaneId, LineCommand, LocalTime, Register, StoreId, Totals,
 };
 use money::{Currency, Money, Rate, Unit};
 use node::Report;
@@ -30,7 +29,7 @@ use sale::{Context, NoOtherLanes, Reservations, decide_without_fetching, evolve,
 use serde_json::json;
 
 use super::promotions::{Dataset, compile_book, store};
-use super::store::print_stage;
+use super::store::{print_stage, void_command};
 
 /// The line numbers at which a scan is measured. The last number is also the length of a sale.
 const LINES: [usize; 3] = [1, 50, 160];
@@ -322,7 +321,7 @@ fn scans(
                 samples[place].push(took);
             }
         }
-        register.submit(&void_sale())?;
+        register.submit(&void_command())?;
     }
     Ok(samples)
 }
@@ -333,12 +332,6 @@ fn scan(inventory: &InMemoryCatalog, line: &promotions::BasketLine) -> anyhow::R
         code: inventory.barcode_for(&line.item)?,
         quantity: (pieces > 1).then(|| pieces.to_string()),
     }))
-}
-
-fn void_sale() -> Command {
-    Command::Cart(CartCommand::VoidCart {
-        reason: "measured".to_owned(),
-    })
 }
 
 /// The way that sales end in the throughput measurement.
@@ -358,7 +351,7 @@ impl SaleEnding {
 
     fn command(self) -> Command {
         match self {
-            SaleEnding::Voided => void_sale(),
+            SaleEnding::Voided => void_command(),
             SaleEnding::Paid => CASH,
         }
     }

@@ -12,8 +12,9 @@ use ::workload::measurements::{Measurement, format_table, machine_info};
 use anyhow::ensure;
 use catalog::{BookVersion, Employee, Item, Record, Role, TaxCategory};
 use clap::Args;
+use harness::commands::{scan, sign_in};
 use lane::{ItemIndex, Lane};
-use model::{CartCommand, Command, ItemCommand, Pin, SessionCommand};
+use model::Command;
 use money::Rate;
 use node::{
     LaneArgs, LaneOptions, Report, WindowArgs, WindowServer, create_store, show_window, start_lane,
@@ -26,8 +27,8 @@ use ui::{Context, Event, Key, Modifiers};
 use super::promotions::store;
 use super::sale::InMemoryCatalog;
 use super::store::{
-    ProcessBenchArgs, SETTLE_LIMIT, measure_first_frames, print_stage, start_process, wait_for_dir,
-    window_restart_times,
+    ProcessBenchArgs, SETTLE_LIMIT, measure_first_frames, print_stage, start_process, void_command,
+    wait_for_dir, window_restart_times,
 };
 
 /// The number of lines in each measured range. Key presses are measured at the start, in the middle and at
@@ -180,11 +181,7 @@ async fn populate_store(lane: &Lane, args: &BenchUiArgs) -> anyhow::Result<Vec<S
         import_records(lane, records.to_vec()).await?;
     }
     import_records(lane, vec![Record::Promotions(promotions)]).await?;
-    let sign_in = Command::Session(SessionCommand::SignIn {
-        employee: CASHIER.into(),
-        pin: Pin(PIN.to_owned()),
-    });
-    command(lane, sign_in).await?;
+    command(lane, sign_in(CASHIER, PIN)).await?;
     let sold = products.iter().cycle().take(args.lines);
     sold.map(|product| inventory.barcode_for(&product.id.as_str().into()))
         .collect()
@@ -231,14 +228,9 @@ impl Typist {
             0 => {
                 self.sales -= 1;
                 // Add the first line directly, because the window may not be ready for key presses yet.
-                self.command(Command::Item(ItemCommand::Scan {
-                    code: self.codes[0].clone(),
-                    quantity: None,
-                }));
+                self.command(scan(&self.codes[0]));
             }
-            _ if lines == self.codes.len() => self.command(Command::Cart(CartCommand::VoidCart {
-                reason: "measured".to_owned(),
-            })),
+            _ if lines == self.codes.len() => self.command(void_command()),
             _ => {
                 self.typed_at = Some(Instant::now());
                 let [pressed, released] = [true, false].map(|pressed| Event::Key {
