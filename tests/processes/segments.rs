@@ -1,10 +1,9 @@
 //! Sealed history on real lanes, whose days last a fraction of a second.
 
-use api::{Query, QueryReply};
+use api::{Query, QueryReply, Update};
 use storage::{OfflineJournal, SEGMENTS_FOLDER, SegmentId, SegmentPresence};
 
 use super::backup::run_backup;
-use super::window_day::ask;
 use crate::common::*;
 
 async fn open_store(lanes: usize, with_hq: bool) -> Store {
@@ -165,6 +164,23 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     std::fs::remove_dir_all(&old).expect("a folder");
     keep_days(first, 0).await;
     wait_for_export(second, &expected).await;
+}
+
+/// Sends one query as the window would, and returns the reply.
+fn ask(lane: &Lane, query: Query) -> QueryReply {
+    let mut port = node::connect_window(&RUNTIME, &lane.dir, None, &egui::Context::default());
+    poll_blocking(TIMEOUT, || port.poll_updates().pop()).expect("a connection");
+    port.send_query(1, query);
+
+    let reply = poll_blocking(TIMEOUT, || {
+        port.poll_updates()
+            .into_iter()
+            .find_map(|update| match update {
+                Update::Reply { reply, .. } => Some(reply),
+                _ => None,
+            })
+    });
+    reply.expect("a response").expect("a reply")
 }
 
 fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {

@@ -4,7 +4,7 @@
 //! and reads the screen through AccessKit. Every frame is checked for technical details.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::{Duration, Instant};
@@ -172,30 +172,48 @@ impl TestDevices {
     }
 }
 
-/// A connection that records which requests have no response yet.
+/// The names of a window's commands and queries.
+#[derive(Default)]
+struct Requests {
+    pending: BTreeMap<RequestId, &'static str>,
+    succeeded: BTreeSet<&'static str>,
+}
+
+/// A connection that records which requests have no response yet, and which have succeeded.
 struct TrackedLane {
     lane: Box<dyn LanePort>,
-    pending: Rc<RefCell<BTreeSet<RequestId>>>,
+    requests: Rc<RefCell<Requests>>,
 }
 
 impl LanePort for TrackedLane {
     fn submit(&mut self, request_id: RequestId, command: Command) {
-        self.pending.borrow_mut().insert(request_id);
+        self.requests
+            .borrow_mut()
+            .pending
+            .insert(request_id, command.name());
         self.lane.submit(request_id, command);
     }
 
     fn send_query(&mut self, request_id: RequestId, query: Query) {
-        self.pending.borrow_mut().insert(request_id);
+        self.requests
+            .borrow_mut()
+            .pending
+            .insert(request_id, query.name());
         self.lane.send_query(request_id, query);
     }
 
     fn poll_updates(&mut self) -> Vec<Update> {
         let updates = self.lane.poll_updates();
+        let mut requests = self.requests.borrow_mut();
         for update in &updates {
-            if let Update::CommandResult { request_id, .. } | Update::Reply { request_id, .. } =
-                update
-            {
-                self.pending.borrow_mut().remove(request_id);
+            let (request_id, has_succeeded) = match update {
+                Update::CommandResult { request_id, result } => (request_id, result.is_ok()),
+                Update::Reply { request_id, reply } => (request_id, reply.is_ok()),
+                _ => continue,
+            };
+            let name = requests.pending.remove(request_id);
+            if has_succeeded {
+                requests.succeeded.extend(name);
             }
         }
         updates
@@ -208,7 +226,8 @@ pub struct TestWindow {
     raster: Raster,
     shapes: Vec<ClippedShape>,
     elements: Vec<ScreenElement>,
-    pending: Rc<RefCell<BTreeSet<RequestId>>>,
+    requests: Rc<RefCell<Requests>>,
+    pub response_timeout: Duration,
     opened: Instant,
     /// The time that the window's clock has skipped.
     skipped: Duration,
@@ -220,10 +239,10 @@ impl TestWindow {
         let context = Context::default();
         ui::theme::install(&context);
         context.enable_accesskit();
-        let pending = Rc::default();
+        let requests = Rc::default();
         let lane = TrackedLane {
             lane: node::connect_window(&RUNTIME, dir, None, &context),
-            pending: Rc::clone(&pending),
+            requests: Rc::clone(&requests),
         };
         let mut window = TestWindow {
             checkout: Checkout::new(Box::new(lane), ui::sound::Speaker::silent()),
@@ -231,7 +250,8 @@ impl TestWindow {
             raster: Raster::default(),
             shapes: Vec::new(),
             elements: Vec::new(),
-            pending,
+            requests,
+            response_timeout: RESPONSE_TIMEOUT,
             opened: Instant::now(),
             skipped: Duration::ZERO,
         };
@@ -264,13 +284,24 @@ impl TestWindow {
     fn input(&mut self, events: Vec<Event>) -> &mut TestWindow {
         self.frame(events);
         let started = Instant::now();
-        while !self.pending.borrow().is_empty() && started.elapsed() < RESPONSE_TIMEOUT {
+        while !self.requests.borrow().pending.is_empty()
+            && started.elapsed() < self.response_timeout
+        {
             std::thread::sleep(FRAME_INTERVAL);
             self.frame(Vec::new());
         }
-        self.pending.borrow_mut().clear();
+        self.requests.borrow_mut().pending.clear();
         self.frame(Vec::new());
         self
+    }
+
+    /// Waits for a touch target with exactly this label, and touches it.
+    #[track_caller]
+    pub fn tap_exactly(&mut self, label: &str) -> &mut TestWindow {
+        self.wait(label, |window| {
+            find_target(&window.elements, label).is_some_and(|target| target.label == label)
+        })
+        .tap(label)
     }
 
     /// Advances the window's clock without waiting. The lane's clock is not affected.
@@ -382,6 +413,11 @@ impl TestWindow {
 
     pub fn has_target(&self, label: &str) -> bool {
         find_target(&self.elements, label).is_some()
+    }
+
+    /// Returns whether a command or query with this name has succeeded.
+    pub fn has_executed(&self, name: &str) -> bool {
+        self.requests.borrow().succeeded.contains(name)
     }
 
     pub fn model(&self) -> &Model {

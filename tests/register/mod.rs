@@ -1,6 +1,6 @@
 //! Tests that operate the checkout window against real lane processes, by touch and by keyboard.
 
-mod driver;
+pub mod driver;
 
 mod bearer_codes;
 mod day;
