@@ -183,7 +183,7 @@ macro_rules! assert_contains {
 pub(crate) use assert_contains;
 
 pub fn stderr_of(output: &Output) -> String {
-    String::from_utf8_lossy(&output.stderr).into_owned()
+    String::from_utf8(output.stderr.clone()).expect("UTF-8")
 }
 
 pub fn identity(dir: &Path) -> lane::Identity {

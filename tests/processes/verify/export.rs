@@ -150,6 +150,7 @@ fn receipts_are_exported_as_a_table_and_as_a_poslog() {
     let receipts = |text: &str| -> usize { text.matches("<ReceiptNumber>").count() };
     let run = |more: &[&str]| {
         let output = export(&store.dir(1), more);
+        assert!(std::str::from_utf8(&output.stdout).is_ok());
         (stdout_of(&output), stderr_of(&output))
     };
     let (log, stderr) = run(&["--format", "poslog"]);
