@@ -5,6 +5,7 @@ mod backup;
 mod bad_entries;
 mod bad_input;
 mod cards;
+mod closing_time;
 mod crash;
 mod customers;
 mod day;
@@ -42,5 +43,5 @@ mod transfers;
 #[cfg(unix)]
 mod trust;
 mod verify;
-mod window;
+pub mod window;
 mod window_day;

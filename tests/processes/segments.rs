@@ -1,10 +1,9 @@
 //! Sealed history on real lanes, whose days last a fraction of a second.
 
-use api::{Query, QueryReply};
+use api::{Query, QueryReply, Update};
 use storage::{OfflineJournal, SEGMENTS_FOLDER, SegmentId, SegmentPresence};
 
 use super::backup::run_backup;
-use super::window_day::ask;
 use crate::common::*;
 
 async fn open_store(lanes: usize, with_hq: bool) -> Store {
@@ -57,12 +56,18 @@ async fn wait_sealed(lane: &Lane, Sold(author, seq): Sold, presence: SegmentPres
 
 fn export(lane: &Lane) -> Result<String, String> {
     let output = run_lanemesh(&["export", path_str(&lane.dir), "--format", "csv"]);
-    let text = |bytes| String::from_utf8_lossy(bytes).into_owned();
     if output.status.success() {
-        Ok(text(&output.stdout))
+        Ok(stdout_of(&output))
     } else {
-        Err(text(&output.stderr))
+        Err(stderr_of(&output))
     }
+}
+
+async fn wait_for_export(lane: &Lane, expected: &str) {
+    wait_until("the export is the same", async || {
+        export(lane).as_deref() == Ok(expected)
+    })
+    .await;
 }
 
 async fn keep_days(lane: &Lane, days: u32) {
@@ -78,16 +83,13 @@ async fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
     keep_days(&store.lanes[0], 1).await;
     let sold = sell(&store.lanes[1]).await;
     let expected = export(&store.lanes[1]).expect("an export");
-    assert!(expected.contains("2-000003"), "{expected}");
+    assert_contains!(expected, "2-000003");
     wait_sealed(&store.lanes[0], sold, SegmentPresence::Held).await;
     store.lanes[1].stop();
     store.join_lane(3).await;
     let new = &store.lanes[2];
     wait_sealed(new, sold, SegmentPresence::Held).await;
-    wait_until("the export is the same", async || {
-        export(new).as_ref() == Ok(&expected)
-    })
-    .await;
+    wait_for_export(new, &expected).await;
 
     let file = new
         .dir
@@ -139,10 +141,7 @@ async fn old_segments_are_left_to_head_office_and_fetched_again() {
         "{report:#}"
     );
     keep_days(first, 0).await;
-    wait_until("the export is the same", async || {
-        export(first).as_ref() == Ok(&expected)
-    })
-    .await;
+    wait_for_export(first, &expected).await;
 }
 
 #[tokio::test]
@@ -164,8 +163,24 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     back_up(&new);
     std::fs::remove_dir_all(&old).expect("a folder");
     keep_days(first, 0).await;
-    let is_restored = async || export(second).as_ref() == Ok(&expected);
-    wait_until("the export is the same", is_restored).await;
+    wait_for_export(second, &expected).await;
+}
+
+/// Sends one query as the window would, and returns the reply.
+fn ask(lane: &Lane, query: Query) -> QueryReply {
+    let mut port = node::connect_window(&RUNTIME, &lane.dir, None, &egui::Context::default());
+    poll_blocking(TIMEOUT, || port.poll_updates().pop()).expect("a connection");
+    port.send_query(1, query);
+
+    let reply = poll_blocking(TIMEOUT, || {
+        port.poll_updates()
+            .into_iter()
+            .find_map(|update| match update {
+                Update::Reply { reply, .. } => Some(reply),
+                _ => None,
+            })
+    });
+    reply.expect("a response").expect("a reply")
 }
 
 fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
