@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Makes the sample store: run `python3 make.py` in this folder and commit what changes.
+"""Makes the sample store's items and customers: run `python3 make.py` in this folder and commit what changes.
 
 Everything in it is invented, brands, people and telephone numbers included (numbers from the range
 555-0100 to 555-0199, which nobody has); only the IFPS PLU codes of produce are the real ones. There
@@ -8,26 +8,12 @@ keeps for use inside a store: 041 for packed goods, 29 for what the store packs 
 one of the prefixes of price- or weight-embedded codes (02, 21, 23).
 """
 
-import base64
 import csv
 import re
-import struct
-import zlib
 
 DEPARTMENTS = [
     "Produce", "Bakery", "Dairy & Eggs", "Meat & Seafood", "Deli & Cheese", "Frozen",
     "Pantry", "Snacks & Sweets", "Drinks", "Beer, Wine & Spirits", "Household", "Health & Beauty",
-]
-
-# The tax categories and each jurisdiction's rate. The state exempts clothing under 110.00 per item, and the
-# city has a one-week tax holiday before school starts.
-TAXES = [
-    ("none", "No tax", "0", ""),
-    ("reduced", "Reduced sales tax", "2.00", "Harrow County 2"),
-    ("standard", "Sales tax", "8.25", "New York State 4; Harrow County 3; Harrow Falls 1.25"),
-    ("clothing", "Sales tax on clothing", "8.25",
-     "New York State 4 exempt-below 110; Harrow County 3;"
-     " Harrow Falls 1.25 holiday 2027-08-23 2027-08-29 up-to 100"),
 ]
 
 # Each brand's multiplier for the prices below. Corner Pantry is the store brand.
@@ -409,17 +395,6 @@ Baby Wipes|Snowmere, Corner Pantry|Sensitive, Fresh|72 ct 2.99|tax=none
 """,
 }
 
-EMPLOYEES = [
-    ("101", "Marguerite Oyelaran", "manager", "4071"),
-    ("102", "Tobias Lindqvist", "manager", "9326"),
-    ("201", "Priya Castellanos", "supervisor", "5518"),
-    ("202", "Desmond Achterberg", "supervisor", "7240"),
-    ("301", "Nia Fairweather", "cashier", "1357"),
-    ("302", "Calder Vukovic", "cashier", "2468"),
-    ("303", "Imogen Tanaka", "cashier", "8642"),
-    ("304", "Rafael Brightwater", "cashier", "6093"),
-]
-
 # The item with recalled lots.
 RECALLED = "Casa Maravel Garlic Hummus, 10 oz"
 # An item with a discount on its first few units. The lower price also exempts those units from some taxes.
@@ -625,145 +600,11 @@ def slug(name):
     return re.sub(r"[^a-z0-9]+", "-", name.lower()).strip("-")
 
 
-def promotions(items):
-    """Twenty-eight promotions: id, name, what it gives, what it is for and when."""
-    def some(line, **wanted):
-        return {"items": items.find(line, **wanted)}
-
-    def lines(*names, **wanted):
-        return {"items": [id for name in names for id in items.find(name, **wanted)]}
-
-    def scale_items(*codes):
-        return {"items": [items.one("codes", f"e:{code}")["item_id"] for code in codes]}
-
-    return [
-        ("greek-yogurt-10-for-10", "Greek yogurt, 10 for 10.00", n_for(10, "10.00"),
-         some("Greek Yogurt", size="5.3 oz")),
-        ("pasta-night", "Pasta and sauce, 3 for 6.00", n_for(3, "6.00"),
-         lines("Pasta", "Pasta Sauce", brand="Nonna Orsola")),
-        ("soup-4-for-7", "Soup, 4 for 7.00", n_for(4, "7.00"), some("Soup")),
-        ("beans", "Canned beans: 3 get 10%, 5 get 20%",
-         "steps = [{ units = 3, percent_off = 10 }, { units = 5, percent_off = 20 }]",
-         some("Canned Beans")),
-        ("avocado-buy-2", "Large avocados: buy 2, get 1 free", "cheapest = { of = 3 }",
-         {"items": [items.one("plu", "4225")["item_id"]]}),
-        ("chips-and-soda", "Chips and a soda, 5.00",
-         bundle('price = "5.00", ',
-                [some("Potato Chips", brand="Saltmarsh", size="8 oz"),
-                 lines("Cola", "Lemon-Lime Soda", "Root Beer", "Ginger Ale", size="2 liter")]), {}),
-        ("spend-and-save", "5.00 off from 75.00, 15.00 off from 150.00",
-         'total_steps = [{ spend = "75.00", amount_off = "5.00" },'
-         ' { spend = "150.00", amount_off = "15.00" }]', {}),
-        ("ice-cream-2-for-8", "Ice cream pints, 2 for 8.00", n_for(2, "8.00"),
-         some("Ice Cream", size="pint")),
-        ("chocolate-3-for-2", "Chocolate bars, 3 for 2", "cheapest = { of = 3 }",
-         some("Chocolate Bar")),
-        ("soap-and-lotion", "Soap and lotion: 2 different 10%, 3 different 20%",
-         "different = [{ titles = 2, percent_off = 10 }, { titles = 3, percent_off = 20 }]",
-         {"items": items.find("Body Wash", brand="Lune")
-          + items.find("Hand Soap", brand="Lune", size="34 oz")
-          + items.find("Lotion", brand="Lune", size="8 oz")}),
-        ("own-brand", "Corner Pantry, 5% off with a loyalty card", percent("5"),
-         {"brands": ["Corner Pantry"], "tiers": ["basic", "silver", "gold"]}),
-        ("lune", "Lune, 10% off", percent("10"),
-         {"brands": ["Lune"], "except": {"items": items.find("Sparkling Wine", brand="Lune")}}),
-        ("fresh-friday", "Fresh Friday: produce 10% off", percent("10"),
-         {"departments": ["produce"], "weekdays": ["fri"]}),
-        ("evening-bakery", "Bakery after 18:00, 30% off", percent("30"),
-         {"departments": ["bakery"], "times": ["18:00-23:00"]}),
-        ("early-cold-brew", "Cold brew before 10:00, 0.50 off", amount("0.50"),
-         {**some("Cold Brew", size="11 oz"), "times": ["06:00-10:00"]}),
-        ("gold-wine", "Gold members: wine 12.5% off", percent("12.5"),
-         {**lines("Red Wine", "White Wine", "Rose Wine", "Sparkling Wine"), "tiers": ["gold"]}),
-        ("points", "A point for every dollar with a loyalty card",
-         'points_per = { points = 1, spend = "1.00" }', {"tiers": ["basic", "silver", "gold"]}),
-        ("lantern-coupon", "Coupon LANTERN: 3.00 off from 30.00",
-         'total_amount_off = "3.00"\nneeds = [{ spend = "30.00" }]\ncoupon = "LANTERN"\n'
-         'limit = { basket = 1 }', {}),
-        ("deli-club", "Silver and gold: deli meats, 2.00 off a kilogram", amount("2.00"),
-         {**scale_items("20101", "20102", "20103", "20104", "20105", "20106"),
-          "tiers": ["silver", "gold"]}),
-        ("weekend-grill", "Weekend grill: buns half price with sausages",
-         bundle("", [lines("Sausage Links", "Hot Dogs"), lines("Buns")], 50),
-         {"weekdays": ["sat", "sun"]}),
-        ("organic", "Organic produce and nuts, 5% off", percent("5"),
-         {"attributes": {"organic": ["yes"]}}),
-        ("free-delivery", "Delivered free from 60.00",
-         percent("100") + '\nfees = true\nneeds = [{ spend = "60.00" }]',
-         {"items": [items.one("description", "Home Delivery")["item_id"]]}),
-        ("staff", "Our people: 10% off", percent("10") + "\neverything = true\n"
-         "who = { employees = true }", {}),
-        ("diner-coffee", "Harrow Falls Diner: coffee 15% off", percent("15")
-         + '\nwho = { contracts = ["diner"] }', some("Coffee")),
-        ("wine-club", "Wine club: 3 bottles 10%, 6 bottles 20%",
-         "steps = [{ units = 3, percent_off = 10 }, { units = 6, percent_off = 20 }]\n"
-         'who = { groups = ["wine-club"] }', lines("Red Wine", "White Wine")),
-        ("birthday-cake", "Birthday: layer cakes 25% off", percent("25")
-         + "\nwho = { birthday_days = 3 }", some("Layer Cake")),
-        ("welcome", "New here? 5.00 off the first 25.00",
-         'total_amount_off = "5.00"\nneeds = [{ spend = "25.00" }]\n'
-         "who = { first_purchase = true }", {}),
-        ("rain-coat", "Rain coat 99.00, for the first 20", 'price = "99.00"\n'
-         "limit = { store = 20, basket = 1 }",
-         {"items": [items.one("description", RAIN_COAT)["item_id"]]}),
-    ]
-
-
-def bundle(reward, parts, last_percent_off=None):
-    """One of each part: a reward for all of it, or a share off the last part."""
-    written = []
-    for part in parts:
-        ids = ", ".join(f'"{id}"' for id in part["items"])
-        is_last = part is parts[-1] and last_percent_off is not None
-        off = f", percent_off = {last_percent_off}" if is_last else ""
-        written.append(f"    {{ items = [{ids}]{off} }},\n")
-    return f"set = {{ {reward}parts = [\n" + "".join(written) + "] }"
-
-
-def n_for(units, price):
-    return f'n_for = {{ units = {units}, price = "{price}" }}'
-
-
-def percent(value):
-    return f"percent_off = {value}"
-
-
-def amount(value):
-    return f'amount_off = "{value}"'
-
-
 def write_csv(name, header, rows):
     with open(name, "w", newline="", encoding="utf-8") as file:
         writer = csv.writer(file, lineterminator="\n")
         writer.writerow(header)
         writer.writerows(rows)
-
-
-def write_list(key, entries):
-    text = f"{key} = [" + ", ".join(f'"{entry}"' for entry in entries) + "]\n"
-    if len(text) <= 100:
-        return text
-    lines = [entries[i:i + 10] for i in range(0, len(entries), 10)]
-    rows = ["    " + ", ".join(f'"{entry}"' for entry in line) + ",\n" for line in lines]
-    return f"{key} = [\n" + "".join(rows) + "]\n"
-
-
-def write_promotions(items):
-    with open("promotions.toml", "w", encoding="utf-8") as file:
-        file.write("# The promotions of the sample store. Made by make.py.\nschema = 1\n"
-                   "manual_max = { cashier = 5, supervisor = 20, manager = 100 }\n")
-        for id, name, gives, limits in promotions(items):
-            file.write(f'\n[[promotion]]\nid = "{id}"\nname = "{name}"\n{gives}\n')
-            for key, entries in limits.items():
-                if key == "attributes":
-                    known = ", ".join(f'{name} = ["{value}"]'
-                                      for name, values in entries.items() for value in values)
-                    file.write(f"attributes = {{ {known} }}\n")
-                elif key == "except":
-                    ids = ", ".join(f'"{id}"' for id in entries["items"])
-                    file.write(f"except = {{ items = [{ids}] }}\n")
-                else:
-                    file.write(write_list(key, entries))
 
 
 def what_to_scan(items):
@@ -824,116 +665,17 @@ def what_else_to_scan():
     yield "LANTERN", "a coupon: 3.00 off from 30.00"
 
 
-def make_logo():
-    """A lantern over a street, 192 by 96 dots, as a PNG file in Base64."""
-    wide, high = 192, 96
-    dots = [[False] * wide for _ in range(high)]
-
-    def fill(left, top, right, bottom, black=True):
-        for y in range(top, bottom):
-            for x in range(left, right):
-                dots[y][x] = black
-
-    def slope(middle, top, bottom, half_top, half_bottom):
-        for y in range(top, bottom):
-            half = half_top + (half_bottom - half_top) * (y - top) // max(1, bottom - top - 1)
-            fill(middle - half, y, middle + half, y + 1)
-
-    fill(92, 0, 100, 8)
-    slope(96, 8, 24, 4, 30)
-    slope(96, 24, 64, 28, 20)
-    for left, right in ((74, 93), (99, 118)):
-        for y in range(30, 58):
-            inset = (y - 30) * 8 // 28
-            first, last = (left + inset, right) if left < 96 else (left, right - inset)
-            fill(first, y, last, y + 1, black=False)
-    slope(96, 64, 72, 24, 14)
-    fill(93, 72, 99, 90)
-    fill(0, 90, wide, 96)
-    for x in range(8, wide, 32):
-        fill(x, 92, x + 16, 94, black=False)
-    rows = b""
-    for row in dots:
-        bits = "".join("0" if black else "1" for black in row)
-        rows += b"\0" + int(bits, 2).to_bytes(wide // 8, "big")
-
-    def chunk(kind, data):
-        return struct.pack(">I", len(data)) + kind + data + struct.pack(">I", zlib.crc32(kind + data))
-
-    head = struct.pack(">IIBBBBB", wide, high, 1, 0, 0, 0, 0)
-    png = b"\x89PNG\r\n\x1a\n" + chunk(b"IHDR", head) + chunk(b"IDAT", zlib.compress(rows, 9))
-    return base64.b64encode(png + chunk(b"IEND", b"")).decode()
-
-
-def write_settings():
-    with open("settings.toml", "w", encoding="utf-8") as file:
-        file.write(f'''# The settings of the sample store. Made by make.py.
-store_name = "Lantern Street Market"
-address = ["41 Lantern Street", "Harrow Falls, NY 10999", "(212) 555-0141"]
-store_number = "41"
-store_groups = ["harrow-county"]
-country = "US"
-currency = "USD"
-time_zone = "America/New_York"
-receipt_footer = "Thank you for shopping on Lantern Street."
-receipt_logo = "{make_logo()}"
-receipt_qr = "https://lantern-street.example/receipts/{{receipt}}"
-tax_rounding = "invoice"
-tips = true
-past_best_before = "warn"
-partial_returns = "prorated"
-account_limit_minor = 50000
-
-# 100 points are worth 1.00.
-[points]
-step = 100
-value_minor = 100
-
-[tenders.card]
-min_minor = 100
-
-[tenders.check]
-max_minor = 20000
-
-[tenders.points]
-max_minor = 5000
-
-# When the acquirer is unreachable, cards are accepted for up to 50.00.
-[offline_cards.brands]
-VISA = 5000
-Mastercard = 5000
-
-# Larger pay-outs and refunds need a manager's approval.
-[role_limits.supervisor]
-pay_out_minor = 10000
-return_minor = 20000
-
-[[foreign_cash]]
-currency = "CAD"
-rate = "0.72"
-
-[[foreign_cash]]
-currency = "EUR"
-rate = "1.08"
-''')
-
-
 def main():
     items = make_items()
     write_csv("items.csv", COLUMNS, [[row[c] for c in COLUMNS] for row in items.rows])
     write_csv("departments.csv", ["department_id", "name"], [(slug(d), d) for d in DEPARTMENTS])
-    write_csv("taxes.csv", ["tax_id", "name", "rate", "included", "parts"],
-              [(id, name, rate, "no", parts) for id, name, rate, parts in TAXES])
     recalled = items.one("description", RECALLED)["item_id"]
     write_csv("recalls.csv", ["item_id", "recalled_lots", "reason"],
               [(recalled, "H2711; H2712", "sesame is not on the label")])
-    write_csv("employees.csv", ["employee_id", "name", "role", "pin"], EMPLOYEES)
     write_csv("customers.csv", CUSTOMER_COLUMNS,
               [[customer.get(c, "") for c in CUSTOMER_COLUMNS] for customer in customers()])
     write_csv("what-to-scan.csv", ["scan", "item_id", "shows"], what_to_scan(items))
     write_csv("what-else-to-scan.csv", ["scan", "shows"], what_else_to_scan())
-    write_promotions(items)
-    write_settings()
     print(f"{len(items.rows)} items")
 
 
