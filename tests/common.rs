@@ -202,6 +202,16 @@ pub fn approving_terminal() -> Simulator {
 
 pub fn send_signal(pid: u32, signal: Signal) {
     platform::process::signal(pid, signal).expect("the process runs");
+
+    // Other threads keep running until the main thread has handled a stop.
+    if matches!(signal, Signal::Stop) {
+        let stopped = || {
+            std::fs::read_to_string(format!("/proc/{pid}/stat"))
+                .ok()?
+                .find(") T ")
+        };
+        poll_blocking(TIMEOUT, stopped).expect("the process stops");
+    }
 }
 
 /// Returns whether a program is installed. If not, reports that the test is skipped.

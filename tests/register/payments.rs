@@ -35,6 +35,9 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
         .scan(AVOCADO)
         .scan("777")
         .wait_for("Item not found: 777");
+    second.wait("the lane to record the scan", |window| {
+        !window.view().register.refused_scans.is_empty()
+    });
     block_on(store.processes.wait_replicated());
     store.kill(2);
     second.wait_for("This register is down");
