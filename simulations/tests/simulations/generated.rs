@@ -307,13 +307,17 @@ fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
          workload = { rate = 6, scans = 1, loyalty_permille = 0 }",
         &format!("{LOSE_CUSTOMERS}\nat = '2200ms'"),
     );
-    let mut run = workspace.command("run --scenario mine.toml --seed 3 --verbose");
-    let output = run.env("RUST_LOG", "simulations::cashier=trace").output();
-    let output = output.unwrap();
-    let trace = String::from_utf8(output.stdout).unwrap();
-    assert!(output.status.success(), "{trace}");
-    assert!(trace.contains("lane-2 Customer(SetCustomer"));
-    assert!(!trace.contains("CustomersNotSynced"));
+    // With some seeds, the lane loses power before it has made an offer of its own.
+    for seed in 1..=8 {
+        let mut run =
+            workspace.command(&format!("run --scenario mine.toml --seed {seed} --verbose"));
+        let output = run.env("RUST_LOG", "simulations::cashier=trace").output();
+        let output = output.unwrap();
+        let trace = String::from_utf8(output.stdout).unwrap();
+        assert!(output.status.success(), "{trace}");
+        assert!(trace.contains("lane-2 Customer(SetCustomer"));
+        assert!(!trace.contains("CustomersNotSynced"));
+    }
 }
 
 #[test]

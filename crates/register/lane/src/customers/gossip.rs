@@ -173,7 +173,8 @@ fn compare(core: &Core, peer: &PeerId, lane: LaneId, summary: u64) -> CustomerOf
     if let Some(live) = core.incarnations.live_incarnation(lane) {
         directory.offerers.send_modify(|all| {
             let before = all.insert(peer.clone(), live.incarnation);
-            has_restarted = before.is_some_and(|before| before != live.incarnation);
+            // An earlier process may have died before its first offer.
+            has_restarted = before != Some(live.incarnation);
         });
     }
     if summary == directory.db.summary() {
