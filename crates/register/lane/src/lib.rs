@@ -51,6 +51,7 @@ mod timeouts;
 mod warnings;
 
 use std::sync::Arc;
+use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
@@ -567,4 +568,9 @@ async fn await_optional<T>(pending: &mut Option<BoxFuture<'static, T>>) -> T {
         Some(answer) => answer.await,
         None => std::future::pending().await,
     }
+}
+
+/// Locks a mutex, even if a thread panicked while holding it.
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -8,7 +8,7 @@ pub mod journal;
 pub mod raft_log;
 mod scrub;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -16,6 +16,7 @@ use providers::{SharedDisk, timeout};
 use serde::{Deserialize, Serialize};
 use storage::{StorageError, read_checked, write_checked};
 
+use crate::lock;
 use crate::start::Tasks;
 use crate::{Core, Lane, LaneError};
 
@@ -42,10 +43,6 @@ pub struct RepairLog {
     disk: SharedDisk,
     history: Mutex<History>,
     found: Mutex<Option<StorageError>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl RepairLog {

@@ -2,10 +2,12 @@
 //! other again without multicast.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 
 use providers::{PeerId, SharedDisk, SharedNetwork};
 use wire::LaneContact;
+
+use crate::lock;
 
 const CONTACTS_FILE: &str = "contacts.json";
 /// The maximum number of addresses stored per lane. The newest come first.
@@ -16,7 +18,8 @@ const CONTACTS_MAX: usize = 256;
 /// Each peer's addresses, and which peers are known to be members. Discovery alone never makes a peer a
 /// member, because anyone can send an announcement.
 pub struct AddressBook {
-    disk: SharedDisk,
+    /// Locked during a save, because two saves would share one temporary file.
+    disk: Mutex<SharedDisk>,
     network: SharedNetwork,
     known: Mutex<BTreeMap<PeerId, Vec<String>>>,
     members: Mutex<BTreeSet<PeerId>>,
@@ -37,10 +40,10 @@ impl AddressBook {
             known: Mutex::default(),
             members: Mutex::default(),
             left: Mutex::default(),
-            disk,
+            disk: Mutex::new(disk.clone()),
             network,
         };
-        let saved = storage::read_checked(contacts.disk.as_ref(), CONTACTS_FILE)
+        let saved = storage::read_checked(disk.as_ref(), CONTACTS_FILE)
             .ok()
             .flatten();
         let saved = saved.and_then(|bytes| serde_json::from_slice::<Vec<LaneContact>>(&bytes).ok());
@@ -153,12 +156,9 @@ impl AddressBook {
     }
 
     pub fn save(&self) {
-        write(&self.disk, &self.contacts()[1..]);
+        let disk = lock(&self.disk);
+        write(&disk, &self.contacts()[1..]);
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn write(disk: &SharedDisk, contacts: &[LaneContact]) {

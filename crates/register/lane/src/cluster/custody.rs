@@ -10,7 +10,7 @@
 //! In any other case without a quorum, the lane names the registers to switch on.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use consensus::RaftStatus;
@@ -25,6 +25,7 @@ use wire::{ClusterReport, HelloResponse, LaneRequest, LaneResponse};
 
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::replay;
+use crate::lock;
 use crate::repair::raft_log::replace_outdated_voter;
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::{Core, LaneError};
@@ -65,10 +66,6 @@ pub struct Custody {
     /// The value is true once the lane is closing.
     pub transfer: tokio::sync::RwLock<bool>,
     pub status: watch::Sender<CustodyStatus>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Custody {

@@ -43,13 +43,15 @@
 //! the fork.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ledger::{Epoch, Head, Incarnation, LaneId, Seq};
 use providers::{SharedClock, timeout};
 use tokio::sync::{mpsc, watch};
 use wire::{Hello, SeenIncarnation};
+
+use crate::lock;
 
 /// An incarnation that has been silent for this long is considered dead, and a new incarnation may replace
 /// it.
@@ -236,10 +238,6 @@ pub struct IncarnationRegistry {
     fencing_checks: mpsc::Sender<FencingCheck>,
     /// Incremented whenever a fencing check completes.
     decisions: watch::Sender<u64>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl IncarnationRegistry {

@@ -9,7 +9,7 @@
 //! decided whether to accept that process. If the process is not accepted, the request fails.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -21,6 +21,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 use wire::{Frame, Hello, LaneRequest, LaneResponse, WireError};
 
 use crate::cluster::incarnations::IncarnationRegistry;
+use crate::lock;
 
 /// The maximum number of requests in flight on one stream. Further requests are rejected.
 const PENDING_MAX: usize = 1024;
@@ -66,10 +67,6 @@ pub struct RpcClient {
     clock: SharedClock,
     introduction: Option<Arc<Introduction>>,
     calls: Mutex<BTreeMap<(PeerId, StreamClass), mpsc::Sender<Call>>>,
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl RpcClient {

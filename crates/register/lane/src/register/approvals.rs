@@ -9,7 +9,7 @@
 //! whose register either executes the command once or reports that the request no longer applies.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
@@ -26,6 +26,7 @@ use sale::OpenApprovalRequest;
 use tokio::sync::watch;
 use wire::LaneRequest;
 
+use crate::lock;
 use crate::register::inputs::{ApprovedBy, Input};
 use crate::register::{RegisterHandle, RegisterState};
 use crate::replies::unavailable;
@@ -92,10 +93,6 @@ fn answered_by(event: &Event) -> Option<Approver> {
         Event::Training(model::TrainingEvent::Training { event }) => answered_by(event),
         _ => None,
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl Approvals {
