@@ -41,7 +41,7 @@ pub fn missing_characters(text: &str) -> String {
 
 fn characters_needing_a_font(text: &str) -> Vec<char> {
     let mut chars = compose_accents(text);
-    chars.retain(|c| needs_glyph(*c) && encode_char(*c).is_none());
+    chars.retain(|c| needs_glyph(*c) && !c.is_whitespace() && encode_char(*c).is_none());
     chars
 }
 
@@ -219,6 +219,8 @@ impl Fonts {
             let chars = compose_accents(text).into_iter().filter_map(|c| {
                 if encode_char(c).is_some() || self.font_for(c, han).is_some() {
                     Some(c)
+                } else if c.is_whitespace() && !c.is_control() {
+                    Some(' ')
                 } else if needs_glyph(c) {
                     Some(ascii_substitute(c))
                 } else {
@@ -467,6 +469,7 @@ mod tests {
             ("a\r\n\t\0\u{1b}\u{7f}\u{90}b", "ab", ""),
             ("a\u{200b}\u{200c}\u{200d}\u{feff}\u{fe0f}b", "ab", ""),
             ("\u{2068}a\u{2069}\u{200e}\u{202a}b", "ab", ""),
+            ("a\u{3000}b\u{1680}c", "a b c", ""),
             ("Żubrówka 牛奶牛", "Zubrówka ???", "Ż牛奶"),
         ] {
             let row = TextRow {
