@@ -314,6 +314,7 @@ impl RaftNetworkV2<Types> for Connection {
             RaftResponse::Append(Err(StreamAppendError::HigherVote(vote)))
                 if vote.leader_id.node_id == self.shared.me && !vote.committed =>
             {
+                tracing::warn!("stepping down for a clone's vote");
                 let next = Vote::new(vote.leader_id.term.saturating_add(1), 0);
                 Ok(Err(AppendError::HigherVote(next)))
             }
