@@ -297,7 +297,9 @@ async fn demo(
 /// Tells the user what kind of demo to expect.
 fn opening_line(window: Result<(), &str>, plays_story: bool) -> String {
     match window {
-        Ok(()) => "The checkout window is lane 1. Sign in there and start selling.".to_owned(),
+        Ok(()) => {
+            "The checkout window is lane 1. Sign in there once the store is ready.".to_owned()
+        }
         Err(reason) if plays_story => {
             format!("{reason}, so the demo plays Black Friday in this terminal.")
         }

@@ -151,7 +151,7 @@ impl DemoResult {
     pub fn stopped_early_summary() -> DemoSummary {
         DemoSummary {
             totals_match: true,
-            text: "Stopped. The next run will finish the setup.".to_owned(),
+            text: "Stopped. The next run will finish the setup. Add --fresh to get the sample sales too.".to_owned(),
             json: json!({ "ok": true, "stopped": true, "lanes": [] }),
         }
     }
