@@ -450,7 +450,7 @@ impl TestWindow {
     }
 
     #[track_caller]
-    pub fn wait(
+    fn wait(
         &mut self,
         description: &str,
         condition: impl Fn(&TestWindow) -> bool,
