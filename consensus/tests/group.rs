@@ -16,6 +16,7 @@ use consensus::{
 use in_process::{Node, Store, member};
 use ledger::Epoch;
 use providers::StreamClass;
+use serde_json::json;
 
 /// The timeout for every wait. It is much longer than any step takes, so it expires only if the expected
 /// state is never reached.
@@ -748,4 +749,19 @@ async fn a_new_leader_resends_at_most_one_known_entry_per_request() {
     take(&mut nodes, old).kill();
     commit(&nodes, "after=1").await;
     assert!(store.links.take_largest_request() < 2 * 600);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_steps_down_for_a_vote_that_its_clone_requested() {
+    let (store, nodes) = start_group(3, stable_leader).await;
+    let RaftStatus { me, term, .. } = leader(&nodes).await.status();
+
+    let vote = json!({ "leader_id": { "term": term + 1, "node_id": me }, "committed": false });
+    store
+        .links
+        .forge_response(&json!({ "Append": { "Err": { "HigherVote": vote } } }));
+    wait_until(&nodes[0].consensus, "a later term", |s| s.term > term + 1).await;
+
+    let index = commit(&nodes, "milk=1").await;
+    assert_applies(&nodes[2], index, "milk", "1").await;
 }

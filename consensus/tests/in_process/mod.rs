@@ -61,6 +61,7 @@ struct State {
     drops_snapshots: bool,
     request_bytes_max: Option<usize>,
     largest_request: usize,
+    forged_response: Option<Bytes>,
 }
 
 impl Links {
@@ -72,6 +73,12 @@ impl Links {
     /// Sets whether snapshot transfers fail while other requests arrive.
     pub fn drop_snapshots(&self, is_dropping: bool) {
         self.0.lock().unwrap().drops_snapshots = is_dropping;
+    }
+
+    /// Answers the next request with `response` instead of delivering it.
+    pub fn forge_response(&self, response: &serde_json::Value) {
+        let bytes = cbor4ii::serde::to_vec(vec![1], response).unwrap();
+        self.0.lock().unwrap().forged_response = Some(bytes.into());
     }
 
     /// Makes larger requests time out, as they would on a slow link.
@@ -114,6 +121,10 @@ impl Transport for LinkTransport {
         request: Bytes,
         limit: Duration,
     ) -> Result<Bytes, TransportError> {
+        if let Some(response) = self.links.0.lock().unwrap().forged_response.take() {
+            return Ok(response);
+        }
+
         let unreachable = || TransportError::Unreachable(to.peer.clone());
         if class == StreamClass::Snapshot && self.links.0.lock().unwrap().drops_snapshots {
             return Err(unreachable());

@@ -458,12 +458,6 @@ fn an_admission_on_a_losing_branch_is_restored() {
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn a_leader_steps_down_for_a_vote_that_its_clone_requested() {
-    check_drawn(193, include_str!("swarm-100328.toml"));
-}
-
-#[test]
-#[ignore = "slow; run with --include-ignored"]
 fn uncharged_offline_cards_on_a_clone_raise_exceptions() {
     check_drawn(101200, include_str!("swarm-101200.toml"));
 }
