@@ -67,6 +67,25 @@ impl TestStore {
         self.processes.lanes[number - 1].process.kill();
     }
 
+    /// Kills a lane once lane 1 holds its whole journal. With a single voter, a lane's status does not tell whether
+    /// its open sale has reached a peer.
+    pub fn kill_once_copied(&mut self, number: usize) {
+        block_on(self.processes.wait_replicated());
+
+        let options = ["--lane", &number.to_string()];
+        let length = |holder| {
+            self.lane(holder)
+                .run_cli("export", &options)
+                .lines()
+                .count()
+        };
+        block_on(wait_until("the replica", async || {
+            length(1) == length(number)
+        }));
+
+        self.kill(number);
+    }
+
     /// Kills a lane if it is running, and starts it with these command-line options.
     pub fn restart(&mut self, number: usize, options: &[&str]) {
         self.kill(number);

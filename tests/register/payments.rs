@@ -35,13 +35,7 @@ fn a_payment_at_a_dead_register_is_never_replayed() {
         .scan(AVOCADO)
         .scan("777")
         .wait_for("Item not found: 777");
-    second.wait_until("the lane to record the scan", |model| {
-        model
-            .cart()
-            .is_some_and(|cart| !cart.refused_scans.is_empty())
-    });
-    block_on(store.processes.wait_replicated());
-    store.kill(2);
+    store.kill_once_copied(2);
     second.wait_for("This register is down");
     assert!(!second.sees("Connected"));
     second

@@ -20,15 +20,13 @@ fn idle_neighbors_offer_a_dead_registers_sale_until_it_returns_or_is_taken() {
     let offer = format!("{name} is down. Take over 7 items, {shown}?");
     drop(second);
 
-    block_on(store.processes.wait_replicated());
-    store.kill(2);
+    store.kill_once_copied(2);
     first.wait_for(&offer).screenshot("takeover-offer");
     store.restart(2, &[]);
     first.wait_until_gone(&offer);
 
     block_on(store.processes.wait_connected());
-    block_on(store.processes.wait_replicated());
-    store.kill(2);
+    store.kill_once_copied(2);
     third.wait_for(&offer);
     first.wait_for(&offer).wait_until("a quorum", |model| {
         let status = model.view.as_ref().map(|view| &view.status);
