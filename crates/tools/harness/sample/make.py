@@ -607,56 +607,6 @@ def write_csv(name, header, rows):
         writer.writerows(rows)
 
 
-def what_to_scan(items):
-    """Codes that show something, with the item that each finds."""
-    def gtin(description):
-        row = items.one("description", description)
-        return row["gtin"], row["item_id"]
-
-    def plu(code):
-        return code, items.one("plu", code)["item_id"]
-
-    def label(code, price):
-        digits = "02" + code + price
-        return digits + check_digit(digits), items.one("codes", f"e:{code}")["item_id"]
-
-    soap = items.one("description", "Brightsill Lemon Dish Soap, 16 oz")["item_id"]
-    yield *gtin("Lune Sourdough Hearth Loaf, 24 oz"), "bread, 10% off"
-    yield *gtin("Tamberley Strawberry Jam, 12 oz"), "jam, at its plain price"
-    yield *gtin("Cloverlea Peach Greek Yogurt, 5.3 oz"), "yogurt: 10 for 10.00, mixed"
-    yield *gtin("Saltmarsh Sea Salt Potato Chips, 8 oz"), "chips: 5.00 together with a soda"
-    yield *plu("4225"), "avocado by PLU code, by the piece: buy 2, get 1 free"
-    yield *plu("4011"), "bananas by PLU code: asks for the weight"
-    yield *plu("4087"), "Roma tomatoes by PLU code: asks for the weight"
-    yield *label("20102", "00678"), "label from the scale: ham for 6.78"
-    yield *label("20212", "01450"), "label from the scale: salmon for 14.50"
-    yield *gtin("Kettleby Hazy India Pale Ale, 16 oz"), "beer: asks for the age, has a deposit"
-    yield *gtin("Brightsill Classic Cola, 2 liter"), "cola: a deposit of 0.10 each"
-    yield soap, soap, "dish soap by its item number"
-
-    def own(description, shows):
-        row = items.one("description", description)
-        return row["item_id"], row["item_id"], shows
-
-    yield *plu("94011"), "organic bananas: 5% off all that is organic"
-    yield own("Almonds, organic, from the bin", "almonds: 20 g of packing off the weight")
-    yield own("Breakfast Basket", "a kit: its four parts leave stock")
-    yield own("Spring Water, 5 gallon jug", "water: its jug is sold along, for a deposit")
-    yield own("Home Delivery", "a fee: free with goods for 60.00")
-    yield own("Bouquet of the Day", "flowers: asks what they cost")
-    yield own("Electric Kettle", "kettle: asks for its serial number")
-    yield own("Gift Card, 25.00", "gift card: asks for its number, any such as G-1")
-    yield own("Kitchen Apron", "apron: the state does not tax clothes under 110.00")
-    yield own(RAIN_COAT, "rain coat: 99.00 for the first 20 in all lanes")
-    for description, marks, shows in [
-            (FORMULA, "(10)L42", "infant formula: its stock is kept by lot"),
-            (RECALLED, "(10)H2711", "hummus of a recalled lot: is not sold"),
-            ("Casa Maravel Classic Hummus, 10 oz", "(15)250601",
-             "hummus past its best-before date: says so")]:
-        row = items.one("description", description)
-        yield f"(01)0{row['gtin']}{marks}", row["item_id"], shows
-
-
 def what_else_to_scan():
     """Codes that stand for no goods."""
     for customer in customers():
@@ -674,7 +624,6 @@ def main():
               [(recalled, "H2711; H2712", "sesame is not on the label")])
     write_csv("customers.csv", CUSTOMER_COLUMNS,
               [[customer.get(c, "") for c in CUSTOMER_COLUMNS] for customer in customers()])
-    write_csv("what-to-scan.csv", ["scan", "item_id", "shows"], what_to_scan(items))
     write_csv("what-else-to-scan.csv", ["scan", "shows"], what_else_to_scan())
     print(f"{len(items.rows)} items")
 

@@ -36,5 +36,5 @@ fn sample_files_match_their_generator() {
             "{name:?} differs: run make.py and review the diff"
         );
     }
-    assert_eq!(names.len(), 6, "{names:?}");
+    assert_eq!(names.len(), 5, "{names:?}");
 }
