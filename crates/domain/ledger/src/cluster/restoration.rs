@@ -58,7 +58,7 @@ impl StoreView<'_> {
         let is_old = |balance: &str| {
             Ok(self
                 .tables
-                .get(Table::Meta, &doubt.exemption_key(balance))?
+                .get(Table::OpenedSinceRestore, &doubt.exemption_key(balance))?
                 .is_none())
         };
         match resource {
@@ -175,7 +175,7 @@ impl Rules<'_, '_> {
                     .lane(lane)?
                     .is_some_and(|lane| lane.number >= doubt.first_number)
             {
-                self.put_row(Table::Meta, &doubt.exemption_key(&key), &true)?;
+                self.put_row(Table::OpenedSinceRestore, &doubt.exemption_key(&key), &true)?;
             }
         }
         Ok(())

@@ -162,6 +162,8 @@ pub enum Table {
     Review = 184,
     /// One row, `total`: the sum of the payments in [`Table::OfflineCard`], unless it is zero.
     OfflineCardTotal = 190,
+    /// The balances that were opened after a restore, which no lost sale can have spent.
+    OpenedSinceRestore = 195,
 }
 
 impl Table {

@@ -396,3 +396,38 @@ fn head_offices_latest_address_survives_a_new_epoch() {
         assert_eq!(state.view().enrollment().unwrap(), Some(enrollment(2, "b")));
     }
 }
+
+/// A lane sees a new gift card before the sale is committed, and must see its exemption just as early.
+#[test]
+fn a_card_that_is_sold_after_a_restore_is_never_in_doubt() {
+    use ledger::{LaneRecord, Restoration, StoreView, Table, Tables};
+
+    let mut store = TestStore::with_lanes("a");
+    let founder = LaneRecord {
+        lane: lane('b'),
+        number: 11,
+        ..lane_record(&store, 'a')
+    };
+    store.begin_epoch(EpochCause::Restore(Box::new(Restoration {
+        founder,
+        later_lanes: Vec::new(),
+        copied_at: fixed_time(),
+    })));
+    store.finish_replay(&[]);
+    assert!(store.view().is_in_doubt(&card()).unwrap());
+
+    let mut seen = store.tables.clone();
+    let mut b = Journal::for_lane('b');
+    let sale = card_sale(&b, 1000);
+    store.ingest_fact(&mut b, sale);
+    for table in Table::ALL
+        .into_iter()
+        .filter(|table| !table.is_committed_only())
+    {
+        for (key, value) in store.tables.scan(table, &[], usize::MAX).unwrap() {
+            seen.set(table, &key, Some(&value)).unwrap();
+        }
+    }
+
+    assert!(!StoreView::new(&seen).is_in_doubt(&card()).unwrap());
+}
