@@ -192,7 +192,7 @@ impl Connection {
             .await?;
 
         let mut failures = 0;
-        while !progress.complete {
+        while let Some(request) = progress.clone() {
             debug_assert!(
                 failures < CHUNK_TRIES_MAX,
                 "the retries of a chunk are bounded"
@@ -200,18 +200,15 @@ impl Connection {
             let chunk = self
                 .shared
                 .snapshots
-                .read_chunk(file.clone(), progress.last.clone());
+                .read_chunk(file.clone(), request.clone());
             let chunk = chunk.await.map_err(|error| NetworkError::new(&error))?;
-            if chunk.last.is_none() {
-                break;
-            }
 
-            let rows = RaftRequest::SnapshotRows {
+            let body = RaftRequest::SnapshotChunk {
                 seal,
-                after: progress.last.clone(),
-                rows: Bytes::from(chunk.bytes),
+                request,
+                chunk: Bytes::from(chunk),
             };
-            match self.call_for_progress(rows).await {
+            match self.call_for_progress(body).await {
                 Ok(further) => {
                     progress = further;
                     failures = 0;

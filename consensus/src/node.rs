@@ -562,9 +562,13 @@ impl Consensus {
                 .await
                 .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),
-            RaftRequest::SnapshotRows { seal, after, rows } => inner
+            RaftRequest::SnapshotChunk {
+                seal,
+                request,
+                chunk,
+            } => inner
                 .snapshot_actor
-                .receive_chunk(seal, after, rows.into())
+                .receive_chunk(seal, request, chunk.into())
                 .await
                 .map(RaftResponse::SnapshotProgress)
                 .map_err(refused),

@@ -6,7 +6,7 @@ use openraft::raft::{
     TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
 };
 use serde::{Deserialize, Serialize};
-use storage::{RowKey, SnapshotSeal};
+use storage::{ChunkRequest, SnapshotSeal};
 
 use crate::NodeId;
 use crate::snapshots::TransferProgress;
@@ -35,10 +35,10 @@ pub enum RaftRequest {
     /// The sender lost its log. Holds the newest epoch that it knows of.
     Readmit(ledger::Epoch),
     SnapshotBegin(SnapshotSeal),
-    SnapshotRows {
+    SnapshotChunk {
         seal: SnapshotSeal,
-        after: Option<RowKey>,
-        rows: Bytes,
+        request: ChunkRequest,
+        chunk: Bytes,
     },
     SnapshotEnd {
         seal: SnapshotSeal,
@@ -90,7 +90,7 @@ impl RaftRequest {
             RaftRequest::LogEnd { term } => *term,
             RaftRequest::Readmit(epoch) => epoch.base(),
             RaftRequest::SnapshotBegin(seal)
-            | RaftRequest::SnapshotRows { seal, .. }
+            | RaftRequest::SnapshotChunk { seal, .. }
             | RaftRequest::SnapshotEnd { seal, .. } => seal.applied_index,
         }
     }

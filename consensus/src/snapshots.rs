@@ -1,15 +1,14 @@
 //! Builds, sends and receives snapshots on a dedicated worker, so that applying entries is never blocked.
 //!
-//! A transfer consists of a seal, which describes the complete snapshot, and chunks of rows. The receiver
-//! reports the last row it has, so an interrupted transfer resumes instead of starting over.
+//! A transfer consists of a seal, which describes the complete snapshot, and the chunks that the receiver
+//! requests. It requests only the rows that its state lacks, and an interrupted transfer resumes where it stopped.
 
 use std::io;
 
 use openraft::storage::{RaftSnapshotBuilder, Snapshot};
 use providers::SharedDisk;
-use serde::{Deserialize, Serialize};
 use storage::{
-    IncomingSnapshot, RowKey, SnapshotFile, SnapshotRows, SnapshotSeal, Snapshots, StateReader,
+    ChunkRequest, IncomingSnapshot, SnapshotFile, SnapshotSeal, Snapshots, StateReader,
     StorageError, WriteRetry,
 };
 use tokio::sync::{mpsc, oneshot};
@@ -26,31 +25,18 @@ pub const MEMBERSHIP_KEY: &str = "membership";
 /// The key for the proposal that begins an epoch. It is part of the epoch's first snapshot, and is applied
 /// together with the first leader's first entry. The value is empty afterward.
 pub const EPOCH_PROPOSAL_KEY: &str = "epoch-proposal";
-/// The key for the version of the state from which the epoch's first snapshot was copied.
-pub const EPOCH_SOURCE_KEY: &str = "epoch-source";
 
 type Reply<T> = oneshot::Sender<Result<T, StorageError>>;
 
-/// The progress of a snapshot transfer.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct TransferProgress {
-    /// The last row received.
-    pub last: Option<RowKey>,
-    /// Whether this snapshot is already the receiver's current snapshot.
-    pub complete: bool,
-}
+/// The chunk that the receiver needs next, or `None` if it has the whole snapshot.
+pub type TransferProgress = Option<ChunkRequest>;
 
 enum Job {
     Build(Reply<SnapshotFile>),
     BuildEpoch(u64, Vec<(&'static str, Vec<u8>)>, Reply<SnapshotFile>),
-    Chunk(SnapshotFile, Option<RowKey>, Reply<storage::SnapshotChunk>),
+    Chunk(SnapshotFile, ChunkRequest, Reply<Vec<u8>>),
     Begin(SnapshotSeal, Reply<TransferProgress>),
-    Receive(
-        SnapshotSeal,
-        Option<RowKey>,
-        Vec<u8>,
-        Reply<TransferProgress>,
-    ),
+    Receive(SnapshotSeal, ChunkRequest, Vec<u8>, Reply<TransferProgress>),
     Finish(SnapshotSeal, Reply<SnapshotFile>),
 }
 
@@ -73,7 +59,6 @@ impl SnapshotActor {
         let mut worker = Worker {
             snapshots: snapshots.clone(),
             state,
-            sending: None,
             receiving: None,
         };
 
@@ -117,13 +102,13 @@ impl SnapshotActor {
             .await
     }
 
-    /// Reads the next chunk of `file`, starting after the row `after`.
+    /// Reads the chunk of `file` that a receiver has requested.
     pub async fn read_chunk(
         &self,
         file: SnapshotFile,
-        after: Option<RowKey>,
-    ) -> Result<storage::SnapshotChunk, StorageError> {
-        self.request(|reply| Job::Chunk(file, after, reply)).await
+        request: ChunkRequest,
+    ) -> Result<Vec<u8>, StorageError> {
+        self.request(|reply| Job::Chunk(file, request, reply)).await
     }
 
     /// Starts or resumes receiving the snapshot that `seal` describes.
@@ -134,14 +119,14 @@ impl SnapshotActor {
         self.request(|reply| Job::Begin(seal, reply)).await
     }
 
-    /// Stores a chunk of rows that follows the row `after`.
+    /// Stores the chunk that was sent in response to `request`.
     pub async fn receive_chunk(
         &self,
         seal: SnapshotSeal,
-        after: Option<RowKey>,
-        rows: Vec<u8>,
+        request: ChunkRequest,
+        chunk: Vec<u8>,
     ) -> Result<TransferProgress, StorageError> {
-        self.request(|reply| Job::Receive(seal, after, rows, reply))
+        self.request(|reply| Job::Receive(seal, request, chunk, reply))
             .await
     }
 
@@ -163,9 +148,7 @@ impl SnapshotActor {
 struct Worker {
     snapshots: Snapshots,
     state: StateReader,
-    /// The most recently read snapshot, kept open for the next chunk.
-    sending: Option<(SnapshotSeal, SnapshotRows)>,
-    receiving: Option<(SnapshotSeal, IncomingSnapshot)>,
+    receiving: Option<IncomingSnapshot>,
 }
 
 impl Worker {
@@ -175,82 +158,51 @@ impl Worker {
         match job {
             Job::Build(reply) => drop(reply.send(self.snapshots.build(&self.state))),
             Job::BuildEpoch(index, values, reply) => {
-                let snapshots = &self.snapshots;
-                let state = &self.state;
-                drop(reply.send(snapshots.build_relabeled(
-                    state,
-                    index,
-                    EPOCH_SOURCE_KEY,
-                    &values,
-                )));
+                let built = self.snapshots.build_relabeled(&self.state, index, &values);
+                drop(reply.send(built));
             }
-            Job::Chunk(file, after, reply) => {
-                drop(reply.send(self.chunk(&file, after.as_ref())));
+            Job::Chunk(file, request, reply) => {
+                drop(reply.send(file.read_chunk(&request)));
             }
             Job::Begin(seal, reply) => drop(reply.send(self.begin(seal))),
-            Job::Receive(seal, after, rows, reply) => {
-                drop(reply.send(self.receive(seal, after.as_ref(), &rows)));
+            Job::Receive(seal, request, chunk, reply) => {
+                drop(reply.send(self.receive(seal, request, &chunk)));
             }
             Job::Finish(seal, reply) => drop(reply.send(self.finish(seal))),
         }
     }
 
-    fn chunk(
-        &mut self,
-        file: &SnapshotFile,
-        after: Option<&RowKey>,
-    ) -> Result<storage::SnapshotChunk, StorageError> {
-        let rows = match self.sending.take() {
-            Some((seal, rows)) if seal == file.seal() => rows,
-            _ => file.open_rows()?,
-        };
-        let chunk = rows.read_chunk(after)?;
-
-        // An empty chunk marks the end, so the file no longer needs to stay open.
-        if chunk.last.is_some() {
-            self.sending = Some((file.seal(), rows));
-        }
-        Ok(chunk)
-    }
-
     fn begin(&mut self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
         let current = self.snapshots.current();
         if current.is_some_and(|current| current.seal() == seal) {
-            return Ok(TransferProgress {
-                last: None,
-                complete: true,
-            });
+            return Ok(None);
         }
 
-        if self
-            .receiving
-            .as_ref()
-            .is_none_or(|(begun, _)| *begun != seal)
-        {
+        if self.receiving.as_ref().map(IncomingSnapshot::seal) != Some(seal) {
             // Drop the abandoned transfer first, so that the new transfer can reuse its snapshot file.
             self.receiving = None;
-            self.receiving = Some((seal, self.snapshots.start_receiving()?));
+            self.receiving = Some(self.snapshots.start_receiving(seal)?);
         }
-        Ok(self.progress())
+        Ok(self
+            .receiving
+            .as_ref()
+            .and_then(IncomingSnapshot::next_request))
     }
 
     fn receive(
         &mut self,
         seal: SnapshotSeal,
-        after: Option<&RowKey>,
-        rows: &[u8],
+        request: ChunkRequest,
+        chunk: &[u8],
     ) -> Result<TransferProgress, StorageError> {
-        match &mut self.receiving {
-            // A duplicate or out-of-order chunk is ignored, and the response reports the current progress.
-            Some((begun, incoming)) if *begun == seal && incoming.last() == after => {
-                let taken = incoming.append(rows);
-                if taken.is_err() {
-                    self.receiving = None;
-                }
-                taken.map(|()| self.progress())
-            }
-            _ => self.begin(seal),
+        // A duplicate or out-of-order chunk is ignored, and the response reports the current progress.
+        if self.begin(seal)? == Some(request)
+            && let Some(mut incoming) = self.receiving.take()
+        {
+            incoming.receive(chunk, &self.state)?;
+            self.receiving = Some(incoming);
         }
+        self.begin(seal)
     }
 
     fn finish(&mut self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
@@ -260,19 +212,11 @@ impl Worker {
             return Ok(current);
         }
         match self.receiving.take() {
-            Some((begun, incoming)) if begun == seal => incoming.finish(&seal),
+            Some(incoming) if incoming.seal() == seal => incoming.finish(),
             _ => Err(StorageError::BadSnapshot {
                 file: "a snapshot".to_owned(),
                 reason: "its rows were not sent".to_owned(),
             }),
-        }
-    }
-
-    fn progress(&self) -> TransferProgress {
-        let incoming = self.receiving.as_ref().map(|(_, incoming)| incoming);
-        TransferProgress {
-            last: incoming.and_then(|incoming| incoming.last().cloned()),
-            complete: false,
         }
     }
 }

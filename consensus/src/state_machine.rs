@@ -19,8 +19,7 @@ use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::codec::{decode, encode};
 use crate::snapshots::{
-    APPLIED_KEY, EPOCH_PROPOSAL_KEY, EPOCH_SOURCE_KEY, MEMBERSHIP_KEY, SnapshotActor,
-    to_openraft_snapshot,
+    APPLIED_KEY, EPOCH_PROPOSAL_KEY, MEMBERSHIP_KEY, SnapshotActor, to_openraft_snapshot,
 };
 use crate::types::{ApplyResult, LogEntry, LogId, SnapshotMeta, StoredMembership, Types};
 
@@ -233,38 +232,13 @@ impl Worker {
             // Make the snapshot current before replacing the state. If the lane crashes between the two
             // steps, the next start installs the snapshot again.
             let adopted = self.snapshots.adopt(file);
-            match adopted.and_then(|()| self.replace_state(file)) {
+            match adopted.and_then(|()| self.writer.replace_with(file)) {
                 Err(error) if self.free_space.wait_to_retry(&error).await => {}
                 installed => break installed.map_err(io::Error::other)?,
             }
         }
         self.applied.send_replace(file.seal().applied_index);
         Ok(())
-    }
-
-    /// Replaces the state with a snapshot. If the snapshot begins an epoch and was copied from this very
-    /// state, only the metadata differs.
-    fn replace_state(&mut self, file: &SnapshotFile) -> Result<(), StorageError> {
-        let index = file.seal().applied_index;
-        let own = self.writer.version();
-        if index != Epoch::of(index).base()
-            || own.is_none()
-            || file.read_private(EPOCH_SOURCE_KEY)? != own
-        {
-            return self.writer.replace_with(file);
-        }
-
-        self.writer.transaction(|state| {
-            for key in [
-                APPLIED_KEY,
-                MEMBERSHIP_KEY,
-                EPOCH_PROPOSAL_KEY,
-                EPOCH_SOURCE_KEY,
-            ] {
-                state.set_private(key, &file.read_private(key)?.unwrap_or_default())?;
-            }
-            state.set_applied_index(index)
-        })
     }
 }
 

@@ -620,6 +620,23 @@ async fn a_new_epoch_replaces_the_state_of_a_running_quorum() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn joining_an_epoch_costs_a_small_fraction_of_the_state() {
+    let (store, nodes) = group_with_milk(2).await;
+    let value = "x".repeat(10_000);
+    for key in 0..50 {
+        let index = commit(&nodes, &format!("{key}={value}")).await;
+        wait_until_applied(&nodes[1], index).await;
+    }
+
+    let epoch = begin_epoch(&nodes[1]).await;
+    assert_all_join(&nodes, epoch, "129").await;
+    assert_eq!(nodes[0].value("49"), Some(value));
+
+    let bytes = store.links.snapshot_bytes();
+    assert!((1..50_000).contains(&bytes), "{bytes} bytes");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_higher_of_two_concurrent_epochs_wins() {
     let (store, nodes) = group_with_milk(3).await;
     store.links.isolate(&[1, 2, 3]);

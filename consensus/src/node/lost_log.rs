@@ -55,7 +55,7 @@ impl LogCondition {
                     request,
                     RaftRequest::LogEnd { .. }
                         | RaftRequest::SnapshotBegin(_)
-                        | RaftRequest::SnapshotRows { .. }
+                        | RaftRequest::SnapshotChunk { .. }
                 )
             }
         }

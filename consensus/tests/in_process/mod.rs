@@ -61,6 +61,7 @@ struct State {
     drops_snapshots: bool,
     request_bytes_max: Option<usize>,
     largest_request: usize,
+    snapshot_bytes: usize,
     forged_response: Option<Bytes>,
 }
 
@@ -89,6 +90,11 @@ impl Links {
     /// Returns the size of the largest request that was delivered since the last call.
     pub fn take_largest_request(&self) -> usize {
         std::mem::take(&mut self.0.lock().unwrap().largest_request)
+    }
+
+    /// Returns the traffic of all snapshot transfers, in both directions.
+    pub fn snapshot_bytes(&self) -> usize {
+        self.0.lock().unwrap().snapshot_bytes
     }
 
     fn record_request(&self, bytes: usize) {
@@ -135,9 +141,14 @@ impl Transport for LinkTransport {
         }
         let node = self.links.find(&self.from, &to.peer);
         let node = node.ok_or_else(unreachable)?;
-        self.links.record_request(request.len());
+        let request_bytes = request.len();
+        self.links.record_request(request_bytes);
         let answer = tokio::time::timeout(limit, node.handle_request(class, request)).await;
         let answer = answer.map_err(|_| TransportError::Timeout)?;
+        if class == StreamClass::Snapshot {
+            self.links.0.lock().unwrap().snapshot_bytes += request_bytes + answer.len();
+        }
+
         // Drop the response if the node was killed or partitioned in the meantime.
         self.links
             .find(&self.from, &to.peer)

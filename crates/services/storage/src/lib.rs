@@ -45,10 +45,8 @@ pub use raft_log::{RaftLogDb, RaftWrite};
 pub use reserve::{borrow_reserve, fill_reserve, is_disk_full};
 pub use scrub::{PageScrub, note_repair, open_checked, take_repair_note};
 pub use segments::{SEGMENTS_FOLDER, Segment, SegmentId, Segments};
-pub use snapshot::{
-    IncomingSnapshot, RowKey, SLOTS as SNAPSHOT_FILES, SNAPSHOT_CHUNK_BYTES, SnapshotChunk,
-    SnapshotFile, SnapshotRows, SnapshotSeal, Snapshots,
-};
+pub use snapshot::transfer::{ChunkRequest, IncomingSnapshot};
+pub use snapshot::{RowKey, SLOTS as SNAPSHOT_FILES, SnapshotFile, SnapshotSeal, Snapshots};
 pub use state::{StateDb, StateReader, StateTransaction, StateWriter};
 pub use write_retry::WriteRetry;
 

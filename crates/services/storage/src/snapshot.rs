@@ -5,10 +5,8 @@
 //!
 //! Invariant: only an adopted snapshot is valid, and the newest one is retained. The Raft log may be purged
 //! up to that snapshot, because a lost or damaged state can be rebuilt from it.
-//!
-//! A snapshot is transferred as chunks of rows in key order, and each chunk is identified by the row that
-//! precedes it. An interrupted transfer can therefore resume, and the format does not depend on SQLite's page
-//! layout.
+
+pub mod transfer;
 
 use std::ops::ControlFlow;
 #[cfg(test)]
@@ -18,11 +16,11 @@ use std::sync::{Arc, Mutex};
 use providers::{SharedDisk, SqliteLocation};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 
-use crate::checksums::row_checksum;
-use crate::database::{connect, is_damage, not_durable_error};
+use crate::database::{Database, connect, is_damage, not_durable_error};
 use crate::journal::lock;
 use crate::state::{self, NeighborCheck, PRIVATE_TABLE, STATE};
 use crate::{StateReader, StorageError};
+use transfer::IncomingSnapshot;
 
 /// The snapshot files. Up to four can exist at once: the newest, an older one that is still being sent, one
 /// being built and one being received.
@@ -32,8 +30,9 @@ pub const SLOTS: [&str; 4] = [
     "snapshot-2.db",
     "snapshot-3.db",
 ];
-/// The target size of a chunk in bytes. The last row may take a chunk over this size.
-pub const SNAPSHOT_CHUNK_BYTES: usize = 256 * 1024;
+/// The target size of a [`RowRange`]. The last row may take a range over this size.
+const RANGE_BYTES: usize = 4 * 1024;
+
 /// A summary used to verify a snapshot after transfer. It includes a BLAKE3 hash of the rows in their
 /// transfer encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -129,21 +128,17 @@ impl Snapshots {
     }
 
     /// Copies the current state into a snapshot that has another applied index and other private values. The
-    /// state's own [version](crate::StateWriter::version) is kept under the private name `source_key`. The snapshot
-    /// is not adopted.
+    /// snapshot is not adopted.
     pub fn build_relabeled(
         &self,
         state: &StateReader,
         applied_index: u64,
-        source_key: &str,
         values: &[(&str, Vec<u8>)],
     ) -> Result<SnapshotFile, StorageError> {
         self.copy(state, |connection| {
             let set = |name: &str, value: Option<&[u8]>| {
                 state::put(connection, PRIVATE_TABLE, name.as_bytes(), value)
             };
-            let source = state::View::new(state.database(), connection).version();
-            set(source_key, source.as_deref())?;
             set(state::APPLIED_INDEX_KEY, Some(&applied_index.to_be_bytes()))?;
             values
                 .iter()
@@ -182,7 +177,8 @@ impl Snapshots {
         Ok(SnapshotFile { slot, seal })
     }
 
-    pub fn start_receiving(&self) -> Result<IncomingSnapshot, StorageError> {
+    /// Starts receiving the snapshot that `seal` describes.
+    pub fn start_receiving(&self, seal: SnapshotSeal) -> Result<IncomingSnapshot, StorageError> {
         let slot = self.take_slot()?;
         let begin = || -> rusqlite::Result<Connection> {
             let connection =
@@ -197,12 +193,7 @@ impl Snapshots {
         };
         let connection = begin().map_err(|error| slot.bad_snapshot_error(error))?;
 
-        Ok(IncomingSnapshot {
-            slot,
-            connection,
-            digest: Digest::default(),
-            last: None,
-        })
+        Ok(IncomingSnapshot::new(slot, connection, seal))
     }
 
     /// Marks the snapshot as complete by durably writing its [`SnapshotSeal`]. It becomes the current
@@ -333,14 +324,6 @@ impl SnapshotFile {
         .map_err(|error| self.slot.bad_snapshot_error(error))
     }
 
-    /// Opens the snapshot for sending.
-    pub fn open_rows(&self) -> Result<SnapshotRows, StorageError> {
-        Ok(SnapshotRows {
-            connection: self.connect()?,
-            file: self.clone(),
-        })
-    }
-
     /// Checks that the rows match the hash and row count in the [`SnapshotSeal`].
     pub fn verify(&self) -> Result<(), StorageError> {
         match compute_seal(&self.connect()?) {
@@ -355,35 +338,54 @@ impl SnapshotFile {
             .bad_snapshot_error("its rows do not match its seal")
     }
 
-    /// Passes every row to `copy`, then returns an error if the rows do not match the seal.
-    pub(crate) fn copy_rows(
+    /// Makes the rows in `target` equal to the snapshot's, rewriting only the ranges that differ. The caller must
+    /// roll back after an error, because the seal is verified last.
+    pub(crate) fn copy_into(
         &self,
-        mut copy: impl FnMut(u8, &[u8], &[u8]) -> Result<(), StorageError>,
+        database: &Database,
+        target: &Connection,
     ) -> Result<(), StorageError> {
-        /// Distinguishes read errors from errors returned by `copy`.
-        enum Failed {
-            Reading(rusqlite::Error),
-            Copying(StorageError),
-        }
-        impl From<rusqlite::Error> for Failed {
-            fn from(error: rusqlite::Error) -> Failed {
-                Failed::Reading(error)
-            }
-        }
+        let unreadable = |error: rusqlite::Error| self.slot.bad_snapshot_error(error);
+        let failed =
+            |error: rusqlite::Error| database.classify_error("install a snapshot in", &error);
 
+        let source = self.connect()?;
         let mut digest = Digest::default();
-        let copied = state::for_each_row(&self.connect()?, None, |table, key, value| {
-            digest.add(table, key, value);
-            copy(table, key, value).map_err(Failed::Copying)?;
-            Ok(ControlFlow::Continue(()))
-        });
+        let mut start = RowKey::default();
+        while digest.rows <= self.seal.rows {
+            let range = RowRange::read(&source, &start).map_err(unreadable)?;
+            if range.rows.is_empty() {
+                break;
+            }
 
-        match copied {
-            Ok(()) if digest.seal() == self.seal => Ok(()),
-            Ok(()) => Err(self.seal_mismatch()),
-            Err(Failed::Reading(error)) => Err(self.slot.bad_snapshot_error(error)),
-            Err(Failed::Copying(error)) => Err(error),
+            let differs = RowRange::read(target, &start).map_err(failed)?.rows != range.rows;
+            if differs {
+                let delete =
+                    "DELETE FROM kv WHERE (tbl, key) >= (?1, ?2) AND (tbl, key) < (?3, ?4)";
+                let mut delete = target.prepare_cached(delete).map_err(failed)?;
+                delete
+                    .execute(params![start.0, start.1, range.end.0, range.end.1])
+                    .map_err(failed)?;
+            }
+
+            for row in read_rows(&range.rows).expect("the rows were just encoded") {
+                digest.add(row.table, row.key, row.value);
+                if differs {
+                    state::put(target, row.table, row.key, Some(row.value)).map_err(failed)?;
+                }
+            }
+            start = range.end;
         }
+
+        if digest.seal() != self.seal {
+            return Err(self.seal_mismatch());
+        }
+
+        let delete_rest = "DELETE FROM kv WHERE (tbl, key) >= (?1, ?2)";
+        target
+            .execute(delete_rest, params![start.0, start.1])
+            .map_err(failed)?;
+        Ok(())
     }
 
     #[cfg(test)]
@@ -398,110 +400,32 @@ impl SnapshotFile {
     }
 }
 
-/// A sequence of consecutive snapshot rows in their transfer encoding.
-pub struct SnapshotChunk {
-    pub bytes: Vec<u8>,
-    /// The last row in this chunk, after which the next chunk starts. It is `None` in the final, empty chunk.
-    pub last: Option<RowKey>,
+/// Consecutive rows: the unit in which a snapshot is compared with a state.
+pub(crate) struct RowRange {
+    /// The rows in their transfer encoding. This is empty only after the last row.
+    rows: Vec<u8>,
+    /// The lowest possible key after these rows, at which the next range starts.
+    end: RowKey,
 }
 
-/// A snapshot being sent.
-pub struct SnapshotRows {
-    connection: Connection,
-    file: SnapshotFile,
-}
+impl RowRange {
+    pub(crate) fn read(connection: &Connection, start: &RowKey) -> rusqlite::Result<RowRange> {
+        let mut rows = Vec::new();
+        let mut end = start.clone();
+        state::for_each_row(connection, start.0, &start.1, |table, key, value| {
+            write_row(&mut rows, table, key, value);
+            end.0 = table;
+            key.clone_into(&mut end.1);
 
-impl SnapshotRows {
-    /// Returns the chunk that starts after the row `after`, or the first chunk if `after` is `None`.
-    pub fn read_chunk(&self, after: Option<&RowKey>) -> Result<SnapshotChunk, StorageError> {
-        let mut chunk = SnapshotChunk {
-            bytes: Vec::with_capacity(SNAPSHOT_CHUNK_BYTES),
-            last: None,
-        };
-
-        let after = after.map(|(table, key)| (*table, key.as_slice()));
-        state::for_each_row(&self.connection, after, |table, key, value| {
-            write_row(&mut chunk.bytes, table, key, value);
-            let last = chunk.last.get_or_insert_default();
-            last.0 = table;
-            last.1.clear();
-            last.1.extend_from_slice(key);
-            Ok(if chunk.bytes.len() < SNAPSHOT_CHUNK_BYTES {
-                ControlFlow::Continue(())
+            if rows.len() < RANGE_BYTES {
+                Ok(ControlFlow::Continue(()))
             } else {
-                ControlFlow::Break(())
-            })
-        })
-        .map_err(|error: rusqlite::Error| self.file.slot.bad_snapshot_error(error))?;
-
-        debug_assert_eq!(
-            chunk.last.is_none(),
-            chunk.bytes.is_empty(),
-            "only the final, empty chunk has no last row"
-        );
-        Ok(chunk)
-    }
-}
-
-/// A snapshot being received.
-pub struct IncomingSnapshot {
-    slot: Arc<Slot>,
-    connection: Connection,
-    digest: Digest,
-    last: Option<RowKey>,
-}
-
-impl IncomingSnapshot {
-    /// Returns the last row received. The sender continues after it.
-    pub fn last(&self) -> Option<&RowKey> {
-        self.last.as_ref()
-    }
-
-    /// Appends the chunk that follows [`IncomingSnapshot::last`].
-    pub fn append(&mut self, chunk: &[u8]) -> Result<(), StorageError> {
-        let unreadable = || {
-            self.slot
-                .bad_snapshot_error("a received chunk is unreadable")
-        };
-        let insert = |rows: &[RawRow<'_>]| -> rusqlite::Result<()> {
-            self.connection.execute_batch("BEGIN")?;
-            let mut insert = self.connection.prepare_cached(
-                "INSERT INTO kv (tbl, key, value, checksum) VALUES (?1, ?2, ?3, ?4)",
-            )?;
-            for row in rows {
-                let checksum = row_checksum(row.table, row.key, row.value);
-                insert.execute(params![row.table, row.key, row.value, checksum])?;
+                Ok(ControlFlow::Break(()))
             }
-            self.connection.execute_batch("COMMIT")
-        };
+        })?;
 
-        let rows = read_rows(chunk).ok_or_else(unreadable)?;
-        insert(&rows).map_err(|error| self.slot.bad_snapshot_error(error))?;
-
-        for row in &rows {
-            self.digest.add(row.table, row.key, row.value);
-        }
-        if let Some(row) = rows.last() {
-            self.last = Some((row.table, row.key.to_vec()));
-        }
-        Ok(())
-    }
-
-    /// Verifies the received rows against the sender's seal and makes them durable. Call [`Snapshots::adopt`]
-    /// afterward to make the snapshot current.
-    pub fn finish(self, expected: &SnapshotSeal) -> Result<SnapshotFile, StorageError> {
-        let seal = self.digest.seal();
-        if seal != *expected {
-            return Err(self
-                .slot
-                .bad_snapshot_error("it does not match the sender's seal"));
-        }
-
-        make_durable(&self.connection).map_err(|error| self.slot.bad_snapshot_error(error))?;
-        Ok(SnapshotFile {
-            slot: self.slot,
-            seal,
-        })
+        end.1.push(0);
+        Ok(RowRange { rows, end })
     }
 }
 
@@ -582,9 +506,9 @@ impl Digest {
 
 fn compute_seal(connection: &Connection) -> rusqlite::Result<SnapshotSeal> {
     let mut digest = Digest::default();
-    state::for_each_row(connection, None, |table, key, value| {
+    state::for_each_row(connection, 0, &[], |table, key, value| {
         digest.add(table, key, value);
-        Ok::<_, rusqlite::Error>(ControlFlow::Continue(()))
+        Ok(ControlFlow::Continue(()))
     })?;
     Ok(digest.seal())
 }

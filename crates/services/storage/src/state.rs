@@ -21,6 +21,7 @@ use crate::database::{
 };
 use crate::gaps::Gaps;
 use crate::journal::lock;
+use crate::snapshot::{RowKey, RowRange};
 use crate::{QuarantinedFile, SnapshotFile, StorageError};
 
 /// The maximum number of idle read connections. More are opened as needed for concurrent reads.
@@ -108,12 +109,6 @@ impl StateWriter {
             .map_err(|error| self.database.classify_error("write", &error))
     }
 
-    /// Returns bytes that identify the state by its applied index and its hash, or `None` if it cannot be read.
-    /// The index alone is not enough, because states may have diverged.
-    pub fn version(&self) -> Option<Vec<u8>> {
-        self.view().version()
-    }
-
     /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         self.view().applied_index()
@@ -148,7 +143,8 @@ impl StateWriter {
         View::new(&self.database, &self.connection)
     }
 
-    /// Replaces the whole state with a snapshot's rows, provided that they match its seal.
+    /// Replaces the whole state with a snapshot's rows, provided that they match its seal. Only the
+    /// ranges that differ are written.
     ///
     /// This is a single transaction, so readers and crash recovery see either the old state or the new one.
     /// Open readers stay valid and are never waited for.
@@ -157,13 +153,8 @@ impl StateWriter {
     /// from the snapshot again.
     pub fn replace_with(&mut self, snapshot: &SnapshotFile) -> Result<(), StorageError> {
         let database = &self.database;
-        let failed =
-            |error: rusqlite::Error| database.classify_error("install a snapshot in", &error);
         database::transact(database, &self.connection, |connection| {
-            connection.execute("DELETE FROM kv", []).map_err(failed)?;
-            snapshot.copy_rows(|table, key, value| {
-                put(connection, table, key, Some(value)).map_err(failed)
-            })
+            snapshot.copy_into(database, connection)
         })
     }
 }
@@ -306,12 +297,6 @@ impl<'a> View<'a> {
         .map_err(|error| self.failed("read", &error))
     }
 
-    pub fn version(&self) -> Option<Vec<u8>> {
-        let index = self.applied_index().ok()?;
-        let hash = ledger::stored_hash(self).ok()?;
-        Some([&index.to_be_bytes()[..], &hash.to_bytes()].concat())
-    }
-
     pub fn applied_index(&self) -> Result<u64, StorageError> {
         applied_index(self.connection)
             .map_err(|error| self.failed("read", &error))?
@@ -358,32 +343,17 @@ fn verify_kv_row<'a>(row: &'a rusqlite::Row<'_>) -> rusqlite::Result<(u8, &'a [u
     Ok((table, key, value))
 }
 
-/// The position at which a scan starts.
-#[derive(Clone, Copy)]
-enum ScanStart<'a> {
-    At(u8, &'a [u8]),
-    After(u8, &'a [u8]),
-}
-
-/// Passes each row from `begin` onward to `visit`, in order, until `visit` breaks.
-fn walk<E: From<rusqlite::Error>>(
+/// Passes each row from `from` in `table` onward to `visit`, in order, until `visit` breaks.
+pub(crate) fn for_each_row(
     connection: &Connection,
-    begin: ScanStart<'_>,
-    mut visit: impl FnMut(u8, &[u8], &[u8]) -> Result<ControlFlow<()>, E>,
-) -> Result<(), E> {
-    let (select, params) = match begin {
-        ScanStart::At(table, key) => (
-            "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) >= (?1, ?2) ORDER BY tbl, key",
-            (table, key),
-        ),
-        ScanStart::After(table, key) => (
-            "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) > (?1, ?2) ORDER BY tbl, key",
-            (table, key),
-        ),
-    };
-
-    let mut select = connection.prepare_cached(select)?;
-    let mut rows = select.query(params)?;
+    table: u8,
+    from: &[u8],
+    mut visit: impl FnMut(u8, &[u8], &[u8]) -> rusqlite::Result<ControlFlow<()>>,
+) -> rusqlite::Result<()> {
+    let mut select = connection.prepare_cached(
+        "SELECT tbl, key, value, checksum FROM kv WHERE (tbl, key) >= (?1, ?2) ORDER BY tbl, key",
+    )?;
+    let mut rows = select.query((table, from))?;
     while let Some(row) = rows.next()? {
         let (table, key, value) = verify_kv_row(row)?;
         if visit(table, key, value)?.is_break() {
@@ -450,7 +420,7 @@ fn get_with_gaps(
         }
         Ok::<_, rusqlite::Error>(ControlFlow::Break(()))
     };
-    walk(connection, ScanStart::At(table, key), visit)?;
+    for_each_row(connection, table, key, visit)?;
 
     if found.is_none() {
         if neighbors == NeighborCheck::BothSides {
@@ -481,7 +451,7 @@ pub(crate) fn scan(
         push_in_order(&mut rows, table, key, value)?;
         Ok::<_, rusqlite::Error>(ControlFlow::Continue(()))
     };
-    walk(connection, ScanStart::At(table, from), visit)?;
+    for_each_row(connection, table, from, visit)?;
     Ok(rows)
 }
 
@@ -498,23 +468,10 @@ fn out_of_order_error(table: u8) -> rusqlite::Error {
     checksums::corruption_error(format!("its table {table} is out of order"))
 }
 
-/// Passes each row after `after` to `visit`, until `visit` breaks.
-pub(crate) fn for_each_row<E: From<rusqlite::Error>>(
-    connection: &Connection,
-    after: Option<(u8, &[u8])>,
-    visit: impl FnMut(u8, &[u8], &[u8]) -> Result<ControlFlow<()>, E>,
-) -> Result<(), E> {
-    let begin = match after {
-        Some((table, key)) => ScanStart::After(table, key),
-        None => ScanStart::At(0, &[]),
-    };
-    walk(connection, begin, visit)
-}
-
 /// Verifies the checksum of every row. Damage is reported as an error.
 fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
     let visit = |_: u8, _: &[u8], _: &[u8]| Ok(ControlFlow::Continue(()));
-    for_each_row(connection, None, visit).map(|()| None)
+    for_each_row(connection, 0, &[], visit).map(|()| None)
 }
 
 /// Returns the error for a write to read-only tables.
@@ -584,6 +541,12 @@ impl StateReader {
     /// Returns the first damage detected since the state was opened.
     pub fn first_damage(&self) -> Option<StorageError> {
         self.0.database.damage_record().first_error()
+    }
+
+    pub(crate) fn read_range(&self, start: &RowKey) -> Result<RowRange, StorageError> {
+        self.with_view(|view| {
+            RowRange::read(view.connection, start).map_err(|error| view.failed("read", &error))
+        })
     }
 
     pub(crate) fn database(&self) -> &Database {

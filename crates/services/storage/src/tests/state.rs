@@ -1,13 +1,13 @@
 //! Tests for the applied state: transactions, readers and snapshots.
 
+use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use ledger::{Table, Tables, compute_hash};
 
 use super::{TestDir, overwrite};
 use crate::{
-    OfflineState, SnapshotChunk, SnapshotFile, Snapshots, StateDb, StateReader, StateWriter,
-    StorageError,
+    OfflineState, SnapshotFile, Snapshots, StateDb, StateReader, StateWriter, StorageError,
 };
 
 fn open(dir: &TestDir) -> StateDb {
@@ -152,18 +152,91 @@ impl Drop for StopGuard<'_> {
     }
 }
 
-/// Transfers a snapshot to another data directory.
-fn transfer(snapshot: &SnapshotFile, to: &Snapshots) -> Result<SnapshotFile, StorageError> {
-    let mut incoming = to.start_receiving()?;
-    loop {
-        // Reopen the snapshot for each chunk, to test resuming from the receiver's position.
-        let SnapshotChunk { bytes, last } = snapshot.open_rows()?.read_chunk(incoming.last())?;
-        if last.is_none() {
-            return incoming.finish(&snapshot.seal());
-        }
-        incoming.append(&bytes)?;
-        assert_eq!(incoming.last(), last.as_ref());
+/// Transfers a snapshot to another data directory. Also returns the size of each chunk.
+fn transfer(
+    snapshot: &SnapshotFile,
+    to: &Snapshots,
+    own: &StateReader,
+) -> (SnapshotFile, Vec<usize>) {
+    let mut incoming = to.start_receiving(snapshot.seal()).unwrap();
+    let mut sizes = Vec::new();
+    while let Some(request) = incoming.next_request() {
+        let chunk = snapshot.read_chunk(&request).unwrap();
+        incoming.receive(&chunk, own).unwrap();
+        sizes.push(chunk.len());
     }
+    (incoming.finish().unwrap(), sizes)
+}
+
+/// Fills the rows with these keys with `byte`, or deletes them.
+fn fill(state: &mut StateDb, table: Table, keys: Range<u32>, byte: Option<u8>) {
+    let value = byte.map(|byte| vec![byte; 500]);
+    let written = state.writer.transaction(|tables| {
+        for key in keys {
+            tables
+                .set(table, &key.to_be_bytes(), value.as_deref())
+                .unwrap();
+        }
+        tables.set_applied_index(1)
+    });
+    written.unwrap();
+}
+
+#[test]
+fn a_transfer_costs_only_the_difference() {
+    let here = TestDir::new();
+    let there = TestDir::new();
+    let (mut from, snapshots) = open_with_snapshots(&here);
+    let (mut to, received) = open_with_snapshots(&there);
+    fill(&mut from, Table::Item, 0..3_000, Some(1));
+    let snapshot = snapshots.build(&from.reader).unwrap();
+    let hash = all_hash(&from.reader);
+
+    // Columns: the receiver's edit (table, keys, value), and the budget in kB and chunks. It starts out empty.
+    let cases = [
+        (Table::Item, 0..0, None, 1_600, 9),
+        (Table::Item, 0..0, None, 12, 2),
+        (Table::Item, 70..71, Some(2), 17, 3),
+        (Table::Item, 0..1, None, 17, 3),
+        (Table::Item, 2_999..3_000, None, 17, 3),
+        (Table::Item, 2_000..2_100, None, 75, 4),
+        (Table::Entry, 0..30, Some(2), 17, 3),
+        (Table::Stock, 0..30, Some(2), 17, 3),
+    ];
+    for (case, (table, keys, byte, kb_max, chunks_max)) in cases.into_iter().enumerate() {
+        fill(&mut to, table, keys, byte);
+        let (file, sizes) = transfer(&snapshot, &received, &to.reader);
+        let sent: usize = sizes.iter().sum();
+        assert!(sent <= kb_max * 1_000, "case {case}: {sizes:?}");
+        assert!(sizes.len() <= chunks_max, "case {case}: {sizes:?}");
+
+        let log_bytes = || there.file("store.db-wal").metadata().unwrap().len() as usize;
+        let before = log_bytes();
+        to.writer.replace_with(&file).unwrap();
+        let written = log_bytes() - before;
+        assert!(written <= 100_000 + 2 * sent, "case {case}: {written}");
+        assert_eq!(all_hash(&to.reader), hash, "case {case}");
+    }
+}
+
+#[test]
+fn a_transfer_tolerates_a_state_that_is_damaged_or_changing() {
+    let dir = TestDir::new();
+    let (mut state, snapshots) = open_with_snapshots(&dir);
+    fill(&mut state, Table::Item, 0..100, Some(1));
+    let snapshot = snapshots.build(&state.reader).unwrap();
+
+    let connection = state.reader.database().connect().unwrap();
+    let damage = "UPDATE kv SET value = x'08' WHERE key = x'00000020'";
+    assert_eq!(connection.execute(damage, []).unwrap(), 1);
+
+    let mut incoming = snapshots.start_receiving(snapshot.seal()).unwrap();
+    while let Some(request) = incoming.next_request() {
+        let chunk = snapshot.read_chunk(&request).unwrap();
+        incoming.receive(&chunk, &state.reader).unwrap();
+        connection.execute("DELETE FROM kv", []).unwrap();
+    }
+    incoming.finish().unwrap().verify().unwrap();
 }
 
 fn all_hash(reader: &StateReader) -> String {
@@ -182,7 +255,7 @@ fn a_long_read_does_not_block_installing_a_snapshot() {
     apply(&mut from.writer, 40, 30);
     apply(&mut to.writer, 3, 10);
     let snapshot = snapshots.build(&from.reader);
-    let file = transfer(&snapshot.unwrap(), &received).unwrap();
+    let (file, _) = transfer(&snapshot.unwrap(), &received, &to.reader);
     received.adopt(&file).unwrap();
     let read = to.reader.read(|tables| {
         let before = compute_hash(tables).unwrap();
@@ -210,7 +283,7 @@ fn a_snapshot_is_consistent_and_replaces_another_lanes_state() {
     let hash = all_hash(&from.reader);
     apply(&mut from.writer, 41, 5);
     assert_eq!(snapshot.seal().applied_index, 40);
-    let file = transfer(&snapshot, &received).unwrap();
+    let (file, _) = transfer(&snapshot, &received, &to.reader);
     assert!(received.current().is_none());
     let reader = to.reader();
     let stop = Stop::default();
@@ -257,16 +330,18 @@ fn rejects_a_snapshot_that_does_not_match_its_seal() {
     let (mut state, snapshots) = open_with_snapshots(&dir);
     apply(&mut state.writer, 5, 2000);
     let snapshot = snapshots.build(&state.reader).unwrap();
-    let chunk = snapshot.open_rows().unwrap().read_chunk(None).unwrap();
 
-    let mut incoming = snapshots.start_receiving().unwrap();
-    let mut changed = chunk.bytes.clone();
-    *changed.last_mut().unwrap() ^= 1;
-    incoming.append(&changed).unwrap();
-    assert!(incoming.finish(&snapshot.seal()).is_err());
+    let mut incoming = snapshots.start_receiving(snapshot.seal()).unwrap();
+    while let Some(request) = incoming.next_request() {
+        let mut changed = snapshot.read_chunk(&request).unwrap();
+        *changed.last_mut().unwrap() ^= 1;
+        incoming.receive(&changed, &state.reader).unwrap();
+    }
+    assert!(incoming.finish().is_err());
 
-    let mut incoming = snapshots.start_receiving().unwrap();
-    assert!(incoming.append(&chunk.bytes[1..]).is_err());
+    let mut incoming = snapshots.start_receiving(snapshot.seal()).unwrap();
+    assert!(incoming.receive(&[], &state.reader).is_err());
+    assert!(incoming.receive(&[7; 20], &state.reader).is_err());
     drop(incoming);
 
     // Changes two bytes of a value in the sealed file, which is more than its checksum can correct.
@@ -296,9 +371,8 @@ fn only_adopted_snapshots_count_and_the_newest_is_kept() {
     assert!(snapshots.current().is_none());
     for index in 1..=6 {
         apply(&mut state.writer, index, 10);
-        snapshots.build(&state.reader).unwrap();
-        let mut unfinished = snapshots.start_receiving().unwrap();
-        unfinished.append(&[]).unwrap();
+        let built = snapshots.build(&state.reader).unwrap();
+        let _unfinished = snapshots.start_receiving(built.seal()).unwrap();
     }
     let again = Snapshots::open(disk).unwrap();
     for snapshots in [snapshots, again] {
