@@ -43,10 +43,11 @@ pub const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// rate [`FINISH_RATE`], and is scaled up for lower rates.
 const FINISH_MAX: Duration = Duration::from_secs(60);
 const FINISH_RATE: f64 = 12.0;
-/// How long a new store may take to start.
-const CREATE_MAX: Duration = Duration::from_secs(120);
-/// Lanes join one at a time, so a large store gets this much time for each lane instead.
-const CREATE_PER_LANE_MAX: Duration = Duration::from_secs(5);
+/// How long a store of any size may take until its last lane has started. The liveness check gives that lane
+/// another 5 s to catch up.
+const CREATE_MAX: Duration = Duration::from_secs(55);
+/// The extra time that a run with several stores gets for opening the other stores and finishing their sales.
+const CHAIN_EXTRA_MAX: Duration = Duration::from_secs(120);
 
 /// Options for a run that are not part of the scenario.
 #[derive(Clone, Copy, Debug, Default)]
@@ -264,9 +265,7 @@ impl Run {
         let (stop_monitor, monitor_stop) = watch::channel(false);
         let monitor = run_monitor(self.store.clone(), self.rng.clone(), observer, monitor_stop);
         let monitor_task = providers::spawn(monitor);
-        let (_, lanes_max) = self.scenario.lane_count_range();
-        let create_max = CREATE_MAX.max(CREATE_PER_LANE_MAX * lanes_max as u32);
-        let created = timeout(create_max, self.create()).await;
+        let created = timeout(CREATE_MAX, self.create()).await;
         let mut settled_after_ms = None;
         let mut tally = Discrepancies::default();
         match created {
@@ -286,7 +285,7 @@ impl Run {
                     .record_violation(Check::Starts, "store", message);
             }
             Err(_) => {
-                let message = format!("the store did not start within {create_max:?}");
+                let message = format!("the store did not start within {CREATE_MAX:?}");
                 self.timeline
                     .record_violation(Check::Starts, "store", message);
             }
@@ -306,7 +305,14 @@ impl Run {
         let first = self.store.create_first_lane().await?;
         let (low, high) = self.scenario.lane_count_range();
         let lanes = self.rng.fork("lanes").between(low, high);
-        for _ in 1..lanes {
+        for number in 2..=lanes {
+            // The store opens while its last lane is still catching up, so that every run covers that state.
+            if number == lanes {
+                self.store
+                    .steering
+                    .until_halted(self.wait_for_group())
+                    .await;
+            }
             if self.store.steering.is_halted() {
                 break;
             }
@@ -315,6 +321,19 @@ impl Run {
             joined.context("a lane could not join a healthy store")?;
         }
         Ok(())
+    }
+
+    /// Waits until every running lane has received the Raft membership that includes all of them.
+    async fn wait_for_group(&self) {
+        let is_formed = || {
+            let lanes = self.store.running_lanes();
+            lanes
+                .iter()
+                .all(|(_, process)| process.lane.raft_status().members.len() >= lanes.len())
+        };
+        while !is_formed() {
+            sleep(POLL_INTERVAL).await;
+        }
     }
 
     /// Runs the selling period, with cashiers and faults. All faults are undone by the end.
@@ -385,8 +404,9 @@ impl Run {
     /// final checks.
     async fn sell_in_chain(&self) -> Option<(Option<u64>, Discrepancies)> {
         let selling = Duration::from_millis(self.scenario.duration.0);
-        let limit =
-            CREATE_MAX + selling + Duration::from_millis(self.scenario.expect.settles_within.0);
+        let limit = CHAIN_EXTRA_MAX
+            + selling
+            + Duration::from_millis(self.scenario.expect.settles_within.0);
         let run = async {
             if self.scenario.shoppers {
                 return self.sell_to_shoppers(selling).await;

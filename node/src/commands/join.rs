@@ -5,10 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::bail;
-use async_trait::async_trait;
 use clap::Args;
 use lane::{Identity, InvitationCode, JoinDeps, LANE_FILE, join, reset_for_rejoin};
-use providers::{Announcement, DiscoveredLane, Discovery, SharedDisk};
+use providers::SharedDisk;
 use serde_json::json;
 use storage::FileDisk;
 use wire::LaneContact;
@@ -73,15 +72,10 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
         })
         .collect::<anyhow::Result<Vec<_>>>()?;
     let site = LaneEnvironment::open(&args.dir, DirCheck::Original, &args.network).await?;
-    let discovery: Arc<dyn Discovery> = if args.network.no_mdns && !peers.is_empty() {
-        Arc::new(NoDiscovery)
-    } else {
-        site.discovery.clone()
-    };
 
     let joined = join(JoinDeps {
         providers: site.providers.clone(),
-        discovery,
+        discovery: site.discovery.clone(),
         code,
         lane_name: args.lane_name.clone(),
         known_lanes,
@@ -90,22 +84,6 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
     .await;
     site.mesh.shutdown().await;
     Ok(joined?)
-}
-
-/// Ends at once, so that a join with only known addresses spends no time listening for more.
-struct NoDiscovery;
-
-#[async_trait]
-impl Discovery for NoDiscovery {
-    fn announce(&self, _: Announcement) {}
-
-    async fn next_lane(&self) -> Option<DiscoveredLane> {
-        None
-    }
-
-    fn unavailable_reason(&self) -> Option<String> {
-        None
-    }
 }
 
 /// Prepares the data directory for a new lane.

@@ -103,9 +103,12 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
     }
     let mut last = None;
     let mut refusal = None;
+    // Known lanes are asked once before any time is spent on discovery.
+    let mut is_listening = candidates.is_empty();
     loop {
-        while let Some(Some(found)) =
-            timeout(clock.as_ref(), LISTEN_INTERVAL, parts.discovery.next_lane()).await
+        while is_listening
+            && let Some(Some(found)) =
+                timeout(clock.as_ref(), LISTEN_INTERVAL, parts.discovery.next_lane()).await
         {
             let contact = LaneContact {
                 peer: found.peer.0,
@@ -132,6 +135,12 @@ async fn find_and_join(parts: JoinDeps) -> Result<Identity, JoinError> {
                 }
             }
         }
+
+        if !is_listening {
+            is_listening = true;
+            continue;
+        }
+
         let all_tried = !candidates.is_empty() && candidates.values().all(|t| *t >= TRIES_PER_LANE);
         let out_of_time = clock.monotonic_time() >= deadline;
         // A refusal is final once every lane has been tried the maximum number of times. Unreachable lanes
