@@ -55,6 +55,7 @@ pub struct Participant {
     /// then.
     started: watch::Sender<Option<Head>>,
     fencing_checks: mpsc::Receiver<FencingCheck>,
+    admissions: watch::Receiver<u64>,
     defer_elections: bool,
 }
 
@@ -84,7 +85,8 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let router = Router::new(rpc.clone(), clock.clone(), me);
     let custody = Custody::open(disk.clone(), state.applied_index()?)?;
     let config = consensus_config(&identity, &db, &address_book, &custody)?;
-    let consensus = start_consensus(parts, config, db, &router, &hybrid_clock).await?;
+    let (admitted, admissions) = watch::channel(0);
+    let consensus = start_consensus(parts, config, db, &router, &hybrid_clock, admitted).await?;
     let defer_elections = consensus.defers_elections();
     let proposer = Proposer::new(consensus.clone(), router.clone(), parts, &identity);
     found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
@@ -130,6 +132,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         core,
         started,
         fencing_checks,
+        admissions,
         defer_elections,
     })
 }
@@ -184,6 +187,7 @@ async fn start_consensus(
     state: StateDb,
     router: &Arc<Router>,
     hybrid_clock: &Arc<HybridClock>,
+    admissions: watch::Sender<u64>,
 ) -> Result<Consensus, LaneError> {
     config.limits = parts.log_limits;
     config.timing = parts.timeouts.raft.clone();
@@ -195,6 +199,7 @@ async fn start_consensus(
         Box::new(state_machine::StoreStateMachine {
             hybrid_clock: hybrid_clock.clone(),
             key: parts.key.clone(),
+            admissions,
         }),
         Arc::new(RaftTransport(router.clone())),
     );
@@ -258,7 +263,7 @@ pub fn start(
         mirror: mirror.clone(),
         fault: fault.clone(),
     };
-    tasks.spawn(members.run());
+    tasks.spawn(members.run(participant.admissions));
     let (acceptance, received) = watch::channel(PeerAcceptance::NoResponse);
     let heartbeat_task = Heartbeat {
         core: core.clone(),

@@ -7,7 +7,7 @@ use std::time::Duration;
 use consensus::Member;
 use futures::future::join_all;
 use ledger::{DepartureReason, Head, LaneId, LaneRecord, Proposal, StoreView};
-use providers::{Announcement, Discovery, PeerId, StreamClass};
+use providers::{Announcement, Discovery, PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
@@ -16,7 +16,7 @@ use crate::replication::fork_rescue::has_foreign_entries;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::{Core, Identity};
 
-/// How often the list of lanes is checked for changes.
+/// How often the list of lanes is checked for changes. Invitations and admissions do not wait for this.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often peers exchange addresses.
 const GOSSIP_INTERVAL: Duration = Duration::from_secs(20);
@@ -76,7 +76,7 @@ pub fn announced_store_id(identity: &Identity) -> String {
 
 impl MembershipTracker {
     /// Tracks changes to the list of lanes. Runs forever.
-    pub async fn run(self) {
+    pub async fn run(self, mut admissions: watch::Receiver<u64>) {
         let mut known: Memberships = Memberships::new();
         let mut listed = None;
         let mut admitted = BTreeSet::new();
@@ -100,8 +100,22 @@ impl MembershipTracker {
                 };
                 gossip_at = self.core.clock.monotonic_time() + next;
             }
-            self.core.clock.sleep(POLL_INTERVAL).await;
+
+            let admission = self.wait_for_admission(&mut admissions);
+            timeout(self.core.clock.as_ref(), POLL_INTERVAL, admission).await;
         }
+    }
+
+    /// Waits until another invitation or admission has been applied.
+    async fn wait_for_admission(&self, admissions: &mut watch::Receiver<u64>) {
+        if admissions.changed().await.is_err() {
+            // Consensus has stopped.
+            std::future::pending::<()>().await;
+        }
+
+        let index = *admissions.borrow_and_update();
+        let mut status = self.core.consensus.watch_status();
+        drop(status.wait_for(|status| status.applied >= index).await);
     }
 
     /// Trusts each discovered lane whose admission is in a local journal, but has not been applied. An older copy
@@ -167,12 +181,13 @@ impl MembershipTracker {
             self.core
                 .consensus
                 .set_closed_lanes(applied, closed_nodes(&lanes));
-            self.apply_lane_list(&lanes, joining);
+            self.apply_lane_list(&lanes);
         }
         // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this
         // guard ensures that the clone does not withdraw in the middle of the update.
         let fault = self.fault.borrow();
         if fault.iter().any(MembershipFault::stops_communication) {
+            self.core.network.set_joining_allowed(false);
             return Ok(lanes);
         }
         let known_lanes = self.core.address_book.allowed_peers();
@@ -180,6 +195,10 @@ impl MembershipTracker {
         if has_changed {
             self.core.network.set_members(known_lanes.clone());
             *admitted = known_lanes;
+        }
+        // The new lane must be a member before joining closes, or it would be cut off before its welcome arrives.
+        if is_new {
+            self.core.network.set_joining_allowed(joining);
         }
         if is_new && memberships(&lanes) != *known {
             self.mirror.set_peers(&lanes);
@@ -193,8 +212,7 @@ impl MembershipTracker {
     }
 
     /// Propagates the list of lanes to the other parts of this lane.
-    fn apply_lane_list(&self, lanes: &[LaneRecord], joining: bool) {
-        self.core.network.set_joining_allowed(joining);
+    fn apply_lane_list(&self, lanes: &[LaneRecord]) {
         // This lane's list may be outdated if it has just joined or was offline while other lanes joined.
         // Keep allowing the peers that another member told us about, so that they can deliver the missing log
         // entries.

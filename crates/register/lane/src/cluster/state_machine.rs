@@ -4,12 +4,15 @@ use std::sync::Arc;
 
 use consensus::Applier;
 use ledger::{LaneSigner, Outcome, Proposal, SignedProposal, TableError, Tables, apply_signed};
+use tokio::sync::watch;
 
 use crate::replication::hybrid_clock::HybridClock;
 
 pub struct StoreStateMachine {
     pub hybrid_clock: Arc<HybridClock>,
     pub key: Arc<dyn LaneSigner>,
+    /// The log index of the latest invitation or admission. It is sent before the entry is visible in the state.
+    pub admissions: watch::Sender<u64>,
 }
 
 impl Applier for StoreStateMachine {
@@ -21,6 +24,13 @@ impl Applier for StoreStateMachine {
     ) -> Result<Vec<u8>, TableError> {
         let outcome = match SignedProposal::decode(payload) {
             Ok(signed) => {
+                if matches!(
+                    signed.command,
+                    Proposal::Invite { .. } | Proposal::Admit { .. }
+                ) {
+                    self.admissions.send_replace(index);
+                }
+
                 if let Proposal::Ingest { entries }
                 | Proposal::Replay { entries, .. }
                 | Proposal::Claim { entries, .. } = &signed.command
