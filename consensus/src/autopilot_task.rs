@@ -6,6 +6,8 @@ use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::metrics::RaftMetrics;
+use openraft::type_config::TypeConfigExt;
+use openraft::type_config::alias::InstantOf;
 use openraft::{ChangeMembers, Instant, ServerState};
 use providers::{SharedClock, timeout};
 use tokio::sync::{Notify, watch};
@@ -93,6 +95,7 @@ impl Autopilot {
             } else if let Some((node, member)) = rolled_back {
                 Box::pin(self.readmit(*node, member)).await;
             } else if let Some(next) = decide(&view, self.timing.stable_for, self.timing.dead_after)
+                && self.probe(&next & &view.learners).await
             {
                 self.change_voters(next).await;
             }
@@ -171,6 +174,36 @@ impl Autopilot {
         }
     }
 
+    /// Whether all `nodes` acknowledge a message that is sent from now on. A lane still looks responsive for a
+    /// moment after it has gone silent, and promoting it then could cost the leader its quorum.
+    async fn probe(&self, mut nodes: BTreeSet<NodeId>) -> bool {
+        let mut metrics = self.raft.metrics();
+        nodes.remove(&metrics.borrow_watched().id);
+        if nodes.is_empty() {
+            return true;
+        }
+
+        let asked_at = Types::now();
+        let have_responded = |metrics: &RaftMetrics<Types>| {
+            nodes
+                .iter()
+                .all(|node| last_acknowledged(metrics, *node) >= Some(asked_at))
+        };
+        let responses = async {
+            self.raft.trigger().heartbeat().await.ok()?;
+            while !have_responded(&metrics.borrow_watched()) {
+                metrics.changed().await.ok()?;
+            }
+            Some(())
+        };
+
+        let limit = 2 * self.timing.election_max;
+        timeout(self.clock.as_ref(), limit, Box::pin(responses))
+            .await
+            .flatten()
+            .is_some()
+    }
+
     async fn change_voters(&self, voters: BTreeSet<NodeId>) {
         tracing::info!("changing the voters to {voters:?}");
         // A demoted lane stays in the group as a learner. Without a quorum, the change stalls until the next
@@ -190,8 +223,13 @@ impl Autopilot {
 
 /// Returns the time since the leader last heard from `node`, or `None` if it never has.
 pub fn silent_for(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<Duration> {
+    last_acknowledged(metrics, node).map(|at| at.elapsed())
+}
+
+/// Returns when the leader sent the latest message that `node` has acknowledged.
+fn last_acknowledged(metrics: &RaftMetrics<Types>, node: NodeId) -> Option<InstantOf<Types>> {
     let heard = metrics.heartbeat.as_ref().and_then(|map| *map.get(&node)?);
-    heard.map(|at| at.into_inner().elapsed())
+    heard.map(|at| at.into_inner())
 }
 
 /// Whether `node` is known to have nearly all of the leader's entries.

@@ -395,6 +395,28 @@ async fn a_dead_voter_is_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn lanes_that_have_just_gone_silent_are_not_promoted() {
+    let (store, nodes) = start_nodes(3, stable_leader).await;
+    let leader = &nodes[0].consensus;
+    leader.set_closed_lanes(0, set(&[2, 3]));
+    for node in &nodes[1..] {
+        add(&nodes, node.id).await;
+        wait_until_applied(node, commit(&nodes, "milk=129").await).await;
+    }
+    wait_until_applied(&nodes[2], commit(&nodes, "milk=135").await).await;
+
+    // The learners become eligible while they still look responsive. A slow machine cannot fail this step.
+    store.links.isolate(&[1]);
+    leader.set_closed_lanes(0, set(&[]));
+    tokio::time::sleep(Duration::from_millis(500)).await;
+    assert_eq!(nodes[0].status().voters, set(&[1]));
+    commit(&nodes, "milk=139").await;
+
+    store.links.isolate(&[]);
+    wait_until(leader, "all vote", |status| status.voters.len() == 3).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn lanes_leave_until_one_is_left() {
     let (_store, nodes) = start_group(3, fast_timing).await;
     let leads = leader(&nodes).await;

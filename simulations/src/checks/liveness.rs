@@ -26,9 +26,6 @@ const BACKLOG_MAX: Duration = Duration::from_secs(10);
 /// The time allowed after a fault for a lane or link to start, dial and catch up. After this time, it counts
 /// as healthy.
 const RECOVERY_TIME: Duration = Duration::from_secs(10);
-/// How long a leader may still promote a lane that has gone silent. A commit during this time does not show that
-/// the remaining lanes will keep their quorum.
-const PROMOTION_LAG: Duration = Duration::from_secs(1);
 /// The time allowed for a lane that joined just before the store opened to commit its first entries.
 const JOIN_TIME: Duration = Duration::from_secs(5);
 /// The recovery time for the link to head office, which is longer because retries back off while it is down.
@@ -52,9 +49,7 @@ struct Obligations {
     opened_at: Option<Instant>,
     /// When a clone was last seen selling.
     clone_seen_at: Option<Instant>,
-    /// When the store's health last changed.
-    changed_at: Option<Instant>,
-    /// The last entry in each lane's journal, [`PROMOTION_LAG`] after that change.
+    /// The last entry in each lane's journal when the store's health last changed.
     seq_at_change: BTreeMap<usize, u64>,
     /// Since when each lane has had to commit within [`COMMIT_MAX`].
     healthy_since: BTreeMap<usize, Instant>,
@@ -170,9 +165,6 @@ impl Obligations {
         }
         let (health, unnoticed) = self.read_health(store);
         if health != *self.model.health() {
-            self.changed_at = Some(Instant::now());
-        }
-        if (self.changed_at).is_some_and(|at| at.elapsed() <= PROMOTION_LAG) {
             self.seq_at_change.clear();
         }
         let mut lanes = BTreeMap::new();
