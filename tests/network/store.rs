@@ -134,10 +134,12 @@ impl LanStore {
         self.lanes[index].wait_offline().await;
     }
 
-    /// Replicates everything so far, cuts a lane off, and waits until both sides have detected it.
+    /// Replicates everything so far, cuts a lane off, and waits until both sides have detected it. The lane also
+    /// loses head office, through which the two sides would otherwise exchange their entries.
     pub async fn isolate(&self, index: usize) {
         self.wait_settled().await;
         self.partition_lane(index);
+        self.cut_wan(&[index]);
         self.wait_partitioned(index).await;
     }
 

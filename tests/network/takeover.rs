@@ -112,6 +112,7 @@ async fn a_card_payment_on_two_receipts_counts_once() {
     old.run_commands("scan kettle x 2 / with card").await;
     store.wait_settled().await;
     store.partition_lane(0);
+    store.cut_wan(&[0]);
     old.wait_for_view("the card has paid", |view| view.register.cart.is_none())
         .await;
     store.wait_partitioned(0).await;

@@ -27,6 +27,41 @@ async fn wait_for_prices_of(source: &Lane, lane: &Lane) {
     .await;
 }
 
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_lane_that_opens_alone_gets_prices_and_gift_cards_from_head_office() {
+    let mut store = start_store(2, true).await;
+    store.lanes[0]
+        .import("items", &price_list(1, "10.00"))
+        .await;
+    wait_for_prices_of(&store.lanes[0], &store.lanes[1]).await;
+    store.lanes[1].stop();
+
+    let evening = &store.lanes[0];
+    evening.sign_in().await;
+    evening.run_commands("sell 20160 no LATE-1 / cash").await;
+    let card = "/v1/gift-cards/LATE-1";
+    let balance = evening.get_json(card).await;
+    evening.import("items", &price_list(1, "12.00")).await;
+    evening.wait_uploaded().await;
+    store.lanes[0].process.kill();
+
+    store.lanes[1].restart().await;
+    let morning = &store.lanes[1];
+    wait_until("the new price arrives", async || {
+        price(morning, 0).await == 1200
+    })
+    .await;
+    morning.sign_in().await;
+    assert_eq!(morning.get_json(card).await, balance);
+
+    morning.run_commands("scan X0 / cash").await;
+    assert_eq!(
+        morning.last_receipt().await.lines[0].unit_price.minor(),
+        1200
+    );
+}
+
 /// The import and the termination of case A1.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "slow; run with --include-ignored"]

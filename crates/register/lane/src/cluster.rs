@@ -104,6 +104,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         journal,
         key: parts.key.clone(),
         known_peers: Arc::default(),
+        downloads: Arc::default(),
         repairs: Arc::new(crate::repair::RepairLog::open(disk)),
         state,
         tentative,

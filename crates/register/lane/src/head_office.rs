@@ -1,6 +1,5 @@
 //! Communication with head office.
 
-mod backfill;
 pub mod chain_reservations;
 pub mod enrollment;
 pub mod health;
@@ -32,7 +31,6 @@ pub fn start(
     fault: watch::Receiver<Option<MembershipFault>>,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Option<HqSync>> {
-    tasks.spawn(backfill::run_copy(core.clone()));
     let (current, receiver) = watch::channel(None::<HqSync>);
     let mut applied = core.consensus.watch_applied_index();
     let clock = core.clock.clone();
@@ -97,11 +95,6 @@ fn start_tasks(
     });
     tasks.spawn(uploader.run());
     tasks.spawn(upload::send_reports(core.clone(), handle.report.clone()));
-    tasks.spawn(backfill::run_download(
-        core.clone(),
-        link.clone(),
-        handle.clone(),
-    ));
     let is_syncing = handle.is_syncing.clone();
     tasks.spawn(crate::customers::chain::run(
         core.clone(),

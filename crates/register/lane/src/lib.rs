@@ -181,6 +181,7 @@ struct Core {
     journal: Journal,
     key: Arc<dyn ledger::LaneSigner>,
     known_peers: Arc<replication::signed_entries::KnownPeers>,
+    downloads: Arc<replication::backfill::Downloads>,
     /// The committed state, as far as this lane has applied it.
     state: StateReader,
     /// The committed state plus the local journal entries that are not yet committed.

@@ -1,6 +1,8 @@
 //! Replicates journal entries to every reachable peer and into the store's Raft log.
 
 pub mod absent_lanes;
+pub mod backfill;
+pub mod download;
 pub mod flush_signal;
 pub mod fork_rescue;
 pub mod hybrid_clock;

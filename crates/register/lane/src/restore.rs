@@ -9,17 +9,18 @@
 pub mod catch_up;
 mod founding;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use api::{BackupDestination, RestoreSummary, RestoredJournal};
+use async_trait::async_trait;
 use backup::{BackupError, BackupManifest, Vault, segment_address};
 use catalog::Reference as _;
 use futures::future::BoxFuture;
 use ledger::{
-    Decision, Entry, Epoch, Fact, LaneId, LaneRecord, StoreEnrollment, StoreId, StoreView, Table,
-    TableError, Tables, WitnessRequest,
+    Decision, Entry, Epoch, Fact, LaneId, LaneRecord, Seq, StoreEnrollment, StoreId, StoreView,
+    Table, TableError, Tables, WitnessRequest,
 };
 use model::{Event, SaleEvent};
 use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk, timeout};
@@ -27,6 +28,7 @@ use storage::{CustomerDb, Journal, Segment, SegmentId, StateDb, StorageError};
 use sync::{HqLink, HqLinkError};
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
+use crate::replication::download::{Downloader, Sink, Source};
 use crate::{EnrollAttempt, EnrollError, HqConnector, LANE_FILE, LaneError};
 pub use catch_up::{mark_copied, mark_new_hardware};
 use founding::{Founder, local_time, remove_files};
@@ -175,6 +177,44 @@ struct Attempt<'a> {
     state: StateDb,
     /// The lanes in the backup's state, and those that later entries admit.
     lanes: BTreeMap<LaneId, LaneRecord>,
+    /// The number of downloaded receipts that the state lacks.
+    receipts: u64,
+    /// The progress of the download from head office, in entries.
+    downloaded: u64,
+    download_total: u64,
+}
+
+#[async_trait]
+impl Sink for Attempt<'_> {
+    fn next_seq(&self, lane: LaneId) -> Seq {
+        self.journal.head(lane).next_seq
+    }
+
+    /// Also notes the lanes that the entries admit. The replay verifies the signatures.
+    async fn store(&mut self, entries: Vec<Entry>) -> Result<(), LaneError> {
+        let next = self.journal.store_replicas(entries.clone()).await?;
+        self.downloaded += entries.len() as u64;
+        for entry in entries {
+            let applied = self
+                .lanes
+                .get(&entry.lane)
+                .map_or(1, |lane| lane.head.next_seq);
+            if entry.seq >= applied
+                && next.get(&entry.lane) > Some(&entry.seq)
+                && let Ok(body) = entry.body()
+            {
+                self.receipts += u64::from(is_receipt(&body.fact));
+                if let Fact::Decided(Decision::Admitted(record)) = body.fact {
+                    self.lanes.entry(record.lane).or_insert(*record);
+                }
+            }
+        }
+
+        if let Some(done) = (18 * self.downloaded).checked_div(self.download_total) {
+            (self.deps.progress)(80 + done.min(18) as u8);
+        }
+        Ok(())
+    }
 }
 
 impl<'a> Attempt<'a> {
@@ -194,6 +234,9 @@ impl<'a> Attempt<'a> {
             journal: Journal::open(disk.clone(), manifest.header.store)?.0,
             state: StateDb::open(disk.clone())?.0,
             lanes: BTreeMap::new(),
+            receipts: 0,
+            downloaded: 0,
+            download_total: 0,
         })
     }
 
@@ -229,8 +272,12 @@ impl<'a> Attempt<'a> {
             .extend(lanes.into_iter().map(|record| (record.lane, record)));
         (self.deps.progress)(10);
         let missing = self.load_segments().await?;
-        for page in entries.chunks(PAGE_ENTRIES) {
-            self.store_entries(page.to_vec()).await?;
+
+        let journals = BTreeSet::from_iter(entries.iter().map(|entry| entry.lane));
+        let sources = [Source::Backup(entries)];
+        let downloader = Downloader::new(manifest.header.store, self.deps.clock.clone());
+        for lane in journals {
+            downloader.fill(lane, Seq::MAX, &sources, self).await?;
         }
         Ok(missing)
     }
@@ -260,7 +307,7 @@ impl<'a> Attempt<'a> {
             if let Some(segment) =
                 bytes.and_then(|bytes| Segment::from_bytes(store, *id, bytes).ok())
             {
-                self.journal.seal(&segment, ledger::Seq::MAX).await?;
+                self.journal.seal(&segment, Seq::MAX).await?;
             } else {
                 missing += 1;
                 self.journal
@@ -269,29 +316,6 @@ impl<'a> Attempt<'a> {
             }
         }
         Ok(missing)
-    }
-
-    /// Stores the entries that continue their journals, and notes the lanes that they admit. Returns the number
-    /// of receipts that the state lacks. The replay verifies the signatures.
-    async fn store_entries(&mut self, entries: Vec<Entry>) -> Result<u64, RestoreError> {
-        let next = self.journal.store_replicas(entries.clone()).await?;
-        let mut receipts = 0;
-        for entry in entries {
-            let applied = self
-                .lanes
-                .get(&entry.lane)
-                .map_or(1, |lane| lane.head.next_seq);
-            if entry.seq >= applied
-                && next.get(&entry.lane) > Some(&entry.seq)
-                && let Ok(body) = entry.body()
-            {
-                receipts += u64::from(is_receipt(&body.fact));
-                if let Fact::Decided(Decision::Admitted(record)) = body.fact {
-                    self.lanes.entry(record.lane).or_insert(*record);
-                }
-            }
-        }
-        Ok(receipts)
     }
 
     /// Redeems the code, after which head office accepts only the new lane.
@@ -331,7 +355,7 @@ impl<'a> Attempt<'a> {
     }
 
     /// Downloads the entries that only head office holds, and returns the number of receipts among them.
-    async fn download(&mut self, link: &dyn HqLink) -> Result<u64, RestoreError> {
+    async fn download(&mut self, link: Arc<dyn HqLink>) -> Result<u64, RestoreError> {
         let deps = self.deps;
         let store = self.manifest.header.store;
         let journals = deps
@@ -339,31 +363,24 @@ impl<'a> Attempt<'a> {
             .await?
             .journals
             .unwrap_or_default();
-        let lacking = |held: &Journal| -> u64 {
-            journals
-                .iter()
-                .map(|(lane, at_hq)| {
-                    at_hq
-                        .head
-                        .next_seq
-                        .saturating_sub(held.head(*lane).next_seq)
-                })
-                .sum()
-        };
-        let total = lacking(&self.journal);
-        let mut receipts = 0;
+
+        self.receipts = 0;
+        self.downloaded = 0;
         for (lane, at_hq) in &journals {
-            // A page makes no progress if head office holds another branch. The lane's status reports that.
-            let mut from = 0;
-            while (from + 1..at_hq.head.next_seq).contains(&self.journal.head(*lane).next_seq) {
-                (deps.progress)((98 - 18 * lacking(&self.journal) / total) as u8);
-                from = self.journal.head(*lane).next_seq;
-                receipts += self
-                    .store_entries(deps.ask(link.fetch_entries(store, *lane, from)).await?)
-                    .await?;
+            self.download_total += at_hq.head.next_seq.saturating_sub(self.next_seq(*lane));
+        }
+
+        let sources = [Source::HeadOffice(link)];
+        let downloader = Downloader::new(store, deps.clock.clone());
+        for (lane, at_hq) in &journals {
+            // A journal stays short if head office holds another branch. The lane's status reports that.
+            let until = at_hq.head.next_seq;
+            if !downloader.fill(*lane, until, &sources, self).await? {
+                let reason = "the download of the journals was interrupted".to_owned();
+                return Err(EnrollError::from(HqLinkError::Unreachable(reason)).into());
             }
         }
-        Ok(receipts)
+        Ok(self.receipts)
     }
 
     async fn finish(
@@ -386,7 +403,7 @@ impl<'a> Attempt<'a> {
                 .hq
                 .connect(&enrollment.address)
                 .map_err(EnrollError::from)?;
-            receipts_from_hq = Some(self.download(link.as_ref()).await?);
+            receipts_from_hq = Some(self.download(link.clone()).await?);
             let query = WitnessRequest::Report {
                 index: 0,
                 voters: Vec::new(),

@@ -33,6 +33,7 @@ use crate::register::prices::PriceQueries;
 use crate::register::reservations::ReservationClient;
 use crate::register::search::ItemSearch;
 use crate::register::{self, PinCheck, RegisterDeps};
+use crate::replication::backfill::Backfill;
 use crate::replication::flush_signal::FlushSignal;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::replication::{self, fork_rescue};
@@ -177,6 +178,11 @@ impl Lane {
         start_cluster(participant, &parts, &started, cluster_deps, &mut tasks);
         let committed_seq = replication::start(&core, &mirror, &register, &mut tasks);
         let hq_sync = head_office::start(&core, &parts, &register, fault.subscribe(), &mut tasks);
+        let backfill = Backfill {
+            core: core.clone(),
+            hq_sync: hq_sync.clone(),
+        };
+        tasks.spawn(backfill.run());
         crate::backups::start(&core, &fault, &mut tasks);
         let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);
         crate::clock::wait_for_witnesses(&core).await;

@@ -13,10 +13,10 @@ use ledger::{
     ClosingRecord, Decision, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord,
     Outcome, Proposal, Seq, StoreView, TableError,
 };
-use providers::{StreamClass, timeout};
-use wire::{LaneRequest, LaneResponse};
+use providers::timeout;
 
 use crate::register::RegisterHandle;
+use crate::replication::backfill::fetch_journal;
 use crate::replication::fork_rescue::has_diverged;
 use crate::replies::unavailable;
 use crate::{Core, Lane, LaneError, MANAGER_TIMEOUT};
@@ -25,7 +25,6 @@ const BATCH_ENTRIES_MAX: usize = 500;
 const BATCH_BYTES_MAX: usize = 256 * 1024;
 /// A batch ends once the proof of its signatures is this large.
 const PROOF_BYTES_MAX: usize = 1024 * 1024;
-const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 /// The minimum interval between checks for work.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a manager waits for the missing lanes' last entries to be downloaded.
@@ -46,46 +45,6 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
     let proposal = core.proposer.sign(&Proposal::BeginEpoch(cause));
     core.consensus.begin_epoch(epoch, proposal).await?;
     core.incarnations.set_founded_epoch(epoch);
-    Ok(())
-}
-
-/// Downloads the entries of `lane` that this lane lacks, up to `end` or until no source has more. Peers are
-/// asked before head office.
-async fn fetch_journal(core: &Core, lane: LaneId, end: Seq) -> Result<(), LaneError> {
-    if lane == core.identity.lane {
-        return Ok(());
-    }
-    let peers = core.network.connected_peers();
-    for source in peers.iter().map(Some).chain([None]) {
-        loop {
-            let from = core.journal.head(lane).next_seq;
-            let mut entries = match (source, core.hq.link()) {
-                _ if from >= end => return Ok(()),
-                (Some(peer), _) => {
-                    let request = LaneRequest::Entries { lane, from };
-                    let response =
-                        core.rpc
-                            .call(peer, StreamClass::Replication, request, REQUEST_TIMEOUT);
-                    match response.await {
-                        Ok(LaneResponse::Entries(entries)) => entries,
-                        _ => break,
-                    }
-                }
-                (None, Some(hq)) => {
-                    let response = hq.fetch_entries(core.identity.store, lane, from);
-                    response.await.unwrap_or_default()
-                }
-                (None, None) => break,
-            };
-            entries.retain(|entry| entry.lane == lane);
-            if !entries.is_empty() {
-                core.store_replicas(entries).await?;
-            }
-            if core.journal.head(lane).next_seq == from {
-                break;
-            }
-        }
-    }
     Ok(())
 }
 

@@ -27,10 +27,7 @@ use crate::customers::gossip;
 use crate::peripherals::print::PrintHandle;
 use crate::register::approvals::Approvals;
 use crate::repair::divergence::read_digest;
-use crate::replication::fork_rescue::read_applied;
-
-/// The size limit for a page of journal entries.
-const PAGE_BYTES_MAX: usize = 256 * 1024;
+use crate::replication::download::{PAGE_BYTES_MAX, Source};
 
 /// How long to wait for a commit when admitting a lane.
 const ADMIT_TIMEOUT: Duration = Duration::from_secs(10);
@@ -219,7 +216,7 @@ impl RequestHandler for RpcHandlers {
             (_, LaneRequest::Entries { lane, from })
                 if caller.is_none() && self.is_lane_of(&peer, lane) =>
             {
-                self.held_or_applied_entries(lane, from)
+                Box::pin(self.held_or_applied_entries(lane, from)).await
             }
             (class, lane_request) => {
                 let Some(caller) = caller else {
@@ -434,11 +431,15 @@ impl RpcHandlers {
     }
 
     /// Like [`Self::entries`], but continues in the store's state where this lane's replica ends.
-    fn held_or_applied_entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
+    async fn held_or_applied_entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
         match self.entries(lane, from) {
             LaneResponse::Entries(held) if held.is_empty() => {
-                read_applied(&self.core.state, lane, from.max(1), PAGE_BYTES_MAX)
-                    .map_or_else(refused, LaneResponse::Entries)
+                let source = Source::committed(&self.core.state);
+                let downloader = self.core.downloader();
+                match downloader.page(&source, lane, from.max(1)).await {
+                    Some(applied) => LaneResponse::Entries(applied),
+                    None => refused("these entries cannot be read here yet"),
+                }
             }
             response => response,
         }

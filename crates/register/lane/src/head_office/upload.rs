@@ -13,7 +13,8 @@ use wire::{
 
 use crate::Core;
 use crate::cluster::heartbeat::MembershipFault;
-use crate::head_office::{backfill, health};
+use crate::head_office::health;
+use crate::replication::backfill;
 
 /// The file that holds head office's last known heads. It affects only the status, and can be deleted.
 const HEADS_FILE: &str = "hq-heads";
@@ -41,7 +42,7 @@ impl HqSync {
         let core = &self.core;
         let flushed = async {
             // Upload what this lane holds even if it cannot copy the rest, for example on a full disk.
-            let is_copied = backfill::copy_applied(core, |_| true).await;
+            let is_copied = backfill::copy_applied(core).await;
             let lanes = lane_records(core);
             if !self.uploader.flush().await || lanes.is_empty() {
                 return false;
@@ -54,7 +55,7 @@ impl HqSync {
             // More entries may have been applied while the others were being copied.
             is_copied.is_ok()
                 && (has_all()
-                    || (backfill::copy_applied(core, |_| true).await.is_ok()
+                    || (backfill::copy_applied(core).await.is_ok()
                         && self.uploader.flush().await
                         && has_all()))
         };

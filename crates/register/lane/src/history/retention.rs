@@ -14,6 +14,7 @@ use storage::SegmentPresence::{self, Dropped, Held, Missing};
 use tokio::sync::watch;
 
 use super::{PAGE_SEGMENTS, POLL_INTERVAL, SEGMENT_PAUSE};
+use crate::replication::download::Source;
 use crate::{Core, LaneError};
 
 /// The interval between reviews, as a multiple of the sealer's.
@@ -135,10 +136,13 @@ async fn drop_expired(core: &Core) -> Result<(), LaneError> {
 
 /// Returns how many of one journal's segments, from the first on, are at head office or in a backup.
 async fn count_held_elsewhere(core: &Core, ids: &[SegmentId]) -> usize {
+    let downloader = core.downloader();
+
     // Head office stores unbroken chains, so the last entry stands for all earlier ones.
     if let Some(last) = ids.last()
-        && let Some(page) = core.hq_page(last.lane, last.end.next_seq - 1).await
-        && page[0].hash() == last.end.hash
+        && let Some(hq) = core.hq.link().map(Source::HeadOffice)
+        && let Some(page) = downloader.page(&hq, last.lane, last.end.next_seq - 1).await
+        && page.first().map(ledger::Entry::hash) == Some(last.end.hash)
     {
         return ids.len();
     }

@@ -3,15 +3,34 @@
 
 use std::time::Duration;
 
-use ledger::{Entry, StoreView};
-use providers::{PeerId, StreamClass, timeout};
+use async_trait::async_trait;
+use ledger::{Entry, LaneId, Seq, StoreView};
+use providers::{PeerId, StreamClass};
 use storage::{Segment, SegmentId, SegmentPresence, StorageError};
 use wire::{LaneRequest, LaneResponse, PackedEntries};
 
+use crate::replication::download::{Sink, Source};
 use crate::{Core, LaneError};
 
 const PEER_TIMEOUT: Duration = Duration::from_secs(15);
-const HQ_PAGE_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// The downloaded entries of a segment, which are verified once they are complete.
+struct SegmentEntries {
+    first_seq: Seq,
+    entries: Vec<Entry>,
+}
+
+#[async_trait]
+impl Sink for SegmentEntries {
+    fn next_seq(&self, _: LaneId) -> Seq {
+        self.first_seq + self.entries.len() as u64
+    }
+
+    async fn store(&mut self, page: Vec<Entry>) -> Result<(), LaneError> {
+        self.entries.extend(page);
+        Ok(())
+    }
+}
 
 impl Core {
     /// Returns a segment from the nearest place that has it, and keeps it if the journal lists it. Fails with
@@ -106,25 +125,19 @@ impl Core {
             .ok()?
     }
 
-    /// Returns a page of head office's copy of a journal, or `None` if it has no entry `from` or is unreachable.
-    pub(super) async fn hq_page(
-        &self,
-        lane: ledger::LaneId,
-        from: ledger::Seq,
-    ) -> Option<Vec<Entry>> {
-        let link = self.hq.link()?;
-        let request = link.fetch_entries(self.identity.store, lane, from);
-        let page = timeout(self.clock.as_ref(), HQ_PAGE_TIMEOUT, request).await?;
-        page.ok().filter(|page| !page.is_empty())
-    }
-
     async fn hq_segment(&self, id: SegmentId) -> Option<Segment> {
-        let mut entries = Vec::new();
-        while entries.len() < id.entry_count() {
-            entries.extend(
-                self.hq_page(id.lane, id.first_seq + entries.len() as u64)
-                    .await?,
-            );
+        let sources = [Source::HeadOffice(self.hq.link()?)];
+        let mut sink = SegmentEntries {
+            first_seq: id.first_seq,
+            entries: Vec::new(),
+        };
+        let downloader = self.downloader();
+        let download = downloader.fill(id.lane, id.end.next_seq, &sources, &mut sink);
+        download.await.ok()?;
+
+        let mut entries = sink.entries;
+        if entries.len() < id.entry_count() {
+            return None;
         }
         entries.truncate(id.entry_count());
         let packed = self.on_history_worker(|core| async move {

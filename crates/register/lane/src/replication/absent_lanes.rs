@@ -4,12 +4,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use futures::future::join_all;
+use futures::future::try_join_all;
 use ledger::{Holder, LaneId, LaneRecord, Proposal, Seq, StoreView, TableError, lease_expiry_ms};
 use model::ShareId;
-use providers::{PeerId, StreamClass};
-use wire::{LaneRequest, LaneResponse};
+use providers::PeerId;
 
+use super::backfill::Replicas;
+use super::download::{Downloader, Source};
 use crate::{Core, LaneError};
 
 /// How long a lane must be offline before it is reported. This is longer than a restart takes.
@@ -43,30 +44,21 @@ pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> 
     let Some(lane) = other.map(|record| record.lane) else {
         return Ok(());
     };
-    let from = core.journal.head(lane).next_seq;
+
+    // A cashier is waiting, so all peers are asked at once, and for one page each.
+    let until = core.journal.head(lane).next_seq + 1;
+    let downloader = &Downloader {
+        peer_timeout: COLLECT_TIMEOUT,
+        ..core.downloader()
+    };
     let peers = core.network.connected_peers();
-    let requests = peers.iter().map(|peer| {
-        core.rpc.call(
-            peer,
-            StreamClass::Replication,
-            LaneRequest::Entries { lane, from },
-            COLLECT_TIMEOUT,
-        )
+    let fills = peers.into_iter().map(|peer| async move {
+        let sources = [Source::Peer(core.rpc.clone(), peer)];
+        downloader
+            .fill(lane, until, &sources, &mut Replicas(core))
+            .await
     });
-    let answers = join_all(requests)
-        .await
-        .into_iter()
-        .filter_map(|answer| match answer {
-            Ok(LaneResponse::Entries(entries))
-                if !entries.is_empty() && entries.iter().all(|entry| entry.lane == lane) =>
-            {
-                Some(entries)
-            }
-            _ => None,
-        });
-    if let Some(entries) = answers.max_by_key(Vec::len) {
-        core.store_replicas(entries).await?;
-    }
+    try_join_all(fills).await?;
     Ok(())
 }
 

@@ -42,8 +42,6 @@ pub enum BranchError {
     TooLarge(Box<Entry>),
     #[error("a new epoch replaced the state during the comparison")]
     StateReplaced,
-    #[error("entry {0} is sealed, and this lane has not fetched its segment yet")]
-    Unavailable(Seq),
     #[error("this lane is closing")]
     Closing,
 }
@@ -135,53 +133,15 @@ fn starts_on_fork(
         return Ok(false);
     }
     let found = find_applied(state, lane, &|head| Ok(head.next_seq == started.next_seq))?;
-    Ok(found.is_some_and(|(_, head)| head != started))
+    Ok(found.is_some_and(|head| head != started))
 }
 
-/// Returns a page of a lane's applied entries that starts at `from` and ends with a signature. Entries can
-/// arrive through Raft long before they reach this lane's replica of that journal.
-pub fn read_applied(
-    state: &StateReader,
-    lane: LaneId,
-    from: Seq,
-    bytes_max: usize,
-) -> Result<Vec<Entry>, BranchError> {
-    let applied = state.read(|tables| StoreView::new(tables).lane(lane))??;
-    if applied.is_none_or(|record| record.head.next_seq <= from) {
-        return Ok(Vec::new());
-    }
-    let first = find_applied(state, lane, &|head| Ok(head.next_seq == from + 1))?;
-    let mut after = first.ok_or(BranchError::Unavailable(from))?.0 - 1;
-    let mut entries = Vec::new();
-    let mut bytes = 0;
-    let mut signed = 0;
-    'pages: loop {
-        let page = state
-            .read(|tables| StoreView::new(tables).entries_after(after, PAGE_ENTRIES as usize))??;
-        let Some((last, _)) = page.last() else { break };
-        after = *last;
-        for (_, entry) in page.into_iter().filter(|(_, entry)| entry.lane == lane) {
-            bytes += entry.bytes.len();
-            if signed > 0 && bytes > bytes_max {
-                break 'pages;
-            }
-            if entry.signature.is_some() {
-                signed = entries.len() + 1;
-            }
-            entries.push(entry);
-        }
-    }
-    entries.truncate(signed);
-    Ok(entries)
-}
-
-/// Returns the newest position in a lane's applied, unsealed entries that satisfies `is_wanted`, with the global
-/// sequence number of the entry before that position.
+/// Returns the newest position in a lane's applied, unsealed entries that satisfies `is_wanted`.
 fn find_applied(
     state: &StateReader,
     lane: LaneId,
     is_wanted: &dyn Fn(Head) -> Result<bool, StorageError>,
-) -> Result<Option<(u64, Head)>, BranchError> {
+) -> Result<Option<Head>, BranchError> {
     let read = |after| {
         state.read(|tables| StoreView::new(tables).entries_after(after, PAGE_ENTRIES as usize))
     };
@@ -198,11 +158,11 @@ fn find_applied(
             let own = page
                 .iter()
                 .filter(|(global, entry)| *global <= until && entry.lane == lane);
-            heads.extend(own.map(|(global, entry)| (*global, head_after(entry))));
+            heads.extend(own.map(|(_, entry)| head_after(entry)));
         }
-        for (global, head) in heads.into_iter().rev() {
+        for head in heads.into_iter().rev() {
             if is_wanted(head)? {
-                return Ok(Some((global, head)));
+                return Ok(Some(head));
             }
         }
         until = start;
@@ -305,7 +265,7 @@ impl ForkRescue {
             Ok(head.next_seq <= end.next_seq && !has_diverged(&core.journal, lane, head)?)
         };
         if core.sealed_from(lane, end.next_seq - 1, 1)?.is_empty()
-            && let Some((_, head)) = find_applied(&core.state, lane, &is_common)?
+            && let Some(head) = find_applied(&core.state, lane, &is_common)?
         {
             return Ok(head);
         }

@@ -8,16 +8,15 @@
 //!   be a copy. It reuses no number, and the old lane's entries are downloaded later.
 //! - Any other lane starts as usual. If it was behind, its journal forks: see [`crate::replication::fork_rescue`].
 
-use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use futures::StreamExt;
 use futures::future::select_all;
 use futures::stream::FuturesUnordered;
 use ledger::{Entry, Epoch, EpochCause, Fact, LaneId, Seq, StoreView, authenticate_entries};
-use providers::{DiskError, PeerId, SharedDisk, StreamClass, timeout};
+use providers::{DiskError, SharedDisk, StreamClass, timeout};
 use storage::{Journal, read_checked, remove_checked, write_checked};
-use sync::HqLink;
 use wire::{LaneRequest, LaneResponse};
 
 use super::founding::{self, Founder};
@@ -25,6 +24,7 @@ use crate::cluster::address_book::AddressBook;
 use crate::cluster::custody::Custody;
 use crate::cluster::rpc_client::RpcClient;
 use crate::register::RegisterHandle;
+use crate::replication::download::{Downloader, Sink, Source};
 use crate::start::{DataDir, LaneDeps};
 use crate::{Core, Identity, LaneError, MembershipFault};
 
@@ -58,11 +58,6 @@ pub fn mark_new_hardware(disk: &SharedDisk) -> Result<(), DiskError> {
     consensus::distrust_log(disk)
 }
 
-enum Source {
-    HeadOffice(Arc<dyn HqLink>),
-    Peer(PeerId),
-}
-
 #[derive(PartialEq)]
 enum Verdict {
     UpToDate,
@@ -76,7 +71,18 @@ struct JournalCheck<'a> {
     parts: &'a LaneDeps,
     identity: &'a Identity,
     journal: &'a Journal,
-    rpc: Arc<RpcClient>,
+}
+
+#[async_trait]
+impl Sink for JournalCheck<'_> {
+    fn next_seq(&self, lane: LaneId) -> Seq {
+        self.journal.head(lane).next_seq
+    }
+
+    async fn store(&mut self, page: Vec<Entry>) -> Result<(), LaneError> {
+        let entries = self.continuation(page);
+        Ok(self.journal.append(entries).await?)
+    }
 }
 
 /// Opens the data directory and brings it up to date. Also returns a fault if this process must not sell.
@@ -90,12 +96,10 @@ pub async fn open_directory(
     let mut verdict = Verdict::UpToDate;
     if successor(parts, &dir)?.is_none() && !parts.timeouts.journal_check.is_zero() {
         let sources = sources(parts, &dir)?;
-        let rpc = RpcClient::new(providers.network.clone(), providers.clock.clone());
-        let check = JournalCheck {
+        let mut check = JournalCheck {
             parts,
             identity: &dir.identity,
             journal: &dir.journal,
-            rpc,
         };
         verdict = check.run(&sources).await?;
         if verdict == Verdict::Unknown
@@ -137,25 +141,19 @@ pub async fn open_directory(
 /// Appends the entries of this lane that its peers and head office hold. Returns whether all of them answered.
 pub async fn download_own_journal(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
     let sources = sources(parts, dir)?;
-    let providers = &parts.providers;
-    let check = JournalCheck {
+    let mut check = JournalCheck {
         parts,
         identity: &dir.identity,
         journal: &dir.journal,
-        rpc: RpcClient::new(providers.network.clone(), providers.clock.clone()),
     };
-    let mut have_all_answered = true;
-    for source in &sources {
-        have_all_answered &= check.download(source).await?;
-    }
-    Ok(have_all_answered)
+    check.download(&sources).await
 }
 
 /// Makes this start continue under a new lane number. Returns `false` unless this is the store's only lane.
 pub fn continue_as_new_lane(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
     let has_peers = sources(parts, dir)?
         .iter()
-        .any(|source| matches!(source, Source::Peer(_)));
+        .any(|source| matches!(source, Source::Peer(..)));
     if !has_peers && successor(parts, dir)?.is_none() {
         appoint_successor(parts, dir, 0)?;
         dir.state.writer.make_durable()?;
@@ -173,9 +171,10 @@ fn sources(parts: &LaneDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
         .read(|tables| StoreView::new(tables).enrollment())??
         .max(dir.identity.hq.clone());
     let link = enrollment.and_then(|hq| parts.hq.connect(&hq.address).ok());
+    let rpc = RpcClient::new(network.clone(), parts.providers.clock.clone());
     Ok(peers
         .into_iter()
-        .map(Source::Peer)
+        .map(|peer| Source::Peer(rpc.clone(), peer))
         .chain(link.map(Source::HeadOffice))
         .collect())
 }
@@ -225,7 +224,7 @@ fn successor(parts: &LaneDeps, dir: &DataDir) -> Result<Option<Identity>, LaneEr
 }
 
 impl JournalCheck<'_> {
-    async fn run(&self, sources: &[Source]) -> Result<Verdict, LaneError> {
+    async fn run(&mut self, sources: &[Source]) -> Result<Verdict, LaneError> {
         let disk = &self.parts.providers.disk;
         let Some(ahead) = self
             .find_ahead(sources, disk.read(COPIED_FILE)?.is_some())
@@ -252,7 +251,7 @@ impl JournalCheck<'_> {
         }
         let mut verdict = Verdict::UpToDate;
         for source in ahead {
-            if !self.download(source).await? {
+            if !self.download(std::slice::from_ref(source)).await? {
                 verdict = Verdict::Unknown;
             }
         }
@@ -297,7 +296,7 @@ impl JournalCheck<'_> {
             if !page.is_empty() {
                 ahead.push(source);
                 deadline = deadline.max(began + COPY_TIMEOUT);
-            } else if ahead.is_empty() && !is_copy && matches!(source, Source::Peer(_)) {
+            } else if ahead.is_empty() && !is_copy && matches!(source, Source::Peer(..)) {
                 deadline = deadline.min(clock.monotonic_time() + STRAGGLER_TIMEOUT);
             }
         }
@@ -317,67 +316,45 @@ impl JournalCheck<'_> {
         select_all(requests).await.0
     }
 
-    /// Returns the entries that continue the journal and that this lane signed, or `None` without an answer.
-    async fn next_page(&self, source: &Source, tries: usize) -> Option<Vec<Entry>> {
+    fn downloader(&self, tries_max: usize) -> Downloader {
+        Downloader {
+            store: self.identity.store,
+            clock: self.parts.providers.clock.clone(),
+            peer_timeout: PAGE_TIMEOUT,
+            hq_timeout: PAGE_TIMEOUT,
+            tries_max,
+        }
+    }
+
+    /// Returns a source's continuation of the journal, or `None` without an answer.
+    async fn next_page(&self, source: &Source, tries_max: usize) -> Option<Vec<Entry>> {
+        let lane = self.identity.lane;
+        let downloader = self.downloader(tries_max);
+        let page = downloader.page(source, lane, self.next_seq(lane)).await?;
+        Some(self.continuation(page))
+    }
+
+    /// Returns the entries that continue the journal and that this lane signed.
+    fn continuation(&self, page: Vec<Entry>) -> Vec<Entry> {
         let Identity { store, lane, .. } = *self.identity;
         let head = self.journal.head(lane);
-        let providers = &self.parts.providers;
-        let mut page = self.fetch(source, head.next_seq).await;
-        for _ in 1..tries {
-            if page.is_none() {
-                providers.clock.sleep(RETRY_DELAY).await;
-                page = self.fetch(source, head.next_seq).await;
-            }
-        }
-        let me = providers.network.local_peer().0;
+        let me = self.parts.providers.network.local_peer().0;
         let is_own = |entry: &Entry| {
             entry.lane == lane && entry.is_signed_by(store, &me, self.parts.key.as_ref())
         };
-        let entries = authenticate_entries(page?, is_own).authentic.into_iter();
+        let entries = authenticate_entries(page, is_own).authentic.into_iter();
         let following = entries.scan(head, |head, entry| {
             *head = entry.check_follows(store, head).ok()?;
             Some(entry)
         });
-        Some(following.collect())
+        following.collect()
     }
 
-    async fn fetch(&self, source: &Source, from: Seq) -> Option<Vec<Entry>> {
-        let Identity { store, lane, .. } = *self.identity;
-        match source {
-            Source::Peer(peer) => match self
-                .rpc
-                .call(
-                    peer,
-                    StreamClass::Replication,
-                    LaneRequest::Entries { lane, from },
-                    PAGE_TIMEOUT,
-                )
-                .await
-            {
-                Ok(LaneResponse::Entries(entries)) => Some(entries),
-                _ => None,
-            },
-            Source::HeadOffice(link) => {
-                let response = timeout(
-                    self.parts.providers.clock.as_ref(),
-                    PAGE_TIMEOUT,
-                    link.fetch_entries(store, lane, from),
-                )
-                .await?;
-                response.ok()
-            }
-        }
-    }
-
-    /// Returns whether the source's copy of the journal was read to its end.
-    async fn download(&self, source: &Source) -> Result<bool, LaneError> {
-        while let Some(page) = self.next_page(source, PAGE_TRIES_MAX).await {
-            if page.is_empty() {
-                return Ok(true);
-            }
-            self.journal.append(page).await?;
-        }
-        Ok(false)
+    /// Returns whether each source's copy of the journal was read to its end.
+    async fn download(&mut self, sources: &[Source]) -> Result<bool, LaneError> {
+        let lane = self.identity.lane;
+        let downloader = self.downloader(PAGE_TRIES_MAX);
+        downloader.fill(lane, Seq::MAX, sources, self).await
     }
 
     /// Whether a peer keeps hearing from another process of this lane.
@@ -388,9 +365,8 @@ impl JournalCheck<'_> {
             let request = || LaneRequest::WhichIncarnation {
                 lane: self.identity.lane,
             };
-            while let Source::Peer(peer) = source
-                && let Ok(LaneResponse::Incarnation(Some(_))) = self
-                    .rpc
+            while let Source::Peer(rpc, peer) = source
+                && let Ok(LaneResponse::Incarnation(Some(_))) = rpc
                     .call(peer, StreamClass::Control, request(), COPY_TIMEOUT)
                     .await
             {

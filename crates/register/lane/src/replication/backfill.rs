@@ -1,0 +1,302 @@
+//! Fills this lane's replicas with the entries that their own lane cannot send, with or without a quorum.
+//!
+//! A background task compares each replica's head with those of the committed state, the peers and head office.
+//! It sends nothing in a healthy store. Head office's heads come with the responses to uploads, and peers are asked
+//! only without a quorum, because they otherwise offer their replicas to the Raft log.
+//!
+//! Another copy of a journal may be a clone's branch. The task therefore leaves a journal alone while its lane is
+//! connected, and downloads only entries that continue the committed ones.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+use std::time::Duration;
+
+use async_trait::async_trait;
+use futures::future::{join_all, try_join_all};
+use ledger::{Entry, LaneId, LaneRecord, Seq};
+use providers::{PeerId, StreamClass};
+use tokio::sync::watch;
+use wire::{Heads, LaneRequest, LaneResponse};
+
+use super::download::{Downloader, Sink, Source};
+use super::fork_rescue::has_diverged;
+use crate::head_office::HqSync;
+use crate::{Core, LaneError, lock};
+
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The delay after a round that left entries missing.
+const RETRY_DELAY: Duration = Duration::from_secs(5);
+const HEADS_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// This lane's replicas of other lanes' journals.
+pub struct Replicas<'a>(pub &'a Core);
+
+#[async_trait]
+impl Sink for Replicas<'_> {
+    fn next_seq(&self, lane: LaneId) -> Seq {
+        self.0.journal.head(lane).next_seq
+    }
+
+    async fn store(&mut self, page: Vec<Entry>) -> Result<(), LaneError> {
+        self.0.store_replicas(page).await.map(drop)
+    }
+}
+
+/// The downloads of entries that are known to exist.
+#[derive(Default)]
+pub struct Downloads(Mutex<BTreeMap<LaneId, Progress>>);
+
+#[derive(Default)]
+struct Progress {
+    running: usize,
+    /// The entry that the last download failed to get. A retry counts as progress only once it has that entry.
+    stalled_at: Option<Seq>,
+}
+
+/// Counts a download as running until it ends or is canceled.
+struct RunningDownload<'a>(&'a Downloads, LaneId);
+
+impl Drop for RunningDownload<'_> {
+    fn drop(&mut self) {
+        self.0.with(self.1, |progress| progress.running -= 1);
+    }
+}
+
+impl Downloads {
+    fn with<T>(&self, lane: LaneId, access: impl FnOnce(&mut Progress) -> T) -> T {
+        access(lock(&self.0).entry(lane).or_default())
+    }
+
+    fn begin(&self, lane: LaneId) -> RunningDownload<'_> {
+        self.with(lane, |progress| progress.running += 1);
+        RunningDownload(self, lane)
+    }
+}
+
+impl Core {
+    pub(crate) fn downloader(&self) -> Downloader {
+        Downloader::new(self.identity.store, self.clock.clone())
+    }
+
+    /// Whether a reachable source holds entries that this lane lacks, and their download is making progress.
+    pub(crate) fn is_downloading(&self) -> bool {
+        lock(&self.downloads.0).iter().any(|(lane, progress)| {
+            progress.running > 0 && progress.stalled_at != Some(self.journal.head(*lane).next_seq)
+        })
+    }
+}
+
+/// Downloads the entries of `lane` before `until` from the nearest sources that have them. `until` is `Seq::MAX`
+/// if the end of the journal is unknown.
+pub async fn fetch_journal(core: &Core, lane: LaneId, until: Seq) -> Result<(), LaneError> {
+    if lane == core.identity.lane {
+        return Ok(());
+    }
+
+    let mut sources = vec![Source::committed(&core.state)];
+    for peer in core.network.connected_peers() {
+        sources.push(Source::Peer(core.rpc.clone(), peer));
+    }
+    sources.extend(core.hq.link().map(Source::HeadOffice));
+
+    if until == Seq::MAX {
+        fill_replica(core, lane, until, &sources).await?;
+    } else {
+        fill_with_progress(core, lane, until, &sources).await?;
+    }
+    Ok(())
+}
+
+/// Copies into the replicas every applied entry that arrived only through Raft or a snapshot. This lane can then
+/// upload those entries, and keeps them if the committed state is replaced.
+pub async fn copy_applied(core: &Core) -> Result<(), LaneError> {
+    for record in core.lanes()? {
+        if record.lane != core.identity.lane {
+            copy_applied_of(core, &record).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Returns `false` if entries are still missing, because the replica is on a fork or must first catch up from
+/// sealed segments.
+async fn copy_applied_of(core: &Core, record: &LaneRecord) -> Result<bool, LaneError> {
+    let sources = [Source::committed(&core.state)];
+    fill_replica(core, record.lane, record.head.next_seq, &sources).await
+}
+
+/// Returns whether the replica has reached `until`.
+async fn fill_replica(
+    core: &Core,
+    lane: LaneId,
+    until: Seq,
+    sources: &[Source],
+) -> Result<bool, LaneError> {
+    debug_assert!(
+        lane != core.identity.lane,
+        "only the register extends this lane's journal"
+    );
+
+    let downloader = core.downloader();
+    downloader
+        .fill(lane, until, sources, &mut Replicas(core))
+        .await?;
+    Ok(core.journal.head(lane).next_seq >= until)
+}
+
+/// Like [`fill_replica`], but counts for [`Core::is_downloading`].
+async fn fill_with_progress(
+    core: &Core,
+    lane: LaneId,
+    until: Seq,
+    sources: &[Source],
+) -> Result<bool, LaneError> {
+    let _running = core.downloads.begin(lane);
+    let result = fill_replica(core, lane, until, sources).await;
+
+    let next = core.journal.head(lane).next_seq;
+    let stalled_at = (next < until).then_some(next);
+    core.downloads
+        .with(lane, |progress| progress.stalled_at = stalled_at);
+    result
+}
+
+/// The task that keeps the replicas of absent lanes up to date.
+pub struct Backfill {
+    pub core: Core,
+    pub hq_sync: watch::Receiver<Option<HqSync>>,
+}
+
+impl Backfill {
+    pub async fn run(self) {
+        let mut applied = self.core.consensus.watch_applied_index();
+        let mut lanes = Vec::new();
+        loop {
+            if lanes.is_empty() || applied.has_changed().unwrap_or(false) {
+                applied.mark_unchanged();
+                lanes = self.core.lanes().unwrap_or_default();
+            }
+
+            let is_complete = self.round(&lanes).await.unwrap_or_else(|error| {
+                tracing::warn!(%error, "failed to fill the replicas of absent lanes");
+                false
+            });
+            let pause = if is_complete {
+                POLL_INTERVAL
+            } else {
+                RETRY_DELAY
+            };
+            self.core.clock.sleep(pause).await;
+        }
+    }
+
+    /// Returns whether this lane now holds every entry of an absent lane that it knows of.
+    async fn round(&self, lanes: &[LaneRecord]) -> Result<bool, LaneError> {
+        let core = &self.core;
+        let (linked, absent): (Vec<_>, Vec<_>) = lanes
+            .iter()
+            .filter(|record| record.lane != core.identity.lane)
+            .partition(|record| core.has_link_to(record));
+
+        let mut peers = Vec::new();
+        if !absent.is_empty() && !self.has_quorum() {
+            let requests = Vec::from_iter(linked.iter().map(|record| self.peer_heads(record)));
+            peers = join_all(requests).await;
+        }
+
+        let fills = Vec::from_iter(absent.iter().map(|record| self.catch_up(record, &peers)));
+        let are_complete = try_join_all(fills).await?;
+        Ok(!are_complete.contains(&false))
+    }
+
+    async fn catch_up(
+        &self,
+        record: &LaneRecord,
+        peers: &[(PeerId, Heads)],
+    ) -> Result<bool, LaneError> {
+        let core = &self.core;
+        let lane = record.lane;
+        if !copy_applied_of(core, record).await? {
+            return Ok(false);
+        }
+
+        let from = core.journal.head(lane).next_seq;
+        let mut until = from;
+        let mut sources = Vec::new();
+        for (peer, heads) in peers {
+            if let Some(head) = heads.get(&lane)
+                && head.next_seq > from
+            {
+                until = until.max(head.next_seq);
+                sources.push(Source::Peer(core.rpc.clone(), peer.clone()));
+            }
+        }
+        if let Some(end) = self.end_at_head_office(lane)
+            && end > from
+            && !failpoints::is("handover-without-journals")
+        {
+            until = until.max(end);
+            sources.extend(core.hq.link().map(Source::HeadOffice));
+        }
+
+        // A second download of the same journal would halve the speed of a slow line.
+        let is_running = core.downloads.with(lane, |progress| progress.running > 0);
+        if sources.is_empty() || is_running || has_diverged(&core.journal, lane, record.head)? {
+            return Ok(true);
+        }
+
+        tracing::debug!(
+            lane = record.number,
+            from,
+            until,
+            "downloading an absent lane's entries"
+        );
+        tokio::select! {
+            biased;
+            () = self.wait_until_supplied(record) => Ok(true),
+            result = fill_with_progress(core, lane, until, &sources) => result,
+        }
+    }
+
+    /// Waits until a lane's entries arrive without a download: from that lane itself, or through Raft.
+    async fn wait_until_supplied(&self, record: &LaneRecord) {
+        while !self.core.has_link_to(record)
+            && (!self.has_quorum() || self.end_at_head_office(record.lane).is_some())
+        {
+            self.core.clock.sleep(POLL_INTERVAL).await;
+        }
+    }
+
+    fn has_quorum(&self) -> bool {
+        self.core.consensus.watch_status().borrow().has_quorum
+    }
+
+    /// Returns no heads if the peer does not answer.
+    async fn peer_heads(&self, record: &LaneRecord) -> (PeerId, Heads) {
+        let peer = PeerId(record.peer.clone());
+        let rpc = &self.core.rpc;
+        let response = rpc
+            .call(
+                &peer,
+                StreamClass::Replication,
+                LaneRequest::Heads,
+                HEADS_TIMEOUT,
+            )
+            .await;
+        match response {
+            Ok(LaneResponse::Heads(heads)) => (peer, heads),
+            _ => (peer, Heads::new()),
+        }
+    }
+
+    /// Returns the end of head office's copy of a journal, if this lane syncs for the store. Its peers get the
+    /// entries from this lane, so that each entry crosses the WAN once.
+    fn end_at_head_office(&self, lane: LaneId) -> Option<Seq> {
+        let status = self.hq_sync.borrow().as_ref()?.status();
+        let status = status.borrow();
+        if status.syncing_lane != Some(self.core.identity.lane) {
+            return None;
+        }
+        status.missing_from.get(&lane).copied()
+    }
+}
