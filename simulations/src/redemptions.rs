@@ -3,6 +3,7 @@
 //! Each redemption is recorded with its journal position. A later redemption is checked against the entries
 //! that its lane held when payment began, so no lane may knowingly exceed a limit.
 
+use std::ops::Range;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::CustomerId;
@@ -17,8 +18,14 @@ struct Redemption {
     place: JournalPosition,
     customer: Option<CustomerId>,
     times: i64,
-    /// The lines that the promotion applied to, with their quantities in thousandths of a unit.
-    lines: Vec<(ReturnSource, i64)>,
+    units: Vec<DiscountedUnit>,
+}
+
+/// A piece or a weighed line that a promotion discounted.
+struct DiscountedUnit {
+    line: ReturnSource,
+    /// The part of the line's quantity that this unit occupies in the order of returns, in thousandths.
+    milli: Range<i64>,
 }
 
 impl Redemption {
@@ -36,28 +43,47 @@ impl Redemption {
             let mut parts = total.promotions.iter();
             line.detail.returned.is_none() && parts.any(|part| part.promotion == promotion)
         });
-        let quantities = lines.map(|(line, _)| {
-            let of = (receipt.id.to_string(), line.number);
-            (of, line.quantity.milli())
-        });
+
+        let mut units = Vec::new();
+        for (line, total) in lines {
+            let mut has_offer = Vec::new();
+            for group in &total.units {
+                let is_named = group.offers.iter().any(|offer| offer.0 == promotion);
+                has_offer.extend(vec![is_named; group.count as usize]);
+            }
+
+            let pieces = line.quantity.pieces().unwrap_or(1).max(1);
+            let size = line.quantity.milli() / pieces;
+            for piece in 0..pieces {
+                if has_offer.get(piece as usize) != Some(&false) {
+                    units.push(DiscountedUnit {
+                        line: (receipt.id.to_string(), line.number),
+                        milli: piece * size..(piece + 1) * size,
+                    });
+                }
+            }
+        }
+
         (times > 0).then(|| Redemption {
             promotion,
             place,
             customer: receipt.customer.clone(),
             times,
-            lines: quantities.collect(),
+            units,
         })
     }
 
     /// Returns a lower bound on the number of redemptions that still count toward the limit.
     ///
-    /// Returning items frees a proportional number of redemptions, rounded down. `returned_milli` gives an
+    /// Returning discounted units frees their share of redemptions, rounded down. `returned_milli` gives an
     /// upper bound on the quantity returned from each line.
     fn remaining_count(&self, returned_milli: impl Fn(&ReturnSource) -> i64) -> i64 {
-        let quantities = self.lines.iter();
-        let back = quantities.map(|(of, sold)| returned_milli(of).clamp(0, *sold));
+        let back = self.units.iter().map(|DiscountedUnit { line, milli }| {
+            let returned = returned_milli(line).clamp(milli.start, milli.end) - milli.start;
+            1000 * returned / (milli.end - milli.start).max(1)
+        });
         let back: i64 = back.sum();
-        let sold: i64 = self.lines.iter().map(|(_, sold)| sold).sum();
+        let sold = 1000 * self.units.len() as i64;
         self.times - self.times * back / sold.max(1)
     }
 
@@ -118,6 +144,10 @@ mod tests {
     use ledger::LaneId;
 
     fn redemption(customer: Option<&str>, times: i64) -> Redemption {
+        let unit = |line, milli| DiscountedUnit {
+            line: ("R-1".to_owned(), line),
+            milli,
+        };
         Redemption {
             promotion: limited_offers()[0].promotion,
             place: JournalPosition {
@@ -126,7 +156,7 @@ mod tests {
             },
             customer: customer.map(CustomerId::from),
             times,
-            lines: vec![(("R-1".to_owned(), 1), 2000), (("R-1".to_owned(), 2), 1000)],
+            units: vec![unit(1, 0..1000), unit(1, 1000..2000), unit(2, 0..1000)],
         }
     }
 

@@ -52,7 +52,7 @@ pub struct Instant {
     pub offset_minutes: i32,
 }
 
-/// A group of units on one line that all cost the same after discounts.
+/// A group of units on one line that cost the same after discounts and redeemed the same limited offers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PricedUnits {
     pub line: u32,
@@ -62,6 +62,9 @@ pub struct PricedUnits {
     pub list: Money,
     /// The price of one unit after all discounts.
     pub paid: Money,
+    /// The promotions that discounted these units and have a limit across sales.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub offers: Vec<PromotionId>,
 }
 
 /// How many times a promotion has been redeemed, net of returns.

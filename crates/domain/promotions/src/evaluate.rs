@@ -653,9 +653,27 @@ impl Outcome<'_> {
         }
     }
 
+    /// Returns the promotions that discounted a cell and have a limit across baskets.
+    fn limited_offers(&self, cell: &Cell) -> Vec<PromotionId> {
+        if !self.book.has_cross_basket_limits() {
+            return Vec::new();
+        }
+
+        cell.discounts
+            .iter()
+            .filter(|(index, _)| *index < self.book.len())
+            .map(|(index, _)| self.book.promotion(*index))
+            .filter(|promotion| promotion.limits.spans_baskets())
+            .map(|promotion| promotion.id.clone())
+            .collect()
+    }
+
     fn units(&self) -> Vec<PricedUnits> {
         let money = |minor: i64| Money::from_minor(minor, self.basket.currency);
-        let key = |cell: &Cell| (cell.at, std::cmp::Reverse(cell.now), cell.original);
+        let key = |cell: &Cell| {
+            let offers = self.limited_offers(cell);
+            (cell.at, std::cmp::Reverse(cell.now), cell.original, offers)
+        };
         let cells = self.state.cells.iter();
         let mut merged: Vec<_> = cells.map(|cell| (key(cell), cell.count)).collect();
         merged.sort_unstable();
@@ -669,11 +687,12 @@ impl Outcome<'_> {
 
         let units = merged
             .into_iter()
-            .map(|((at, now, listed), count)| PricedUnits {
+            .map(|((at, now, listed, offers), count)| PricedUnits {
                 line: self.state.lines[at].line,
                 count: u32::try_from(count).unwrap_or(u32::MAX),
                 list: money(listed),
                 paid: money(now.0),
+                offers,
             });
         units.collect()
     }

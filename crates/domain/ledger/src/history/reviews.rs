@@ -124,7 +124,14 @@ impl Rules<'_, '_> {
                 }
                 Ok(())
             }
-            Review::Funds { by, before, after } => self.check_funding(by, receipt, &before, &after),
+            Review::Funds { by, before, after } => {
+                let earlier = ReceiptRecord {
+                    taken: before,
+                    ..after.clone()
+                };
+                self.release_returned(receipt, &earlier, &after)?;
+                self.check_funding(by, receipt, &earlier.taken, &after)
+            }
             Review::Elsewhere {
                 minor,
                 before,

@@ -5,14 +5,14 @@
 //! therefore depend only on the log, not on how a release interprets the promotion file. A customer's
 //! purchase history counts all promotions, limited or not.
 //!
-//! A return releases redemptions in proportion to the fraction of qualifying items returned, rounded down. A
-//! full return releases all of them. The released redemptions are deducted from the counts for the original
-//! sale's customer and day, no matter who returns the items or when.
+//! A return releases the redemptions of the discounted units that it refunded. A redemption that covers several
+//! units is released once that many are back. The released redemptions are deducted from the counts for the
+//! original sale's customer and day, no matter who returns the items or when.
 
 use std::collections::BTreeMap;
 
 use catalog::CustomerId;
-use model::{BusinessDay, Receipt};
+use model::{BusinessDay, Line, LineTotal, Receipt};
 
 use crate::log::apply::Rules;
 use crate::state::store::row;
@@ -71,7 +71,7 @@ impl Rules<'_, '_> {
         let times = receipt.totals.redemptions();
         let times = times.map(|(promotion, times)| (promotion, u64::from(times)));
         self.update_redemptions(receipt, times.collect(), RedemptionRecord::add)?;
-        let freed = released_redemptions(receipt, &record.returned_milli);
+        let freed = released_redemptions(receipt, record);
         self.release_redemptions(receipt, freed)
     }
 
@@ -84,8 +84,18 @@ impl Rules<'_, '_> {
         after: &ReceiptRecord,
     ) -> Result<(), TableError> {
         self.reverse_history(receipt, before, after)?;
-        let mut more = released_redemptions(receipt, &after.returned_milli);
-        for (promotion, times) in released_redemptions(receipt, &before.returned_milli) {
+        self.release_returned(receipt, before, after)
+    }
+
+    /// Releases the redemptions that were returned between two states of a receipt's record.
+    pub(crate) fn release_returned(
+        &mut self,
+        receipt: &Receipt,
+        before: &ReceiptRecord,
+        after: &ReceiptRecord,
+    ) -> Result<(), TableError> {
+        let mut more = released_redemptions(receipt, after);
+        for (promotion, times) in released_redemptions(receipt, before) {
             let sum = more.entry(promotion).or_default();
             *sum = sum.saturating_sub(times);
         }
@@ -142,11 +152,10 @@ impl Rules<'_, '_> {
     }
 }
 
-/// Returns how many redemptions of each promotion a return releases. `returned_milli` is the returned
-/// quantity of each line, in thousandths.
+/// Returns how many redemptions of each promotion the returns in `record` have released.
 fn released_redemptions<'r>(
     receipt: &'r Receipt,
-    returned_milli: &BTreeMap<u32, i64>,
+    record: &ReceiptRecord,
 ) -> BTreeMap<&'r str, u64> {
     let mut freed = BTreeMap::new();
     for (promotion, given) in receipt.totals.redemptions() {
@@ -156,22 +165,18 @@ fn released_redemptions<'r>(
         // A promotion that awards a gift instead of a discount is treated as applying to all merchandise on
         // the receipt.
         let is_gift = receipt.totals.gifts.contains_key(promotion);
-        let lines = receipt.lines.iter().filter(|line| {
-            let total = receipt.totals.lines.iter().find(|t| t.line == line.number);
-            let has = |total: &model::LineTotal| {
-                let mut parts = total.promotions.iter();
-                parts.any(|part| part.promotion == promotion)
-            };
-            let is_given = total.is_some_and(has) || (is_gift && !line.is_non_merchandise());
-            line.detail.returned.is_none() && is_given
-        });
-
-        for line in lines {
-            let milli = line.quantity.milli();
-            let returned = returned_milli.get(&line.number).copied().unwrap_or(0);
-            sold += i128::from(milli);
-            back += i128::from(returned.clamp(0, milli.max(0)));
+        for (line, total) in receipt.sold_lines() {
+            let is_discounted = total
+                .promotions
+                .iter()
+                .any(|part| part.promotion == promotion);
+            if is_discounted || (is_gift && !line.is_non_merchandise()) {
+                let units = RedeemedUnits::of_line(promotion, line, total, record);
+                sold += units.sold_milli;
+                back += units.returned_milli;
+            }
         }
+        debug_assert!(back <= sold, "a unit is released only once");
 
         if sold > 0 && back > 0 {
             let times = i128::from(given) * back / sold;
@@ -180,4 +185,37 @@ fn released_redemptions<'r>(
         }
     }
     freed
+}
+
+/// The units of one line that a promotion applied to, in thousandths. A weighed line is one unit.
+#[derive(Default)]
+struct RedeemedUnits {
+    sold_milli: i128,
+    returned_milli: i128,
+}
+
+impl RedeemedUnits {
+    fn of_line(promotion: &str, line: &Line, total: &LineTotal, record: &ReceiptRecord) -> Self {
+        let mut redeemed = RedeemedUnits::default();
+
+        let taken = record.taken.line(line.number);
+        for (index, units) in total.units.iter().enumerate() {
+            if units.offers.iter().any(|offer| offer.0 == promotion) {
+                let count = i128::from(units.count);
+                let returned = taken.and_then(|taken| taken.units.get(index)).copied();
+                redeemed.sold_milli += 1000 * count;
+                redeemed.returned_milli += 1000 * i128::from(returned.unwrap_or(0)).clamp(0, count);
+            }
+        }
+
+        // If the receipt singles out no units, they all share the promotion equally.
+        let whole = i128::from(line.quantity.milli());
+        if redeemed.sold_milli == 0 && whole > 0 {
+            let returned = record.returned_milli.get(&line.number).copied();
+            let returned = i128::from(returned.unwrap_or(0)).clamp(0, whole);
+            redeemed.sold_milli = 1000 * i128::from(line.quantity.pieces().unwrap_or(1));
+            redeemed.returned_milli = redeemed.sold_milli * returned / whole;
+        }
+        redeemed
+    }
 }

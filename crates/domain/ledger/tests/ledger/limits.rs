@@ -2,7 +2,8 @@
 //! that returns are subtracted.
 
 use ledger::REDEMPTION_DAYS_KEPT;
-use model::{BusinessDay, LineTotal, PromotionTotal, Receipt};
+use model::{BusinessDay, LinePortion, LineTotal, PromotionTotal, Receipt};
+use promotions::{PricedUnits, PromotionId};
 
 use crate::fixtures::{self, Journal, TestStore, cart_id, receipt, return_origin, usd};
 
@@ -26,7 +27,7 @@ fn line_total(line: u32, promotion: Option<&str>) -> LineTotal {
 /// Parses a test step into a receipt:
 ///
 /// * `3 tv` sells three units, each with the promotion `tv`.
-/// * `3 tv given 2` applies the promotion to only two of the units.
+/// * `3 tv given 2` spreads two redemptions over the three units.
 /// * The prefix `free` sells without a reservation.
 /// * The suffix `points` awards points instead of a discount.
 /// * `back 2 of a-1` returns two units from line 1 of receipt `a-1`.
@@ -146,8 +147,7 @@ fn a_return_releases_its_redemptions() {
     // Two partitioned lanes both accepted the return, so more was returned than sold.
     let again = ["b-1: back 3 of a-1", "a-2: back 3 of a-1"];
     check(&[sold, again[0], again[1]], [0, 0, 0, 0, 0]);
-    // If the promotion applied to only some of the units, a return releases a proportional number of
-    // redemptions, rounded down.
+    // If all units share the discount equally, a return releases a proportional number, rounded down.
     let some = "a-1: 3 tv given 2 for 700";
     check(&[some, "b-1: back 1 of a-1"], [2, 2, 2, 2, 2]);
     check(&[some, "b-1: back 2 of a-1"], [1, 1, 1, 1, 1]);
@@ -155,6 +155,60 @@ fn a_return_releases_its_redemptions() {
     // The return is applied before the sale.
     check(&["b-1: back 2 of a-1", sold], [1, 1, 1, 1, 1]);
     check(&["b-1: back 1 of a-9", sold], [3, 3, 3, 3, 3]);
+}
+
+#[test]
+fn a_return_releases_only_the_offers_on_the_units_that_it_refunded() {
+    // Each return takes some of ten units without the offer, and some of 23 with it.
+    let check = |returns: &[[i64; 2]], expected: u64| {
+        let units = |count, paid, offer: &str| PricedUnits {
+            line: 1,
+            count,
+            list: usd(30),
+            paid: usd(paid),
+            offers: vec![PromotionId(offer.to_owned())],
+        };
+        let mut sale = parse_receipt("a-1", "33 tv given 23 for 700");
+        sale.totals.lines[0].units = vec![units(10, 27, "other"), units(23, 20, "tv")];
+
+        for sale_position in 0..=returns.len() {
+            let mut fixture = Fixture::new();
+            let mut entries = Vec::new();
+            for (index, taken) in returns.iter().enumerate() {
+                let pieces = taken[0] + taken[1];
+                let mut refund = parse_receipt(
+                    &format!("b-{}", index + 1),
+                    &format!("back {pieces} of a-1"),
+                );
+                let origin = refund.lines[0].detail.returned.as_mut().unwrap();
+                origin.funding.taken.lines = vec![LinePortion {
+                    line: 1,
+                    milli: 1000 * pieces,
+                    units: taken.to_vec(),
+                    ..LinePortion::default()
+                }];
+                entries.push(fixture.journals[1].complete(refund));
+            }
+            entries.insert(sale_position, fixture.journals[0].complete(sale.clone()));
+
+            for entry in entries {
+                fixture.store.ingest(&[entry]);
+            }
+            assert_eq!(
+                fixture.counts(),
+                [expected; 5],
+                "{returns:?}, {sale_position}"
+            );
+        }
+    };
+
+    check(&[[10, 0]], 23);
+    check(&[[0, 10]], 13);
+    check(&[[10, 1], [0, 2]], 20);
+    check(&[[10, 23]], 0);
+    // Two partitioned lanes refunded the same units.
+    check(&[[10, 0], [10, 0]], 23);
+    check(&[[0, 23], [0, 23]], 0);
 }
 
 #[test]

@@ -633,6 +633,7 @@ fn full_receipt() -> Receipt {
             count: 1,
             list: usd(100),
             paid: usd(84),
+            offers: Vec::new(),
         }],
         ..line_total(1, usd(198))
     }];

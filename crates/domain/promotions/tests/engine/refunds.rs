@@ -25,6 +25,19 @@ fn returning_part_of_a_set_forfeits_its_share_of_the_discount() {
 }
 
 #[test]
+fn units_name_the_limited_offers_that_they_redeemed() {
+    let first = r#"first: percent_off = 50; items = ["tie"]; limit = { customer = 2 }"#;
+    let book = book(&[first, "tenth: total_percent_off = 10"]);
+    let pricing = promotions::evaluate(&book, &basket(&["tie 5 1000"]), &Shopper::default(), NOON);
+
+    let units = pricing
+        .units
+        .iter()
+        .map(|units| (units.count, units.offers.len()));
+    assert_eq!(Vec::from_iter(units), [(3, 0), (2, 1)]);
+}
+
+#[test]
 fn refunds_can_keep_the_benefit_or_reprice() {
     let kept = format!("{TIES}; spread_over = \"reward\"");
     let lines = basket(&["shirt 5 1000", "tie 3 1000"]);
