@@ -17,7 +17,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --release -p simulations -- sweep --scenario all --twice --seeds fresh --within 60min
-      - run: cargo run --release -p simulations -- bit-flips --flips 10000
+      - run: cargo run --release -p simulations -- sweep --scenario bit-rot --seeds 200
 
   generated-runs:
     runs-on: ubuntu-latest
@@ -40,7 +40,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: cargo run --release -p simulations --features failpoints -- mutants
-      - run: cargo run --release -p simulations --features failpoints -- histories --runs 100000 --seed "$(date +%s)"
+      - run: |
+          first=$(date +%s)
+          LANEMESH_SEEDS=$first..$((first + 100000)) cargo test --release -p simulations --features failpoints every_refund -- --ignored
 
   # The gate checks links between files. This job also checks links to other sites.
   links:

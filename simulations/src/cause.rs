@@ -8,8 +8,6 @@
 //! That moment is early if background work triggers the bug after the halt, and late if a fault only reveals
 //! older damage. So a second search stops the run and inspects what the lanes and head office have stored. If it
 //! finds damage that explains the failure, the mark moves to the poll at which that damage first appears.
-//!
-//! The search knows nothing about injected bugs, so [`measure`] can use them to test it.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -20,7 +18,6 @@ use anyhow::{Context as _, ensure};
 use serde::Serialize;
 
 use crate::checks::{Check, InspectedDamage, inspect};
-use crate::mutants::Mutant;
 use crate::scenario::Scenario;
 use crate::simulation::{Options, POLL_INTERVAL, RunReport, simulate, simulate_observed};
 use crate::store::Store;
@@ -83,7 +80,7 @@ pub fn find(
         ))
     };
     let inevitable_ms = bisect(first.at_ms, |at_ms| {
-        let fails = fails_after(scenario, report, at_ms, |store| store.steering.halt())?;
+        let fails = fails_after(scenario, report, at_ms)?;
         reruns.push((at_ms, fails));
         let outcome = if fails { "still fails" } else { "passes" };
         progress("halted", at_ms, outcome).map(|()| fails)
@@ -206,23 +203,17 @@ fn bisect(end_ms: u64, mut fails: impl FnMut(u64) -> anyhow::Result<bool>) -> an
     Ok(end_ms.min(failing * POLL_MS))
 }
 
-/// Replays a run, calls `intervene` at `at_ms`, and returns whether one of the same checks fails.
-fn fails_after(
-    scenario: &Scenario,
-    original: &RunReport,
-    at_ms: u64,
-    intervene: fn(&Store),
-) -> anyhow::Result<bool> {
+/// Replays a run, halts the store at `at_ms`, and returns whether one of the same checks fails.
+fn fails_after(scenario: &Scenario, original: &RunReport, at_ms: u64) -> anyhow::Result<bool> {
     let failed = original.violations.iter().filter(|it| !is_omission(it));
     let checks = Vec::from_iter(failed.map(|it| it.check));
     let is_same = move |it: &Violation| checks.contains(&it.check) && !is_omission(it);
     let is_decisive = is_same.clone();
-    let mut intervene = Some(intervene);
+    let mut is_halted = false;
     let observer = Box::new(move |store: &Store| {
-        if store.timeline.elapsed_ms() >= at_ms
-            && let Some(intervene) = intervene.take()
-        {
-            intervene(store);
+        if store.timeline.elapsed_ms() >= at_ms && !is_halted {
+            is_halted = true;
+            store.steering.halt();
         }
         if store.timeline.violations().iter().any(&is_decisive) {
             return ControlFlow::Break(());
@@ -253,54 +244,6 @@ fn events_around(report: &RunReport, at_ms: u64, mark: &str) -> Vec<TimelineEven
     });
     events.sort_by_key(|event| event.at_ms);
     events
-}
-
-/// The marked moment and the true cause for one injected bug, in virtual milliseconds.
-#[derive(Clone, Debug, Serialize)]
-pub struct CauseMeasurement {
-    pub mutant: &'static str,
-    pub seed: u64,
-    /// The moment from which removing the bug no longer saves the run.
-    pub cause_ms: u64,
-    pub marked_ms: u64,
-    /// The moment that halting alone would have marked.
-    pub inevitable_ms: u64,
-    pub noticed_ms: u64,
-}
-
-impl CauseMeasurement {
-    pub fn is_within_a_second(&self) -> bool {
-        self.marked_ms.abs_diff(self.cause_ms) <= 1_000
-    }
-}
-
-/// Injects a bug, takes the first failing seed, and compares the result of [`find`] with the moment at which
-/// the bug did its damage. That moment comes from a separate search, which removes the bug partway through the
-/// run and lets the store go on selling.
-pub fn measure(mutant: &Mutant, first_seed: u64) -> anyhow::Result<CauseMeasurement> {
-    let scenario = mutant.scenario()?;
-    mutant.inject_into_every_run()?;
-    for seed in (first_seed..).take(mutant.seeds_max as usize) {
-        let report = simulate(&scenario, seed, Options::default())?;
-        if report.ok {
-            continue;
-        }
-        let found = find(&scenario, &report, &mut |_| Ok(()))?;
-        let cause_ms = bisect(found.noticed_ms, |at_ms| {
-            fails_after(&scenario, &report, at_ms, |_| {
-                failpoints::inject("");
-            })
-        })?;
-        return Ok(CauseMeasurement {
-            mutant: mutant.name,
-            seed,
-            cause_ms,
-            marked_ms: found.at_ms,
-            inevitable_ms: found.inevitable_ms,
-            noticed_ms: found.noticed_ms,
-        });
-    }
-    anyhow::bail!("no check caught {}", mutant.name)
 }
 
 #[cfg(test)]

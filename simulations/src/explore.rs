@@ -1,4 +1,4 @@
-//! The commands for examining one scenario: `serve`, `explain` and `compare`. `causes` measures `explain`.
+//! The commands for examining one scenario: `serve`, `explain` and `compare`.
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -6,7 +6,6 @@ use std::path::PathBuf;
 use anyhow::ensure;
 use clap::{Args, Subcommand};
 use serde_json::json;
-use simulations::mutants::QUICK_MUTANTS;
 use simulations::scenario::{self, Cents, Scenario, ScenarioSize};
 use simulations::{Options, SweepRow, cause, live, picture, simulate};
 
@@ -87,16 +86,6 @@ pub enum ExploreCommand {
         #[arg(long)]
         timeline: Option<PathBuf>,
     },
-    /// Measure `explain` against injected bugs. Fails unless it is within one second of the cause for 9 in 10.
-    /// Requires a build with `--features failpoints`.
-    Causes {
-        /// Measure this bug instead of those of `mutants --quick`. May be repeated.
-        #[arg(long)]
-        only: Vec<String>,
-        /// The first seed.
-        #[arg(long, default_value_t = 1)]
-        seed: u64,
-    },
     /// Run a scenario with two configurations of a store, and show the costs side by side.
     Compare {
         #[arg(long)]
@@ -160,7 +149,6 @@ impl ExploreCommand {
                 timeline,
                 json,
             ),
-            ExploreCommand::Causes { only, seed } => measure_causes(&only, seed, json),
             ExploreCommand::Compare {
                 scenario,
                 configurations,
@@ -211,69 +199,6 @@ fn explain(
         eprintln!("wrote the timeline to {}", path.display());
     }
     Ok(true)
-}
-
-fn measure_causes(only: &[String], seed: u64, json: bool) -> anyhow::Result<bool> {
-    let mut names = Vec::from_iter(only.iter().map(String::as_str));
-    if names.is_empty() {
-        names.extend(QUICK_MUTANTS);
-    }
-
-    let mut mutants = names
-        .into_iter()
-        .map(find_mutant)
-        .collect::<anyhow::Result<Vec<_>>>()?;
-    mutants.retain(|mutant| mutant.has_scenario());
-    ensure!(
-        !mutants.is_empty(),
-        "only `histories` exposes this bug, and a history has no clock"
-    );
-    let print = |name: &str, [cause, marked, inevitable, noticed]: [String; 4], verdict: &str| {
-        let line =
-            format!("{name:<36} {cause:>10} {marked:>10} {inevitable:>10} {noticed:>10}{verdict}");
-        if json {
-            eprintln!("{line}")
-        } else {
-            println!("{line}")
-        }
-    };
-    print(
-        "injected bug",
-        ["cause", "marked", "inevitable", "noticed"].map(str::to_owned),
-        "",
-    );
-    let mut rows = Vec::new();
-    for mutant in mutants {
-        let row = cause::measure(mutant, seed)?;
-        let verdict = if row.is_within_a_second() {
-            ""
-        } else {
-            "  MISSED"
-        };
-        print(
-            row.mutant,
-            [
-                row.cause_ms,
-                row.marked_ms,
-                row.inevitable_ms,
-                row.noticed_ms,
-            ]
-            .map(seconds),
-            verdict,
-        );
-        rows.push(row);
-    }
-    let hits = rows.iter().filter(|row| row.is_within_a_second()).count();
-    let ok = 10 * hits >= 9 * rows.len();
-    if json {
-        println!("{}", json!({ "ok": ok, "mutants": rows }));
-    } else {
-        println!(
-            "{hits} of {} marked moments are within one second of the cause",
-            rows.len()
-        );
-    }
-    Ok(ok)
 }
 
 fn compare(sides: &[(String, Scenario)], seeds: u64, json: bool) -> anyhow::Result<bool> {

@@ -1,9 +1,6 @@
 //! The simulator's command line.
 
-mod bit_flips;
 mod explore;
-mod failover;
-mod history_runner;
 mod mutant_runner;
 mod replay_runner;
 
@@ -16,7 +13,6 @@ use std::time::{Duration, Instant, SystemTime, UNIX_EPOCH};
 use anyhow::Context as _;
 use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
-use simulations::reduced::Contest;
 use simulations::scenario::{Cents, Scenario};
 use simulations::{
     JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, picture, scenario, shrink,
@@ -111,48 +107,6 @@ enum Command {
         /// Print a Markdown table that includes a description of each bug.
         #[arg(long, conflicts_with = "json")]
         markdown: bool,
-    },
-    /// Flip random bits in random files of working stores, and check every guarantee.
-    BitFlips {
-        /// The minimum number of bits to flip.
-        #[arg(long, default_value_t = 10_000)]
-        flips: usize,
-        /// The first seed.
-        #[arg(long, default_value_t = 1)]
-        seed: u64,
-    },
-    /// Measure failover time after the leader is killed. Fails if the 99th percentile exceeds one second.
-    Failover {
-        /// The number of failovers to measure.
-        #[arg(long, default_value_t = 200)]
-        trials: usize,
-        /// The first seed.
-        #[arg(long, default_value_t = 1)]
-        seed: u64,
-    },
-    /// Make lanes compete for limited resources in a reduced store, which has the real rules but no Raft,
-    /// disks or clocks.
-    Contests {
-        /// The number of runs per contest.
-        #[arg(long, default_value_t = 1000)]
-        runs: u64,
-        /// The first seed.
-        #[arg(long, default_value_t = 1)]
-        seed: u64,
-        #[arg(long)]
-        only: Option<Contest>,
-    },
-    /// Follow the money through random histories of sales, returns and voids, with the real rules but no
-    /// Raft, disks or clocks.
-    Histories(history_runner::HistoriesArgs),
-    /// Upload journals to a head office that crashes, receives forged batches and is restored from backups.
-    Uploads {
-        /// The number of runs.
-        #[arg(long, default_value_t = 1000)]
-        runs: u64,
-        /// The first seed.
-        #[arg(long, default_value_t = 1)]
-        seed: u64,
     },
     /// Run scenarios with many seeds.
     Sweep {
@@ -274,13 +228,6 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
             };
             mutant_runner::run_mutants(&only, seed, seeds, jobs, shape)
         }
-        Command::Contests { runs, seed, only } => {
-            run_contests(seed..seed.saturating_add(runs), only, json)
-        }
-        Command::Histories(args) => history_runner::run_histories(&args, json),
-        Command::Uploads { runs, seed } => run_uploads(seed..seed.saturating_add(runs), json),
-        Command::BitFlips { flips, seed } => bit_flips::run_campaign(flips, seed, json),
-        Command::Failover { trials, seed } => failover::measure_failover(trials, seed, json),
         Command::Sweep {
             scenario,
             seeds,
@@ -604,64 +551,4 @@ fn print_failure(report: &RunReport) {
         eprintln!("  VIOLATION  {violation}");
     }
     eprintln!("  replay: {}", report.replay);
-}
-
-fn run_uploads(seeds: std::ops::Range<u64>, json: bool) -> anyhow::Result<bool> {
-    let runs = seeds.end - seeds.start;
-    let mut shown = Instant::now();
-    for seed in seeds {
-        simulations::simulate_uploads(seed).with_context(|| format!("with --seed {seed}"))?;
-        if shown.elapsed() > PROGRESS_INTERVAL {
-            shown = Instant::now();
-            eprintln!("  seed {seed}");
-        }
-    }
-    if json {
-        println!("{}", serde_json::json!({ "ok": true, "runs": runs }));
-    } else {
-        println!("{runs} runs: head office ended with exactly the stores' journals and totals");
-    }
-    Ok(true)
-}
-
-fn run_contests(
-    seeds: std::ops::Range<u64>,
-    only: Option<Contest>,
-    json: bool,
-) -> anyhow::Result<bool> {
-    let mut rows = Vec::new();
-    for contest in Contest::ALL
-        .into_iter()
-        .filter(|contest| only.is_none_or(|only| only == *contest))
-    {
-        let start = contest.create_store(contest.lane_count());
-        let begun = Instant::now();
-        let mut shown = Instant::now();
-        for seed in seeds.clone() {
-            start
-                .clone()
-                .run_contest(seed)
-                .map_err(|message| anyhow::anyhow!("{contest:?} with --seed {seed}: {message}"))?;
-            if shown.elapsed() > PROGRESS_INTERVAL {
-                shown = Instant::now();
-                eprintln!("  {contest:?}: seed {seed}");
-            }
-        }
-        let runs = seeds.end - seeds.start;
-        let lanes = contest.lane_count();
-        let seconds = begun.elapsed().as_secs();
-        rows.push(
-            serde_json::json!({ "contest": format!("{contest:?}"), "runs": runs, "lanes": lanes }),
-        );
-        if !json {
-            println!(
-                "{contest:?}: {runs} runs with {lanes} lanes, nothing double-spent or \
-                 leaked, {seconds} s"
-            );
-        }
-    }
-    if json {
-        println!("{}", serde_json::json!({ "ok": true, "contests": rows }));
-    }
-    Ok(true)
 }

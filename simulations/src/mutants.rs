@@ -1157,10 +1157,6 @@ impl Mutant {
         self.inject()
     }
 
-    pub fn has_scenario(&self) -> bool {
-        self.scenario != HISTORIES
-    }
-
     /// Runs the scenario with the bug injected, one seed after another, until a check catches it.
     pub fn run(&self, first_seed: u64, seeds_max: Option<u64>) -> anyhow::Result<MutantResult> {
         let seeds_max = seeds_max.unwrap_or(self.seeds_max);

@@ -35,7 +35,7 @@ const IN_MEMORY: &str = "in-memory tables cannot fail";
 const SHARE_EXPIRY_MS: u64 = 60_000;
 
 /// The limited resource that the lanes compete for.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum, VariantArray)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, VariantArray)]
 pub enum Contest {
     GiftCard,
     Points,

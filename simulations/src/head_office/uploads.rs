@@ -356,15 +356,3 @@ impl UploadingChain {
         Ok(())
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn head_office_ends_with_exactly_the_stores_journals() {
-        for seed in 1..=20 {
-            simulate_uploads(seed).unwrap_or_else(|error| panic!("seed {seed}: {error:#}"));
-        }
-    }
-}

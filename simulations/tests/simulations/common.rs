@@ -1,9 +1,19 @@
-//! Runs the simulator's command line in a temporary folder.
+//! Runs the simulator's command line in a temporary folder, and chooses seeds.
 
+use std::ops::Range;
 use std::process::Command;
 
 use serde_json::Value;
 use tempfile::TempDir;
+
+/// Returns the seeds of a randomized test. `LANEMESH_SEEDS=100..200` overrides the default.
+pub fn seeds(default: Range<u64>) -> Range<u64> {
+    let Ok(text) = std::env::var("LANEMESH_SEEDS") else {
+        return default;
+    };
+    let (first, end) = text.split_once("..").expect("a range such as 100..200");
+    first.parse().unwrap()..end.parse().unwrap()
+}
 
 pub struct Workspace(TempDir);
 

@@ -122,7 +122,7 @@ fn no_order_of_moves_refunds_a_receipt_twice() {
 fn random_runs_pay_out_exactly_the_supply() {
     for contest in Contest::ALL {
         let start = contest.create_store(contest.lane_count());
-        for seed in 0..20 {
+        for seed in crate::common::seeds(0..20) {
             assert_eq!(
                 start.clone().run_contest(seed),
                 Ok(()),

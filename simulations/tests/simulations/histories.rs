@@ -1,4 +1,4 @@
-//! Follows the money through random histories over the pure core. `simulations histories` runs many more.
+//! Follows the money through random histories over the pure core.
 
 use simulations::reduced::{Histories, HistoryCases};
 
@@ -7,9 +7,9 @@ use simulations::reduced::{Histories, HistoryCases};
 fn every_refund_is_explained_by_what_was_paid() {
     let histories = Histories::default();
     let mut cases = HistoryCases::new();
-    for seed in 1..=80 {
+    for seed in crate::common::seeds(1..81) {
         if let Err(fault) = histories.run(seed, &mut cases) {
-            panic!("seed {seed}: {fault}");
+            panic!("{}\nseed {seed}: {fault}", histories.transcript(seed));
         }
     }
     assert!(cases.contains_key("canceled deposits"), "{cases:#?}");
