@@ -236,7 +236,7 @@ pub struct TimelineException {
     pub message: String,
 }
 
-/// The moments at which the cost was incurred, for the timeline page.
+/// The moments at which the cost was incurred.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct CostMarks {
     pub incidents: Vec<CostIncident>,

@@ -7,7 +7,7 @@ use anyhow::ensure;
 use clap::{Args, Subcommand};
 use serde_json::json;
 use simulations::scenario::{self, Cents, Scenario, ScenarioSize};
-use simulations::{Options, SweepRow, cause, live, picture, simulate};
+use simulations::{Options, SweepRow, cause, live, simulate};
 
 use crate::mutant_runner::find_mutant;
 
@@ -82,9 +82,6 @@ pub enum ExploreCommand {
         seed: u64,
         #[command(flatten)]
         variation: ScenarioVariation,
-        /// Write the timeline, with the moment marked, to this file as a self-contained HTML page.
-        #[arg(long)]
-        timeline: Option<PathBuf>,
     },
     /// Run a scenario with two configurations of a store, and show the costs side by side.
     Compare {
@@ -142,13 +139,7 @@ impl ExploreCommand {
                 scenario,
                 seed,
                 variation,
-                timeline,
-            } => explain(
-                &variation.load(&scenario)?.for_seed(seed)?,
-                seed,
-                timeline,
-                json,
-            ),
+            } => explain(&variation.load(&scenario)?.for_seed(seed)?, seed, json),
             ExploreCommand::Compare {
                 scenario,
                 configurations,
@@ -171,12 +162,7 @@ fn seconds(ms: u64) -> String {
     format!("{:.2} s", ms as f64 / 1000.0)
 }
 
-fn explain(
-    scenario: &Scenario,
-    seed: u64,
-    timeline: Option<PathBuf>,
-    json: bool,
-) -> anyhow::Result<bool> {
+fn explain(scenario: &Scenario, seed: u64, json: bool) -> anyhow::Result<bool> {
     let mut report = simulate(scenario, seed, Options::default())?;
     let name = scenario.cli_name();
     ensure!(
@@ -193,10 +179,6 @@ fn explain(
         println!("{}", json!(report));
     } else {
         println!("{found}");
-    }
-    if let Some(path) = timeline {
-        picture::write_page(&path, scenario, &report)?;
-        eprintln!("wrote the timeline to {}", path.display());
     }
     Ok(true)
 }

@@ -43,7 +43,6 @@ pub mod network;
 pub mod outage_replay;
 mod own_store;
 mod peripherals;
-pub mod picture;
 #[cfg(test)]
 mod processes;
 mod random;

@@ -15,7 +15,7 @@ use clap::{Parser, Subcommand};
 use mimalloc::MiMalloc;
 use simulations::scenario::{Cents, Scenario};
 use simulations::{
-    JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, picture, scenario, shrink,
+    JudgedCases, Options, RunReport, Sweep, SweepRow, baskets, scenario, shrink,
     simulate_with_progress, sweep,
 };
 
@@ -60,9 +60,6 @@ enum Command {
         /// Print the timeline and the lanes' logs (see RUST_LOG), even if nothing failed.
         #[arg(long)]
         verbose: bool,
-        /// Write the timeline to this file as a self-contained HTML page.
-        #[arg(long)]
-        timeline: Option<PathBuf>,
     },
     #[command(flatten)]
     Explore(explore::ExploreCommand),
@@ -194,12 +191,10 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
             seed,
             variation,
             verbose,
-            timeline,
         } => run(
             &variation.load(&scenario)?.for_seed(seed)?,
             seed,
             verbose,
-            timeline.as_deref(),
             json,
         ),
         Command::Replay(args) => args.run(json),
@@ -307,23 +302,13 @@ fn shrink(
     Ok(true)
 }
 
-fn run(
-    scenario: &Scenario,
-    seed: u64,
-    verbose: bool,
-    timeline: Option<&Path>,
-    json: bool,
-) -> anyhow::Result<bool> {
+fn run(scenario: &Scenario, seed: u64, verbose: bool, json: bool) -> anyhow::Result<bool> {
     let options = Options {
         with_log: verbose,
         ..Options::default()
     };
     let progress = |line| eprintln!("{line}");
     let report = simulate_with_progress(scenario, seed, options, PROGRESS_INTERVAL, progress)?;
-    if let Some(path) = timeline {
-        picture::write_page(path, scenario, &report)?;
-        eprintln!("wrote the timeline to {}", path.display());
-    }
     let shows_all = verbose || !report.ok;
     if json {
         let mut object = serde_json::to_value(&report)?;

@@ -12,7 +12,6 @@ use simulations::outage_replay::{
     OutageReplay, ReplayComparison, ReplayedCost, find_outages, format_utc, read_bundles,
     record_run, recorded_period,
 };
-use simulations::picture;
 use simulations::scenario::{self, Cents, Span};
 
 const OUTAGES_SHOWN: usize = 10;
@@ -34,9 +33,6 @@ pub struct ReplayBundleArgs {
     /// Also run the outage with these settings on top of the recorded ones. May be repeated.
     #[arg(long, value_name = "PATH")]
     store: Vec<PathBuf>,
-    /// Write the recorded and replayed timelines to this file as a self-contained HTML page.
-    #[arg(long)]
-    timeline: Option<PathBuf>,
     #[arg(long, default_value_t = 1)]
     seed: u64,
 }
@@ -94,13 +90,8 @@ impl ReplayBundleArgs {
         let what_if = (!self.store.is_empty())
             .then(|| record_run(&varied, self.seed))
             .transpose()?;
-        let mut runs = vec![("Replayed", &run)];
-        runs.extend(what_if.iter().map(|run| ("With the other settings", run)));
-        if let Some(path) = &self.timeline {
-            picture::write_page_with(path, &scenario, &run.report, &replay.charts(&runs))?;
-            eprintln!("wrote the timeline to {}", path.display());
-        }
-        let violations = Vec::from_iter(runs.iter().flat_map(|(_, run)| &run.report.violations));
+        let runs = std::iter::once(&run).chain(&what_if);
+        let violations = Vec::from_iter(runs.flat_map(|run| &run.report.violations));
         let comparison = replay.compare(&run);
         let what_if = what_if.as_ref().map(|run| replay.compare(run).replayed);
         let ok = comparison.matches() && violations.is_empty();

@@ -671,7 +671,7 @@ impl Run {
             ),
             trace: Trace::default(),
             timeline: self.timeline.events(),
-            marks: self.timeline.page_data(),
+            marks: self.timeline.marks(),
         }
     }
 }

@@ -1,5 +1,5 @@
 //! Records what happened in a simulation, in order, to help diagnose failures. It holds text events for
-//! reading, and structured data (faults, leaders, sales and lane samples) for the timeline page.
+//! reading, and structured data (faults, leaders, sales and lane samples) for `explain` and `shrink`.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -8,9 +8,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::accounts::affected_resources;
 use crate::checks::{Check, JudgedCases};
-use crate::customers::{JournalPosition, SimJournalHeads};
 use crate::log;
 use crate::trace::{self, TraceKind};
 
@@ -126,14 +124,7 @@ pub struct TimelineSale {
     pub at_ms: u64,
     pub lane: String,
     pub receipt: String,
-    pub lines: usize,
     pub total: String,
-    /// Descriptions of the limited resources that the sale creates or spends.
-    pub resources: Vec<String>,
-    /// When each lane was first seen to have the sale.
-    pub known_ms: BTreeMap<String, u64>,
-    #[serde(skip)]
-    place: JournalPosition,
 }
 
 impl TimelineSale {
@@ -153,7 +144,7 @@ pub struct TimelineCursor {
     sales: usize,
 }
 
-/// The data that the timeline page is drawn from.
+/// The faults, sales and status changes of a run.
 #[derive(Clone, Debug, Default, Serialize)]
 pub struct TimelineData {
     /// When the cashiers started selling.
@@ -178,9 +169,6 @@ pub struct Timeline {
 struct Inner {
     events: Vec<TimelineEvent>,
     dropped: usize,
-    /// Tracks replication for each lane: how many sales have been checked so far, and the indexes of the
-    /// sales that have not reached the lane yet.
-    awaited: BTreeMap<String, (usize, Vec<usize>)>,
     violations: Vec<Violation>,
     judged: JudgedCases,
     marks: TimelineData,
@@ -337,22 +325,6 @@ impl Timeline {
         marks.lanes_at_opening > 0 && marks.faults_ended_ms.is_none()
     }
 
-    /// Records which sales a lane has replicated so far.
-    pub fn record_replicas(&self, lane: &str, held: &SimJournalHeads) {
-        let at_ms = self.elapsed_ms();
-        let inner = &mut *self.lock();
-        let (listed, awaited) = inner.awaited.entry(lane.to_owned()).or_default();
-        awaited.extend(std::mem::replace(listed, inner.marks.sales.len())..inner.marks.sales.len());
-        awaited.retain(|number| {
-            let sale = &mut inner.marks.sales[*number];
-            let is_here = sale.place.is_covered_by(held);
-            if is_here {
-                sale.known_ms.insert(lane.to_owned(), at_ms);
-            }
-            !is_here
-        });
-    }
-
     pub fn end_fault(&self, number: usize) {
         let now_ms = self.elapsed_ms();
         if let Some(fault) = self.lock().marks.faults.get_mut(number) {
@@ -360,17 +332,13 @@ impl Timeline {
         }
     }
 
-    pub fn record_sale(&self, lane: &str, receipt: &model::Receipt, place: JournalPosition) {
+    pub fn record_sale(&self, lane: &str, receipt: &model::Receipt) {
         let at_ms = self.elapsed_ms();
         let mark = TimelineSale {
             at_ms,
             lane: lane.to_owned(),
             receipt: receipt.id.to_string(),
-            lines: receipt.lines.len(),
             total: receipt.totals.total.to_string(),
-            resources: affected_resources(receipt),
-            known_ms: BTreeMap::new(),
-            place,
         };
         self.lock().marks.sales.push(mark);
     }
@@ -419,7 +387,7 @@ impl Timeline {
         of_lanes.min()
     }
 
-    pub fn page_data(&self) -> TimelineData {
+    pub fn marks(&self) -> TimelineData {
         self.lock().marks.clone()
     }
 

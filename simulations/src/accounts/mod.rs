@@ -30,7 +30,7 @@ use crate::money_trail::{RecordedRisks, TerminalLog};
 use crate::scenario::{Cents, Scenario};
 use charges::Charges;
 use receipts::ReceiptHistory;
-pub use receipts::{affected_resources, spent_resources};
+pub use receipts::spent_resources;
 
 /// A resource that can be spent only once, or only up to its balance.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -240,23 +240,3 @@ impl Inner {
         }
     }
 }
-
-/// Describes every resource that a receipt adds to or draws on.
-pub fn affected_resources(receipt: &Receipt) -> Vec<String> {
-    let loaded = receipt
-        .lines
-        .iter()
-        .filter_map(|line| line.detail.gift_card.as_ref())
-        .map(|number| TrackedResource::GiftCard(number.expose().to_owned()));
-    let tendered = receipt
-        .tenders
-        .iter()
-        .filter_map(spent)
-        .map(|(resource, _)| resource);
-    let all: BTreeSet<TrackedResource> = spent_resources(receipt)
-        .into_iter()
-        .chain(loaded)
-        .chain(tendered)
-        .collect();
-    all.iter().map(TrackedResource::to_string).collect()
-}

@@ -465,7 +465,6 @@ impl SimCashier {
         self.record_issued_credit(&receipt, place);
         self.record_sale_cost(&receipt, place);
         self.printed = Some(receipt.clone());
-        self.store.timeline.record_replicas(&self.slot.name, held);
         let sale = AcknowledgedSale { lane, seq, receipt };
         self.store.record_sale(&self.slot.name, sale);
     }

@@ -168,9 +168,6 @@ impl Monitor {
         let view = process.lane.view().borrow().clone();
         let status = &view.status;
         store.timeline.record_sample(&slot.name, sample(status));
-        store
-            .timeline
-            .record_replicas(&slot.name, &process.lane.journal().heads());
         if slot.take_rollback() {
             self.forget_rolled_back(slot, process.lane.identity().lane);
         }

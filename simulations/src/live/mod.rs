@@ -104,7 +104,6 @@ fn route(
         (Method::Get, "/style.css") => ("text/css", include_str!("style.css").to_owned()),
         (Method::Get, "/script.js") => ("text/javascript", include_str!("script.js").to_owned()),
         (Method::Get, "/scenario.toml") => ("application/toml", session.scenario_file()),
-        (Method::Get, "/timeline") => ("text/html", session.timeline_page()?),
         (Method::Post, "/command") => {
             let command = serde_json::from_reader(request.as_reader().take(BODY_BYTES_MAX))?;
             ("application/json", execute(session, command)?)

@@ -288,16 +288,15 @@ function drawVerdict() {
   fill("verdict", [report, error], () => {
     const say = (text) => html("p", {}, text);
     if (!report) return [say(error)];
-    const timeline = html("a", { className: "button", href: "timeline", target: "_blank" }, "Open the full report");
     if (report.ok) {
       return [html("h2", {}, "No guarantee was violated"), say(`${plural(report.sales, "sale")}, ${report.lost} lost, ${report.duplicated} duplicated. ` +
-        `Offline risks cost ${(report.cost.risk_losses_minor / 100).toFixed(2)}.`), timeline];
+        `Offline risks cost ${(report.cost.risk_losses_minor / 100).toFixed(2)}.`)];
     }
     const [first] = report.violations, cause = report.cause;
     return [
       html("h2", {}, `The check “${first.check}” failed`), say(`At ${seconds(first.at_ms)}: ${first.message.slice(0, 200)}`),
       say(cause ? `The ${cause.damage ? "damage was done" : "failure was inevitable"} by ${seconds(cause.at_ms)}.` : error ?? "Rerunning to find when it became inevitable…"),
-      cause ? html("button", { onclick: () => seek(cause.at_ms) }, "Go to that moment") : "", timeline,
+      cause ? html("button", { onclick: () => seek(cause.at_ms) }, "Go to that moment") : "",
     ];
   });
 }

@@ -13,11 +13,11 @@ use anyhow::{Context as _, anyhow, ensure};
 use serde_json::{Value, json};
 
 use super::frame;
+use crate::cause;
 use crate::scenario::{self, FaultSpec, Scenario, SpanRange, StartTime};
 use crate::simulation::{Options, RunReport, replay, simulate_observed};
 use crate::store::Store;
 use crate::timeline::TimelineCursor;
-use crate::{cause, picture};
 
 /// The maximum number of frames in a session, which is five hours of trading.
 const FRAMES_MAX: usize = 72_000;
@@ -269,16 +269,6 @@ impl LiveSession {
         let scenario = &self.lock().scenario;
         let command = replay(&file_name(scenario), self.seed);
         format!("# Saved from the live view. To reproduce the run:\n# {command}\n{scenario}")
-    }
-
-    pub fn timeline_page(&self) -> anyhow::Result<String> {
-        let state = self.lock();
-        let report = state
-            .run
-            .report
-            .as_ref()
-            .context("the run has not finished yet")?;
-        Ok(picture::page(&state.scenario, report))
     }
 }
 

@@ -1,12 +1,10 @@
 //! Compares the recordings of a replay with the real ones.
 
 use model::ModeKind;
-use recording::{
-    ChartWord, FlightBundle, FlightChart, FlightEvent, FlightOutcome, FlightPeriod, LaneRecording,
-};
+use recording::{FlightBundle, FlightEvent, FlightOutcome, FlightPeriod, LaneRecording};
 use serde::Serialize;
 
-use super::{OutageReplay, RecordedRun, format_utc};
+use super::{OutageReplay, RecordedRun};
 
 /// The outage's effect on customers during the period.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -165,40 +163,4 @@ impl OutageReplay<'_> {
             replayed: self.totals(&replayed),
         }
     }
-
-    /// Draws the recording and each of the titled runs, as sections of the timeline page.
-    pub fn charts(&self, runs: &[(&str, &RecordedRun)]) -> String {
-        let section = |title: &str, bundle: &FlightBundle| {
-            let chart = FlightChart {
-                bundle,
-                window: self.window.clone(),
-                word: &word,
-                time: &format_utc,
-            };
-            format!(
-                "<section class=\"recording\"><h2>{title}</h2>{}</section>",
-                chart.to_html()
-            )
-        };
-        let runs = runs
-            .iter()
-            .map(|(title, run)| section(title, &self.translate(run)));
-        section("Recorded", self.bundle) + &String::from_iter(runs)
-    }
-}
-
-fn word(word: ChartWord) -> String {
-    match word {
-        ChartWord::Lane(number) => return format!("lane {number}"),
-        ChartWord::Mode(mode) => return format!("{mode:?}").to_lowercase(),
-        ChartWord::Title => "timeline",
-        ChartWord::HeadOffice => "head office",
-        ChartWord::Off => "shut down",
-        ChartWord::Silent => "not responding",
-        ChartWord::Leader => "leader",
-        ChartWord::Sale => "sale",
-        ChartWord::Approval => "manager approval",
-        ChartWord::Refusal => "refusal",
-    }
-    .to_owned()
 }

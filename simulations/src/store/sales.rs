@@ -8,7 +8,6 @@ use tokio::time::Instant;
 
 use super::{AcknowledgedSale, LaneSlot, Store};
 use crate::checks::Check;
-use crate::customers::JournalPosition;
 use crate::random::SimRng;
 
 /// The number of recent sales that returns are chosen from.
@@ -31,14 +30,7 @@ impl Store {
     }
 
     pub fn record_sale(&self, lane_name: &str, acknowledged: AcknowledgedSale) {
-        self.timeline.record_sale(
-            lane_name,
-            &acknowledged.receipt,
-            JournalPosition {
-                lane: acknowledged.lane,
-                seq: acknowledged.seq,
-            },
-        );
+        self.timeline.record_sale(lane_name, &acknowledged.receipt);
         let is_copy = self.clones().iter().any(|copy| copy.name == lane_name);
         let is_sole =
             |slot: &std::sync::Arc<LaneSlot>| slot.name == lane_name && !slot.may_be_fenced();

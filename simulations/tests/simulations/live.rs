@@ -70,15 +70,15 @@ fn a_steered_run_is_saved_as_a_scenario_that_reproduces_it() {
     assert_eq!(file.matches("[[fault]]").count(), 3, "{file}");
     workspace.write("saved.toml", &file);
     let report = workspace.run("run --scenario saved.toml --seed 3");
-    let (_, page) = browser.fetch("/timeline");
-    assert!(page.contains(&format!("\"trace_hash\":{}", report["trace_hash"])));
+    browser.wait_until(&format!(
+        "session.report.trace_hash === {}",
+        report["trace_hash"]
+    ));
 
     // The page kept its frames while the simulator replayed them, and they are still true.
     let watched = browser.eval("JSON.stringify(frames)");
     browser.open("/");
     assert_eq!(browser.eval("JSON.stringify(frames)"), watched);
-    browser.open("/timeline");
-    browser.expect("Cost of outages");
 }
 
 #[test]

@@ -22,7 +22,7 @@ fn a_real_outage_is_reproduced_and_other_settings_change_its_cost() {
     let workspace = workspace(BUNDLE);
     workspace.write("strict.toml", "[offline]\nrisk_max_minor = 0");
     // The command fails unless the modes and the refusals match.
-    let report = workspace.run("replay bundle.json --store strict.toml --timeline page.html");
+    let report = workspace.run("replay bundle.json --store strict.toml");
     let replayed = &report["comparison"]["replayed"];
     let strict = &report["what_if"];
     assert!(
