@@ -24,7 +24,7 @@ jobs:
     container: rust:1.95-bookworm
     steps:
       - uses: actions/checkout@v4
-      - run: cargo run --release -p simulations -- sweep --scenario swarm --keep-going --seeds fresh --within 60min
+      - run: cargo run --release -p simulations -- sweep --scenario swarm --keep-going --verbose --seeds fresh --within 60min
 
   long-scenarios:
     runs-on: ubuntu-latest

@@ -19,7 +19,10 @@ const HUGE_MINOR: i64 = 900_000_000_000_000_000;
 /// The age of the day whose turnover overflows, so that it has no sales.
 const HUGE_DAY_AGE_MS: u64 = 10 * 86_400_000;
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, strum::VariantArray, strum::Display,
+)]
+#[strum(serialize_all = "lowercase")]
 pub enum BadRecord {
     /// A transfer from a store to itself.
     Invalid,

@@ -268,9 +268,10 @@ impl TwoStores {
         let [first, second] = &self.stores;
         self.wait_until_settled().await;
         sleep(QUIET_PERIOD).await;
+        let (points, minor) = self.spent();
         first.timeline.record_event(
             "customer",
-            format!("has spent {:?} in points and cents", self.spent()),
+            format!("has spent {points} points and {minor} cents"),
         );
         let mut before = None;
         let is_within = |(points, minor)| points <= POINTS && minor <= CARD_MINOR;

@@ -28,7 +28,7 @@ use crate::fixtures;
 use crate::random::SimRng;
 use crate::scenario::{FaultKind, FaultSpec, FaultTarget, Link, Range};
 use crate::store::{CrashKind, LaneSlot, SimProcess, Store};
-use crate::timeline::InjectedFault;
+use crate::timeline::{InjectedFault, describe_outcome};
 
 /// The largest clock jump in either direction, in milliseconds.
 const JUMP_MS_MAX: u64 = 3_600_000;
@@ -664,7 +664,8 @@ impl FaultDriver {
             result.as_ref().and_then(|result| result.as_ref().err()),
         );
         let timeline = &self.store.timeline;
-        timeline.record_event(&slot.name, format!("a manager changes prices: {result:?}"));
+        let outcome = describe_outcome(result.as_ref());
+        timeline.record_event(&slot.name, format!("a manager changes prices: {outcome}"));
         timeline.end_fault(fault_id);
         let wrong = |message| timeline.record_violation(Check::EditsMerge, &slot.name, message);
         if !slot.is_current_incarnation(process.run) {

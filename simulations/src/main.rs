@@ -57,7 +57,7 @@ enum Command {
         seed: u64,
         #[command(flatten)]
         variation: explore::ScenarioVariation,
-        /// Print the timeline and the lanes' logs (see RUST_LOG), even if nothing failed.
+        /// Also print the timeline, the lanes' logs (see RUST_LOG) and how many cases each check judged.
         #[arg(long)]
         verbose: bool,
     },
@@ -110,7 +110,7 @@ enum Command {
         #[arg(long, default_value = "all")]
         scenario: String,
         /// The seeds to run: a count starting from 1, a half-open range such as 100..200, or `fresh` for
-        /// seeds that have never been run (requires --within).
+        /// seeds that have never been run (use with --sales or --within).
         #[arg(long, default_value = "20", value_parser = seeds)]
         seeds: (u64, u64),
         #[command(flatten)]
@@ -118,6 +118,12 @@ enum Command {
         /// Stop starting new simulations after this long, such as 90s or 10min.
         #[arg(long, value_parser = parse_duration_arg)]
         within: Option<Duration>,
+        /// Stop starting new simulations once this many sales have been made.
+        #[arg(long)]
+        sales: Option<u64>,
+        /// Also print how many cases each check judged, and what no run reached.
+        #[arg(long)]
+        verbose: bool,
         /// Continue after a failure.
         #[arg(long)]
         keep_going: bool,
@@ -228,6 +234,8 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
             seeds,
             variation,
             within,
+            sales,
+            verbose,
             keep_going,
             twice,
             jobs,
@@ -242,11 +250,12 @@ fn run_command(command: Command, json: bool) -> anyhow::Result<bool> {
                 scenarios: variation.load_all(&scenario)?,
                 seeds,
                 within,
+                sales,
                 keep_going,
                 jobs,
                 twice,
             };
-            run_sweep(&plan, json)
+            run_sweep(&plan, verbose, json)
         }
     }
 }
@@ -335,7 +344,9 @@ fn run(scenario: &Scenario, seed: u64, verbose: bool, json: bool) -> anyhow::Res
         report.latency_ms_max,
     );
     println!("{}", report.cost);
-    print_judged(&report.judged);
+    if verbose {
+        print_judged(&report.judged);
+    }
     print_overpaid(&report, &scenario.expect.overpaid_max);
     for violation in &report.violations {
         println!("  VIOLATION  {violation}");
@@ -353,11 +364,8 @@ fn print_judged(judged: &JudgedCases) {
         busy.len(),
         judged.len()
     );
-    for row in busy.chunks(3) {
-        let cells = row
-            .iter()
-            .map(|(check, cases)| format!("{cases:>9} {check:<22}"));
-        println!("{}", String::from_iter(cells).trim_end());
+    for (check, cases) in &busy {
+        println!("{cases:>9} {:<22} {}", check.name(), check.description());
     }
     if !idle.is_empty() {
         let names = Vec::from_iter(idle.iter().map(|(check, _)| check.name()));
@@ -374,7 +382,7 @@ fn print_overpaid(report: &RunReport, accepted: &Cents) {
     }
 }
 
-fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
+fn run_sweep(plan: &Sweep, verbose: bool, json: bool) -> anyhow::Result<bool> {
     let seeds = plan.seeds;
     eprintln!("starting at seed {}", seeds.0);
     let begun = Instant::now();
@@ -404,13 +412,13 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
     }
     print_costs(&summary.rows, &sum);
     println!(
-        "seeds {} to {}: {} simulations, {:.2} virtual hours, {} sales, {} lost, {} \
+        "seeds {} to {}: {} sales in {} simulations, {:.2} virtual hours, {} lost, {} \
          duplicated, {} overpaid, {} false exceptions, {} failures, {:.0} s",
         seeds.0,
         summary.last_seed,
+        sum.sales,
         sum.seeds,
         sum.virtual_hours,
-        sum.sales,
         sum.lost,
         sum.duplicated,
         Cents(sum.overpaid_minor),
@@ -427,10 +435,12 @@ fn run_sweep(plan: &Sweep, json: bool) -> anyhow::Result<bool> {
         println!("stopped at the first failure; use --keep-going to run the other seeds");
         return Ok(false);
     }
-    print_judged(&sum.judged);
-    print!("{}", summary.coverage);
-    for exclusion in &summary.excluded {
-        println!("never combined: {exclusion}");
+    if verbose {
+        print_judged(&sum.judged);
+        print!("{}", summary.coverage);
+        for exclusion in &summary.excluded {
+            println!("never combined: {exclusion}");
+        }
     }
     if summary.stopped_early {
         println!("stopped before all seeds were run");
@@ -491,12 +501,11 @@ fn print_costs(rows: &[SweepRow], sum: &SweepRow) {
 fn print_progress(sum: &SweepRow, seed: u64, elapsed: Duration) {
     let minutes = elapsed.as_secs_f64() / 60.0;
     eprintln!(
-        "{:>6} simulations, seed {seed}: {:.1} per minute, {:.2} virtual hours per minute, \
-         {} sales, {} lost, {} duplicated, {} failures",
-        sum.seeds,
-        sum.seeds as f64 / minutes,
-        sum.virtual_hours / minutes,
+        "{:>7} sales in {} simulations, seed {seed}: {:.0} sales per minute, {} lost, \
+         {} duplicated, {} failures",
         sum.sales,
+        sum.seeds,
+        sum.sales as f64 / minutes,
         sum.lost,
         sum.duplicated,
         sum.failures

@@ -46,6 +46,8 @@ pub struct Sweep {
     pub seeds: (u64, u64),
     /// The time after which no new simulation is started.
     pub within: Option<Duration>,
+    /// The number of sales after which no new simulation is started.
+    pub sales: Option<u64>,
     /// Whether to continue after a failure.
     pub keep_going: bool,
     pub jobs: usize,
@@ -116,7 +118,7 @@ pub struct SweepReport {
     pub seeds: (u64, u64),
     /// The last seed that was run.
     pub last_seed: u64,
-    /// Whether the time limit or a failure ended the sweep before all seeds were run.
+    /// Whether a limit or a failure ended the sweep before all seeds were run.
     pub stopped_early: bool,
     pub real_seconds: f64,
     pub rows: Vec<SweepRow>,
@@ -131,6 +133,8 @@ struct SweepState {
     sweep: Sweep,
     /// The number of simulations started so far. Simulations start in order of seed, then scenario.
     started: AtomicU64,
+    /// The number of sales in the simulations that have finished.
+    sales: AtomicU64,
     stop: AtomicBool,
     began_at: Instant,
     /// The replay commands of the simulations that are currently running.
@@ -151,7 +155,9 @@ impl SweepState {
             .sweep
             .within
             .is_none_or(|within| self.began_at.elapsed() < within);
-        if !in_time || self.stop.load(Ordering::Relaxed) {
+        let sales = self.sales.load(Ordering::Relaxed);
+        let has_enough = self.sweep.sales.is_some_and(|wanted| sales >= wanted);
+        if !in_time || has_enough || self.stop.load(Ordering::Relaxed) {
             return None;
         }
         self.nth(self.started.fetch_add(1, Ordering::Relaxed))
@@ -204,6 +210,7 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
     let work = Arc::new(SweepState {
         sweep: sweep.clone(),
         started: AtomicU64::new(0),
+        sales: AtomicU64::new(0),
         stop: AtomicBool::new(false),
         began_at: Instant::now(),
         running: Mutex::default(),
@@ -226,6 +233,9 @@ pub fn sweep(sweep: &Sweep, mut on_report: impl FnMut(&RunReport)) -> anyhow::Re
         thread::spawn(move || {
             while let Some((scenario, seed)) = work.next() {
                 let report = work.simulate(scenario, seed);
+                if let Ok(report) = &report {
+                    work.sales.fetch_add(report.sales, Ordering::Relaxed);
+                }
                 if !work.sweep.keep_going && report.as_ref().is_ok_and(|report| !report.ok) {
                     work.stop.store(true, Ordering::Relaxed);
                 }
@@ -300,6 +310,7 @@ mod tests {
             scenarios,
             seeds: (7, 7),
             within: None,
+            sales: None,
             keep_going: true,
             jobs: 1,
             twice: false,

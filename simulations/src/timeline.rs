@@ -40,6 +40,15 @@ impl fmt::Display for TimelineEvent {
     }
 }
 
+/// Describes the result of a call into a lane. `None` means that its process ended first.
+pub fn describe_outcome<T, E: fmt::Display>(result: Option<&Result<T, E>>) -> String {
+    match result {
+        Some(Ok(_)) => "done".to_owned(),
+        Some(Err(error)) => error.to_string(),
+        None => "the lane stopped before it answered".to_owned(),
+    }
+}
+
 /// A duration in milliseconds that is displayed in seconds.
 struct Seconds(u64);
 

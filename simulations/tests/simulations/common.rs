@@ -32,11 +32,12 @@ impl Workspace {
     }
 
     pub fn command(&self, arguments: &str) -> Command {
+        self.text_command(&format!("--json {arguments}"))
+    }
+
+    pub fn text_command(&self, arguments: &str) -> Command {
         let mut command = Command::new(env!("CARGO_BIN_EXE_simulations"));
-        command
-            .current_dir(&self.0)
-            .arg("--json")
-            .args(arguments.split(' '));
+        command.current_dir(&self.0).args(arguments.split(' '));
         command
     }
 

@@ -10,6 +10,7 @@ mod generated;
 mod histories;
 mod live;
 mod offline_cards;
+mod output;
 mod replay;
 mod restore;
 mod traces;

@@ -12,6 +12,7 @@ use crate::bad_records::BadRecord;
 use crate::checks::Check;
 use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
 use crate::lane_key::SimLaneKey;
+use crate::timeline::describe_outcome;
 
 impl SimCashier {
     pub(super) async fn lock_and_call_manager(&mut self) {
@@ -72,7 +73,11 @@ impl SimCashier {
             // A code that has just been replaced counts as a wrong guess.
             self.store.work.provoke(ExceptionKind::WrongPins);
         }
-        (self.store.timeline).record_event(&self.slot.name, format!("recovers a PIN: {result:?}"));
+        let result = result.map(|result| result.map_err(|problem| problem.message().to_owned()));
+        let outcome = describe_outcome(result.as_ref());
+        self.store
+            .timeline
+            .record_event(&self.slot.name, format!("recovers a PIN: {outcome}"));
     }
 
     /// Enters the time that the lane shows, without its seconds.
@@ -189,7 +194,8 @@ impl SimCashier {
         let facts = record.facts(process.lane.identity().number, now, fixtures::currency());
         let append = async move |lane: Lane| lane.append_unchecked(facts).await;
         let result = process.run_in_process(append).await;
-        let message = format!("journals a bad record ({record:?}): {result:?}");
+        let outcome = describe_outcome(result.as_ref());
+        let message = format!("journals an {record} record: {outcome}");
         self.store.timeline.record_event(&self.slot.name, message);
     }
 

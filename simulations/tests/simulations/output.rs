@@ -1,0 +1,50 @@
+//! Tests of what `run` and `sweep` print.
+
+use simulations::{Options, scenario, simulate};
+
+use crate::common::Workspace;
+
+const BRIEF: &str = "lanes = 1\nduration = '2s'\nworkload = { rate = 60, scans = 1 }";
+
+#[test]
+fn only_verbose_output_counts_the_cases_of_each_check() {
+    let workspace = Workspace::new(BRIEF, "");
+    for command in [
+        "run --seed 1",
+        "sweep --seeds 1",
+        "sweep --seeds 1 --verbose",
+    ] {
+        let arguments = format!("{command} --scenario mine.toml");
+        let output = workspace.text_command(&arguments).output().unwrap();
+        assert!(output.status.success(), "{output:?}");
+
+        let printed = String::from_utf8_lossy(&output.stdout);
+        assert_eq!(
+            printed.contains("checks judged"),
+            command.ends_with("--verbose"),
+            "{printed}"
+        );
+    }
+}
+
+#[test]
+fn a_sweep_stops_once_it_has_made_enough_sales() {
+    let report = Workspace::new(BRIEF, "").run("sweep --scenario mine.toml --sales 1 --jobs 1");
+    assert_eq!(report["rows"][0]["seeds"], 1);
+}
+
+#[test]
+fn events_contain_no_debug_output() {
+    let text = format!(
+        "name = 'a'\ndescription = 'b'\n{BRIEF}\nexpect.settles_within = '60s'\n\
+         errands = ['recover-pin', 'bad-record']\n[[fault]]\nkind = 'new-prices'\nat = '1s'"
+    );
+    let scenario = scenario::parse("mine.toml", &text).unwrap();
+    let report = simulate(&scenario, 1, Options::default()).unwrap();
+
+    let events = String::from_iter(report.timeline.iter().map(|event| format!("{event}\n")));
+    assert!(events.contains("changes prices: done"), "{events}");
+    for syntax in ["Some(", "Ok(", "Err(", " { "] {
+        assert!(!events.contains(syntax), "{events}");
+    }
+}
