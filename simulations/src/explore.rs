@@ -31,6 +31,11 @@ impl ScenarioVariation {
             find_mutant(bug)?.inject_into_every_run()?;
         }
         let scenarios = scenario::load_for_store(name, &self.store)?;
+        if let [scenario] = &scenarios[..]
+            && let Some(reason) = scenario.resize_error(self.size)
+        {
+            anyhow::bail!("--lanes is too low for {name}: {reason}");
+        }
         for note in BTreeSet::from_iter(scenarios.iter().flat_map(Scenario::store_notes)) {
             eprintln!("note: {note}");
         }

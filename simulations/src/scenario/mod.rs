@@ -500,9 +500,24 @@ impl Scenario {
         let grows = self
             .spanned_faults
             .iter()
-            .any(|fault| fault.get_ref().kind.adds_lane());
+            .map(Spanned::get_ref)
+            .chain(&self.faults)
+            .any(|fault| fault.kind.adds_lane());
         (number == 0 || (number as u64 > most && !grows))
             .then(|| format!("there is no lane {number} in a store of {most}"))
+    }
+
+    /// Returns the reason if `size` leaves too few lanes for one of the faults to happen.
+    pub fn resize_error(&self, size: ScenarioSize) -> Option<String> {
+        if size.lanes? >= self.lane_count_range().0 {
+            return None;
+        }
+
+        let resized = self.clone().resized(size);
+        self.faults.iter().find_map(|fault| {
+            let error = fault.validation_error(&resized);
+            error.or_else(|| pointless::link_error(fault, &resized))
+        })
     }
 
     /// Checks the constraints that serde cannot check. Returns the byte offset of the first error and a
@@ -894,6 +909,16 @@ mod tests {
             "kind = \"wan-down\"\nat = \"1s\"\nlane = 2",
             "takes no lane",
         );
+    }
+
+    #[test]
+    fn a_store_cannot_be_made_too_small_for_its_faults() {
+        let scenario = parse("mine.toml", sample()).unwrap();
+        let size = ScenarioSize {
+            lanes: Some(1),
+            ..ScenarioSize::default()
+        };
+        assert!(scenario.resize_error(size).is_some());
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! Rejects scenarios that are well-formed but would not do what they say, such as a fault that never starts.
 //! Running them would report success for something that was never tried.
 
-use super::{FaultKind, FaultSpec, Range, Scenario, Span};
+use super::{FaultKind, FaultSpec, FaultTarget, Range, Scenario, Span};
 
 /// The shortest allowed delay between the occurrences of a fault, in virtual milliseconds.
 const REPEAT_MS_MIN: u64 = 10;
@@ -37,7 +37,12 @@ pub fn find_error(scenario: &Scenario, text: &str) -> Option<(usize, String)> {
             reason.to_owned(),
         ))
     };
+    let in_timeout = || {
+        let (name, reason) = scenario.timeout_error()?;
+        Some((line_offset(text, &name.to_string(), ""), reason))
+    };
     in_setting()
+        .or_else(in_timeout)
         .or_else(in_section)
         .or_else(in_fault)
         .or_else(in_permille)
@@ -47,6 +52,7 @@ pub fn find_error(scenario: &Scenario, text: &str) -> Option<(usize, String)> {
 fn line_offset(text: &str, key: &str, value: &str) -> usize {
     let sets = |line: &&str| {
         let (name, rest) = line.split_once('=').unwrap_or((line, ""));
+        let name = name.rsplit('.').next().unwrap_or(name);
         name.trim() == key && rest.trim().replace('_', "").starts_with(value)
     };
     let lines = text.split_inclusive('\n').take_while(|line| !sets(line));
@@ -231,7 +237,7 @@ fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
     link_error(fault, scenario)
 }
 
-fn link_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
+pub(super) fn link_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
     let mut lanes = fault.groups.concat();
     lanes.sort_unstable();
     if let Some(pair) = lanes.windows(2).find(|pair| pair[0] == pair[1]) {
@@ -246,6 +252,9 @@ fn link_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
     }
     if let Some(link) = fault.links.iter().find(|link| link.from == link.to) {
         return Some(format!("{link} is not a link between two lanes"));
+    }
+    if fault.lane == FaultTarget::Follower && scenario.check_lane_number(2).is_some() {
+        return Some("a store of one lane has no follower".to_owned());
     }
     let needs_peer = fault.kind.accepts_links() || fault.kind == FaultKind::IsolateAll;
     (needs_peer && scenario.check_lane_number(2).is_some())
@@ -297,6 +306,9 @@ mod tests {
         );
         fault(three, "crash", "at = [\"1s\", \"1min\"]", "may never start");
         fault(three, "split", "at = \"1s\"", "such as duration = \"5s\"");
+        let follower = "at = '1s'\nlane = 'follower'";
+        fault("lanes = 2", "crash", follower, "ok");
+        fault("lanes = 1", "crash", follower, "has no follower");
         fault("lanes = 1", "split", lasting, "at least two lanes");
         for (kind, setting, expected) in [
             (
@@ -329,6 +341,14 @@ mod tests {
         let workload = |permille| format!("[workload]\ncredit_permille = {permille}");
         check("lanes = 3", &workload(1000), "ok");
         for (section, expected) in [
+            (
+                "[timeouts]\nheartbeat = '5s'",
+                "line 8: heartbeat must be less",
+            ),
+            (
+                "[timeouts]\nelection_max = '20ms'",
+                "line 8: election_max must be more",
+            ),
             ("[workload]\nrate = 0", "line 8: rate must be"),
             ("[workload]\nrate = nan", "line 8: rate must be"),
             ("[workload]\nscans = 9_000_000_000", "line 8: a cart must"),
@@ -345,6 +365,11 @@ mod tests {
         ] {
             check("lanes = 3", section, expected);
         }
+        check(
+            "lanes = 3\ntimeouts.heartbeat = '5s'",
+            "",
+            "line 5: heartbeat",
+        );
         check("lanes = 3", &workload(5000), "line 8: credit_permille");
         check(
             "lanes = 3",

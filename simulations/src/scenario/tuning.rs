@@ -113,6 +113,26 @@ impl Scenario {
         serde_json::from_value(all)
     }
 
+    /// Returns a timeout with which no lane could start, and the reason.
+    pub(super) fn timeout_error(&self) -> Option<(TimeoutName, String)> {
+        let election_min_ms = LaneTimeouts::default().raft.election_min.as_millis() as u64;
+        let election_min = format!("the shortest election timeout, {election_min_ms}ms");
+
+        self.timeouts.iter().find_map(|(name, span)| {
+            let bound = match name {
+                TimeoutName::Heartbeat if span.0 >= election_min_ms => {
+                    format!("less than {election_min}")
+                }
+                TimeoutName::ElectionMax if span.0 <= election_min_ms => {
+                    format!("more than {election_min}")
+                }
+                _ if span.0 < 10 => "at least 10ms".to_owned(),
+                _ => return None,
+            };
+            Some((*name, format!("{name} must be {bound}")))
+        })
+    }
+
     /// Returns the start of an invalid section's header, and the reason.
     pub(super) fn tuning_error(&self) -> Option<(&'static str, String)> {
         if let Err(error) = self.override_settings(&Settings::default()) {
@@ -123,9 +143,6 @@ impl Scenario {
                 "[settings",
                 "your own store has its own settings file".to_owned(),
             ));
-        }
-        if let Some((name, _)) = self.timeouts.iter().find(|(_, span)| span.0 < 10) {
-            return Some(("[timeouts", format!("{name} must be at least 10ms")));
         }
         Some(("[generator", self.generator.as_ref()?.validation_error()?))
     }
