@@ -16,8 +16,8 @@ use crate::mutant_runner::find_mutant;
 pub struct ScenarioVariation {
     #[command(flatten)]
     size: ScenarioSize,
-    /// Use your own store: a folder with its settings, catalog, promotions and opening hours, or one such file.
-    /// May be repeated, and later ones override earlier ones.
+    /// Use your own store: a lane's data directory, a folder with its settings, catalog, promotions and opening
+    /// hours, or one such file. May be repeated, and later ones override earlier ones.
     #[arg(long, value_name = "PATH")]
     store: Vec<PathBuf>,
     /// Inject the named bug (see `mutants`). Requires a build with `--features failpoints`.

@@ -1,4 +1,5 @@
-//! A real store's settings, catalog, promotions and opening hours, read from the files that it imports.
+//! A real store's settings, catalog, promotions and opening hours, read from the files that it imports or from
+//! a lane's data directory.
 //!
 //! They are applied on top of the simulator's own reference data, which still provides the staff, the customers,
 //! a gift card, a coupon and the items that scripted customers buy. Anything that the simulator has to leave
@@ -14,18 +15,24 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use catalog::{
-    Import, ImportKind, Item, Record, SellingOptions, Settings, TaxCategory, merge_settings,
+    Import, ImportKind, Item, Record, Reference as _, SellingOptions, Settings, TaxCategory,
+    merge_settings,
 };
 use jiff::civil::Date;
+use ledger::StoreView;
 use money::Unit;
 use promotions::PromotionFile;
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
+use storage::OfflineState;
 
 use crate::fixtures::LimitedOffer;
 use crate::random::SimRng;
 use crate::scenario::parse_minute_of_day;
 
+/// The file that identifies a lane's data directory.
+const STATE_FILE: &str = "store.db";
+const ITEMS_PER_READ: usize = 10_000;
 /// The files of a store, in dependency order.
 const FILE_NAMES: [&str; 6] = [
     "settings.toml",
@@ -95,10 +102,18 @@ struct HoursFile {
 }
 
 impl OwnStore {
-    /// Reads folders and single files. Later ones override earlier ones.
+    /// Reads data directories, folders and single files. Later ones override earlier ones.
     pub fn load(paths: &[PathBuf]) -> anyhow::Result<OwnStore> {
         let mut store = OwnStore::default();
         for path in paths {
+            if path.join(STATE_FILE).exists() {
+                let state = OfflineState::open(path)?;
+                store
+                    .read_state(&StoreView::new(state.tables()))
+                    .with_context(|| path.display().to_string())?;
+                continue;
+            }
+
             let mut files = vec![path.clone()];
             if path.is_dir() {
                 files = FILE_NAMES.map(|name| path.join(name)).into();
@@ -106,7 +121,7 @@ impl OwnStore {
                 let names = FILE_NAMES.join(", ");
                 ensure!(
                     !files.is_empty(),
-                    "{} contains none of {names}",
+                    "{} is not a lane's data directory, and contains none of {names}",
                     path.display()
                 );
             }
@@ -126,6 +141,32 @@ impl OwnStore {
         Ok(store)
     }
 
+    /// Reads the reference data that a lane has applied.
+    fn read_state(&mut self, view: &StoreView<'_>) -> anyhow::Result<()> {
+        self.settings = Settings::default();
+        self.read_settings(serde_json::to_value(&*view.settings())?)?;
+
+        for tax in view.taxes()? {
+            self.taxes.insert(tax.id.to_string(), tax);
+        }
+        self.records
+            .extend(view.departments()?.into_iter().map(Record::Department));
+
+        let mut page = view.items_after(None, ITEMS_PER_READ)?;
+        while let Some(last) = page.last() {
+            let next = view.items_after(Some(&last.id), ITEMS_PER_READ)?;
+            self.items
+                .extend(page.into_iter().map(|item| (item.id.to_string(), item)));
+            page = next;
+        }
+
+        if let Some(text) = view.promotions_at(view.version())? {
+            let table: toml::Table = text.parse()?;
+            self.read_promotions(text, &table)?;
+        }
+        Ok(view.check_read_errors()?)
+    }
+
     /// Reads one file, whose kind follows from its content.
     fn read(&mut self, file: &Path) -> anyhow::Result<()> {
         if file.extension().is_some_and(|extension| extension == "csv") {
@@ -143,10 +184,12 @@ impl OwnStore {
     }
 
     fn read_settings(&mut self, mut named: Value) -> anyhow::Result<()> {
+        let defaults = json!(Settings::default());
         for pointer in UNSUPPORTED_SETTINGS {
             let (parent, key) = pointer.rsplit_once('/').unwrap_or_default();
             let parent = named.pointer_mut(parent).and_then(Value::as_object_mut);
-            if parent.and_then(|parent| parent.remove(key)).is_some() {
+            let removed = parent.and_then(|parent| parent.remove(key));
+            if removed.is_some() && removed.as_ref() != defaults.pointer(pointer) {
                 let name = pointer[1..].replace('/', ".");
                 self.notes
                     .push(format!("the setting {name} is not simulated"));
@@ -296,5 +339,32 @@ fn strings_in(value: &toml::Value) -> Vec<String> {
         toml::Value::Array(list) => list.iter().flat_map(strings_in).collect(),
         toml::Value::Table(table) => table.values().flat_map(strings_in).collect(),
         _ => Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use testkit::journals::TestStore;
+
+    use super::*;
+    use crate::{fixtures, scenario};
+
+    #[test]
+    fn reads_the_settings_catalog_and_promotions_of_a_lane() {
+        let scenario = scenario::load_by_name("doorbusters").unwrap().remove(0);
+        let mut lane = TestStore::with_lanes("a");
+        lane.change_records(
+            fixtures::initial_records(&scenario)
+                .into_iter()
+                .filter(|record| !matches!(record, Record::Customer(_) | Record::Employee(_)))
+                .collect(),
+        );
+
+        let mut store = OwnStore::default();
+        store.read_state(&lane.view()).unwrap();
+
+        assert_eq!(store.settings.points, lane.view().settings().points);
+        assert!(store.items.contains_key("TOWELS") && store.taxes.contains_key("standard"));
+        assert_eq!(store.limited_offers.len(), fixtures::LIMITED_OFFERS.len());
     }
 }
