@@ -41,7 +41,7 @@ const OPERATIONS_MAX: u64 = 60;
 const POLLS_MAX: u64 = 3_000;
 /// How long after its end a fault may still delay the recovery from another one.
 const AFTEREFFECTS: Duration = Duration::from_secs(5);
-/// How long after closing time a fault may still be waiting for a lane, at a workload rate of 1 or more.
+/// How long after closing time a fault may still be waiting for a lane.
 const OVERRUN_MAX: Duration = Duration::from_secs(600);
 
 pub struct FaultDriver {
@@ -100,12 +100,11 @@ impl FaultDriver {
             }
             let duration = self.random_duration(self.duration_ms);
             let end = (next + duration).min(self.until);
-            let overrun = OVERRUN_MAX.div_f64(self.store.scenario.workload.rate.min(1.0));
             let injected =
-                tokio::time::timeout_at(self.until + overrun, self.inject(duration, end));
+                tokio::time::timeout_at(self.until + OVERRUN_MAX, self.inject(duration, end));
             if injected.await.is_err() {
                 let message = format!(
-                    "{} was not over {overrun:?} after closing time",
+                    "{} was not over {OVERRUN_MAX:?} after closing time",
                     self.spec.kind
                 );
                 return self

@@ -378,7 +378,8 @@ impl Run {
             "faults have ended; cashiers are finishing their sales",
         );
         close.send_replace(true);
-        let finish_max = FINISH_MAX.mul_f64((FINISH_RATE / self.scenario.workload.rate).max(1.0));
+        let speed = self.scenario.workload.rate.clamp(1.0, FINISH_RATE);
+        let finish_max = FINISH_MAX.mul_f64(FINISH_RATE / speed);
         if timeout(finish_max, join_all(cashiers)).await.is_err() {
             let message = format!("a cashier could not finish a sale within {finish_max:?}");
             self.timeline

@@ -16,7 +16,7 @@ use crate::store::{CrashKind, LaneSlot, Store};
 pub const WARM_UP: Duration = Duration::from_secs(10);
 /// The time from the last receipt until the cashier has reached the wall switch.
 const REACH_SWITCH: Duration = Duration::from_secs(1);
-/// How long the staff waits for a lane's last customer, at a workload rate of 1 or more.
+/// How long the staff waits for a lane's last customer.
 const LAST_CUSTOMER_MAX: Duration = Duration::from_secs(300);
 
 /// Tracks which lanes are open for business.
@@ -68,8 +68,11 @@ pub struct ClosedLane {
 impl ClosedLane {
     /// Turns away new customers, and waits until the current one has been served. The lane keeps running.
     pub async fn close(store: Arc<Store>, slot: Arc<LaneSlot>) -> ClosedLane {
-        let limit = LAST_CUSTOMER_MAX.div_f64(store.scenario.workload.rate.min(1.0));
-        let guard = timeout(limit, store.switches.lock_of(&slot).write_owned()).await;
+        let guard = timeout(
+            LAST_CUSTOMER_MAX,
+            store.switches.lock_of(&slot).write_owned(),
+        )
+        .await;
         let guard = guard.ok();
         ClosedLane { store, slot, guard }
     }

@@ -22,6 +22,7 @@ mod suspend;
 mod takeover;
 
 use std::collections::BTreeMap;
+use std::ops::ControlFlow;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -34,7 +35,7 @@ use model::{
 };
 use money::Quantity;
 use tokio::sync::{Notify, mpsc, watch};
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::baskets;
 use crate::checks::Check;
@@ -53,13 +54,20 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const RESUME_PERMILLE: u64 = 500;
 /// The time between customers on a normal day, in milliseconds.
 const NEXT_CUSTOMER_MS: (u64, u64) = (6_000, 48_000);
+/// The average time that serving a customer takes on a normal day, in milliseconds.
+const SERVICE_MS: f64 = 18_000.0;
 /// The time between scans, in milliseconds. Scans in a burst have no delay.
 const NEXT_ITEM_MS: (u64, u64) = (1_200, 10_800);
 
 pub struct SimCashier {
     store: Arc<Store>,
     slot: Arc<LaneSlot>,
+    /// The random stream of the current customer, so that what happens to one does not change the next.
     rng: SimRng,
+    /// Seeds the stream of each of the lane's own customers.
+    arrivals: SimRng,
+    /// Seeds the stream of each customer from `queue`.
+    visitors: SimRng,
     process: watch::Receiver<Option<SimProcess>>,
     closing: watch::Receiver<bool>,
     /// Is notified when the cashier stops for good, because the run was halted.
@@ -107,6 +115,8 @@ impl SimCashier {
             process: slot.watch_process(),
             store,
             slot,
+            arrivals: rng.fork("arrivals"),
+            visitors: rng.fork("visitors"),
             rng,
             closing,
             halted: Arc::default(),
@@ -154,7 +164,9 @@ impl SimCashier {
             Box::pin(self.serve_recorded(recorded)).await;
         }
         while !*self.closing.borrow() {
-            let visit = self.next_visit().await;
+            let ControlFlow::Continue(visit) = self.next_visit().await else {
+                break;
+            };
             let _in_use = self.store.switches.use_lane(&self.slot).await;
             match visit {
                 Some(Visit::Resume(ticket)) => self.resume(*ticket).await,
@@ -186,21 +198,43 @@ impl SimCashier {
     }
 
     /// Waits for the next customer. Returns a visit if the customer comes from another lane or has a suspend
-    /// ticket, or `None` for an ordinary sale.
-    async fn next_visit(&mut self) -> Option<Visit> {
-        let normal_ms = self.random_delay(NEXT_CUSTOMER_MS);
-        let queue = self.queue.as_mut()?;
+    /// ticket, or `None` for an ordinary sale. Breaks if the store has closed and nobody is about to pay.
+    async fn next_visit(&mut self) -> ControlFlow<(), Option<Visit>> {
+        let mut arrivals = self.arrivals.clone();
+        self.rng = SimRng::new(arrivals.next_u64());
+        let due = Instant::now() + self.arrival_delay();
+
+        let visitor = async {
+            match &mut self.queue {
+                Some(queue) => queue.recv().await,
+                None => std::future::pending().await,
+            }
+        };
+        let closed = async {
+            drop(self.closing.wait_for(|closing| *closing).await);
+            // A customer who is already in the store is still served.
+            if due <= Instant::now() + Duration::from_millis(NEXT_CUSTOMER_MS.1) {
+                std::future::pending::<()>().await;
+            }
+        };
         tokio::select! {
             biased;
-            visit = queue.recv() => return visit,
-            () = sleep(normal_ms) => {}
+            visit = visitor => {
+                self.rng = SimRng::new(self.visitors.next_u64());
+                return ControlFlow::Continue(visit);
+            }
+            () = sleep_until(due) => self.arrivals = arrivals,
+            () = closed => return ControlFlow::Break(()),
         }
-        if self.rng.chance_permille(RESUME_PERMILLE) {
-            let ticket = self.store.customers.take_ticket(&mut self.rng)?;
-            Some(Visit::Resume(Box::new(ticket)))
-        } else {
-            None
+
+        let mut ticket = None;
+        if self.queue.is_some() && self.rng.chance_permille(RESUME_PERMILLE) {
+            ticket = self
+                .store
+                .customers
+                .take_ticket(&mut self.rng.fork("ticket"));
         }
+        ControlFlow::Continue(ticket.map(|ticket| Visit::Resume(Box::new(ticket))))
     }
 
     async fn between_customers(&mut self) {
@@ -230,7 +264,9 @@ impl SimCashier {
         self.reset_cloned_register().await;
         while !*self.closing.borrow() {
             self.ring_up_sale().await;
-            self.pause(NEXT_CUSTOMER_MS).await;
+            if self.next_visit().await.is_break() {
+                break;
+            }
         }
     }
 
@@ -239,15 +275,20 @@ impl SimCashier {
         self.slot.process().map(|p| p.lane.identity().lane)
     }
 
-    /// Picks a random delay from a normal day's range and scales it by the scenario's rate.
-    fn random_delay(&mut self, (from_ms, to_ms): Range) -> Duration {
-        let normal_ms = self.rng.between(from_ms, to_ms) as f64;
+    /// Picks the time until the next customer. Below a rate of 1, serving takes no longer than usual, so the wait
+    /// makes up the difference.
+    fn arrival_delay(&mut self) -> Duration {
+        let normal_ms = self.rng.between(NEXT_CUSTOMER_MS.0, NEXT_CUSTOMER_MS.1) as f64;
         let rate = self.store.scenario.workload.rate;
-        Duration::from_millis((normal_ms / rate) as u64)
+        let idle_ms = (SERVICE_MS / rate - SERVICE_MS).max(0.0);
+        Duration::from_millis((normal_ms / rate + idle_ms) as u64)
     }
 
-    async fn pause(&mut self, normal_ms: Range) {
-        sleep(self.random_delay(normal_ms)).await;
+    /// Pauses within a sale. A high rate shortens the pause, but a low rate does not lengthen it.
+    async fn pause(&mut self, (from_ms, to_ms): Range) {
+        let normal_ms = self.rng.between(from_ms, to_ms) as f64;
+        let speed = self.store.scenario.workload.rate.max(1.0);
+        sleep(Duration::from_millis((normal_ms / speed) as u64)).await;
     }
 
     /// Waits until the lane has received the catalog, which takes a moment after joining.

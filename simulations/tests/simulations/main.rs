@@ -17,3 +17,4 @@ mod traces;
 mod uploads;
 mod verdicts;
 mod vote;
+mod workload;

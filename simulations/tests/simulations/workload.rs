@@ -1,0 +1,37 @@
+//! Checks that the workload does not distort a comparison.
+
+use simulations::{Options, RunReport, scenario, simulate};
+
+fn run(duration: &str, workload: &str) -> RunReport {
+    let text = format!(
+        "name = 'a'\ndescription = 'b'\nlanes = 1\nduration = '{duration}'\n\
+         expect.settles_within = '60s'\n[workload]\nscans = 3\nreturns_permille = 0\n\
+         suspends_permille = 0\nabandoned_carts_permille = 0\n{workload}"
+    );
+    let scenario = scenario::parse("mine.toml", &text).expect("the scenario is valid");
+    let report = simulate(&scenario, 1, Options::default()).expect("the simulation runs");
+    assert!(report.ok, "{:#?}", report.violations);
+    report
+}
+
+#[test]
+fn a_quiet_store_closes_on_time() {
+    let report = run("5s", "rate = 0.01");
+    assert!(report.virtual_ms < 60_000, "{}", report.virtual_ms);
+}
+
+#[test]
+fn extra_work_for_one_customer_does_not_change_the_next() {
+    let totals = |permille: u64| {
+        let report = run(
+            "4s",
+            &format!("rate = 100\ncashier_changes_permille = {permille}"),
+        );
+        Vec::from_iter(
+            report.marks.sales[..4]
+                .iter()
+                .map(|sale| sale.total.clone()),
+        )
+    };
+    assert_eq!(totals(0), totals(1000));
+}
