@@ -335,6 +335,8 @@ card-declined-hint = { $amount } wurden nicht abgebucht. Eine andere Karte oder 
 give-back = Rückgeld
 give-cash-back = Auszahlung
 next-customer = Ersten Artikel des nächsten Kunden scannen
+lane-confirming = Warten auf Bestätigung …
+lane-confirming-hint = Das kann einige Sekunden dauern.
 lane-slow = Kasse ist beschäftigt …
 waiting = { $count ->
     [one] { $count } Scan wartet.

@@ -347,6 +347,8 @@ card-declined-hint = { $amount } was not charged. Try another card, or take anot
 give-back = Change due
 give-cash-back = Cash back
 next-customer = Scan the next customer's first item
+lane-confirming = Waiting for confirmation …
+lane-confirming-hint = This can take a few seconds.
 lane-slow = The register is busy …
 waiting = { $count ->
     [one] { $count } scan is queued.

@@ -338,6 +338,8 @@ card-declined-hint = No se cobraron { $amount }. Pruebe con otra tarjeta u otra 
 give-back = Cambio
 give-cash-back = Retiro de efectivo
 next-customer = Escanee el primer artículo del siguiente cliente
+lane-confirming = Esperando confirmación …
+lane-confirming-hint = Puede tardar unos segundos.
 lane-slow = Caja ocupada …
 waiting = { $count ->
     [one] { $count } lectura en espera.

@@ -338,6 +338,8 @@ card-declined-hint = { $amount } n'ont pas été débités. Essayez une autre ca
 give-back = À rendre
 give-cash-back = Retrait d'espèces
 next-customer = Scannez le premier article du client suivant
+lane-confirming = En attente de confirmation …
+lane-confirming-hint = Cela peut prendre quelques secondes.
 lane-slow = Caisse occupée …
 waiting = { $count ->
     [one] { $count } scan en attente.

@@ -244,7 +244,7 @@ pub struct Scenario {
 pub struct ScenarioExpectations {
     /// How long the store may take to settle after the last fault.
     pub settles_within: Span,
-    /// The longest that a cashier's command may take.
+    /// The longest that a cashier's command may take. A tender, refund or takeover gets at least 3 s.
     #[serde(default = "latency_max")]
     pub latency_max: Span,
     /// The maximum time from losing a leader until the next fact is committed. This applies only when the

@@ -12,6 +12,8 @@ use crate::random::SimRng;
 
 /// The number of recent sales that returns are chosen from.
 const RETURN_WINDOW: usize = 40;
+/// The time that guarantee P2 allows for a tender, a refund or a takeover.
+const TENDER_LATENCY_MAX: Duration = Duration::from_secs(3);
 
 impl Store {
     /// Records that a lane has just responded to a command, and checks that it did so in time.
@@ -23,7 +25,12 @@ impl Store {
             counts.latency_ms_max = counts.latency_ms_max.max(held_ms);
         });
         if !slot.was_stalled_since(sent_at) {
-            let is_late = held > Duration::from_millis(self.scenario.expect.latency_max.0);
+            let mut limit = Duration::from_millis(self.scenario.expect.latency_max.0);
+            if command.awaits_store() {
+                limit = limit.max(TENDER_LATENCY_MAX);
+            }
+
+            let is_late = held > limit;
             let wrong = is_late.then(|| format!("{command:?} blocked for {held:?}"));
             self.timeline.judge(Check::NeverBlocked, &slot.name, wrong);
         }

@@ -1,6 +1,7 @@
 //! Model checks of the escrow protocol and of the store's vote, and tests that the simulator is
 //! deterministic and can fail.
 
+mod answers;
 mod common;
 mod epochs;
 mod escrow;

@@ -280,6 +280,15 @@ pub fn current_notice(c: &Canvas<'_>) -> Option<Notice> {
         ));
     }
     if c.model.is_lane_slow() {
+        let mut sent = c.model.in_flight.iter();
+        if sent.any(|sent| sent.command.awaits_store()) {
+            let message = c.localize("lane-confirming").to_owned();
+            return Some(make_notice(
+                NoticeKind::Info,
+                message,
+                "lane-confirming-hint",
+            ));
+        }
         return Some(make_notice(
             NoticeKind::Info,
             c.localize("lane-slow").to_owned(),

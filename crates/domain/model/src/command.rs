@@ -447,6 +447,20 @@ impl Command {
         matches!(self, Command::Item(item) if !matches!(item, ItemCommand::DismissScan { .. }))
     }
 
+    /// Returns whether the command is a tender, a refund or a takeover. These may wait seconds for an answer from
+    /// the store, whereas a scan may not (guarantee P2).
+    pub fn awaits_store(&self) -> bool {
+        match self {
+            Command::Session(
+                SessionCommand::Approved { command, .. } | SessionCommand::AtRisk { command, .. },
+            ) => command.awaits_store(),
+            Command::Tender(_)
+            | Command::Return(_)
+            | Command::Cart(CartCommand::Resume { .. } | CartCommand::TakeOver { .. }) => true,
+            _ => false,
+        }
+    }
+
     pub fn reason(&self) -> Option<&str> {
         match self {
             Command::Line(LineCommand::SetQuantity {

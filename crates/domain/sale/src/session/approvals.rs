@@ -28,6 +28,11 @@ pub struct OpenApprovalRequest {
 }
 
 impl OpenApprovalRequest {
+    /// Returns the command that an approval executes.
+    pub fn command(&self) -> &Command {
+        &self.command
+    }
+
     /// Creates an approval request. Fails unless the command needs approval and a higher role can give it.
     pub fn new(
         register: &Register,

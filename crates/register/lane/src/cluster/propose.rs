@@ -87,7 +87,7 @@ impl Proposer {
             if self.clock.monotonic_time() >= deadline {
                 return Err(ProposeFailure::NoQuorum);
             }
-            // A handover at closing time must fit within the time that a cashier's command may wait.
+            // A handover at closing time must fit within the time that a scan may wait.
             let elected = status.wait_for(|now| now.leader.is_some() && now.leader != tried);
             tokio::select! {
                 biased;

@@ -118,7 +118,7 @@ impl RegisterTask {
     fn try_decide(
         &mut self,
         snapshot: &StoreSnapshot<'_>,
-        RegisterRequest { input, lookups }: &RegisterRequest,
+        RegisterRequest { input, lookups, .. }: &RegisterRequest,
     ) -> Result<DecideOutcome, LaneProblem> {
         let RegisterTask { parts, books, .. } = self;
         let register = &self.current.register;

@@ -1,6 +1,7 @@
 //! The handle to this lane's register, and the state that the register publishes.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
 use ledger::{AuditAction, Entry, Fact, Seq};
@@ -16,7 +17,7 @@ use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::register::inputs::Input;
-use crate::register::needs::{NeedSources, WAIT_BUDGET};
+use crate::register::needs::{NeedSources, SCAN_WAIT_MAX, TENDER_WAIT_MAX};
 use crate::replication::flush_signal::FlushSignal;
 
 /// The register's current durable state.
@@ -56,6 +57,8 @@ pub struct ReceiptMark {
 pub struct RegisterRequest {
     pub(super) input: Input,
     pub(super) lookups: Lookups,
+    /// How much longer the input may wait for other lanes.
+    pub(super) wait_budget: Duration,
 }
 
 pub(super) enum Reply {
@@ -115,11 +118,16 @@ impl RegisterHandle {
         let closing = || LaneProblem::Unavailable {
             message: self.closing_message(),
         };
+        let wait_budget = if input.awaits_store() {
+            TENDER_WAIT_MAX
+        } else {
+            SCAN_WAIT_MAX
+        };
         let mut request = RegisterRequest {
             input,
             lookups: Lookups::default(),
+            wait_budget,
         };
-        let mut wait_budget = WAIT_BUDGET;
         loop {
             let (reply, answer) = oneshot::channel();
             let sent = self.requests.send((request, reply)).await;
@@ -131,7 +139,7 @@ impl RegisterHandle {
             request = *again;
             let fetched = self
                 .sources
-                .fetch(needs, &mut request.lookups, &mut wait_budget);
+                .fetch(needs, &mut request.lookups, &mut request.wait_budget);
             fetched.await;
         }
     }

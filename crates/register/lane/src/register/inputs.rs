@@ -101,6 +101,15 @@ impl Input {
         }
     }
 
+    /// Returns whether the input executes a command that may wait seconds for the store.
+    pub fn awaits_store(&self) -> bool {
+        match self {
+            Input::Command(request) => request.command.awaits_store(),
+            Input::Approved { open, .. } => open.command().awaits_store(),
+            _ => false,
+        }
+    }
+
     pub fn decide(
         &self,
         register: &Register,

@@ -25,10 +25,12 @@ pub trait Scale: Send + Sync {
     fn weigh(&self) -> BoxFuture<'static, Result<Quantity, String>>;
 }
 
-/// The total time that one command may wait for other lanes. Guarantee P2 allows 100 ms per command, and the
-/// remainder is left for the command's own commit.
-pub const WAIT_BUDGET: Duration = Duration::from_millis(80);
-/// Time spent waiting for the scale or head office counts against [`WAIT_BUDGET`], but only up to this limit.
+/// The total time that a scan may wait for other lanes. Guarantee P2 allows 100 ms, and the remainder is left
+/// for the command's own commit.
+pub const SCAN_WAIT_MAX: Duration = Duration::from_millis(80);
+/// The total time that a tender, refund or takeover may wait for other lanes. Guarantee P2 allows 3 s.
+pub const TENDER_WAIT_MAX: Duration = Duration::from_millis(2_700);
+/// Time spent waiting for the scale or head office counts against [`SCAN_WAIT_MAX`], but only up to this limit.
 const EXTERNAL_WAIT_MAX: Duration = Duration::from_millis(30);
 
 pub struct NeedSources {
@@ -64,9 +66,10 @@ impl NeedSources {
             }
         }
         let charged_max = if reservations.is_empty() {
-            EXTERNAL_WAIT_MAX
+            // However slow head office is, a tender keeps as much time for its reservation as a scan does.
+            wait_budget.saturating_sub(SCAN_WAIT_MAX) + EXTERNAL_WAIT_MAX
         } else {
-            WAIT_BUDGET
+            *wait_budget
         };
         let weight = self.weight(needs.contains(&Need::Weight));
         let (weight, ..) = join5(

@@ -10,7 +10,7 @@ use consensus::RaftStatus;
 use ledger::{
     Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, TableError, Wallet,
 };
-use model::{CartEvent, Event, LimitedResource, Reservation, Share};
+use model::{CartEvent, Event, LimitedResource, Reservation, Share, Shortage};
 use providers::timeout;
 use sale::Lookups;
 
@@ -20,7 +20,12 @@ use crate::{Core, LaneError};
 
 /// The timeout for claiming a share. The claim keeps running after the command has stopped waiting, so that
 /// the share is available when the cashier retries.
-const CLAIM_TIMEOUT: Duration = Duration::from_secs(2);
+const CLAIM_TIMEOUT: Duration = Duration::from_secs(3);
+const CLAIM_RETRY_DELAY: Duration = Duration::from_millis(100);
+/// How long any command may wait for the only voter's own disk.
+const SLOW_DISK_WAIT_MAX: Duration = Duration::from_secs(2);
+/// How long a waiting command gives the store to elect a new leader.
+const ELECTION_WAIT_MAX: Duration = Duration::from_millis(600);
 /// The maximum number of entries per lane that are sent along with a claim.
 const ENTRIES_MAX: usize = 64;
 const ENTRIES_BYTES_MAX: usize = 128 * 1024;
@@ -120,37 +125,10 @@ impl ReservationClient {
             return;
         }
         let began = self.core.clock.monotonic_time();
-        let share_requests: Vec<ShareRequest> = reservations
-            .iter()
-            .map(|reservation| {
-                self.wallet()
-                    .start_request(reservation.clone(), self.now_ms())
-            })
-            .collect();
-        let claim = providers::spawn(self.clone().claim(share_requests));
-        let answered = async {
-            let (index, grants) = claim.await.ok()??;
-            let mut is_short = false;
-            for (reservation, grant) in reservations.into_iter().zip(grants) {
-                if let Some(shortage) = grant.shortage {
-                    failpoints::sometimes!("a reservation is denied");
-                    is_short = true;
-                    lookups.record_shortage(reservation.resource, shortage);
-                }
-            }
-            // If the store reported a shortage, wait until this lane has applied the claim, so that the
-            // register can tell the cashier what is left.
-            self.core
-                .consensus
-                .watch_applied_index()
-                .wait_for(|applied| !is_short || *applied >= index)
-                .await
-                .ok()
-                .map(drop)
-        };
         tokio::select! {
             biased;
-            _ = answered => {}
+            () = self.claim_until(began + limit, reservations, lookups) => {}
+            () = self.wait_until_cut_off() => {}
             () = self.wait_until_overdue(limit) => {
                 failpoints::sometimes!("a command stops waiting for a reservation");
             }
@@ -161,6 +139,75 @@ impl ReservationClient {
             .unwrap_or_else(PoisonError::into_inner);
         *count += 1;
         *waited += self.core.clock.monotonic_time() - began;
+    }
+
+    /// Claims reservations and records their shortages. Until `deadline`, repeats a claim that was refused, as it
+    /// is while a new epoch replays the journals, or whose epoch has ended.
+    async fn claim_until(
+        &self,
+        deadline: Duration,
+        mut wanted: Vec<Reservation>,
+        lookups: &mut Lookups,
+    ) {
+        let core = &self.core;
+        let mut is_retry = false;
+
+        loop {
+            let epoch = core.consensus.newest_epoch();
+            let start = |reservation| self.wallet().start_request(reservation, self.now_ms());
+            let requests = Vec::from_iter(wanted.iter().cloned().map(start));
+            let answer = providers::spawn(self.clone().claim(requests))
+                .await
+                .ok()
+                .flatten();
+
+            if let Some((index, grants)) = answer
+                && core.consensus.newest_epoch() == epoch
+            {
+                let mut is_short = false;
+                for (mut reservation, grant) in std::mem::take(&mut wanted).into_iter().zip(grants)
+                {
+                    let Some(shortage) = grant.shortage else {
+                        continue;
+                    };
+                    if is_retry && shortage == Shortage::Unavailable {
+                        // An earlier attempt may hold the units, in a share that this lane is about to return.
+                        reservation.units -= grant.units;
+                        wanted.push(reservation);
+                    } else {
+                        failpoints::sometimes!("a reservation is denied");
+                        is_short = true;
+                        lookups.record_shortage(reservation.resource, shortage);
+                    }
+                }
+
+                // Once this lane has applied the claim, the register can tell the cashier what is left.
+                if is_short {
+                    let mut applied = core.consensus.watch_applied_index();
+                    drop(applied.wait_for(|applied| *applied >= index).await);
+                }
+            }
+
+            if wanted.is_empty() || core.clock.monotonic_time() + CLAIM_RETRY_DELAY >= deadline {
+                return;
+            }
+            core.clock.sleep(CLAIM_RETRY_DELAY).await;
+            is_retry = true;
+        }
+    }
+
+    /// Completes when this lane has gone offline, and is still offline after the time that an election takes.
+    async fn wait_until_cut_off(&self) {
+        let raft = self.core.consensus.watch_status();
+        let mut offline_for = Duration::ZERO;
+        while offline_for < ELECTION_WAIT_MAX {
+            self.core.clock.sleep(CLAIM_RETRY_DELAY).await;
+            if self.core.is_offline(&raft.borrow()) {
+                offline_for += CLAIM_RETRY_DELAY;
+            } else {
+                offline_for = Duration::ZERO;
+            }
+        }
     }
 
     /// Completes when a command must stop waiting for its claim, which is normally after `limit`.
@@ -178,7 +225,7 @@ impl ReservationClient {
             _ = raft.wait_for(|raft| !is_sole_leader(raft)) => {}
             _ = rejected_writes.wait_for(|writes| *writes > 0),
                 if !failpoints::is("scan-waits-for-full-disk") => {}
-            () = clock.sleep(CLAIM_TIMEOUT.saturating_sub(limit)) => {}
+            () = clock.sleep(SLOW_DISK_WAIT_MAX.saturating_sub(limit)) => {}
         }
     }
 

@@ -1,0 +1,43 @@
+//! Tests of a lane's answers to its cashier while the rest of the store is slow or unreachable.
+
+use crate::common::Workspace;
+
+/// Runs a store with one fault, and returns the cashiers' commands with their responses.
+#[track_caller]
+fn trace(top: &str, bottom: &str) -> String {
+    let workspace = Workspace::new(top, bottom);
+    let mut run = workspace.command("run --scenario mine.toml --seed 1 --verbose");
+    let output = run
+        .env("RUST_LOG", "simulations::cashier=trace")
+        .output()
+        .unwrap();
+
+    let trace = String::from_utf8(output.stdout).unwrap();
+    let errors = String::from_utf8(output.stderr).unwrap();
+    assert!(output.status.success(), "{trace}{errors}");
+    trace
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_slow_link_delays_tenders_and_refunds_but_refuses_none() {
+    for one_way_ms in [50, 250] {
+        let mut bottom = format!(
+            "approvals_max = 0\nrefusals_max = 0\n[[fault]]\nkind = 'slow-link'\nlinks = ['1>2', '2>1']\n\
+             delay_ms = [{one_way_ms}, {one_way_ms}]\nat = '3s'\nduration = '17s'\n"
+        );
+        for (at, action) in [(10, "redeem"), (13, "refund"), (16, "resume")] {
+            bottom += &format!(
+                "[[customer]]\nat = '{at}s'\nlanes = [2]\naction = '{action}'\nresource = 'r-{at}'\nsuccesses = 1\n"
+            );
+        }
+
+        let top = "lanes = 2\nduration = '20s'\nall_tenders = true\n\
+                   workload = { scans = 1, returns_permille = 0, suspends_permille = 0 }";
+        let trace = trace(top, &bottom);
+        assert!(
+            trace.contains("lane-2 Tender(") && !trace.contains("NotConfirmed"),
+            "{trace}"
+        );
+    }
+}
