@@ -263,9 +263,13 @@ impl Allocation {
         }
 
         let rule = match resource {
-            // It is safe for two lanes to resume the same unpaid sale, because each copy still has to be paid
-            // for.
-            LimitedResource::SuspendedSale(_) if demand.worth_minor == 0 => OfflineRule::Accept,
+            // It is safe for two lanes to resume or take over the same unpaid sale, because each copy still
+            // has to be paid for.
+            LimitedResource::SuspendedSale(_) | LimitedResource::OpenSale { .. }
+                if demand.worth_minor == 0 =>
+            {
+                OfflineRule::Accept
+            }
             _ => failpoints::instead(
                 "offer-redeemed-offline",
                 OfflineRule::Accept,
@@ -457,9 +461,10 @@ fn resume_demand(event: &Event) -> Option<Demand> {
         },
     };
 
-    // A sale can hold reservations other than stock before anything is paid. Resuming such a sale twice is
-    // still a risk, so give it a value of at least one minor unit.
-    let least = i64::from(!open.reservations.iter().all(Reservation::is_stock));
+    // Before anything is paid, a sale can have a card payment in flight, or hold reservations other than stock.
+    // Resuming such a sale twice is still a risk, so give it a value of at least one minor unit.
+    let has_card = from.as_ref().is_some_and(|from| from.has_card);
+    let least = i64::from(has_card || !open.reservations.iter().all(Reservation::is_stock));
     let due_back = match open.phase {
         CartPhase::Paying { due, .. } => -due.minor(),
         CartPhase::Selling => 0,

@@ -443,3 +443,35 @@ fn uncounted_cash_is_hidden_from_the_cashier() {
     assert_eq!(lane.register.uncounted.cash_minor, 300);
     assert_eq!(lane.register.redacted().uncounted.cash_minor, 0);
 }
+
+#[test]
+fn an_offline_takeover_needs_a_manager_only_if_the_customer_may_have_paid() {
+    for (sale, has_card, needs_manager) in [
+        ("in 101 7391 / scan book", false, false),
+        ("in 101 7391 / scan book", true, true),
+        ("in 101 7391 / scan book / cash 4", false, true),
+    ] {
+        let mut lane = Lane::after(ADA);
+        lane.is_offline = true;
+        lane.shared.open_sale = Some(model::OpenSale {
+            from: model::TakeoverSource {
+                lane: model::LaneId([2; 16]),
+                number: 2,
+                steps: 4,
+                has_card,
+            },
+            cart: Lane::after(sale).register.cart.unwrap(),
+            card: None,
+        });
+
+        let taken = lane.submit("take over 2");
+        if needs_manager {
+            assert!(
+                matches!(taken, Err(model::Refusal::RiskNeeded { .. })),
+                "{taken:?}"
+            );
+        } else {
+            assert!(taken.is_ok(), "{taken:?}");
+        }
+    }
+}
