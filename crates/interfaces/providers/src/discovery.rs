@@ -19,10 +19,18 @@ pub struct Announcement {
 /// peer's identity.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DiscoveredLane {
+    /// Empty for a lane whose address was configured by hand.
     pub store: String,
     pub peer: PeerId,
     pub lane_name: String,
     pub addresses: Vec<String>,
+}
+
+impl DiscoveredLane {
+    /// Returns whether the lane announced this store, or its store is unknown.
+    pub fn may_belong_to(&self, store: &str) -> bool {
+        self.store.is_empty() || self.store == store
+    }
 }
 
 #[async_trait]

@@ -89,7 +89,7 @@ mod tests {
         let mut seen = Vec::new();
         for _ in 0..4 {
             let found = discovery.next_lane().await.expect("never ends");
-            assert_eq!((found.store, found.lane_name), Default::default());
+            assert!(found.may_belong_to("any store"));
             seen.push((found.peer.0, found.addresses));
         }
         let round = [

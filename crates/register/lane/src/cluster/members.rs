@@ -382,7 +382,7 @@ pub async fn discover_peers(core: Core, discovery: Arc<dyn Discovery>) {
     let store = announced_store_id(&core.identity);
     let contacts = core.address_book;
     while let Some(found) = discovery.next_lane().await {
-        if found.store == store && contacts.add_addresses(&found.peer, &found.addresses) {
+        if found.may_belong_to(&store) && contacts.add_addresses(&found.peer, &found.addresses) {
             tracing::info!(peer = %found.peer, name = found.lane_name, "discovered a peer");
             contacts.save();
         }
