@@ -42,15 +42,29 @@ async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
         )
     })?;
     let pin = super::pin::read(args.pin.pin_file.as_deref())?;
+    let backups = client
+        .backup_status()
+        .await
+        .unwrap_or_default()
+        .destinations;
     let retired = client.retire_lane(lane.lane, &args.manager, &pin.0).await;
     let changes = retired.map_err(super::access::into_user_error)?;
-    let text = format!(
+
+    let mut text = format!(
         "Lane {} ({}) was removed from the store. Its sales still count. If its machine \
          is found, it must join again as a new lane.\n{}",
         lane.number,
         lane.name,
         describe_changes(&changes)
     );
+    let is_its_own =
+        |it: &api::DestinationStatus| it.lane_name == lane.name && it.this_lane == lane.this_lane;
+    if !backups.is_empty() && backups.iter().all(is_its_own) {
+        text.push_str(
+            "\nWarning: no other lane makes backups. Add a destination with `lanemesh backup`.",
+        );
+    }
+
     let json = json!({
         "ok": true,
         "lane": lane.lane,

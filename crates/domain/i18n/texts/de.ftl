@@ -1057,6 +1057,7 @@ import-failed = Die Datei konnte nicht importiert werden. Es wurde nichts geänd
 register-no-response = Diese Kasse ist ausgefallen. Wenn sie wieder läuft, prüfen, ob der Vorgang ausgeführt wurde.
 
 backup-overdue = Keine Sicherung seit dem { $since }. Erstellen Sie eine unter Mehr › Filialleitung › Sicherung.
+backup-retired = Die Kasse, die die Sicherungen erstellt hat, wurde entfernt. Richten Sie sie unter Mehr › Filialleitung › Sicherung neu ein.
 backup-never = Die Filiale hat keine Sicherung. Richten Sie sie unter Mehr › Filialleitung › Sicherung ein.
 backup-absent = Das Laufwerk oder der Ordner wurde nicht gefunden. Prüfen Sie die Verbindung. Wurde das Ziel gelöscht, entfernen Sie es und fügen Sie es neu hinzu.
 backup-full = Das Ziel ist voll. Frühere Sicherungen bleiben erhalten. Schaffen Sie Platz oder wählen Sie ein anderes.

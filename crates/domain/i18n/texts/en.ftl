@@ -1091,6 +1091,7 @@ import-failed = The file could not be imported, and nothing was changed. Check t
 register-no-response = This register is down. When it is back, check whether that went through.
 
 backup-overdue = No backup since { $since }. A manager can make one under More › Manager › Backup.
+backup-retired = The register that made the backups was retired. A manager can set them up again under More › Manager › Backup.
 backup-never = The store has no backup. A manager can set one up under More › Manager › Backup.
 backup-absent = The drive or folder was not found. Check that it is connected. If it was erased, remove it and add it again.
 backup-full = The destination is full. Earlier backups were kept. Free some space or choose another.

@@ -1057,6 +1057,7 @@ import-failed = No se pudo importar el archivo y no se cambió nada. Compruebe q
 register-no-response = Esta caja no funciona. Cuando vuelva, compruebe si se realizó la operación.
 
 backup-overdue = Sin copia de seguridad desde el { $since }. Haga una en Más › Encargado › Copias.
+backup-retired = Se retiró la caja que hacía las copias de seguridad. Configúrelas de nuevo en Más › Encargado › Copias.
 backup-never = La tienda no tiene copia de seguridad. Configúrela en Más › Encargado › Copias.
 backup-absent = No se encontró la unidad o la carpeta. Compruebe que está conectada. Si se borró, quítela y añádala de nuevo.
 backup-full = El destino está lleno. Se conservan las copias anteriores. Libere espacio o elija otro.

@@ -1057,6 +1057,7 @@ import-failed = Le fichier n'a pas pu être importé et rien n'a été modifié.
 register-no-response = Cette caisse est en panne. À son retour, vérifiez si l'opération a abouti.
 
 backup-overdue = Aucune sauvegarde depuis le { $since }. Lancez-en une dans Plus › Direction › Sauvegarde.
+backup-retired = La caisse qui faisait les sauvegardes a été retirée. Reconfigurez-les dans Plus › Direction › Sauvegarde.
 backup-never = Le magasin n'a aucune sauvegarde. Configurez-la dans Plus › Direction › Sauvegarde.
 backup-absent = La clé ou le dossier est introuvable. Vérifiez la connexion. En cas d'effacement, retirez la destination et ajoutez-la de nouveau.
 backup-full = La destination est pleine. Les sauvegardes précédentes sont conservées. Libérez de l'espace ou choisissez-en une autre.

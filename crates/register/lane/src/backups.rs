@@ -110,15 +110,18 @@ fn status(core: &Core) -> Result<BackupStatus, LaneProblem> {
     })
 }
 
-/// Returns a warning if the store has gone three days without a backup.
+/// Returns a warning if the store has retired its last destination, or has gone three days without a backup.
 pub(crate) fn warning(core: &Core) -> Option<String> {
-    if core.backups.media.is_none()
-        || !core
-            .backups
-            .records
-            .borrow()
-            .is_overdue(core.clock.wall_ms())
-    {
+    core.backups.media.as_ref()?;
+    let records = core.backups.records();
+
+    let lanes = core.lanes().ok()?;
+    let retired = lanes.iter().filter(|lane| !lane.is_member());
+    if records.has_lost_destinations(&retired.map(|lane| lane.lane).collect()) {
+        return Some(i18n::backup::RETIRED.localize(core.locale()).to_owned());
+    }
+
+    if !records.is_overdue(core.clock.wall_ms()) {
         return None;
     }
     let locale = core.locale();

@@ -206,6 +206,12 @@ impl BackupRecords {
         peers.map(|(lane, _)| *lane).collect()
     }
 
+    /// Returns whether the store had destinations, but all of them belong to `retired` lanes.
+    pub(super) fn has_lost_destinations(&self, retired: &BTreeSet<LaneId>) -> bool {
+        let holders = self.peers_with_backups();
+        self.targets().is_empty() && !holders.is_empty() && holders.is_subset(retired)
+    }
+
     pub(super) fn add(&mut self, destination: &BackupDestination) {
         if !self.destinations().contains(destination) {
             let destination = destination.clone();
@@ -401,6 +407,22 @@ mod tests {
             Err(Trouble::Full),
         );
         assert!(records.targets()[0].is_due(&on_day(10, "a")) && records.is_overdue(13 * DAY_MS));
+    }
+
+    #[test]
+    fn retiring_the_last_lane_with_a_destination_warns_until_another_is_added() {
+        let [own, peer, other] = [1, 2, 3].map(|id| LaneId([id; 16]));
+        let both = BTreeSet::from([peer, other]);
+        let mut records = BackupRecords::default();
+        assert!(!records.has_lost_destinations(&both));
+
+        records.merge(own, peer, backed_up_on(1));
+        records.merge(own, other, backed_up_on(1));
+        assert!(!records.has_lost_destinations(&BTreeSet::from([peer])));
+        assert!(records.has_lost_destinations(&both));
+
+        records.add(&BackupDestination::HeadOffice);
+        assert!(!records.has_lost_destinations(&both));
     }
 
     #[test]
