@@ -46,6 +46,10 @@ impl Discovery for CombinedDiscovery {
         }
     }
 
+    fn has_lan_address(&self) -> bool {
+        mesh::lan_address().is_some()
+    }
+
     fn unavailable_reason(&self) -> Option<String> {
         match &self.mdns {
             Some(mdns) => mdns.unavailable_reason(),

@@ -649,6 +649,7 @@ register-cannot-save = Diese Kasse kann nichts speichern, weil ihre Festplatte v
 register-disk-problem = Diese Kasse hatte ein Problem mit ihrer Festplatte. Ihre Verkäufe bleiben erhalten. Bleibt diese Meldung, wenden Sie sich an den Support.
 register-disk-repaired = Diese Kasse hat beschädigte Daten auf ihrer Festplatte gefunden und repariert. Passiert das öfter, lassen Sie die Festplatte austauschen.
 register-request-failed = Das hat nicht geklappt. Versuchen Sie es gleich noch einmal. Hilft das nicht, prüfen Sie, ob die anderen Kassen eingeschaltet sind, oder wenden Sie sich an den Support.
+register-no-address = Diese Kasse hat keine Netzwerkadresse. Prüfen Sie Kabel oder WLAN und den Router.
 register-no-discovery = Diese Kasse kann im Netzwerk nicht nach anderen Kassen suchen. Prüfen Sie die Netzwerkverbindung.
 enroll-invalid = Das ist kein Anmeldecode, oder er ist unvollständig. Prüfen Sie ihn und geben Sie ihn erneut ein. Es wurde nichts geändert.
 enroll-loopback = Dieser Code funktioniert nur auf dem Rechner der Zentrale, die anderen Kassen könnten sich nicht verbinden. Bitten Sie die Zentrale um einen Code mit ihrer Netzwerkadresse. Es wurde nichts geändert.

@@ -664,6 +664,7 @@ register-disk-problem = This register had a problem with its disk. Your sales ar
 register-disk-repaired = This register found damaged data on its disk and repaired it. If this keeps happening, have the disk replaced.
     .details = { $reason }
 register-request-failed = That did not work. Try again in a moment. If it keeps failing, check that the other registers are on, or call support.
+register-no-address = This register has no network address. Check its cable or Wi-Fi, and the router.
 register-no-discovery = This register cannot search the network for other registers. Check its network connection.
     .details = { $reason }
 enroll-invalid = This is not an enrollment code, or it is incomplete. Check it and enter it again. Nothing was changed.

@@ -649,6 +649,7 @@ register-cannot-save = Esta caja no puede guardar ventas porque su disco está l
 register-disk-problem = Esta caja ha tenido un problema con su disco. Sus ventas se conservan. Si el mensaje persiste, llame al soporte técnico.
 register-disk-repaired = Esta caja ha encontrado datos dañados en su disco y los ha reparado. Si se repite, haga sustituir el disco.
 register-request-failed = No se ha podido hacer. Inténtelo de nuevo en un momento. Si sigue fallando, compruebe que las demás cajas están encendidas o llame al soporte técnico.
+register-no-address = Esta caja no tiene dirección de red. Revise el cable o el wifi y el router.
 register-no-discovery = Esta caja no puede buscar otras cajas en la red. Revise su conexión.
 enroll-invalid = Este código de alta no es válido o está incompleto. Revíselo e introdúzcalo de nuevo. No se ha cambiado nada.
 enroll-loopback = Este código solo funciona en el equipo de la central, y las demás cajas no podrían conectarse. Pida a la central un código con su dirección de red. No se ha cambiado nada.

@@ -649,6 +649,7 @@ register-cannot-save = Cette caisse ne peut rien enregistrer, car son disque est
 register-disk-problem = Cette caisse a eu un problème de disque. Vos ventes sont conservées. Si ce message persiste, appelez l'assistance.
 register-disk-repaired = Cette caisse a trouvé des données endommagées sur son disque et les a réparées. Si cela se reproduit, faites remplacer le disque.
 register-request-failed = L'opération a échoué. Réessayez dans un instant. Si cela persiste, vérifiez que les autres caisses sont allumées, ou appelez l'assistance.
+register-no-address = Cette caisse n'a pas d'adresse réseau. Vérifiez le câble ou le Wi-Fi, et le routeur.
 register-no-discovery = Cette caisse ne peut pas rechercher les autres caisses sur le réseau. Vérifiez sa connexion.
 enroll-invalid = Ce code d’inscription est incorrect ou incomplet. Vérifiez-le et saisissez-le de nouveau. Rien n’a été modifié.
 enroll-loopback = Ce code ne fonctionne que sur l’ordinateur du siège, et les autres caisses ne pourraient pas se connecter. Demandez au siège un code avec son adresse réseau. Rien n’a été modifié.

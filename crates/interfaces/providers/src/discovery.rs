@@ -42,4 +42,8 @@ pub trait Discovery: Send + Sync + 'static {
     async fn next_lane(&self) -> Option<DiscoveredLane>;
     /// Returns a human-readable reason why discovery does not work on this machine, or `None` if it works.
     fn unavailable_reason(&self) -> Option<String>;
+    /// Returns whether this machine has an address at which another machine could reach it.
+    fn has_lan_address(&self) -> bool {
+        true
+    }
 }

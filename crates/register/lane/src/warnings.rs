@@ -44,7 +44,28 @@ impl WarningSources {
         self.core.time.warning(language.unwrap_or_default())
     }
 
+    /// Whether this machine needs a network address and has none. A store on one machine needs none.
+    fn lacks_address(&self) -> bool {
+        let core = &self.core;
+        if !core.network.connected_peers().is_empty() || self.discovery.has_lan_address() {
+            return false;
+        }
+
+        let lanes = core.lanes().unwrap_or_default();
+        lanes
+            .iter()
+            .any(|lane| lane.is_member() && lane.lane != core.identity.lane)
+    }
+
     fn discovery(&self) -> Option<String> {
+        if self.lacks_address() {
+            return Some(
+                i18n::register::NO_ADDRESS
+                    .localize(self.core.locale())
+                    .to_owned(),
+            );
+        }
+
         let reason = self.discovery.unavailable_reason()?;
         Some(i18n::register::NoDiscovery { reason }.localize(self.core.locale()))
     }

@@ -110,7 +110,15 @@ pub(crate) fn advertised_addresses<'a>(
     if !loopback_wanted && endpoints.iter().any(|endpoint| !endpoint.ip.is_loopback()) {
         endpoints.retain(|endpoint| !endpoint.ip.is_loopback());
     }
-    endpoints.sort_by_key(|endpoint| (endpoint.ip.is_loopback(), endpoint.transport, endpoint.ip));
+    endpoints.sort_by_key(|endpoint| {
+        let is_fallback = matches!(endpoint.ip, IpAddr::V4(ip) if ip.is_link_local());
+        (
+            endpoint.ip.is_loopback(),
+            is_fallback,
+            endpoint.transport,
+            endpoint.ip,
+        )
+    });
     let text = |endpoint: &Endpoint| endpoint.address().to_string();
     endpoints.iter().map(text).collect()
 }
@@ -267,6 +275,11 @@ mod tests {
         check(&all, true, &[outside[0], outside[1], all[0]]);
         check(&all[..1], false, &all[..1]);
         check(&[], false, &[]);
+
+        let fallback = "/ip4/169.254.3.4/tcp/1";
+        let leased = "/ip4/192.168.0.7/tcp/1";
+        check(&[all[0], fallback], false, &[fallback]);
+        check(&[fallback, leased], false, &[leased, fallback]);
     }
 
     #[test]
