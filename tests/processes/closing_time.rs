@@ -175,6 +175,7 @@ async fn any_lanes_work_in_the_morning_without_the_last_lane_to_close() {
                 Refusal::RiskNeeded { .. }
                     | Refusal::Offline { .. }
                     | Refusal::UnknownGiftCard { .. }
+                    | Refusal::CannotCheck { .. }
             );
             assert!(!is_unsure, "lane {number}: {refusal:?}");
             run(lane, "void sale").await;

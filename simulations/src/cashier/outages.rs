@@ -89,6 +89,16 @@ impl SimCashier {
             })
     }
 
+    /// Returns whether a command may concern a customer who is gone. A lane that may be behind does not name them.
+    pub(super) fn needs_lost_customer(&self, command: &Command) -> bool {
+        if let Command::Customer(model::CustomerCommand::SetCustomer { customer }) = command {
+            return self.is_customer_lost(&customer.0);
+        }
+        crate::fixtures::CUSTOMER_IDS
+            .iter()
+            .any(|id| self.is_customer_lost(id))
+    }
+
     /// Returns whether the lane is new or has had a bad sector, and its peers may not have sent the customers yet.
     pub(super) fn may_lack_customers(&self) -> bool {
         let timeline = &self.store.timeline;

@@ -211,7 +211,9 @@ impl SimCashier {
                 {
                     is_card_unknown |= matches!(
                         refusal,
-                        Refusal::UnknownGiftCard { .. } | Refusal::TooManyWrongNumbers { .. }
+                        Refusal::UnknownGiftCard { .. }
+                            | Refusal::CannotCheck { .. }
+                            | Refusal::TooManyWrongNumbers { .. }
                     );
                 }
                 TenderOutcome::Refused(refusal) => return self.report_refusal(&command, &refusal),
@@ -356,6 +358,7 @@ impl SimCashier {
                 Refusal::UnknownGiftCard { .. }
                 | Refusal::InsufficientGiftCardBalance { .. }
                 | Refusal::UnknownCredit { .. }
+                | Refusal::CannotCheck { .. }
                 | Refusal::InsufficientCredit { .. },
             ) => {
                 if let Some(at) = self.store.customers.credit_position(number)

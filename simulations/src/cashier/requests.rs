@@ -78,7 +78,9 @@ impl SimCashier {
     /// Reports an unexpected refusal as a violation.
     pub(super) fn report_refusal(&self, command: &Command, refusal: &Refusal) {
         let is_justified = match refusal {
-            Refusal::CustomersNotSynced => self.may_lack_customers(),
+            Refusal::CustomersNotSynced => {
+                self.may_lack_customers() || self.needs_lost_customer(command)
+            }
             Refusal::UnknownCustomer { customer } => self.is_customer_lost(customer),
             _ => false,
         };
@@ -195,18 +197,27 @@ impl SimCashier {
         }
     }
 
-    /// Unlocks a lane that was shut down, as the cashier who was signed in. A lane that lost its state cannot
-    /// check the PIN until it has the employees again.
+    /// Unlocks a lane that was shut down, as the cashier who was signed in.
     async fn unlock(&mut self) {
-        let employee = self.slot.process().and_then(|process| {
-            let id = process.lane.working_register().cashier?.employee;
-            process.lane.find_employee(&id).is_ok().then_some(id)
-        });
+        let employee = self
+            .slot
+            .process()
+            .and_then(|process| Some(process.lane.working_register().cashier?.employee));
         let mut response = None;
         if let Some(employee) = employee {
             let pin = Pin(fixtures::PIN.to_owned());
             let command = Command::Session(SessionCommand::SignIn { employee, pin });
             response = self.try_send(&CommandRequest { id: None, command }).await;
+        }
+        if let Some(Err(LaneProblem::Refused {
+            refusal: Refusal::WrongPin,
+            ..
+        })) = response
+        {
+            self.report_violation(
+                Check::NeverBlocked,
+                "it called a correct PIN wrong".to_owned(),
+            );
         }
         if !matches!(response, Some(Ok(_))) {
             sleep(RETRY_DELAY).await;

@@ -87,7 +87,7 @@ impl SimCashier {
                 self.store.cost.record_request();
                 (self.store).record_refusal(&self.slot.name, StoreRequest::Refund, &refusal);
             }
-            Err(refusal @ Refusal::UnknownReceipt { .. }) => {
+            Err(refusal @ (Refusal::UnknownReceipt { .. } | Refusal::CannotCheck { .. })) => {
                 self.store.cost.record_request();
                 self.record_if_unreplicated(StoreRequest::Refund, items.at, &held, &refusal);
                 let wrong = items.at.is_covered_by(&held).then(|| {

@@ -124,7 +124,7 @@ impl SimCashier {
                 self.check_resumed_cart(&ticket, &done);
                 self.continue_sale(&ticket.open).await;
             }
-            Err(refusal @ Refusal::UnknownTicket { .. }) => {
+            Err(refusal @ (Refusal::UnknownTicket { .. } | Refusal::CannotCheck { .. })) => {
                 self.reject_ticket(ticket, &held, &refusal)
             }
             Err(refusal) if lacks_reservation(&refusal) => {

@@ -2,7 +2,7 @@
 
 use crate::common::Workspace;
 
-/// Runs a store with one fault, and returns the cashiers' commands with their responses.
+/// Runs a scenario, and returns the cashiers' commands with their responses.
 #[track_caller]
 fn trace(top: &str, bottom: &str) -> String {
     let workspace = Workspace::new(top, bottom);
@@ -39,5 +39,35 @@ fn a_slow_link_delays_tenders_and_refunds_but_refuses_none() {
             trace.contains("lane-2 Tender(") && !trace.contains("NotConfirmed"),
             "{trace}"
         );
+    }
+}
+
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn neither_side_of_a_cut_cable_denies_what_the_other_has_issued() {
+    let top = "lanes = 2\nduration = '30s'\nall_tenders = true\nworkload = { scans = 1 }";
+    let mut bottom = "[[fault]]\nkind = 'isolate-all'\nat = '1ms'\nduration = '29s'\n".to_owned();
+    bottom += "[[fault]]\nkind = 'wan-down'\nat = '1ms'\nduration = '29s'\n";
+    for (at, action, lanes) in [
+        (15, "redeem", [1, 2]),
+        (18, "redeem", [2, 1]),
+        (21, "refund", [1, 2]),
+        (24, "resume", [2, 1]),
+    ] {
+        bottom += &format!(
+            "[[customer]]\nat = '{at}s'\nlanes = {lanes:?}\naction = '{action}'\nresource = 'r-{at}'\n"
+        );
+    }
+
+    let trace = trace(top, &bottom);
+    for (lane, record) in [
+        ("lane-2 ", "Gift card"),
+        ("lane-1 ", "Gift card"),
+        ("lane-2 ", "Receipt"),
+        ("lane-1 ", "Sale"),
+    ] {
+        let answer = format!("CannotCheck {{ what: \"{record}");
+        let is_answer = |line: &str| line.contains(lane) && line.contains(&answer);
+        assert!(trace.lines().any(is_answer), "{lane}{record}: {trace}");
     }
 }

@@ -35,7 +35,7 @@ fn needs_higher_role(refusal: &Refusal) -> bool {
 pub(super) fn handle_refusal(model: &mut Model, command: &Command, refusal: &Refusal) -> bool {
     let is_wrong_pin = matches!(
         refusal,
-        Refusal::WrongPin | Refusal::TooManyWrongPins { .. }
+        Refusal::WrongPin | Refusal::NotReady | Refusal::TooManyWrongPins { .. }
     );
     match command {
         // Another register answered first, and the view reports that answer.

@@ -483,6 +483,7 @@ fn concerns_an_item(refusal: &Refusal) -> bool {
             | Refusal::Offline { .. }
             | Refusal::InUse { .. }
             | Refusal::NotConfirmed { .. }
+            | Refusal::CannotCheck { .. }
             | Refusal::RiskLimit { .. }
             | Refusal::TakenOver { .. }
             | Refusal::CouponNotIssued { .. }

@@ -206,7 +206,7 @@ pub(super) fn apply_reply(
         }
         (
             Err(LaneProblem::Refused {
-                refusal: Refusal::UnknownGiftCard { .. },
+                refusal: Refusal::UnknownGiftCard { .. } | Refusal::CannotCheck { .. },
                 message,
                 hint,
             }),

@@ -63,6 +63,15 @@ pub(super) fn finish_lookup(model: &mut Model, reply: Result<QueryReply, LanePro
             );
             play_sound(model, Sound::Prompt);
         }
+        Err(LaneProblem::Refused {
+            refusal: Refusal::CannotCheck { .. },
+            message,
+            ..
+        }) => {
+            // The code may be a valid gift card, or an item.
+            let reason = format!("{message} {}", scan.reason);
+            record(model, RefusedScan { reason, ..scan });
+        }
         _ => record(model, scan),
     }
 }

@@ -227,6 +227,8 @@ worded! {
         InUse { what: String, lane: u32 },
         InUseBySuspendedSale { what: String, slip: String },
         NotConfirmed { what: String },
+        CannotCheck { what: String },
+        NotReady,
         Offline { what: String },
         RiskNeeded { what: String, amount: Money },
         RiskLimit { what: String, left: Money },

@@ -55,7 +55,12 @@ pub fn has_guessable_code(command: &Command) -> bool {
 }
 
 /// Whether a refusal means that a guessable code was wrong.
-pub fn is_miss(refusal: &Refusal) -> bool {
+pub fn is_miss(refusal: &Refusal, is_tender: bool) -> bool {
+    // Pulling the cable must not lift the limit. The number of a receipt or ticket is no secret.
+    if matches!(refusal, Refusal::CannotCheck { .. }) {
+        return is_tender;
+    }
+
     matches!(
         refusal,
         Refusal::UnknownGiftCard { .. }
@@ -69,6 +74,15 @@ pub fn is_miss(refusal: &Refusal) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_card_that_cannot_be_checked_is_both_a_guess_and_an_outage() {
+        let refusal = Refusal::CannotCheck {
+            what: String::new(),
+        };
+        assert!(is_miss(&refusal, true) && !is_miss(&refusal, false));
+        assert!(crate::outages::outage_reason(&refusal).is_some());
+    }
 
     #[test]
     fn the_wait_ends_a_minute_after_the_first_of_five_misses() {

@@ -14,6 +14,7 @@ mod customers;
 mod edits;
 mod employees;
 mod flight;
+mod freshness;
 mod guesses;
 mod head_office;
 mod history;
@@ -315,9 +316,10 @@ impl Lane {
         guesses
             .check_allowed(now)
             .map_err(|refusal| self.refusal_problem(refusal))?;
+        let is_tender = request.command.awaits_store();
         let answer = self.execute_in_turn(request).await;
         if let Err(LaneProblem::Refused { refusal, .. }) = &answer
-            && guesses::is_miss(refusal)
+            && guesses::is_miss(refusal, is_tender)
         {
             guesses.record_miss(now);
         }
@@ -352,10 +354,14 @@ impl Lane {
                 .refusal_problem(Refusal::BalanceAtOtherStore { what })
                 .into());
         }
-        balance.ok_or_else(|| {
-            let number = entered.to_owned();
-            LookupError::NotFound(self.refusal_problem(Refusal::UnknownGiftCard { number }))
-        })
+        if let Some(balance) = balance {
+            return Ok(balance);
+        }
+
+        let number = entered.to_owned();
+        let unknown = Refusal::UnknownGiftCard { number };
+        self.confirm_missing(&unknown)?;
+        Err(LookupError::NotFound(self.refusal_problem(unknown)))
     }
 
     /// Subscribes to the view that the window displays.

@@ -14,6 +14,10 @@ impl PrintRequestError {
     pub fn localize(&self, locale: Locale) -> String {
         let text = match self {
             PrintRequestError::UnknownReceipt => unprinted::UNKNOWN,
+            PrintRequestError::CannotCheck(receipt) => {
+                let what = i18n::resource::Refund { receipt }.localize(locale);
+                return model::Refusal::CannotCheck { what }.words(locale);
+            }
             PrintRequestError::OtherStore(receipt) => {
                 return unprinted::OtherStore { receipt }.localize(locale);
             }

@@ -212,6 +212,9 @@ pub fn outage_reason(refusal: &Refusal) -> Option<(&str, &'static str)> {
         Refusal::RiskNeeded { what, .. } => (&**what, "it needs a manager while offline"),
         Refusal::RiskLimit { what, .. } => (&**what, "it exceeds the offline risk limit"),
         Refusal::NotConfirmed { what } => (&**what, "the store did not confirm it"),
+        // The name can contain whatever was typed, so it is not logged.
+        Refusal::CannotCheck { .. } => ("an unknown number", "this lane may be behind"),
+        Refusal::CustomersNotSynced => ("an unknown customer", "this lane may be behind"),
         Refusal::OtherStoreUnreachable { what } | Refusal::OtherStoreRiskNeeded { what, .. } => {
             (&**what, "another store did not confirm it")
         }

@@ -21,8 +21,8 @@ use crate::tentative::LaneTables;
 /// Answers store-wide queries. Read errors are reported afterwards by [`StoreView::check_read_errors`] on `store`.
 pub struct LaneQueries<'a> {
     pub store: StoreView<'a>,
-    tables: &'a LaneTables<'a>,
-    sources: Arc<NeedSources>,
+    pub(crate) tables: &'a LaneTables<'a>,
+    pub(crate) sources: Arc<NeedSources>,
     /// A sealed receipt that was asked for, but whose segment is not on this lane.
     pub(crate) unavailable_receipt: Cell<Option<model::ReceiptId>>,
 }
@@ -41,11 +41,6 @@ impl<'a> LaneQueries<'a> {
     /// not applied yet.
     pub fn is_behind(&self) -> bool {
         self.tables.is_behind()
-    }
-
-    /// Whether a customer who was not found may be one that this lane has yet to receive from a peer.
-    pub(crate) fn may_lack_customer(&self, id: &CustomerId) -> bool {
-        !self.is_customer_erased(id) && !self.sources.core.has_synced_customers(&self.store)
     }
 
     /// Looks up a receipt in the state, in this lane's segments, and finally in head office's response.

@@ -516,6 +516,9 @@ impl RegisterTask {
             DecideOutcome::Needs(needs) => {
                 let _ = reply.send(Reply::Needs(Box::new(request), needs));
             }
+            DecideOutcome::Later => {
+                let _ = reply.send(Reply::Later(Box::new(request)));
+            }
             DecideOutcome::Made(events, Some(problem)) if events.is_empty() => {
                 answer(reply, Err(problem));
             }

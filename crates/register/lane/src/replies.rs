@@ -299,8 +299,7 @@ impl Lane {
         let limit = limit.unwrap_or(ROWS_MAX).clamp(1, ROWS_MAX);
         let page = self.query(|queries| queries.store.customer_receipts(customer, after, limit));
         let page = page.map_err(unavailable)?;
-        let page =
-            page.ok_or_else(|| LookupError::NotFound(self.localized_problem(missing::CUSTOMER)))?;
+        let page = page.ok_or_else(|| self.missing_customer(customer))?;
         let mut purchases = Vec::new();
         for id in page {
             let receipt = self.shared.core.any_receipt(&id).await;
@@ -409,7 +408,15 @@ impl Lane {
     ) -> Result<CustomerProfile, LookupError> {
         self.audit_customer_access(vec![number.clone()]).await?;
         let known = self.read_customer_profile(number).map_err(unavailable)?;
-        known.ok_or_else(|| LookupError::NotFound(self.localized_problem(missing::CUSTOMER)))
+        known.ok_or_else(|| self.missing_customer(number))
+    }
+
+    fn missing_customer(&self, number: &CustomerId) -> LookupError {
+        let customer = number.to_string();
+        match self.confirm_missing(&Refusal::UnknownCustomer { customer }) {
+            Ok(()) => LookupError::NotFound(self.localized_problem(missing::CUSTOMER)),
+            Err(problem) => LookupError::Failed(problem),
+        }
     }
 
     /// Searches for customers, unless this lane has none because it has not received them yet.

@@ -208,11 +208,13 @@ impl Lane {
                 .filter(|it| !it.shipped_lines().is_empty());
             Ok(shipped.map(|it| devices::delivery_note_document(&it, &describe, locale)))
         })?;
-        let unknown = || {
+        let Some(note) = note else {
             let number = model::truncate_text(number);
-            self.refusal_problem(Refusal::UnknownTransfer { number })
+            let unknown = Refusal::UnknownTransfer { number };
+            self.confirm_missing(&unknown)?;
+            return Err(self.refusal_problem(unknown));
         };
         let title = i18n::printout::DeliveryNote { number }.localize(locale);
-        Ok((title, note.ok_or_else(unknown)?))
+        Ok((title, note))
     }
 }

@@ -47,8 +47,12 @@ impl SimCashier {
             "begin-manager-access",
             json!({ "employee": "999", "pin": PIN }),
         );
-        let is_wrong =
-            |it: &Refusal| matches!(it, Refusal::WrongPin | Refusal::TooManyWrongPins { .. });
+        let is_wrong = |it: &Refusal| {
+            matches!(
+                it,
+                Refusal::WrongPin | Refusal::NotReady | Refusal::TooManyWrongPins { .. }
+            )
+        };
         if self.try_unless(guess, is_wrong).await {
             self.report_violation(Check::Expected, "an unknown employee got access".to_owned());
         }

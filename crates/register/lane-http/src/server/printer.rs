@@ -174,6 +174,7 @@ pub(super) fn print_error(local: &ServerState, error: &PrintRequestError) -> Api
         | PrintRequestError::NoSuchDocument => StatusCode::NOT_FOUND,
         PrintRequestError::NoPrinter | PrintRequestError::QueueFull => StatusCode::CONFLICT,
         PrintRequestError::NoHeadOffice(_)
+        | PrintRequestError::CannotCheck(_)
         | PrintRequestError::Closing
         | PrintRequestError::Unreadable(_) => StatusCode::SERVICE_UNAVAILABLE,
     };

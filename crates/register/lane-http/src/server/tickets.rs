@@ -8,13 +8,13 @@ use catalog::ResourceKind;
 use devices::{Document, DocumentTitle};
 use i18n::missing;
 use ledger::{ReservationTotals, StoreView};
-use model::{Cart, MaskCodes};
+use model::{Cart, MaskCodes, Refusal};
 use sale::StoreQueries as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::render::{FormatQuery, Rendered, render};
-use super::{ApiError, Json, Route, ServerState, Shared, not_found, unavailable};
+use super::{ApiError, Json, Route, ServerState, Shared, not_found, to_api_error, unavailable};
 
 /// The maximum number of rows in one response.
 const ROWS_MAX: usize = 1000;
@@ -99,8 +99,14 @@ fn find_suspended(local: &ServerState, number: &str) -> Result<Cart, ApiError> {
     let found = local
         .lane
         .query(|queries| Ok(queries.suspended_sale(number)));
-    let missing = || not_found(local, missing::TICKET);
-    found.map_err(unavailable)?.ok_or_else(missing)
+    if let Some(cart) = found.map_err(unavailable)? {
+        return Ok(cart);
+    }
+
+    let slip = number.to_owned();
+    let unknown = Refusal::UnknownTicket { slip };
+    local.lane.confirm_missing(&unknown).map_err(to_api_error)?;
+    Err(not_found(local, missing::TICKET))
 }
 
 fn render_ticket(local: &ServerState, number: &str, open: &Cart) -> Document {

@@ -130,6 +130,8 @@ impl FlightRecorder {
         let kind = match refusal {
             Refusal::OtherStoreRiskNeeded { .. }
             | Refusal::OtherStoreUnreachable { .. }
+            | Refusal::CannotCheck { .. }
+            | Refusal::CustomersNotSynced
             | Refusal::HeadOfficeUnreachable { .. } => None,
             _ => kind_of(command, cart),
         };
@@ -149,6 +151,15 @@ impl FlightRecorder {
             _ => (FlightOutcome::Refused, estimate),
         };
         self.record_request(FlightRequestKey::new(kind, cart, command), minor, outcome);
+    }
+
+    /// Records a lookup that this lane could not answer. A tender that then fails too counts as its retry.
+    pub fn record_refused_lookup(&self, cart: Option<&Cart>) {
+        let key = FlightRequestKey {
+            cart: cart.map(|cart| cart.id),
+            ..FlightRequestKey::default()
+        };
+        self.record_request(key, 0, FlightOutcome::Refused);
     }
 
     /// Records a command if it spent a limited resource. `cart` is from before the command.

@@ -132,9 +132,14 @@ impl Desk<'_> {
     }
 
     fn find(&self, number: &CustomerId) -> Result<api::CustomerProfile, OfficeFault> {
+        if let Some(found) = self.lane.read_customer_profile(number)? {
+            return Ok(found);
+        }
+
         let customer = number.to_string();
-        let found = self.lane.read_customer_profile(number)?;
-        found.ok_or_else(|| self.refuse(Refusal::UnknownCustomer { customer }))
+        let unknown = Refusal::UnknownCustomer { customer };
+        self.lane.confirm_missing(&unknown)?;
+        Err(self.refuse(unknown))
     }
 
     fn check_unused(&self, number: &CustomerId) -> Result<(), OfficeFault> {

@@ -80,6 +80,8 @@ pub trait ReceiptPrinter: Send + Sync {
 #[derive(Debug)]
 pub enum PrintRequestError {
     UnknownReceipt,
+    /// The receipt with this number was not found, but this lane may be behind.
+    CannotCheck(String),
     OtherStore(String),
     NoHeadOffice(String),
     /// The receipt has no such attachment.
@@ -728,7 +730,12 @@ impl Lane {
             (last.detail.training && last.id == id).then(|| SoldReceipt::new(*last))
         });
         let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
-        let found = found.ok_or(PrintRequestError::UnknownReceipt)?;
+        let Some(found) = found else {
+            let receipt = id.clone();
+            self.confirm_missing(&model::Refusal::UnknownReceipt { receipt })
+                .map_err(|_| PrintRequestError::CannotCheck(id))?;
+            return Err(PrintRequestError::UnknownReceipt);
+        };
         Ok((found, Arc::unwrap_or_clone(settings)))
     }
 }

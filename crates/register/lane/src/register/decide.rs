@@ -10,8 +10,10 @@ use model::{
 };
 use sale::{Context, DecideError, Need, price_cart};
 
+use super::handle::CATCH_UP_INTERVAL;
 use super::{CartPricing, RegisterRequest, RegisterTask};
 use crate::CardTerminal;
+use crate::freshness::Freshness;
 use crate::queries::LaneQueries;
 use crate::tentative::LaneTables;
 
@@ -43,6 +45,8 @@ pub enum DecideOutcome {
     Made(Vec<Event>, Option<LaneProblem>),
     /// This data must be fetched before the command can be decided.
     Needs(Vec<Need>),
+    /// The command needs a record that may be among the entries that this lane is receiving.
+    Later,
 }
 
 impl RegisterTask {
@@ -118,7 +122,11 @@ impl RegisterTask {
     fn try_decide(
         &mut self,
         snapshot: &StoreSnapshot<'_>,
-        RegisterRequest { input, lookups, .. }: &RegisterRequest,
+        RegisterRequest {
+            input,
+            lookups,
+            wait_budget,
+        }: &RegisterRequest,
     ) -> Result<DecideOutcome, LaneProblem> {
         let RegisterTask { parts, books, .. } = self;
         let register = &self.current.register;
@@ -173,9 +181,26 @@ impl RegisterTask {
                 DecideOutcome::Made(events, None)
             }
             Err(DecideError::Refused(refusal)) => {
-                let refusal = unless_outdated(refusal, queries, settings);
+                let doubt = queries.doubt(&refusal);
+                if doubt.is_some()
+                    && *wait_budget > CATCH_UP_INTERVAL
+                    && queries.freshness() == Freshness::CatchingUp
+                {
+                    return Ok(DecideOutcome::Later);
+                }
+
+                let mut refusal = doubt.unwrap_or(refusal);
+                let mut events = input.events_of_refusal(register, &refusal, &context);
+                if refusal == Refusal::WrongPin
+                    && events
+                        .iter()
+                        .any(|event| blames_missing_employee(event, queries))
+                {
+                    refusal = Refusal::NotReady;
+                    events.clear();
+                }
+
                 crate::outages::log_refusal(&refusal);
-                let events = input.events_of_refusal(register, &refusal, &context);
                 let problem = LaneProblem::from_refusal(refusal, settings.locale());
                 DecideOutcome::Made(events, Some(problem))
             }
@@ -258,36 +283,9 @@ fn unless_receipt_unavailable(
     Err(DecideError::Refused(Refusal::NotConfirmed { what }))
 }
 
-/// Replaces a refusal that may be wrong, because the lane is still receiving its peers' entries or customers.
-fn unless_outdated(refusal: Refusal, queries: &LaneQueries<'_>, settings: &Settings) -> Refusal {
-    if let Refusal::UnknownCustomer { customer } = &refusal
-        && queries.may_lack_customer(&customer.as_str().into())
-    {
-        return Refusal::CustomersNotSynced;
-    }
-    match missing_resource(&refusal) {
-        Some(what) if queries.is_behind() => Refusal::NotConfirmed {
-            what: what.display_name().localize(settings.locale()),
-        },
-        _ => refusal,
-    }
-}
-
-/// Returns the resource that a refusal reports as missing, if any.
-fn missing_resource(refusal: &Refusal) -> Option<LimitedResource> {
-    match refusal {
-        Refusal::UnknownTicket { slip } => Some(LimitedResource::SuspendedSale(slip.clone())),
-        Refusal::UnknownReceipt { receipt } => {
-            Some(LimitedResource::Refund(receipt.as_str().into()))
-        }
-        Refusal::UnknownGiftCard { number } => {
-            Some(LimitedResource::GiftCard(number.as_str().into()))
-        }
-        Refusal::UnknownCredit { number } => {
-            Some(LimitedResource::StoreCredit(number.as_str().into()))
-        }
-        _ => None,
-    }
+/// Whether an event counts a wrong PIN against an employee whom this lane may not have received yet.
+fn blames_missing_employee(event: &Event, queries: &LaneQueries<'_>) -> bool {
+    matches!(event, Event::Session(SessionEvent::SignInFailed { employee, .. }) if queries.may_lack_employee(employee))
 }
 
 fn unsaved_problem(reason: &crate::LaneError, settings: &Settings) -> LaneProblem {

@@ -20,6 +20,9 @@ use crate::register::inputs::Input;
 use crate::register::needs::{NeedSources, SCAN_WAIT_MAX, TENDER_WAIT_MAX};
 use crate::replication::flush_signal::FlushSignal;
 
+/// How often a command is decided again while this lane catches up. A scan cannot wait this long.
+pub(super) const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
+
 /// The register's current durable state.
 #[derive(Clone, Debug, Default)]
 pub struct RegisterState {
@@ -65,6 +68,8 @@ pub(super) enum Reply {
     Decided(CommandResult),
     /// This data must be fetched before the request can be decided.
     Needs(Box<RegisterRequest>, Vec<Need>),
+    /// The request must be submitted again after [`CATCH_UP_INTERVAL`].
+    Later(Box<RegisterRequest>),
 }
 
 pub(super) type Request = (RegisterRequest, oneshot::Sender<Reply>);
@@ -128,19 +133,28 @@ impl RegisterHandle {
             lookups: Lookups::default(),
             wait_budget,
         };
+        let clock = &self.sources.core.clock;
+        let deadline = clock.monotonic_time() + wait_budget;
+
         loop {
             let (reply, answer) = oneshot::channel();
             let sent = self.requests.send((request, reply)).await;
             sent.map_err(|_| closing())?;
-            let (again, needs) = match answer.await.map_err(|_| closing())? {
+
+            match answer.await.map_err(|_| closing())? {
                 Reply::Decided(answer) => return answer,
-                Reply::Needs(again, needs) => (again, needs),
-            };
-            request = *again;
-            let fetched = self
-                .sources
-                .fetch(needs, &mut request.lookups, &mut request.wait_budget);
-            fetched.await;
+                Reply::Needs(again, needs) => {
+                    request = *again;
+                    self.sources
+                        .fetch(needs, &mut request.lookups, &mut request.wait_budget)
+                        .await;
+                }
+                Reply::Later(again) => {
+                    request = *again;
+                    clock.sleep(CATCH_UP_INTERVAL).await;
+                    request.wait_budget = deadline.saturating_sub(clock.monotonic_time());
+                }
+            }
         }
     }
 

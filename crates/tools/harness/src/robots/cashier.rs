@@ -411,7 +411,7 @@ impl Shift<'_> {
             let response = self.lane.execute(None, sign_in.clone()).await;
             match response {
                 Err(RobotError::Refused {
-                    refusal: Refusal::WrongPin,
+                    refusal: Refusal::NotReady | Refusal::WrongPin,
                     ..
                 }) if tries < SIGN_IN_TRIES => tokio::time::sleep(POLL_INTERVAL).await,
                 Ok(_)
