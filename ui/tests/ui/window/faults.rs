@@ -323,3 +323,15 @@ fn the_title_follows_the_store_name() {
     window.dispatch(Message::Lane(api::Update::View(view)));
     assert!(window.screen.state().checkout.title().ends_with("Quayside"));
 }
+
+#[test]
+fn a_tender_shows_that_it_is_waiting() {
+    let mut window = TestWindow::signed_in();
+    window.play("{10001}");
+    window.handle.update_state(|state| state.is_paused = true);
+    window.play("5.00, F12");
+
+    // Each step advances the window's clock by a quarter of a second.
+    window.screen.run_steps(3);
+    window.assert_shows(&["Waiting for confirmation"]);
+}
