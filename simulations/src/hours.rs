@@ -74,6 +74,10 @@ impl OpeningHours {
                 .switches
                 .pass_night(first_morning + DAY * day)
                 .await;
+            for (lane, _) in &self.off {
+                self.store.openings.record_closed(&lane.slot);
+            }
+            self.store.liveness.begin_morning();
         }
         let all = self.off.iter().map(|(lane, _)| lane.slot.clone());
         self.open_in_random_order(all.collect()).await;

@@ -28,7 +28,7 @@ use tokio::time::{Instant, timeout};
 use wire::LaneContact;
 
 use crate::accounts::Accounts;
-use crate::checks::{Admission, Check, CloneStatus, History, LivenessTracker, LostLane};
+use crate::checks::{Admission, Check, CloneStatus, History, LivenessTracker, LostLane, Openings};
 use crate::clock::SimClock;
 use crate::cost::CostLog;
 use crate::customers::Customers;
@@ -159,6 +159,7 @@ pub struct Store {
     pub(crate) shelf: crate::shelf::Shelf,
     /// Tracks which lanes must be able to commit.
     pub liveness: LivenessTracker,
+    pub(crate) openings: Openings,
     /// The redemptions of limited promotions.
     pub redemptions: RedemptionLog,
     /// The balances and payouts of limited resources, as customers observed them.
@@ -257,6 +258,7 @@ impl Store {
             customers: Customers::default(),
             shelf: crate::shelf::Shelf::default(),
             liveness: LivenessTracker::default(),
+            openings: Openings::default(),
             redemptions: RedemptionLog::default(),
             accounts: Arc::new(Accounts::new(scenario)),
             cost: CostLog::default(),
@@ -846,6 +848,7 @@ impl Store {
         }
         self.timeline.record_judged(Check::Starts, 1);
         self.timeline.record_event(&slot.name, "closes");
+        self.openings.record_closed(slot);
         self.update_counters(|counts| counts.restarts += 1);
         let closing = process.run_in_process(async |lane: Lane| lane.close().await);
         let closed = timeout(CLOSE_MAX, closing).await;

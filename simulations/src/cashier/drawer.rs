@@ -215,6 +215,7 @@ impl SimCashier {
     /// Has a manager close the business day and run the Z report, then has a supervisor open the next day.
     async fn start_next_day(&mut self) {
         if self.cash.days > 0 {
+            self.store.openings.record_day_closed(&self.slot);
             self.expect_approved(
                 fixtures::MANAGER_ID,
                 Command::Drawer(DrawerCommand::CloseDay),

@@ -52,6 +52,14 @@ impl SimCashier {
     pub(super) fn check_outage_is_real(&self, command: &Command, refusal: &Refusal) {
         let store = &self.store;
         let timeline = &self.store.timeline;
+
+        // A store that commits without one of its lanes grants only what its settings and the daily limit allow.
+        if matches!(refusal, Refusal::RiskLimit { .. } | Refusal::Offline { .. })
+            && store.is_in_doubt()
+        {
+            return;
+        }
+
         let is_quiet = !timeline.had_fault_within_ms(RECOVERY_MS)
             && store.lost_lanes().is_empty()
             && store.clone_statuses().is_empty();

@@ -9,7 +9,7 @@ use model::{BusinessDay, CartEvent, Demand, Event, LimitedResource, Reservation,
 
 use super::SimCashier;
 use crate::accounts::TrackedResource;
-use crate::checks::Check;
+use crate::checks::{Check, misses_a_lane};
 use crate::fixtures::limited_offers;
 use crate::scenario::Cents;
 
@@ -74,9 +74,12 @@ impl SimCashier {
         for demand in &risk.taken {
             self.risks.push((risk.day, demand.clone()));
             let kind = demand.reservation.resource.kind();
-            // A manager who continues without a lane accepts a risk of any kind.
+            let scenario = &self.store.scenario;
+            // A manager who continues without a lane accepts a risk of any kind, until that lane is back. So does a
+            // store that opens without a lane, unless its settings refuse risks.
             let is_forced = !self.store.missing_lanes().is_empty();
-            if is_forced || self.store.scenario.allows_risk(kind) {
+            let accepts_doubt = is_forced || scenario.allows_risk(ResourceKind::StoredValue);
+            if scenario.allows_risk(kind) || (accepts_doubt && self.store.is_in_doubt()) {
                 self.excuse(&demand.reservation);
                 // A sale that is resumed twice also spends its tenders twice.
                 if kind == ResourceKind::Sale {
@@ -92,7 +95,12 @@ impl SimCashier {
             let shares = drawn.iter().map(|share| &share.reservation);
             let shares = shares.filter(|it| it.resource == demand.reservation.resource);
             let is_granted = shares.map(|it| it.units).sum::<i64>() >= demand.reservation.units;
-            if !is_harmless && !is_granted {
+            let must_refuse = kind == ResourceKind::StoredValue
+                && self
+                    .slot
+                    .process()
+                    .is_some_and(|it| misses_a_lane(&it.lane));
+            if must_refuse || !(is_harmless || is_granted) {
                 let message = format!("it risked {demand:?}, which the settings forbid");
                 self.report_violation(Check::NeverOverspent, message);
             }

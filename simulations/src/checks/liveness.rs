@@ -67,7 +67,7 @@ pub(super) fn applied_seq(lane: &lane::Lane) -> u64 {
     record.ok().flatten().map_or(0, |it| it.head.next_seq - 1)
 }
 
-/// Returns whether a manager has started a newer epoch on the other side of a partition. The lane must then stop
+/// Returns whether a lane has started a newer epoch on the other side of a partition. The lane must then stop
 /// committing as soon as it hears of that epoch, and cannot join it until the partition has healed.
 fn is_cut_off_from_newer_epoch(store: &Store, slot: &LaneSlot, applied_index: u64) -> bool {
     let mut newer = store.running_lanes();
@@ -210,6 +210,11 @@ impl Obligations {
 }
 
 impl LivenessTracker {
+    /// Requires the lanes that are switched on next to commit among themselves.
+    pub fn begin_morning(&self) {
+        self.with(|obligations| obligations.model.begin_morning());
+    }
+
     fn with<T>(&self, read: impl FnOnce(&mut Obligations) -> T) -> T {
         read(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
     }

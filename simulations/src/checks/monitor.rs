@@ -143,6 +143,7 @@ impl Monitor {
                 (store.timeline).judge(Check::Money, &slot.name, wrong.into_iter().next());
             }
         }
+        store.openings.poll(store);
         self.stalls.poll(store);
         let timestamps = std::mem::take(&mut self.timestamps.judged);
         (store.timeline).record_judged(Check::CausalTimestamps, timestamps);

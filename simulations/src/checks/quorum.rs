@@ -8,6 +8,7 @@
 //! - The lanes lost since the store was last steady are a strict minority of the voters that it had then.
 //! - The group has no contact with any other lane, and has already committed since the last change. This
 //!   covers new epochs, and failures that happened to spare the voters.
+//! - The group includes every running lane, and since the night no lane has stopped and no link has been cut.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -108,6 +109,8 @@ pub struct QuorumModel {
     /// When the group or its contacts last changed.
     changed_at: Option<Instant>,
     contacts: LaneSet,
+    /// Whether nothing has happened since the night, except that lanes were switched on.
+    is_morning: bool,
 }
 
 impl QuorumModel {
@@ -117,6 +120,13 @@ impl QuorumModel {
             electorate,
             ..QuorumModel::default()
         }
+    }
+
+    /// Records that every lane has been off for a night.
+    pub fn begin_morning(&mut self) {
+        self.is_morning = true;
+        // The voters of the evening say nothing about how many lanes the store can lose today.
+        self.steady.clear();
     }
 
     /// Returns the state that was observed last.
@@ -132,6 +142,8 @@ impl QuorumModel {
         is_committing: impl Fn(&usize) -> bool,
     ) -> &LaneSet {
         self.release_votes_of_closed_lanes(&health);
+        self.is_morning &= self.health.running.is_subset(&health.running) && health.cut.is_empty();
+
         let groups = health.groups();
         let required = groups.iter().find(|it| self.must_commit(it, &health));
         let is_working = |group: &&LaneSet| {
@@ -191,6 +203,10 @@ impl QuorumModel {
     }
 
     fn must_commit(&self, group: &LaneSet, health: &StoreHealth) -> bool {
+        if self.is_morning && *group == health.running {
+            return true;
+        }
+
         // A lane that has just made contact may get a vote at any moment.
         let missing = &(&self.electorate | &health.in_contact_with(group)) - group;
         let at_risk = &(&missing | &self.lost) | &health.relayed_in(group);
@@ -204,7 +220,7 @@ mod tests {
 
     /// Runs steps of the form (seconds, lanes, expected group). There is one character per lane: `+` is
     /// healthy, `*` is healthy and has committed, `?` is recovering, `x` is dead and `z` closed cleanly. Cut
-    /// links follow, such as `13`.
+    /// links follow, such as `13`. After a night, every lane is a `-`.
     async fn check(steps: &[(u64, &str, &[usize])]) {
         let mut model = QuorumModel::new((1..=steps[0].1.len()).collect());
         for (seconds, text, expected) in steps {
@@ -228,6 +244,9 @@ mod tests {
                 let group = model.observe(health.clone(), |lane| with("*").contains(lane));
                 assert!(group.iter().eq(*expected), "{text}: {group:?} in {steps:?}");
                 tokio::time::advance(Duration::from_secs(1)).await;
+            }
+            if lanes.contains('-') {
+                model.begin_morning();
             }
         }
     }
@@ -286,6 +305,20 @@ mod tests {
             (1, "++z", &[1, 2]),
         ])
         .await;
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn lanes_that_reach_each_other_at_opening_must_commit() {
+        let night = (1, "---", &[][..]);
+        check(&[
+            THREE,
+            night,
+            (1, "+xx", &[1]),
+            (1, "+?x", &[]),
+            (1, "++x", &[1, 2]),
+        ])
+        .await;
+        check(&[THREE, night, (1, "++x", &[1, 2]), (1, "+xx", &[])]).await;
     }
 
     #[tokio::test(start_paused = true)]

@@ -37,6 +37,7 @@ impl Store {
     }
 
     pub fn record_sale(&self, lane_name: &str, acknowledged: AcknowledgedSale) {
+        self.openings.record_sale(lane_name);
         self.timeline.record_sale(lane_name, &acknowledged.receipt);
         let is_copy = self.clones().iter().any(|copy| copy.name == lane_name);
         let is_sole =

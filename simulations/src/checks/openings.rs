@@ -1,0 +1,116 @@
+//! Checks that a store continues without a lane only if it is opening, or if a manager or a repair decided to.
+//!
+//! A lane is *opening* from the time that it shuts down cleanly, closes its day or spends a night switched off, until
+//! it works again in a store that misses no lane. A minority that is cut off from selling lanes is not opening.
+
+use std::collections::BTreeSet;
+use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use lane::Lane;
+use ledger::{Epoch, StoreView};
+use tokio::time::Instant;
+
+use super::Check;
+use crate::store::{LanePhase, LaneSlot, Store};
+
+/// How long the lanes may take to start an epoch, or to learn that the last missing lane has returned.
+const TRANSITION_TIME: Duration = Duration::from_secs(10);
+
+/// Tracks which lanes are opening, and whether the store is in doubt about an absent lane.
+#[derive(Default)]
+pub struct Openings(Mutex<Inner>);
+
+#[derive(Default)]
+struct Inner {
+    /// The names of the lanes that are opening.
+    opening: BTreeSet<String>,
+    /// The names of the lanes that have made no sale since they closed their day.
+    day_closed: BTreeSet<String>,
+    /// When an opening lane was last seen running.
+    opening_at: Option<Instant>,
+    /// When a lane was last seen to miss another one.
+    doubted_at: Option<Instant>,
+    /// The epochs that have been seen to miss a lane.
+    judged: BTreeSet<Epoch>,
+}
+
+fn epoch_of(lane: &Lane) -> Epoch {
+    Epoch::of(lane.raft_status().applied)
+}
+
+/// Returns whether a lane's state lists an absent lane that may have granted something.
+pub fn misses_a_lane(lane: &Lane) -> bool {
+    if epoch_of(lane) == Epoch::FIRST {
+        return false;
+    }
+
+    let missing = lane.read_committed(|tables| StoreView::new(tables).missing_lanes());
+    missing.is_ok_and(|missing| !missing.is_empty())
+}
+
+fn is_recent(at: Option<Instant>) -> bool {
+    at.is_some_and(|at| at.elapsed() < TRANSITION_TIME)
+}
+
+impl Openings {
+    fn lock(&self) -> MutexGuard<'_, Inner> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Records that a lane is shutting down cleanly, or has been off for a night.
+    pub fn record_closed(&self, slot: &LaneSlot) {
+        self.lock().opening.insert(slot.name.clone());
+    }
+
+    pub fn record_day_closed(&self, slot: &LaneSlot) {
+        self.record_closed(slot);
+        self.lock().day_closed.insert(slot.name.clone());
+    }
+
+    pub fn record_sale(&self, lane_name: &str) {
+        self.lock().day_closed.remove(lane_name);
+    }
+
+    pub(super) fn poll(&self, store: &Store) {
+        let mut inner = self.lock();
+        let mut unjudged = Vec::new();
+        for (slot, process) in store.running_lanes() {
+            if inner.opening.contains(&slot.name) {
+                inner.opening_at = Some(Instant::now());
+            }
+
+            let has_started = matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= TRANSITION_TIME);
+            let is_working = has_started && process.lane.raft_status().has_quorum;
+            if misses_a_lane(&process.lane) {
+                inner.doubted_at = Some(Instant::now());
+                let epoch = epoch_of(&process.lane);
+                if inner.judged.insert(epoch) {
+                    unjudged.push((slot, epoch));
+                }
+            } else if is_working && !inner.day_closed.contains(&slot.name) {
+                inner.opening.remove(&slot.name);
+            }
+        }
+
+        let is_allowed = is_recent(inner.opening_at) || !store.missing_lanes().is_empty();
+        for (slot, epoch) in unjudged {
+            let wrong = (!is_allowed).then(|| {
+                format!("epoch {epoch} continues without a lane, although no lane was opening")
+            });
+            store.timeline.judge(Check::Recovers, &slot.name, wrong);
+        }
+    }
+}
+
+impl Store {
+    /// Returns whether a running lane misses another one, or did so a moment ago. Grants are then at a capped risk.
+    pub(crate) fn is_in_doubt(&self) -> bool {
+        let doubted_at = self.openings.lock().doubted_at;
+        let running = self.running_lanes();
+        is_recent(doubted_at)
+            || running
+                .iter()
+                .any(|(_, process)| misses_a_lane(&process.lane))
+    }
+}
