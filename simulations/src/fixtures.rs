@@ -42,6 +42,8 @@ pub const CONTESTED_ITEM: &str = "ERRAND-LAMP";
 pub const SHIPPED_ITEM: &str = "ERRAND-CRATE";
 /// The item of which errands receive only one. Nobody returns it with a receipt.
 pub const RARE_ITEM: &str = "ERRAND-VASE";
+/// The item that errands receive at varying costs.
+pub const DELIVERED_ITEM: &str = "ERRAND-COFFEE";
 
 /// The items sold by the unit, as (item id, price in cents, tax category).
 const UNIT_ITEMS: [(&str, i64, &str); 10] = [
@@ -468,6 +470,12 @@ pub fn initial_records(scenario: &Scenario) -> Vec<Record> {
         .contains(&crate::scenario::Errand::LastUnit)
     {
         records.push(Record::Item(item(RARE_ITEM, 700, "none")));
+    }
+    if scenario
+        .errands
+        .contains(&crate::scenario::Errand::Delivery)
+    {
+        records.push(Record::Item(item(DELIVERED_ITEM, 950, "none")));
     }
     records.extend(CUSTOMER_IDS.map(customer));
     if let Some(own) = &scenario.own_store {

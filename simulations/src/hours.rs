@@ -2,7 +2,8 @@
 //!
 //! Each morning, a random subset of the lanes opens in random order. The store then trades for the scenario's
 //! `duration`, during which its faults are injected and lanes may close early or open late. In the evening,
-//! the lanes close in random order. The days start 24 virtual hours apart, and the nights cost no CPU time.
+//! the lanes close in random order, with or without End of day. The days start 24 virtual hours apart, and the
+//! nights cost no CPU time.
 //!
 //! On the first day all lanes are open, because they have just joined. After the last night, all lanes are
 //! switched on for the final checks.
@@ -14,10 +15,11 @@ use futures::future::join_all;
 use tokio::sync::mpsc::UnboundedSender;
 use tokio::time::{Instant, sleep, sleep_until};
 
+use crate::checks::END_OF_DAY;
 use crate::faults::spawn_faults;
 use crate::random::SimRng;
 use crate::scenario::{FaultKind, HoursSpec};
-use crate::store::{LaneSlot, Store};
+use crate::store::{CrashKind, LaneSlot, Store};
 use crate::switches::{ClosedLane, WARM_UP};
 use crate::timeline::InjectedFault;
 
@@ -78,6 +80,7 @@ impl OpeningHours {
                 self.store.openings.record_closed(&lane.slot);
             }
             self.store.liveness.begin_morning();
+            self.store.nights.begin_morning();
         }
         let all = self.off.iter().map(|(lane, _)| lane.slot.clone());
         self.open_in_random_order(all.collect()).await;
@@ -152,16 +155,29 @@ impl OpeningHours {
         for lane in closed {
             let delay = Duration::from_millis(self.rng.between(0, overlap_ms));
             let at_wall = self.rng.chance_permille(self.spec.wall_switches_permille);
-            let kind = if at_wall {
-                FaultKind::WallSwitch
+            let ends_day = self.rng.chance_permille(self.spec.end_of_day_permille);
+            let kind = if ends_day {
+                END_OF_DAY.to_owned()
+            } else if at_wall {
+                FaultKind::WallSwitch.name()
             } else {
-                FaultKind::SwitchOff
+                FaultKind::SwitchOff.name()
             };
             let store = self.store.clone();
             shutdowns.push(async move {
                 sleep(delay).await;
                 let fault_id = begin_fault(&store, kind, vec![lane.slot.number()]);
+                if ends_day {
+                    lane.end_day().await;
+                }
+                store.nights.record_closing(&store, &lane.slot);
+
+                // A fault must not start the lane again, or leave it running overnight.
+                lane.slot.set_away(true);
                 lane.switch_off(at_wall).await;
+                if !lane.slot.is_off() {
+                    store.kill_lane(&lane.slot, CrashKind::PowerCut);
+                }
                 (Instant::now(), (lane, fault_id))
             });
         }
@@ -173,6 +189,7 @@ impl OpeningHours {
     async fn switch_on(&mut self, slot: &LaneSlot) {
         if let Some(position) = self.position_in_off(slot) {
             let (lane, fault_id) = self.off.remove(position);
+            slot.set_away(false);
             lane.switch_on().await;
             self.store.timeline.end_fault(fault_id);
         }
@@ -206,7 +223,7 @@ impl OpeningHours {
             .then(|| {
                 self.store.timeline.record_event("wan", "is down");
                 self.store.office.cut_wan();
-                begin_fault(&self.store, FaultKind::WanDown, Vec::new())
+                begin_fault(&self.store, FaultKind::WanDown.name(), Vec::new())
             })
     }
 
@@ -219,9 +236,9 @@ impl OpeningHours {
     }
 }
 
-fn begin_fault(store: &Store, kind: FaultKind, lanes: Vec<usize>) -> usize {
+fn begin_fault(store: &Store, kind: String, lanes: Vec<usize>) -> usize {
     store.timeline.begin_fault(InjectedFault {
-        kind: kind.name(),
+        kind,
         lanes,
         ..InjectedFault::default()
     })

@@ -257,6 +257,13 @@ pub const MUTANTS: &[Mutant] = &[
     )
     .caught_by_seed(3),
     mutant(
+        "replay-forgets-costs",
+        "three-nights",
+        10,
+        12,
+        "a new epoch leaves the sales that it replays out of the cost of sales",
+    ),
+    mutant(
         "missing-lane-risk-not-capped",
         "two-epochs",
         50,
@@ -1038,6 +1045,7 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::Stock, "stock-skips-a-line"),
     (Check::Drawer, "change-stays-in-drawer"),
     (Check::HqStatus, "hq-lag-hidden"),
+    (Check::NightChangesNothing, "replay-forgets-costs"),
     (Check::NeverBlocked, "sale-waits-for-quorum"),
     (Check::ClaimedOnce, "ticket-not-used-up"),
     (Check::ReturnedOnce, "seal-forgets-returns"),

@@ -23,6 +23,8 @@ struct ShelfItem {
     delivery: Option<ShelfWork>,
     sales: Vec<(SaleKey, ObservedResponse)>,
     counts: Vec<ShelfWork>,
+    /// The deliveries of an item that is never counted, in thousandths, by the id of the command.
+    restocks: BTreeMap<String, i64>,
 }
 
 /// A delivery or a count.
@@ -93,7 +95,11 @@ impl ShelfItem {
             count.or(delivery).map_or(0, |it| it.milli) + later.map(|(_, milli)| milli).sum::<i64>()
         };
         let last = counts.last().copied();
-        let milli = from_count(last);
+        let restocks = self
+            .restocks
+            .iter()
+            .filter(|(request, _)| requests.contains(*request));
+        let milli = from_count(last) + restocks.map(|(_, milli)| milli).sum::<i64>();
         let is_racing = |count: &ShelfWork| {
             let others = self.sales.iter().map(|(_, observed)| observed);
             let mut others = others.chain(delivery.map(|it| &it.observed));
@@ -175,6 +181,13 @@ impl Shelf {
             item.milli += milli;
             item.delivery = Some(work);
         }
+    }
+
+    /// Records that a cashier is about to enter one of many deliveries of an item that is never counted.
+    pub fn restock(&self, item: &str, milli: i64, request: String) {
+        let mut items = self.items();
+        let item = items.entry(item.to_owned()).or_default();
+        item.restocks.insert(request, milli);
     }
 
     /// Records that a lane has executed `request`. Its id is `executed` if it had to be approved again.

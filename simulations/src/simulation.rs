@@ -77,6 +77,7 @@ pub struct RunReport {
     pub virtual_ms: u64,
     pub lanes: usize,
     pub sales: u64,
+    pub nights: u64,
     pub commands: u64,
     /// The highest latency of a cashier's command, in virtual milliseconds.
     pub latency_ms_max: u64,
@@ -647,6 +648,7 @@ impl Run {
             virtual_ms: self.timeline.elapsed_ms(),
             lanes,
             sales: self.store.sale_count() + sales_in_chain,
+            nights: self.store.nights.count(),
             commands,
             latency_ms_max,
             stalled_ms_max,

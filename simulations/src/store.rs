@@ -28,7 +28,9 @@ use tokio::time::{Instant, timeout};
 use wire::LaneContact;
 
 use crate::accounts::Accounts;
-use crate::checks::{Admission, Check, CloneStatus, History, LivenessTracker, LostLane, Openings};
+use crate::checks::{
+    Admission, Check, CloneStatus, History, LivenessTracker, LostLane, Nights, Openings,
+};
 use crate::clock::SimClock;
 use crate::cost::CostLog;
 use crate::customers::Customers;
@@ -160,6 +162,7 @@ pub struct Store {
     /// Tracks which lanes must be able to commit.
     pub liveness: LivenessTracker,
     pub(crate) openings: Openings,
+    pub(crate) nights: Nights,
     /// The redemptions of limited promotions.
     pub redemptions: RedemptionLog,
     /// The balances and payouts of limited resources, as customers observed them.
@@ -259,6 +262,7 @@ impl Store {
             shelf: crate::shelf::Shelf::default(),
             liveness: LivenessTracker::default(),
             openings: Openings::default(),
+            nights: Nights::default(),
             redemptions: RedemptionLog::default(),
             accounts: Arc::new(Accounts::new(scenario)),
             cost: CostLog::default(),
@@ -442,6 +446,11 @@ impl Store {
     pub async fn create_first_lane(self: &Arc<Self>) -> anyhow::Result<Arc<LaneSlot>> {
         let slot = self.new_slot();
         let random = SimRandom::new(self.rng.fork("first lane"));
+        let hq = if self.scenario.standalone {
+            None
+        } else {
+            Some(ledger::StoreEnrollment::after(None, "simulated".to_owned()))
+        };
         let identity = Identity {
             format: 1,
             store: self.id,
@@ -450,7 +459,7 @@ impl Store {
             lane_name: slot.name.clone(),
             number: 1,
             node: 1,
-            hq: Some(ledger::StoreEnrollment::after(None, "simulated".to_owned())),
+            hq,
             founding: true,
         };
         let setup_process = self.executor.new_process(|| {});

@@ -61,6 +61,7 @@ pub struct SweepRow {
     pub scenario: String,
     pub seeds: u64,
     pub virtual_hours: f64,
+    pub nights: u64,
     pub sales: u64,
     pub commands: u64,
     pub kills: u64,
@@ -92,6 +93,7 @@ impl SweepRow {
         self.seeds += 1;
         self.virtual_hours += report.virtual_ms as f64 / 3_600_000.0;
         self.sales += report.sales;
+        self.nights += report.nights;
         self.commands += report.commands;
         self.kills += report.kills;
         self.latency_ms_max = self.latency_ms_max.max(report.latency_ms_max);

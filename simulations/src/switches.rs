@@ -3,7 +3,7 @@
 //! Unlike a crash, switching off waits until the lane's current customer has been served. The lane then gets
 //! no customers until [`WARM_UP`] after it is switched on again.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -16,6 +16,8 @@ use crate::store::{CrashKind, LaneSlot, Store};
 pub const WARM_UP: Duration = Duration::from_secs(10);
 /// The time from the last receipt until the cashier has reached the wall switch.
 const REACH_SWITCH: Duration = Duration::from_secs(1);
+/// The time that the staff spends on the Z report and the cash after End of day.
+const PUT_CASH_AWAY: Duration = Duration::from_secs(5);
 /// How long the staff waits for a lane's last customer.
 const LAST_CUSTOMER_MAX: Duration = Duration::from_secs(300);
 
@@ -25,6 +27,8 @@ pub struct Switches {
     /// One lock per lane name. The people who use a lane hold its read lock, and a closed lane is write-locked.
     locks: Mutex<BTreeMap<String, Arc<RwLock<()>>>>,
     is_night: watch::Sender<bool>,
+    /// The names of the lanes whose cashiers have been asked to perform End of day.
+    ending_day: watch::Sender<BTreeSet<String>>,
 }
 
 impl Switches {
@@ -41,6 +45,17 @@ impl Switches {
     /// Like [`Switches::use_lane`], but returns `None` if the lane is closed or about to close.
     pub fn try_use_lane(&self, slot: &LaneSlot) -> Option<OwnedRwLockReadGuard<()>> {
         self.lock_of(slot).try_read_owned().ok()
+    }
+
+    /// Completes once the lane's cashier has been asked to perform End of day.
+    pub async fn end_of_day_requested(&self, slot: &LaneSlot) {
+        let mut ending = self.ending_day.subscribe();
+        drop(ending.wait_for(|names| names.contains(&slot.name)).await);
+    }
+
+    pub fn finish_end_of_day(&self, slot: &LaneSlot) {
+        self.ending_day
+            .send_if_modified(|names| names.remove(&slot.name));
     }
 
     /// Sleeps until `morning`. Every lane must be off, because the monitor sleeps too.
@@ -75,6 +90,28 @@ impl ClosedLane {
         .await;
         let guard = guard.ok();
         ClosedLane { store, slot, guard }
+    }
+
+    /// Has the cashier perform End of day, and waits until the staff is ready to switch the lane off.
+    pub async fn end_day(&self) {
+        let switches = &self.store.switches;
+        let name = &self.slot.name;
+        self.store.timeline.record_event(name, "ends its day");
+
+        let mut ending = switches.ending_day.subscribe();
+        switches
+            .ending_day
+            .send_if_modified(|names| names.insert(name.clone()));
+        drop(
+            timeout(
+                LAST_CUSTOMER_MAX,
+                ending.wait_for(|names| !names.contains(name)),
+            )
+            .await,
+        );
+        switches.finish_end_of_day(&self.slot);
+
+        sleep(PUT_CASH_AWAY).await;
     }
 
     /// Shuts the lane down cleanly, or cuts its power if `at_wall` is set.

@@ -3,10 +3,12 @@
 //! The cashier tracks all cash going in and out independently. The lane reveals its expected balance only
 //! after the drawer is counted, and the two must match.
 
+use ledger::ExceptionKind;
 use model::{
     CartEvent, Command, CountedCash, DrawerCommand, DrawerEvent, Event, Refusal, SaleEvent, Tender,
     TenderCommand,
 };
+use tokio::sync::OwnedRwLockReadGuard;
 
 use super::SimCashier;
 use super::requests::with_approval;
@@ -30,7 +32,7 @@ pub(super) struct CashTracker {
     /// The cash tendered for the open cart, at any lane.
     paid: i64,
     /// Whether the open cart had tenders when it was resumed or taken over.
-    may_be_prepaid: bool,
+    pub may_be_prepaid: bool,
     /// The number of business days opened at this lane.
     days: u32,
 }
@@ -212,20 +214,59 @@ impl SimCashier {
         }
     }
 
-    /// Has a manager close the business day and run the Z report, then has a supervisor open the next day.
+    /// Waits until the lane takes customers, and performs End of day if the staff asks for it in the meantime.
+    pub(super) async fn wait_until_open(&mut self) -> OwnedRwLockReadGuard<()> {
+        let store = self.store.clone();
+        let slot = self.slot.clone();
+        let mut has_ended_day = false;
+        let in_use = loop {
+            tokio::select! {
+                biased;
+                () = store.switches.end_of_day_requested(&slot) => {}
+                in_use = store.switches.use_lane(&slot) => break in_use,
+            }
+            self.end_day().await;
+            store.switches.finish_end_of_day(&slot);
+            has_ended_day = true;
+        };
+
+        if has_ended_day {
+            self.open_drawer().await;
+        }
+        in_use
+    }
+
+    /// Follows the steps of End of day in the window. The last lane also closes the store.
+    async fn end_day(&mut self) {
+        self.count_drawer().await;
+        self.close_day().await;
+
+        if self.store.running_lanes().len() == 1 {
+            // This lane may lack the receipts of one that it has not met today.
+            self.store.work.provoke(ExceptionKind::LateReceipts);
+            let close = Command::Drawer(DrawerCommand::CloseStore { day: None });
+            let close = with_approval(fixtures::MANAGER_ID, close);
+            match self.send_command(close.clone()).await {
+                Ok(_) | Err(Refusal::StoreClosed { .. }) => {}
+                Err(refusal) => self.report_refusal(&close, &refusal),
+            }
+        }
+    }
+
+    /// Has a manager close the business day and run the Z report.
+    async fn close_day(&mut self) {
+        self.store.openings.record_day_closed(&self.slot);
+        self.store.liveness.record_day_closed();
+        for command in [DrawerCommand::CloseDay, DrawerCommand::ReportZ] {
+            self.expect_approved(fixtures::MANAGER_ID, Command::Drawer(command))
+                .await;
+        }
+    }
+
+    /// Closes the business day, then has a supervisor open the next one.
     async fn start_next_day(&mut self) {
         if self.cash.days > 0 {
-            self.store.openings.record_day_closed(&self.slot);
-            self.expect_approved(
-                fixtures::MANAGER_ID,
-                Command::Drawer(DrawerCommand::CloseDay),
-            )
-            .await;
-            self.expect_approved(
-                fixtures::MANAGER_ID,
-                Command::Drawer(DrawerCommand::ReportZ),
-            )
-            .await;
+            self.close_day().await;
         }
         // A lane can start tomorrow early, so alternate between the two days.
         let now = self

@@ -57,6 +57,8 @@ impl SimCashier {
             Errand::ErasedAccount => self.sell_to_erased_customer().await,
             Errand::NoReceipt => self.refund_without_receipt().await,
             Errand::Doorbuster => self.sell_doorbusters().await,
+            Errand::Delivery => self.receive_and_sell().await,
+            Errand::Settle => self.settle_exception().await,
             Errand::LastUnit => self.sell_last_unit().await,
         }
     }

@@ -9,6 +9,7 @@ mod cards;
 mod checkout;
 mod drawer;
 mod errands;
+mod mornings;
 mod outages;
 mod payment;
 mod recorded;
@@ -167,7 +168,7 @@ impl SimCashier {
             let ControlFlow::Continue(visit) = self.next_visit().await else {
                 break;
             };
-            let _in_use = self.store.switches.use_lane(&self.slot).await;
+            let _in_use = Box::pin(self.wait_until_open()).await;
             match visit {
                 Some(Visit::Resume(ticket)) => self.resume(*ticket).await,
                 Some(Visit::Return(items)) => self.serve_return_only(&items).await,
@@ -224,6 +225,7 @@ impl SimCashier {
                 return ControlFlow::Continue(visit);
             }
             () = sleep_until(due) => self.arrivals = arrivals,
+            () = self.store.switches.end_of_day_requested(&self.slot) => self.arrivals = arrivals,
             () = closed => return ControlFlow::Break(()),
         }
 
@@ -501,6 +503,7 @@ impl SimCashier {
             .accounts
             .record_receipt(&receipt, self.observed_response());
         (self.store.shelf).record_receipt(&receipt, &self.observed_response());
+        self.check_gift_cards_after_night(&receipt);
         self.record_returns(&receipt, place, held);
         self.record_redemptions(&receipt, place);
         self.record_issued_credit(&receipt, place);

@@ -165,8 +165,10 @@ impl SimCashier {
     pub(super) fn record_sale_cost(&mut self, receipt: &Receipt, place: JournalPosition) {
         let store = &self.store;
         let withheld = std::mem::take(&mut self.withheld_offers);
-        // The journal of a fenced machine never reaches head office under the lane's id.
-        if !self.slot.is_superseded() {
+        if store.scenario.standalone {
+            store.cost.record_issue(place, store.timeline.elapsed_ms());
+        } else if !self.slot.is_superseded() {
+            // The journal of a fenced machine never reaches head office under the lane's id.
             store.cost.record_sale(place, store.timeline.elapsed_ms());
         }
         for offer in limited_offers().iter().filter(|offer| offer.is_store_wide) {

@@ -50,6 +50,9 @@ impl SimCashier {
         // If the cart spends nothing else, only an offer can need a reservation.
         let kind = request.unwrap_or(StoreRequest::Offer);
         let mut response = self.send_until_confirmed(command).await;
+        if let Err(refusal) = &response {
+            self.check_refusal_after_night(command, refusal);
+        }
         if let Err(refusal @ Refusal::RiskNeeded { .. }) = &response {
             self.check_outage_is_real(command, refusal);
             self.store.record_approval(&self.slot.name, kind, refusal);

@@ -177,7 +177,9 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
     publications::check_publications(store)?;
     check_history(store);
     if let Some(first) = all.first() {
-        check.check_head_office(first, &own, &ledgers)?;
+        if !store.scenario.standalone {
+            check.check_head_office(first, &own, &ledgers)?;
+        }
         let applied = first.applied.as_ref();
         let sales = Vec::from_iter(acknowledged.iter().map(|sale| (sale.lane, &sale.receipt)));
         super::prices::check_prices(store, &applied.entries, &sales)?;
@@ -352,7 +354,7 @@ fn reports(tables: &dyn Tables) -> Result<Vec<(LaneId, Report)>, TableError> {
 }
 
 /// Returns all customer balances by key.
-fn credits(tables: &dyn Tables) -> Result<BTreeMap<String, i64>, TableError> {
+pub(super) fn credits(tables: &dyn Tables) -> Result<BTreeMap<String, i64>, TableError> {
     let rows = tables.scan(Table::Credit, &[], CREDITS_MAX)?.into_iter();
     let keys = rows.filter_map(|(key, _)| String::from_utf8(key).ok());
     let view = StoreView::new(tables);

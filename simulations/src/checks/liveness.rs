@@ -87,11 +87,16 @@ pub(super) fn cannot_know_epoch(store: &Store, slot: &LaneSlot, applied_index: u
 }
 
 fn is_hq_reachable(store: &Store) -> bool {
+    was_hq_reachable_for(store, WAN_RECOVERY_TIME)
+}
+
+pub(super) fn was_hq_reachable_for(store: &Store, window: Duration) -> bool {
     let wan = &store.scenario.wan;
-    wan.lost_requests_permille + wan.lost_responses_permille == 0
+    !store.scenario.standalone
+        && wan.lost_requests_permille + wan.lost_responses_permille == 0
         && !store
             .timeline
-            .faults_within(WAN_RECOVERY_TIME)
+            .faults_within(window)
             .iter()
             .any(|fault| UPLOAD_FAULTS.iter().any(|kind| kind.name() == fault.kind))
 }
@@ -118,6 +123,9 @@ impl Obligations {
             is_impaired: has_clone || store.fabric.was_degraded_within(RECOVERY_TIME),
             ..StoreHealth::default()
         };
+        // A lane gives up its vote after End of day, and the last one leaves it at head office.
+        let mut ended = store.timeline.faults_within(Duration::ZERO);
+        ended.retain(|fault| fault.kind == super::END_OF_DAY);
         for slot in &slots {
             let lane = slot.number();
             let phase = slot.phase();
@@ -139,7 +147,11 @@ impl Obligations {
                 || slot.may_be_fenced()
                 || slot.lacked_log_within(RECOVERY_TIME)
                 || is_cloned;
-            if !has_fault && (since <= opened_at || since.elapsed() >= RECOVERY_TIME) {
+            let has_ended_day = ended.iter().any(|fault| fault.lanes.contains(&lane));
+            if !has_fault
+                && !has_ended_day
+                && (since <= opened_at || since.elapsed() >= RECOVERY_TIME)
+            {
                 health.healthy.insert(lane);
             }
         }
@@ -210,6 +222,10 @@ impl Obligations {
 }
 
 impl LivenessTracker {
+    pub fn record_day_closed(&self) {
+        self.with(|obligations| obligations.model.forget_voter_count());
+    }
+
     /// Requires the lanes that are switched on next to commit among themselves.
     pub fn begin_morning(&self) {
         self.with(|obligations| obligations.model.begin_morning());

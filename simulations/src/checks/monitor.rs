@@ -144,6 +144,7 @@ impl Monitor {
             }
         }
         store.openings.poll(store);
+        store.nights.poll(store);
         self.stalls.poll(store);
         let timestamps = std::mem::take(&mut self.timestamps.judged);
         (store.timeline).record_judged(Check::CausalTimestamps, timestamps);
@@ -583,6 +584,10 @@ fn pending_work_at(
     if let Some(behind) = outdated_lanes(&process.lane) {
         return Some(format!("{behind} were not updated"));
     }
+    if store.scenario.standalone {
+        return None;
+    }
+
     // The head office lag in the lane's status can be slightly out of date, so also compute the lag from the
     // applied state.
     let behind = hq_backlog(store, &process.lane).max(status.hq.lag_entries);

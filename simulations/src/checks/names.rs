@@ -20,7 +20,7 @@ macro_rules! checks {
                 match self { $(Check::$check => $name,)* }
             }
 
-            /// The guarantee that this check protects: P1 to P11, a Raft property, or liveness.
+            /// The guarantee that this check protects: P1 to P14, a Raft property, or liveness.
             pub fn guarantee(self) -> &'static str {
                 match self { $(Check::$check => $guarantee,)* }
             }
@@ -106,6 +106,8 @@ checks! {
         "a register equals the result of replaying its journal";
     NothingQuarantined "nothing-quarantined" "P7"
         "no valid record is quarantined, and exceptions report exactly the real conflicts";
+    NightChangesNothing "night-changes-nothing" "P14"
+        "reports, costs, balances, exceptions and settlements are what they were the evening before";
     OneLeaderPerTerm "one-leader-per-term" "Raft"
         "a term has one leader, unless a later one has a higher node id";
     MonotonicTerm "monotonic-term" "Raft"

@@ -95,9 +95,15 @@ impl Openings {
 
         let is_allowed = is_recent(inner.opening_at) || !store.missing_lanes().is_empty();
         for (slot, epoch) in unjudged {
-            let wrong = (!is_allowed).then(|| {
-                format!("epoch {epoch} continues without a lane, although no lane was opening")
-            });
+            let objection = if !is_allowed {
+                Some("no lane was opening")
+            } else if store.could_always_hand_over() {
+                Some("head office should have had the vote")
+            } else {
+                None
+            };
+            let wrong = objection
+                .map(|reason| format!("epoch {epoch} continues without a lane, although {reason}"));
             store.timeline.judge(Check::Recovers, &slot.name, wrong);
         }
     }

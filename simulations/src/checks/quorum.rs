@@ -125,8 +125,13 @@ impl QuorumModel {
     /// Records that every lane has been off for a night.
     pub fn begin_morning(&mut self) {
         self.is_morning = true;
-        // The voters of the evening say nothing about how many lanes the store can lose today.
+        self.forget_voter_count();
+    }
+
+    /// Records that the store may have reduced its voters, as it does when a day is closed.
+    pub fn forget_voter_count(&mut self) {
         self.steady.clear();
+        self.changed_at = None;
     }
 
     /// Returns the state that was observed last.

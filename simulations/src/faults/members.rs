@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 
 use super::FaultDriver;
 use super::recovery::wait_until;
-use crate::checks::{Check, misses_a_lane, planned_voter_count, voter_mismatch};
+use crate::checks::{Check, planned_voter_count, voter_mismatch};
 use crate::scenario::{FaultTarget, Range};
 use crate::store::{CrashKind, LaneSlot, SimProcess};
 
@@ -256,10 +256,6 @@ impl FaultDriver {
                     // The receiver is gone once the store has closed.
                     drop(self.joined.send(slot));
                     return;
-                }
-                // A store that opened without a lane admits no new one until a manager continues without it.
-                if misses_a_lane(&inviter.1.lane) {
-                    self.store.continue_on(&inviter.1).await;
                 }
             }
             sleep(RETRY_DELAY).await;

@@ -25,6 +25,8 @@ pub struct HoursSpec {
     pub together_permille: u64,
     /// The chance, in each half of the day, that a lane closes early or opens late.
     pub midday_changes_permille: u64,
+    /// The fraction of lanes that perform End of day before they are switched off.
+    pub end_of_day_permille: u64,
     /// The fraction of lanes that are switched off at the wall instead of being shut down.
     pub wall_switches_permille: u64,
     /// The fraction of mornings (until midday) and of evenings during which the WAN is down.
@@ -40,6 +42,7 @@ impl Default for HoursSpec {
             last_lane_stays_off_permille: 400,
             together_permille: 300,
             midday_changes_permille: 300,
+            end_of_day_permille: 0,
             wall_switches_permille: 0,
             wan_outages_permille: 0,
         }
@@ -47,7 +50,7 @@ impl Default for HoursSpec {
 }
 
 impl HoursSpec {
-    fn fractions(&self) -> [(&'static str, u64); 6] {
+    fn fractions(&self) -> [(&'static str, u64); 7] {
         [
             ("open_permille", self.open_permille),
             (
@@ -56,6 +59,7 @@ impl HoursSpec {
             ),
             ("together_permille", self.together_permille),
             ("midday_changes_permille", self.midday_changes_permille),
+            ("end_of_day_permille", self.end_of_day_permille),
             ("wall_switches_permille", self.wall_switches_permille),
             ("wan_outages_permille", self.wan_outages_permille),
         ]

@@ -100,9 +100,11 @@ const FILES: &[(&str, &str)] = &[
     scenario!("closing-time"),
     scenario!("wall-switches"),
     scenario!("next-morning"),
+    scenario!("three-nights"),
+    scenario!("three-nights-standalone"),
     scenario!("two-epochs"),
     scenario!("month"),
-    scenario!("month-wan-outages"),
+    scenario!("month-standalone"),
     scenario!("month-wall-switches"),
     scenario!("broken-path"),
     scenario!("leader-without-wan"),
@@ -177,6 +179,9 @@ pub struct Scenario {
     /// Whether lanes have printers.
     #[serde(default)]
     pub peripherals: bool,
+    /// Whether the store has no head office.
+    #[serde(default)]
+    pub standalone: bool,
     /// The folders and files of a real store, relative to the scenario file. They are absolute once loaded.
     #[serde(default)]
     store: Vec<PathBuf>,
@@ -576,6 +581,9 @@ impl fmt::Display for Scenario {
         }
         if self.limited_promotions {
             writeln!(f, "limited_promotions = true")?;
+        }
+        if self.standalone {
+            writeln!(f, "standalone = true")?;
         }
         if self.second_store {
             writeln!(f, "second_store = true")?;

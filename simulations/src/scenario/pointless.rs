@@ -97,6 +97,11 @@ fn setting_error(scenario: &Scenario) -> Option<(&'static str, &'static str)> {
             "the lanes have no card terminals; set all_tenders = true",
         ),
         (
+            scenario.standalone && (scenario.second_store || scenario.shoppers),
+            "standalone",
+            "second_store and shoppers need a head office",
+        ),
+        (
             scenario.snapshot_after == Some(0),
             "snapshot_after",
             "snapshot_after must be at least 1",
@@ -204,6 +209,19 @@ fn fault_error(fault: &FaultSpec, scenario: &Scenario) -> Option<String> {
             "this {kind} may never start, because the store closes after {}; move `at` earlier \
              or increase the scenario's duration",
             scenario.duration
+        ));
+    }
+    let needs_head_office = matches!(
+        kind,
+        FaultKind::HqCrash
+            | FaultKind::HqSlow
+            | FaultKind::HqPublishes
+            | FaultKind::WrongDay
+            | FaultKind::OlderCopy
+    );
+    if scenario.standalone && needs_head_office {
+        return Some(format!(
+            "{kind} needs a head office; remove standalone = true"
         ));
     }
     if needs_duration(kind) && fault.duration.ms().1 == 0 {

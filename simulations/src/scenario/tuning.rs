@@ -64,6 +64,10 @@ pub enum Errand {
     LastUnit,
     /// Sells most of a limited offer to one customer, as other lanes do.
     Doorbuster,
+    /// Receives an item at a random cost and sells it, so that its cost of sales depends on the applied order.
+    Delivery,
+    /// Has a manager settle an open exception.
+    Settle,
 }
 
 /// A key of the `[timeouts]` section.

@@ -77,7 +77,7 @@ pub(super) struct SlotState {
     pub(super) follows_rival: bool,
     /// The incarnations that ran while the machine had a rival.
     pub(super) contested_runs: Vec<ledger::Incarnation>,
-    /// Whether the machine is away for repairs, so that no other fault can start it.
+    /// Whether the machine is away for repairs or switched off for the day, so that no fault can start it.
     pub(super) is_away: bool,
     /// Whether the lane has refused to start, because the store chose its rival.
     pub(super) refused_as_fork: bool,

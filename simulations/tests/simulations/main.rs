@@ -10,6 +10,7 @@ mod failover;
 mod generated;
 mod histories;
 mod live;
+mod nights;
 mod offline_cards;
 mod output;
 mod replay;

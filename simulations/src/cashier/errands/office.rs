@@ -2,7 +2,9 @@
 
 use catalog::{ItemCode, Record};
 use lane::Lane;
-use ledger::{Edit, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, Proposal, StoreId};
+use ledger::{
+    Edit, Entry, EntryBody, ExceptionKind, Fact, Head, Hlc, Proposal, StoreId, StoreView,
+};
 use model::{ChainStore, Pin, Refusal, StockTransfer, StockTransferLine, StockTransferStep};
 use money::Quantity;
 use serde_json::json;
@@ -14,7 +16,50 @@ use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
 use crate::lane_key::SimLaneKey;
 use crate::timeline::describe_outcome;
 
+/// The exceptions that a manager can settle without vouching for an absent lane, a card terminal or a count.
+const SETTLED_KINDS: &[ExceptionKind] = &[
+    ExceptionKind::CodeMoved,
+    ExceptionKind::CouponUsedTwice,
+    ExceptionKind::CreditOverspent,
+    ExceptionKind::CustomerConflict,
+    ExceptionKind::LateReceipts,
+    ExceptionKind::OfferOverLimit,
+    ExceptionKind::PinRecovered,
+    ExceptionKind::ResumedTwice,
+    ExceptionKind::ReturnedTwice,
+    ExceptionKind::TransferDiffers,
+    ExceptionKind::VoucherUsedTwice,
+    ExceptionKind::WrongPins,
+];
+
 impl SimCashier {
+    pub(super) async fn settle_exception(&mut self) {
+        let Some(process) = self.slot.process() else {
+            return;
+        };
+        let listed = process
+            .lane
+            .read_committed(|tables| StoreView::new(tables).exception_list());
+        let mut open = listed.unwrap_or_default();
+        open.retain(|it| it.settled.is_none() && SETTLED_KINDS.contains(&it.kind));
+        if open.is_empty() {
+            return;
+        }
+
+        // This fails if another lane settles the same exception first.
+        let number = self.rng.pick(&open).number;
+        let settle = async move |lane: Lane| {
+            lane.settle_exception(MANAGER_ID.to_owned(), number, "checked", false)
+                .await
+                .is_ok()
+        };
+        if process.run_in_process(settle).await == Some(true) {
+            self.store
+                .timeline
+                .record_event(&self.slot.name, format!("settles exception {number}"));
+        }
+    }
+
     pub(super) async fn lock_and_call_manager(&mut self) {
         self.expect_all(vec![
             command("lock", json!({})),
@@ -131,6 +176,11 @@ impl SimCashier {
     }
 
     pub(super) async fn close_store(&mut self) {
+        for slot in self.store.slots() {
+            self.store.openings.record_day_closed(&slot);
+        }
+        self.store.liveness.record_day_closed();
+
         self.store.work.provoke(ExceptionKind::LateReceipts);
         let close = approved("close-store", json!({}));
         self.try_unless(close, |it| matches!(it, Refusal::StoreClosed { .. }))

@@ -15,7 +15,8 @@ use crate::cashier::reservations::lacks_reservation;
 use crate::cashier::{NEXT_ITEM_MS, POLL_INTERVAL};
 use crate::customers::Visit;
 use crate::fixtures::{
-    CONTESTED_ITEM, CUSTOMER_IDS, LIMITED_OFFERS, RARE_ITEM, SERIAL_ITEM, UNKNOWN_CODE,
+    CONTESTED_ITEM, CUSTOMER_IDS, DELIVERED_ITEM, LIMITED_OFFERS, RARE_ITEM, SERIAL_ITEM,
+    UNKNOWN_CODE,
 };
 
 /// How long a customer waits for another lane to take over their sale.
@@ -99,6 +100,22 @@ impl SimCashier {
     pub(super) async fn sell_last_unit(&mut self) {
         self.receive_or_count(RARE_ITEM, 1, false).await;
         self.expect_ok(command("scan", json!({ "code": RARE_ITEM })))
+            .await;
+        self.finish().await;
+    }
+
+    pub(super) async fn receive_and_sell(&mut self) {
+        let units = self.rng.between(2, 5) as i64;
+        let cost = format!("{}.00", self.rng.between(1, 9));
+        let operation = model::StockOperation::Receive { reference: None };
+        let fields = json!({ "code": DELIVERED_ITEM, "quantity": units.to_string(), "operation": operation, "cost": cost });
+        let request = self.request_id(self.commands + 1);
+        self.store
+            .shelf
+            .restock(DELIVERED_ITEM, units * 1000, request);
+        self.expect_ok(approved("stock", fields)).await;
+
+        self.expect_ok(command("scan", json!({ "code": DELIVERED_ITEM })))
             .await;
         self.finish().await;
     }

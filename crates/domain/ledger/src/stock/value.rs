@@ -158,6 +158,10 @@ impl StoreView<'_> {
 
 impl Rules<'_, '_> {
     pub(super) fn close_books(&mut self, books: Books) -> Result<(), TableError> {
+        if failpoints::is("replay-forgets-costs") && self.is_replaying()? {
+            return Ok(());
+        }
+
         for (day, change) in books.changes {
             if change == StockDayTotals::default() {
                 continue;
