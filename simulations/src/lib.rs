@@ -64,7 +64,7 @@ pub mod trace;
 mod wan;
 
 pub use accounts::Overpayment;
-pub use checks::{Check, JudgedCases};
+pub use checks::{Check, Excuse, JudgedCases};
 pub use cost::{CostIncident, CostMarks, HqLag, OfflineCardCost, OutageCost, StoreRequest};
 pub use coverage::SweepCoverage;
 pub use head_office::simulate_uploads;

@@ -427,6 +427,18 @@ fn run_sweep(plan: &Sweep, verbose: bool, json: bool) -> anyhow::Result<bool> {
         summary.real_seconds
     );
     println!(
+        "{} nights, {} kinds of excuse",
+        sum.nights,
+        sum.excuses.len()
+    );
+    for (excuse, runs) in &sum.excuses {
+        println!(
+            "  {excuse} ({}): {runs} of {} runs",
+            excuse.category(),
+            sum.seeds
+        );
+    }
+    println!(
         "the slowest commit in a healthy store took {} ms",
         sum.stalled_ms_max
     );

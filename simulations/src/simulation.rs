@@ -20,7 +20,7 @@ use crate::cashier::SimCashier;
 use crate::cause::FailureCause;
 use crate::chain::TwoStores;
 use crate::checks::{
-    Check, Discrepancies, JudgedCases, Monitor, check, unsettled_reason, voter_mismatch,
+    Check, Discrepancies, Excuse, JudgedCases, Monitor, check, unsettled_reason, voter_mismatch,
 };
 use crate::cost::{CostMarks, OutageCost};
 use crate::executor::Executor;
@@ -74,6 +74,7 @@ pub struct RunReport {
     pub cause: Option<FailureCause>,
     /// The number of cases that each check judged, including the checks that judged none.
     pub judged: JudgedCases,
+    pub excuses: BTreeSet<Excuse>,
     pub virtual_ms: u64,
     pub lanes: usize,
     pub sales: u64,
@@ -645,6 +646,7 @@ impl Run {
             cause: None,
             violations,
             judged: self.timeline.judged(),
+            excuses: self.timeline.excuses(),
             virtual_ms: self.timeline.elapsed_ms(),
             lanes,
             sales: self.store.sale_count() + sales_in_chain,

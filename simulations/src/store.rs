@@ -29,7 +29,7 @@ use wire::LaneContact;
 
 use crate::accounts::Accounts;
 use crate::checks::{
-    Admission, Check, CloneStatus, History, LivenessTracker, LostLane, Nights, Openings,
+    Admission, Check, CloneStatus, Excuse, History, LivenessTracker, LostLane, Nights, Openings,
 };
 use crate::clock::SimClock;
 use crate::cost::CostLog;
@@ -401,6 +401,9 @@ impl Store {
 
     /// Clones a lane's disk in its current state onto a new machine, without starting it.
     pub fn create_clone(&self, original: &LaneSlot) -> Arc<LaneSlot> {
+        // This covers every allowance that depends on `may_be_fenced`, `is_contested` or a forked journal.
+        self.timeline.excuse(Excuse::ContestedIdentity);
+
         let number = self.clones().len() + self.adopted_lock().len() + 1;
         let name = format!("copy-{number}-of-{}", original.name);
         let clock = self.new_clock(&name);

@@ -1,5 +1,6 @@
 //! Runs many seeds of many scenarios in parallel, one simulation per thread.
 
+use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{Receiver, RecvTimeoutError, channel};
@@ -10,7 +11,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, anyhow, bail};
 use serde::Serialize;
 
-use crate::checks::{Check, JudgedCases};
+use crate::checks::{Check, Excuse, JudgedCases};
 use crate::cost::OutageCost;
 use crate::coverage::SweepCoverage;
 use crate::scenario::{GeneratorExclusion, Scenario};
@@ -78,6 +79,8 @@ pub struct SweepRow {
     pub failures: u64,
     /// The number of cases that each check judged in all runs.
     pub judged: JudgedCases,
+    /// The number of runs that used each excuse.
+    pub excuses: BTreeMap<Excuse, u64>,
 }
 
 impl SweepRow {
@@ -107,6 +110,9 @@ impl SweepRow {
         self.false_exceptions += report.false_exceptions;
         self.cost.add(&report.cost);
         self.failures += u64::from(!report.ok);
+        for excuse in &report.excuses {
+            *self.excuses.entry(*excuse).or_default() += 1;
+        }
         for (check, cases) in &report.judged {
             *self.judged.entry(*check).or_default() += cases;
         }

@@ -1,14 +1,14 @@
 //! Records what happened in a simulation, in order, to help diagnose failures. It holds text events for
 //! reading, and structured data (faults, leaders, sales and lane samples) for `explain` and `shrink`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use serde::Serialize;
 use tokio::time::Instant;
 
-use crate::checks::{Check, JudgedCases};
+use crate::checks::{Check, Excuse, JudgedCases};
 use crate::log;
 use crate::trace::{self, TraceKind};
 
@@ -180,6 +180,7 @@ struct Inner {
     dropped: usize,
     violations: Vec<Violation>,
     judged: JudgedCases,
+    excuses: BTreeSet<Excuse>,
     marks: TimelineData,
 }
 
@@ -268,6 +269,23 @@ impl Timeline {
                 message,
             });
         }
+    }
+
+    /// Records that the run relies on an excuse.
+    pub fn excuse(&self, excuse: Excuse) {
+        self.lock().excuses.insert(excuse);
+    }
+
+    /// Records an excuse if it `applies`, and returns `applies`.
+    pub fn excuse_if(&self, excuse: Excuse, applies: bool) -> bool {
+        if applies {
+            self.excuse(excuse);
+        }
+        applies
+    }
+
+    pub fn excuses(&self) -> BTreeSet<Excuse> {
+        self.lock().excuses.clone()
     }
 
     pub fn violations(&self) -> Vec<Violation> {

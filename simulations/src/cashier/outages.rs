@@ -60,9 +60,8 @@ impl SimCashier {
             return;
         }
 
-        let is_quiet = !timeline.had_fault_within_ms(RECOVERY_MS)
-            && store.lost_lanes().is_empty()
-            && store.clone_statuses().is_empty();
+        let is_quiet =
+            !timeline.had_fault_within_ms(RECOVERY_MS) && store.clone_statuses().is_empty();
         let since_ms = timeline
             .elapsed_ms()
             .saturating_sub(FAILOVER_TIME.as_millis() as u64);

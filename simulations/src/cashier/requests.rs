@@ -12,7 +12,7 @@ use tokio::time::{Instant, sleep};
 
 use super::{POLL_INTERVAL, SimCashier};
 use crate::accounts::ObservedResponse;
-use crate::checks::Check;
+use crate::checks::{Check, Excuse};
 use crate::fixtures;
 use crate::store::SimProcess;
 
@@ -81,7 +81,10 @@ impl SimCashier {
             Refusal::CustomersNotSynced => {
                 self.may_lack_customers() || self.needs_lost_customer(command)
             }
-            Refusal::UnknownCustomer { customer } => self.is_customer_lost(customer),
+            Refusal::UnknownCustomer { customer } => self
+                .store
+                .timeline
+                .excuse_if(Excuse::LostDisk, self.is_customer_lost(customer)),
             _ => false,
         };
         if is_justified {

@@ -9,7 +9,7 @@ use model::{BusinessDay, CartEvent, Demand, Event, LimitedResource, Reservation,
 
 use super::SimCashier;
 use crate::accounts::TrackedResource;
-use crate::checks::{Check, misses_a_lane};
+use crate::checks::{Check, Excuse, misses_a_lane};
 use crate::fixtures::limited_offers;
 use crate::scenario::Cents;
 
@@ -48,6 +48,7 @@ impl SimCashier {
                 // A known gap in P3: an unseen copy of the only voter grants what its twin may grant too.
                 let is_unseen = |it| crate::checks::leads_unseen(&self.store, &self.slot, &it);
                 if self.slot.may_be_fenced() && self.slot.process().is_some_and(is_unseen) {
+                    self.store.timeline.excuse(Excuse::UnseenClone);
                     reservations.iter().for_each(|it| self.excuse(it));
                 }
                 // A voided line or canceled tender is no longer at risk.
@@ -80,6 +81,17 @@ impl SimCashier {
             let is_forced = !self.store.missing_lanes().is_empty();
             let accepts_doubt = is_forced || scenario.allows_risk(ResourceKind::StoredValue);
             if scenario.allows_risk(kind) || (accepts_doubt && self.store.is_in_doubt()) {
+                let is_refused =
+                    !scenario.allows_risk(kind) && !scenario.allows_risk(ResourceKind::StoredValue);
+                let has_manager = self
+                    .store
+                    .missing_lanes()
+                    .values()
+                    .any(|was_asked| *was_asked);
+                self.store
+                    .timeline
+                    .excuse_if(Excuse::RepairRisk, is_refused && !has_manager);
+
                 self.excuse(&demand.reservation);
                 // A sale that is resumed twice also spends its tenders twice.
                 if kind == ResourceKind::Sale {
@@ -112,6 +124,9 @@ impl SimCashier {
     pub(super) fn excuse_cloned_reservations(&self) {
         let process = self.slot.process();
         if let Some(cart) = process.and_then(|it| it.lane.working_register().cart) {
+            self.store
+                .timeline
+                .excuse_if(Excuse::UnseenClone, !cart.reservations.is_empty());
             cart.reservations.iter().for_each(|it| self.excuse(it));
         }
     }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use ledger::{StoreView, TableError};
 use model::{AccountClass, Receipt};
 
-use super::Check;
+use super::{Check, Excuse};
 use crate::fixtures::StoreRules;
 use crate::money_trail::MoneyTrail;
 use crate::store::Store;
@@ -41,22 +41,34 @@ pub fn check_money_trail<'a>(store: &Store, receipts: impl Iterator<Item = &'a R
 }
 
 /// Checks every lane's ledger invariants, and that its card clearing equals the total of the store's
-/// terminals. Does nothing unless the store can know the outcome of every card request.
+/// terminals. The two may differ if the store cannot know the outcome of every card request.
 pub fn check_books(store: &Store) -> anyhow::Result<()> {
     // The store cannot book a charge that only a lost or cloned disk knows about.
     let has_clones = !store.clones().is_empty() || !store.clone_statuses().is_empty();
-    if has_clones || !store.lost_lanes().is_empty() || store.accounts.has_card_reports() {
-        return Ok(());
-    }
+    let excuse = if has_clones {
+        Some(Excuse::ContestedIdentity)
+    } else if !store.lost_lanes().is_empty() {
+        Some(Excuse::LostDisk)
+    } else if store.accounts.has_card_reports() {
+        Some(Excuse::NotModeled)
+    } else {
+        None
+    };
+
     let terminals = store.accounts.terminal_log();
     for (slot, process) in store.running_lanes() {
         let (booked, broken) = process.lane.read_committed(|tables| {
             let view = StoreView::new(tables);
             Ok((card_clearing_minor(&view)?, view.check_invariants()?))
         })?;
-        let wrong = terminals
+        let mut wrong = terminals
             .compare("the card clearing postings", booked)
             .err();
+        if let Some(excuse) = excuse
+            && wrong.take().is_some()
+        {
+            store.timeline.excuse(excuse);
+        }
         let wrong = wrong.or(broken.into_iter().next());
         store.timeline.judge(Check::CardClearing, &slot.name, wrong);
     }

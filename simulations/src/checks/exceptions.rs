@@ -8,7 +8,7 @@
 use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
 use model::{Event, SaleEvent};
 
-use super::Check;
+use super::{Check, Excuse};
 use crate::accounts::{TrackedResource, spent_resources};
 use crate::store::Store;
 
@@ -120,6 +120,9 @@ pub fn check_exceptions(
 fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
     for clone in store.clones() {
         store
+            .timeline
+            .excuse_if(Excuse::UnseenClone, store.scenario.all_tenders);
+        store
             .accounts
             .with_charges(|it| it.excuse_clone(&clone.name));
     }
@@ -144,7 +147,10 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         .faults_within(store.timeline.started_at().elapsed());
     let had_fault = |kind: &str| faults.iter().any(|fault| fault.kind == kind);
     match exception.kind {
-        kind if store.work.was_provoked(kind) => true,
+        kind if store.work.was_provoked(kind) => {
+            store.timeline.excuse(Excuse::NotModeled);
+            true
+        }
         // Unless a cashier deferred a card request, only a salvaged entry can raise this exception.
         ExceptionKind::CardInDoubt if exception.seq.is_some() => {
             had_fault("spare-machine") || !store.clone_statuses().is_empty()

@@ -17,7 +17,6 @@ use ledger::{
 use model::{BusinessDay, Event, Receipt, Register, SaleEvent, Tally as Report};
 use sale::evolve;
 
-use super::Check as Name;
 use super::clones;
 use super::conflicts::{self, Conflict};
 use super::credit::ExpectedBalances;
@@ -29,6 +28,7 @@ use super::publications;
 use super::receipts::{self, ReceiptsById};
 use super::salvaged::countable_sales;
 use super::sealed::applied_entries;
+use super::{Check as Name, Excuse};
 use crate::bad_records::BadRecord;
 use crate::store::{AcknowledgedSale, Store};
 use crate::timeline::Timeline;
@@ -122,6 +122,9 @@ struct LaneSnapshot {
 fn check_history(store: &Store) {
     let history = store.history();
     (store.timeline).record_judged(Name::Linearizable, history.admission_count());
+    store
+        .timeline
+        .excuse_if(Excuse::ContestedIdentity, history.has_duplicate_numbers());
     for message in history.check_admissions() {
         store
             .timeline
@@ -233,6 +236,9 @@ pub fn check_receipts_only(
 /// appear on no other lane.
 fn check_clones(store: &Store) -> anyhow::Result<()> {
     let acknowledged = store.clone_sales();
+    store
+        .timeline
+        .excuse_if(Excuse::UnseenClone, !acknowledged.is_empty());
     for copy in store.clones() {
         let Some(process) = copy.process() else {
             continue;
@@ -609,6 +615,10 @@ impl FinalChecker<'_> {
                 .stock
                 .get(&item)
                 .filter(|it| is_excused || expected.alternatives.contains(it));
+            self.timeline.excuse_if(
+                Excuse::UnorderedCount,
+                found.is_some_and(|it| *it != expected.milli),
+            );
             stock.insert(item, found.copied().unwrap_or(expected.milli));
         }
         self.require(Name::Stock, who, snapshot.stock == stock, || {

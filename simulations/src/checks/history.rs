@@ -1,7 +1,7 @@
 //! Records price changes, price reads and lane admissions, and checks that the admissions are linearizable.
 //! The `prices` module checks the rest.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
 use ledger::Epoch;
@@ -84,6 +84,11 @@ impl History {
 
     pub fn price_reads(&self) -> &[PriceList] {
         &self.reads
+    }
+
+    pub fn has_duplicate_numbers(&self) -> bool {
+        let numbers = BTreeSet::from_iter(self.admissions.iter().map(|it| it.number));
+        numbers.len() < self.admissions.len()
     }
 
     /// Describes each pair of admissions that is not linearizable. A later admission must get a higher lane

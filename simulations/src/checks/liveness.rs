@@ -12,8 +12,8 @@ use ledger::Epoch;
 use providers::PeerId;
 use tokio::time::Instant;
 
-use super::Check;
 use super::quorum::{LinkSet, QuorumModel, StoreHealth};
+use super::{Check, Excuse};
 use crate::scenario::FaultKind;
 use crate::store::{LanePhase, LaneSlot, Store};
 
@@ -194,6 +194,7 @@ impl Obligations {
             }
             let is_superseded = view.status.mode != Mode::Connected
                 && is_cut_off_from_newer_epoch(store, &slot, view.status.applied_index);
+            store.timeline.excuse_if(Excuse::TwoEpochs, is_superseded);
             if !is_superseded
                 && matches!(slot.phase(), LanePhase::Open { since } if since.elapsed() >= JOIN_TIME)
             {

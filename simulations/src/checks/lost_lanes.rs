@@ -15,9 +15,9 @@ use lane::{Lane, LaneError};
 use ledger::{Entry, LaneId, Seq, StoreView};
 use model::{CardEvent, Event, Receipt};
 
-use super::Check;
 use super::final_state::{read_journal, receipt_of};
 use super::sealed::applied_entries;
+use super::{Check, Excuse};
 use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
 
 /// A lane whose disk was lost.
@@ -108,6 +108,7 @@ impl LostLane {
         } else {
             // The lane's count includes receipts whose only replica was on a lane that was lost earlier, so
             // it cannot be trusted.
+            store.timeline.excuse(Excuse::StaleReplicaCount);
             0
         };
         Some(LostLane {
@@ -201,6 +202,9 @@ impl LostLane {
     fn surviving_entries(&self, store: &Store, applied: Seq) -> &[Entry] {
         let applied = usize::try_from(applied).unwrap_or(usize::MAX);
         let kept = applied.min(self.entries.len());
+        store
+            .timeline
+            .excuse_if(Excuse::LostDisk, kept < self.entries.len());
         let least = self.entries_min();
         if kept < least {
             let message = format!(

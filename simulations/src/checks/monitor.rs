@@ -8,12 +8,12 @@ use lane::{Lane, LaneError};
 use ledger::{CLUSTER_VERSION, Epoch, Gate, LaneId, StateHash, StoreView, Table};
 use tokio::time::Instant;
 
-use super::Check;
 use super::clones::{leads_unseen, may_vote_twice};
 use super::liveness::{StallDetector, cannot_know_epoch};
 use super::lost_lanes::applied_entry_count as applied_of;
 use super::publications::has_pending_publication;
 use super::timestamps::TimestampChecker;
+use super::{Check, Excuse};
 use crate::store::{LaneSlot, SimProcess, Store};
 use crate::timeline::LaneSample;
 
@@ -121,6 +121,7 @@ impl Monitor {
             self.applied.pop_front();
         }
         if may_vote_twice(store) {
+            store.timeline.excuse(Excuse::UnseenClone);
             self.split_epochs.extend(
                 running
                     .iter()
@@ -181,6 +182,7 @@ impl Monitor {
         if !slot.may_be_fenced() {
             self.second_quorums.remove(&slot.name);
         } else if leads_unseen(store, slot, process) {
+            store.timeline.excuse(Excuse::UnseenClone);
             self.second_quorums.insert(slot.name.clone());
         }
         if self.second_quorums.contains(&slot.name) {
@@ -307,7 +309,9 @@ impl Monitor {
         let store_had = self.applied.front().map_or(0, |it| it.1);
         if since.elapsed() > LAG_MAX
             && held < store_had
-            && !cannot_know_epoch(store, slot, held)
+            && !store
+                .timeline
+                .excuse_if(Excuse::TwoEpochs, cannot_know_epoch(store, slot, held))
             && !slot.was_stalled_since(since)
             && !slot.may_be_stopped()
         {

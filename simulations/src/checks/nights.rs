@@ -16,8 +16,8 @@ use ledger::{
 use model::{BusinessDay, Event, StockDayTotals, Tally};
 use tokio::time::Instant;
 
-use super::Check;
 use super::final_state::credits;
+use super::{Check, Excuse};
 use crate::scenario::FaultKind;
 use crate::store::{LaneSlot, Store};
 use crate::timeline::InjectedFault;
@@ -186,7 +186,10 @@ impl Inner {
         if let Some(evening) = &self.evening {
             let change = figures.change_since(evening, is_idle_since(lane, evening.entries));
             // After a manager or a repair has forced an epoch, only one side's order can survive.
-            if change.is_none() || store.missing_lanes().is_empty() {
+            let is_forced = !store.missing_lanes().is_empty();
+            if change.is_some() && is_forced {
+                store.timeline.excuse(Excuse::TwoEpochs);
+            } else {
                 store
                     .timeline
                     .judge(Check::NightChangesNothing, &slot.name, change);
@@ -207,9 +210,15 @@ impl Nights {
 
     /// Reads the figures of a lane that is about to be switched off.
     pub fn record_closing(&self, store: &Store, slot: &LaneSlot) {
+        let Some(process) = slot.process() else {
+            return;
+        };
+        store
+            .timeline
+            .excuse_if(Excuse::TwoEpochs, super::misses_a_lane(&process.lane));
+
         let mut inner = self.lock();
-        if let Some(process) = slot.process()
-            && let Some(figures) = inner.compare(store, slot, &process.lane)
+        if let Some(figures) = inner.compare(store, slot, &process.lane)
             && figures.index >= inner.newest.index
         {
             inner.newest = figures;

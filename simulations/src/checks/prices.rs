@@ -11,9 +11,10 @@ use catalog::{BookVersion, ItemId, Record, Reference};
 use ledger::{Entry, Fact, LaneId, Revision, StoreView, TableError, book_version};
 use model::Receipt;
 
-use super::{Check, History};
+use super::{Check, Excuse, History};
 use crate::fixtures;
 use crate::store::Store;
+use crate::timeline::Timeline;
 
 /// The prices of all items at one lane, in minor units, and the version that the lane reported for them.
 #[derive(Clone, Debug)]
@@ -106,6 +107,7 @@ impl PriceWrites {
         &self,
         (lane, receipt): (LaneId, &Receipt),
         history: &History,
+        timeline: &Timeline,
         view: &StoreView<'_>,
     ) -> Result<Vec<String>, TableError> {
         let Some(prices) = self.prices_at(receipt.book, view)? else {
@@ -120,7 +122,9 @@ impl PriceWrites {
             let charged = line.unit_price.minor();
             let price = prices.get(&line.item);
             let is_known = self.has_price(item, charged) || history.was_requested(item, charged);
-            (price != Some(&charged) && !(receipt.cart.lane != lane && is_known)).then(|| {
+            (price != Some(&charged)
+                && !timeline.excuse_if(Excuse::LaneBehind, receipt.cart.lane != lane && is_known))
+            .then(|| {
                 let id = &receipt.id;
                 let pinned = receipt.book;
                 format!(
@@ -210,7 +214,7 @@ pub fn check_prices(
         }
         for sale in receipts {
             check_timed_offer(store, sale.1);
-            for message in writes.check_receipt(*sale, &history, &view)? {
+            for message in writes.check_receipt(*sale, &history, &store.timeline, &view)? {
                 report(Check::PinnedPrice, &sale.1.lane_name, message);
             }
         }

@@ -9,6 +9,7 @@ use std::time::Duration;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use super::FaultDriver;
+use crate::checks::Excuse;
 use crate::disk::device::DiskDamage;
 use crate::store::{CrashKind, LaneSlot};
 
@@ -45,6 +46,9 @@ impl FaultDriver {
     }
 
     pub(super) async fn inject_bad_sector(&mut self) {
+        // See `Scenario::scrub_interval`.
+        self.store.timeline.excuse(Excuse::NotModeled);
+
         let Some((slot, _)) = self.pick_target() else {
             return;
         };

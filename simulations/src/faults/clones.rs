@@ -9,7 +9,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::members::{REPLACEMENT_TIMEOUT, RETRY_DELAY};
 use super::recovery::wait_until;
 use super::{FaultDriver, links_between};
-use crate::checks::Check;
+use crate::checks::{Check, Excuse};
 use crate::scenario::{FaultKind, Range};
 use crate::store::{CrashKind, LaneSlot, SimProcess, Store};
 
@@ -196,6 +196,7 @@ impl FaultDriver {
                     .process()
                     .is_some_and(|it| it.lane.raft_status().failed.is_some());
                 if has_failed && crate::simulation::take_raft_panic().is_some() {
+                    store.timeline.excuse(Excuse::RaftStops);
                     store
                         .timeline
                         .record_event(&slot.name, "restarts after a panic in openraft");

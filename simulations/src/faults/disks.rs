@@ -9,6 +9,7 @@ use std::sync::Arc;
 use tokio::time::{Instant, sleep_until};
 
 use super::FaultDriver;
+use crate::checks::Excuse;
 use crate::disk::DiskErrorRates;
 use crate::store::LaneSlot;
 
@@ -71,6 +72,7 @@ impl FaultDriver {
 
     async fn restart_if_running(&self, slot: &Arc<LaneSlot>) {
         if slot.process().is_some() {
+            self.store.timeline.excuse(Excuse::RaftStops);
             self.store.close_lane(slot).await;
             self.store.start_lane(slot).await;
         }

@@ -14,7 +14,7 @@ use tokio::time::{Instant, sleep, sleep_until};
 use super::FaultDriver;
 use super::members::REPLACEMENT_TIMEOUT;
 use super::recovery::wait_until;
-use crate::checks::{Check, LostLane, unsettled_reason};
+use crate::checks::{Check, Excuse, LostLane, unsettled_reason};
 use crate::disk::SimDevice;
 use crate::fixtures;
 use crate::store::{CrashKind, LaneSlot, SimProcess};
@@ -44,6 +44,7 @@ impl FaultDriver {
         let was_only_member = was_alone || members.is_ok_and(|lanes| lanes.len() == 1);
         drop(process);
         sleep_until(end).await;
+        store.timeline.excuse(Excuse::ContestedIdentity);
         let _alone = store.fault_lock.write().await;
         let closed = ClosedLane::close(store.clone(), slot.clone()).await;
         let is_safe = |process| self.is_safe_elsewhere(&process);

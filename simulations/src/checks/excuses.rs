@@ -1,0 +1,78 @@
+//! The reasons for which a check may accept what a guarantee forbids, or the workload may avoid it.
+//!
+//! Every such place calls [`crate::timeline::Timeline::excuse`], and every sweep reports how many runs did. Ordinary
+//! grace periods after an injected fault are not excuses. `node/docs/simulator/excuses.md` describes each one.
+
+use serde::Serialize;
+
+/// A limit of the design, an open failure of the product, or a gap in the simulator.
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Serialize,
+    strum::Display,
+    strum::VariantArray,
+)]
+#[serde(rename_all = "kebab-case")]
+#[strum(serialize_all = "kebab-case")]
+pub enum Excuse {
+    /// A clone cannot be told from a restarted lane until it meets a lane that knows better.
+    UnseenClone,
+    /// Data that existed only on a destroyed disk is lost.
+    LostDisk,
+    /// Two epochs cannot know of each other until they meet, and only one of their orders survives.
+    TwoEpochs,
+    /// The lanes' clocks cannot order a count and a sale.
+    UnorderedCount,
+    /// A lane sells before customers or prices have reached it.
+    LaneBehind,
+    /// Two machines compete for one lane's identity or number, instead of one becoming a new lane.
+    ContestedIdentity,
+    /// Raft stops after a disk error or a panic, until the lane is restarted.
+    RaftStops,
+    /// An automatic repair grants at a risk that the settings refuse.
+    RepairRisk,
+    /// A sale still shows as replicated after its only replica was destroyed.
+    StaleReplicaCount,
+    /// The simulator cannot work out the right answer, or changes a shipped interval.
+    NotModeled,
+}
+
+impl Excuse {
+    /// Returns whether this is a `limit`, an `open failure` or a `simulator gap`.
+    pub fn category(self) -> &'static str {
+        match self {
+            Excuse::UnseenClone
+            | Excuse::LostDisk
+            | Excuse::TwoEpochs
+            | Excuse::UnorderedCount
+            | Excuse::LaneBehind => "limit",
+            Excuse::ContestedIdentity
+            | Excuse::RaftStops
+            | Excuse::RepairRisk
+            | Excuse::StaleReplicaCount => "open failure",
+            Excuse::NotModeled => "simulator gap",
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use strum::VariantArray;
+
+    use super::*;
+
+    #[test]
+    fn every_excuse_is_in_the_manual() {
+        let manual = include_str!("../../../node/docs/simulator/excuses.md");
+        for excuse in Excuse::VARIANTS {
+            let row = format!("| `{excuse}` | {} |", excuse.category());
+            assert!(manual.contains(&row), "{row}");
+        }
+    }
+}
