@@ -279,6 +279,9 @@ impl Run {
                 self.sell().await;
                 settled_after_ms = self.settle().await;
                 tally = self.check().await;
+                if self.scenario.backups {
+                    self.store.check_backup().await;
+                }
                 self.check_expectations();
             }
             Ok(Err(error)) => {

@@ -8,6 +8,7 @@
 //! Any call that may spawn tasks must run inside the lane's process, for example through
 //! [`SimProcess::propose`].
 
+mod backups;
 mod recovery;
 mod sales;
 mod slot;
@@ -175,6 +176,7 @@ pub struct Store {
     pub(crate) steering: Steering,
     /// The card terminals, by lane name.
     terminals: Arc<Terminals>,
+    backup_drive: Arc<backup::MemoryBlobs>,
     peripherals: Mutex<BTreeMap<String, Arc<SimPeripherals>>>,
     /// Held while a lane is down for a takeover, so that only one takeover runs at a time.
     pub takeover_lock: tokio::sync::Mutex<()>,
@@ -271,6 +273,7 @@ impl Store {
             work: Default::default(),
             steering: Steering::default(),
             terminals: Arc::default(),
+            backup_drive: Arc::default(),
             peripherals: Mutex::default(),
             takeover_lock: Default::default(),
             fault_lock: Arc::default(),
@@ -469,6 +472,9 @@ impl Store {
         let workers = WorkerMode::Process(self.executor.clone(), setup_process);
         let disk: SharedDisk = Arc::new(SimDisk::new("maker", &slot.device, workers, || {}));
         identity.write(&disk)?;
+        if self.scenario.backups {
+            self.set_up_backups(&disk)?;
+        }
         self.start_lane(&slot).await;
         let process = slot
             .process()
@@ -607,7 +613,7 @@ impl Store {
         } = world;
         let link = SimHqLink::new(self.office.clone(), network.endpoint().clone());
         let deps = LaneDeps {
-            backups: None,
+            backups: self.backup_media(),
             recording: self.flight_files(slot),
             providers,
             discovery,

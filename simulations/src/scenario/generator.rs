@@ -120,7 +120,8 @@ impl GeneratorSpec {
         if file["lanes"].as_integer() < Some(2) && !admit(SINGLE_LANE) {
             set(file, "lanes", 3.into());
         }
-        let faults = Vec::from_iter(kinds.iter().map(|kind| self.draw_fault(*kind, rng)));
+        let mut faults = Vec::from_iter(kinds.iter().map(|kind| self.draw_fault(*kind, rng)));
+        let base_ms = span_ms(file, "duration");
 
         let mut keys = Vec::from_iter(&self.draw);
         keys.sort_by_key(|(key, _)| order.fork(key).next_u64());
@@ -134,15 +135,22 @@ impl GeneratorSpec {
             errands.filter(|it| rng.fork(it).chance_permille(self.errand_permille) && admit(it));
         set(file, "errands", Vec::from_iter(errands).into());
 
+        // Spread the faults over the duration that was drawn.
+        let drawn_ms = span_ms(file, "duration");
+        for fault in &mut faults {
+            for key in ["at", "duration", "repeat_after"] {
+                let scaled_ms = span_ms(fault, key) * drawn_ms / base_ms.max(1);
+                if scaled_ms > 0 {
+                    set(fault, key, Span(scaled_ms).to_string().into());
+                }
+            }
+        }
+
         // Keep the store open until every fault has run its course.
-        let ms = |table: &Table, key| {
-            let span = table.get(key).and_then(Value::as_str).and_then(Span::parse);
-            span.map_or(0, |span| span.0)
-        };
         let ends = faults
             .iter()
-            .map(|it| ms(it, "at") + ms(it, "duration") + 1_000);
-        let duration = Span(ends.fold(ms(file, "duration"), u64::max));
+            .map(|it| span_ms(it, "at") + span_ms(it, "duration") + 1_000);
+        let duration = Span(ends.fold(drawn_ms, u64::max));
         set(file, "duration", duration.to_string().into());
         let fixed = file.entry("fault").or_insert(Value::Array(Vec::new()));
         if let Value::Array(fixed) = fixed {
@@ -163,6 +171,12 @@ impl GeneratorSpec {
         set(&mut fault, "kind", name.into());
         fault
     }
+}
+
+/// Returns the duration under `key` in milliseconds, or 0 if there is none.
+fn span_ms(table: &Table, key: &str) -> u64 {
+    let span = table.get(key).and_then(Value::as_str).and_then(Span::parse);
+    span.map_or(0, |span| span.0)
 }
 
 /// Sets the value at a dotted path. TOML has no null, so `false` removes the key.
@@ -244,6 +258,25 @@ mod tests {
             FaultKind::ALL.len() + Errand::VARIANTS.len(),
             "{seen:?}"
         );
+    }
+
+    #[test]
+    fn runs_have_nights_large_stores_and_late_faults() {
+        let swarm = swarm();
+        let drawn = Vec::from_iter((0..100).map(|seed| swarm.for_seed(seed).unwrap()));
+        let has_late_fault = |run: &Scenario| {
+            run.faults
+                .iter()
+                .any(|fault| run.start_range_ms(fault.at).0 > 20_000)
+        };
+
+        assert!(
+            drawn
+                .iter()
+                .any(|run| run.hours.is_some() && !run.faults.is_empty())
+        );
+        assert!(drawn.iter().any(|run| run.lane_count_range() == (8, 8)));
+        assert!(drawn.iter().any(has_late_fault));
     }
 
     #[test]

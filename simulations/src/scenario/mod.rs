@@ -182,6 +182,9 @@ pub struct Scenario {
     /// Whether the store has no head office.
     #[serde(default)]
     pub standalone: bool,
+    /// Whether the first lane has a backup drive.
+    #[serde(default)]
+    pub backups: bool,
     /// The folders and files of a real store, relative to the scenario file. They are absolute once loaded.
     #[serde(default)]
     store: Vec<PathBuf>,
@@ -581,6 +584,9 @@ impl fmt::Display for Scenario {
         }
         if self.limited_promotions {
             writeln!(f, "limited_promotions = true")?;
+        }
+        if self.backups {
+            writeln!(f, "backups = true")?;
         }
         if self.standalone {
             writeln!(f, "standalone = true")?;
