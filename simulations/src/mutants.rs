@@ -257,6 +257,13 @@ pub const MUTANTS: &[Mutant] = &[
     )
     .caught_by_seed(3),
     mutant(
+        "first-to-open-rewrites-history",
+        "night-after-partition",
+        24,
+        12,
+        "a lane that closed early replaces the evening's history with its own",
+    ),
+    mutant(
         "replay-forgets-costs",
         "three-nights",
         10,

@@ -33,6 +33,7 @@ impl SimCashier {
         let is_wrong = match refusal {
             Refusal::RiskNeeded { .. } => true,
             Refusal::UnknownGiftCard { .. }
+            | Refusal::CannotCheck { .. }
             | Refusal::NotConfirmed { .. }
             | Refusal::Offline { .. } => self.tenders_known_gift_card(command, morning_ms),
             _ => false,

@@ -77,14 +77,15 @@ impl SimCashier {
 
     /// Reports an unexpected refusal as a violation.
     pub(super) fn report_refusal(&self, command: &Command, refusal: &Refusal) {
+        let timeline = &self.store.timeline;
         let is_justified = match refusal {
             Refusal::CustomersNotSynced => {
-                self.may_lack_customers() || self.needs_lost_customer(command)
+                timeline.excuse_if(Excuse::LaneBehind, self.may_lack_customers())
+                    || timeline.excuse_if(Excuse::LostDisk, self.needs_lost_customer(command))
             }
-            Refusal::UnknownCustomer { customer } => self
-                .store
-                .timeline
-                .excuse_if(Excuse::LostDisk, self.is_customer_lost(customer)),
+            Refusal::UnknownCustomer { customer } => {
+                timeline.excuse_if(Excuse::LostDisk, self.is_customer_lost(customer))
+            }
             _ => false,
         };
         if is_justified {

@@ -100,6 +100,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("closing-time"),
     scenario!("wall-switches"),
     scenario!("next-morning"),
+    scenario!("night-after-partition"),
     scenario!("three-nights"),
     scenario!("three-nights-standalone"),
     scenario!("two-epochs"),

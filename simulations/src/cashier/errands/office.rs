@@ -16,7 +16,7 @@ use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
 use crate::lane_key::SimLaneKey;
 use crate::timeline::describe_outcome;
 
-/// The exceptions that a manager can settle without vouching for an absent lane, a card terminal or a count.
+/// The exceptions that a manager can settle without first checking an absent lane, a card terminal or a count.
 const SETTLED_KINDS: &[ExceptionKind] = &[
     ExceptionKind::CodeMoved,
     ExceptionKind::CouponUsedTwice,
