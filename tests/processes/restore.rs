@@ -151,6 +151,41 @@ async fn an_older_copy_that_cannot_reach_head_office_becomes_a_new_lane() {
     assert_total(&store, 24_400).await;
 }
 
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
+    let mut store = open_store(2, true).await;
+    run(&store.lanes[1], "sell 20160 no GC-1 / cash").await;
+    let dir = roll_back(&mut store, true).await;
+    run(&store.lanes[0], "sell thing at 20.00 / with gift-card GC-1").await;
+    store.wait_uploaded().await;
+    store.lanes[0].stop();
+    store.hq_process().kill();
+
+    // The copy reaches nobody, so it reuses a receipt number and accepts the card of 25.00 again.
+    let mut copy = start_lane(&dir, &[]).await;
+    let script = "sell thing at 20.00 / risk with gift-card GC-1";
+    assert_eq!(run(&copy, script).await, "2-000003");
+    copy.stop();
+
+    store.start_hq().await;
+    store.lanes[0].restart().await;
+    let is_connected = |status: &api::LaneStatus| status.mode == Mode::Connected;
+    store.lanes[0]
+        .wait_for_status("the store is open", is_connected)
+        .await;
+    join(&store.lanes[0], &dir, &["--again"]).await;
+    store.lanes.push(start_lane(&dir, &[]).await);
+
+    let exceptions = async || succeed(&["exceptions", path_str(&store.lanes[0].dir)]);
+    wait_for("both exceptions", exceptions, |text| {
+        text.contains("a second computer") && text.contains("overspent")
+    })
+    .await;
+    assert_eq!(store.lanes[0].total("receipts", Some(2)).await, 5);
+    store.assert_complete().await;
+}
+
 /// Backs up the first lane, and returns the file with the recovery key.
 fn back_up(store: &Store, destination: &[&str]) -> String {
     run_backup(&store.lanes[0], destination, 0);

@@ -80,10 +80,14 @@ CREATE TABLE report_receipt (
     -- The lane, hour, departments, tenders, promotions and last digits of cards, one on each line.
     tags TEXT NOT NULL,
     voids TEXT,
+    -- A ledger::ReceiptHash.
+    hash BIGINT NOT NULL,
+    is_salvaged BIGINT NOT NULL,
     PRIMARY KEY (store, day, stamp)
 ) /* WITHOUT ROWID */;
 CREATE INDEX report_receipt_number ON report_receipt (store, number, stamp);
 CREATE INDEX report_receipt_voids ON report_receipt (store, voids, number) WHERE voids IS NOT NULL;
+CREATE INDEX report_receipt_salvaged ON report_receipt (store, is_salvaged, hash) WHERE is_salvaged = 1;
 
 -- Every receipt line and stock movement. See src/costing.rs.
 -- distributed by store

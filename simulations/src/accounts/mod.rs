@@ -438,6 +438,15 @@ impl Accounts {
         }
     }
 
+    /// Like [`Accounts::record_unacknowledged`], for a salvaged receipt. Its card payments are recorded separately.
+    pub fn record_salvaged(&self, receipt: &Receipt) {
+        let mut receipt = receipt.clone();
+        receipt
+            .tenders
+            .retain(|it| !matches!(it, model::Tender::Card { .. }));
+        self.lock().record_receipt(&receipt, None);
+    }
+
     /// Records that a customer received a ticket for a suspended cart.
     pub fn record_suspend(&self, ticket: &str, response: ObservedResponse) {
         let resource = TrackedResource::SuspendedCart(ticket.to_owned());

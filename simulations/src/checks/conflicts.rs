@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{Entry, ExceptionKind, Fact, LaneId, Seq};
-use model::{CustomerEvent, Event, Receipt, SaleEvent, Tender};
+use model::{CartId, CustomerEvent, Event, Receipt, SaleEvent, Tender};
 
 use super::credit::ExpectedBalances;
 use super::final_state::receipt_of;
-use super::salvaged::{is_applied, salvaged_entry};
+use super::salvaged::{is_same_sale, salvaged_entry};
 
 /// A conflict's exception kind, and the lane and sequence number of the entry that triggered it.
 pub type Conflict = (ExceptionKind, LaneId, Seq);
@@ -45,9 +45,9 @@ impl Account {
 struct Accounts(BTreeMap<String, Account>);
 
 impl Accounts {
-    /// Adds a receipt and returns the number of over-returned lines that it reveals. A line is over-returned
+    /// Adds a receipt's sold lines and returns the number of over-returned lines that it reveals. A line is over-returned
     /// if more was returned than was sold.
-    fn add_receipt(&mut self, receipt: &Receipt) -> usize {
+    fn add_sale(&mut self, receipt: &Receipt) -> usize {
         let account = self.0.entry(receipt.id.to_string()).or_default();
         account.is_sold = true;
         for line in &receipt.lines {
@@ -57,10 +57,15 @@ impl Accounts {
         }
         // The returns may have been applied before the sale.
         let lines: Vec<u32> = account.returned.keys().copied().collect();
-        let mut over = lines
+        lines
             .into_iter()
             .filter(|l| account.is_over_returned(*l))
-            .count();
+            .count()
+    }
+
+    /// Like [`Accounts::add_sale`], for a receipt's returns.
+    fn add_returns(&mut self, receipt: &Receipt) -> usize {
+        let mut over = 0;
         for line in &receipt.lines {
             if let Some((of, number, _)) = line.receipted_return() {
                 let account = self.0.entry(of.to_string()).or_default();
@@ -80,27 +85,51 @@ pub fn expected_conflicts<'a>(
     let mut credits = ExpectedBalances::default();
     let mut resumed: BTreeSet<String> = BTreeSet::new();
     let mut accounts = Accounts::default();
-    let mut salvaged = BTreeSet::new();
+    let mut salvaged: Vec<Receipt> = Vec::new();
+    // The entries with each sale's journaled receipts.
+    let mut journaled: BTreeMap<CartId, Vec<&Entry>> = BTreeMap::new();
     let mut used = BTreeSet::new();
-    let applied = Vec::from_iter(applied);
-    for &entry in &applied {
-        if let Some(original) = salvaged_entry(entry)
-            && salvaged.insert(original.hash())
-            && receipt_of(&original).is_some()
-            && !is_applied(&original, applied.iter().copied())
-        {
+    for entry in applied {
+        let original = salvaged_entry(entry);
+        if let Some(original) = &original {
+            let Some(receipt) = receipt_of(original) else {
+                continue;
+            };
+            let known = journaled.get(&receipt.cart).into_iter().flatten();
+            let known = Vec::from_iter(known.copied().filter_map(receipt_of));
+            if known
+                .iter()
+                .chain(&salvaged)
+                .any(|it| is_same_sale(it, &receipt))
+            {
+                continue;
+            }
+            salvaged.push(receipt);
             found.push((ExceptionKind::SoldOnClone, entry.lane, entry.seq));
         }
-        let Some(event) = event_of(entry) else {
+
+        let source = original.as_ref().unwrap_or(entry);
+        let Some(event) = event_of(source) else {
             continue;
         };
-        let mut conflict = |kind| found.push((kind, entry.lane, entry.seq));
+        let mut conflict = |kind| found.push((kind, source.lane, source.seq));
         match event {
             Event::Sale(SaleEvent::Resumed { ticket, .. }) if !resumed.insert(ticket.clone()) => {
                 conflict(ExceptionKind::ResumedTwice);
             }
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                for _ in 0..accounts.add_receipt(&receipt) {
+                if original.is_none() {
+                    journaled.entry(receipt.cart).or_default().push(entry);
+                    credits.index_receipt(&receipt);
+                    for _ in 0..accounts.add_sale(&receipt) {
+                        conflict(ExceptionKind::ReturnedTwice);
+                    }
+                    if salvaged.iter().any(|it| is_same_sale(it, &receipt)) {
+                        continue;
+                    }
+                }
+
+                for _ in 0..accounts.add_returns(&receipt) {
                     conflict(ExceptionKind::ReturnedTwice);
                 }
                 let is_lost = |it: &Tender| matches!(it, Tender::Account { customer, .. } if credits.is_erased(customer));

@@ -44,6 +44,13 @@ pub struct ExpectedBalances {
 }
 
 impl ExpectedBalances {
+    /// Remembers the points that a return of this receipt number takes back.
+    pub fn index_receipt(&mut self, receipt: &Receipt) {
+        if let Some(earned) = EarnedPoints::from_receipt(receipt) {
+            self.earned.insert(receipt.id.to_string(), earned);
+        }
+    }
+
     pub fn apply_receipt(&mut self, receipt: &Receipt) {
         self.check_points_lost(receipt);
         for (customer, points) in &receipt.detail.points_lost {
@@ -54,9 +61,6 @@ impl ExpectedBalances {
             .chain(account_changes(receipt))
         {
             *self.balances.entry(key).or_default() += added;
-        }
-        if let Some(earned) = EarnedPoints::from_receipt(receipt) {
-            self.earned.insert(receipt.id.to_string(), earned);
         }
         if let Some(customer) = receipt.customer.as_ref().filter(|it| self.is_erased(it)) {
             self.erase(customer);

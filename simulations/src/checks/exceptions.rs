@@ -74,9 +74,10 @@ pub fn check_exceptions(
         let kind = exception.kind;
         let message = exception.message.to_string();
         let place = exception.lane.zip(exception.seq);
-        let mut entries = applied.iter().map(|(_, entry)| entry);
-        let entry = entries.find(|entry| Some((entry.lane, entry.seq)) == place);
-        let mut involved = entry.map(resources).unwrap_or_default().into_iter();
+        // Each branch of a forked journal may have an entry at this position.
+        let entries = applied.iter().map(|(_, entry)| entry);
+        let entries = entries.filter(|entry| Some((entry.lane, entry.seq)) == place);
+        let mut involved = entries.flat_map(resources);
         let happened = involved.any(|resource| {
             let is_it = is_about(kind, &resource) && resource.is_named_in(&message);
             is_it && store.accounts.was_overspent(&resource)

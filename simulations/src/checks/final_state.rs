@@ -26,7 +26,7 @@ use super::lost_lanes::surviving_sales;
 use super::money::{CashFlows, TotalsByDayAndLane};
 use super::publications;
 use super::receipts::{self, ReceiptsById};
-use super::salvaged::countable_sales;
+use super::salvaged::{journaled_sales, salvaged_sales, with_salvaged_sales};
 use super::sealed::applied_entries;
 use super::{Check as Name, Excuse};
 use crate::bad_records::BadRecord;
@@ -134,22 +134,26 @@ fn check_history(store: &Store) {
 
 /// Runs all final checks. Call this after the store has settled.
 pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result<Discrepancies> {
-    let given = countable_sales(store, acknowledged)?;
+    let printed = acknowledged;
+    let given = journaled_sales(store, acknowledged)?;
     let given = &*given;
     let (acknowledged, lost_journals) = surviving_sales(store, given)?;
     let acknowledged = &*acknowledged;
+    let salvaged = salvaged_sales(store, acknowledged)?;
+    let counted = Vec::from_iter(acknowledged.iter().chain(&salvaged));
     // A return may refer to a sale that was lost with its lane's disk.
-    let sold = given.iter().chain(acknowledged);
+    let sold = salvaged.iter().chain(given).chain(acknowledged);
     let sold = sold.map(|a| (a.receipt.id.as_str(), &a.receipt)).collect();
     let mut all: Vec<LaneSnapshot> = Vec::new();
     for (slot, process) in store.running_lanes() {
-        let snapshot = read_snapshot(&slot.name, &process.lane, acknowledged, all.last())?;
+        let snapshot = read_snapshot(&slot.name, &process.lane, &counted, all.last())?;
         all.push(snapshot);
     }
     let mut check = FinalChecker {
         store,
         timeline: &store.timeline,
         acknowledged,
+        salvaged: &salvaged,
         lost_lanes: store.lost_lanes().iter().map(|gone| gone.lane).collect(),
         sold,
         tally: Discrepancies::default(),
@@ -158,12 +162,16 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
     let mut own: Journals = all.iter().map(|of| (of.lane, own_journal(of))).collect();
     let lost_journals = lost_journals.into_iter();
     own.extend(lost_journals.map(|(lane, entries)| (lane, Arc::new(entries))));
-    let ledgers: Ledgers = own
+    let drawers: Ledgers = own
         .iter()
         .map(|(lane, entries)| (*lane, CashFlows::from_entries(entries)))
         .collect();
+    let mut ledgers = drawers.clone();
+    for AcknowledgedSale { lane, receipt, .. } in &salvaged {
+        ledgers.entry(*lane).or_default().add_to_day(receipt);
+    }
     for snapshot in &all {
-        check.check_money(snapshot, &ledgers);
+        check.check_money(snapshot, &ledgers, &drawers);
         check.check_journals(snapshot, &own);
         check.check_applied(snapshot, &own);
         check.check_aggregates(snapshot);
@@ -175,8 +183,8 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
     for AcknowledgedSale { receipt, .. } in acknowledged {
         receipts::check_receipt(&store.timeline, receipt, &check.sold);
     }
-    let printed = given.iter().chain(acknowledged);
-    super::books::check_money_trail(store, printed.map(|sale| &sale.receipt));
+    let traced = given.iter().chain(acknowledged);
+    super::books::check_money_trail(store, traced.map(|sale| &sale.receipt));
     publications::check_publications(store)?;
     check_history(store);
     if let Some(first) = all.first() {
@@ -187,9 +195,18 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
         let sales = Vec::from_iter(acknowledged.iter().map(|sale| (sale.lane, &sale.receipt)));
         super::prices::check_prices(store, &applied.entries, &sales)?;
         store.accounts.record_unacknowledged(&applied.receipts);
+        for AcknowledgedSale { receipt, .. } in &salvaged {
+            // The accounts cannot tell apart two receipts that were priced before the disk was copied.
+            let is_twin = |it: &Receipt| it.id == receipt.id && it.priced_at == receipt.priced_at;
+            let is_printed = printed.iter().any(|it| it.receipt == *receipt);
+            if !is_printed || applied.receipts.iter().any(is_twin) {
+                store.accounts.record_salvaged(receipt);
+            }
+        }
+        let entries = with_salvaged_sales(&applied.entries, &salvaged);
         super::salvaged::record_forked_payments(store, &applied.entries);
         check.tally.false_exceptions =
-            exceptions::check_exceptions(store, &first.exceptions, &applied.entries);
+            exceptions::check_exceptions(store, &first.exceptions, &entries);
         super::books::check_books(store)?;
     }
     Ok(check.tally)
@@ -206,6 +223,7 @@ pub fn check_receipts_only(
         store,
         timeline: &store.timeline,
         acknowledged,
+        salvaged: &[],
         lost_lanes: BTreeSet::new(),
         sold: ReceiptsById::new(),
         tally,
@@ -263,7 +281,7 @@ fn check_clones(store: &Store) -> anyhow::Result<()> {
 fn read_snapshot(
     name: &str,
     lane: &Lane,
-    acknowledged: &[AcknowledgedSale],
+    counted: &[&AcknowledgedSale],
     before: Option<&LaneSnapshot>,
 ) -> anyhow::Result<LaneSnapshot> {
     let heads = lane.journal().heads();
@@ -274,7 +292,7 @@ fn read_snapshot(
         let known = known.filter(|known| known.as_slice() == entries).cloned();
         journals.insert(*id, known.unwrap_or_else(|| Arc::new(entries)));
     }
-    let items: BTreeSet<_> = acknowledged
+    let items: BTreeSet<_> = counted
         .iter()
         .flat_map(|a| a.receipt.lines.iter().map(|line| line.item.clone()))
         .collect();
@@ -402,6 +420,8 @@ struct FinalChecker<'a> {
     store: &'a Store,
     timeline: &'a Timeline,
     acknowledged: &'a [AcknowledgedSale],
+    /// The sales from the losing branches of forked journals.
+    salvaged: &'a [AcknowledgedSale],
     /// Lanes whose disks were lost.
     lost_lanes: BTreeSet<LaneId>,
     sold: ReceiptsById<'a>,
@@ -547,7 +567,8 @@ impl FinalChecker<'_> {
 
     fn expected_totals(&self) -> BTreeMap<(BusinessDay, LaneId), DayFigures> {
         let mut totals: BTreeMap<(BusinessDay, LaneId), DayFigures> = BTreeMap::new();
-        for AcknowledgedSale { lane, receipt, .. } in self.acknowledged {
+        for AcknowledgedSale { lane, receipt, .. } in self.acknowledged.iter().chain(self.salvaged)
+        {
             let currency = receipt.totals.total.currency();
             let key = (receipt.day, *lane);
             let total = totals.entry(key).or_insert(DayFigures::zero(currency));
@@ -584,8 +605,8 @@ impl FinalChecker<'_> {
         self.timeline.judge(Name::Money, who, wrong);
     }
 
-    /// Checks that a lane's totals and reports match the journals.
-    fn check_money(&self, snapshot: &LaneSnapshot, ledgers: &Ledgers) {
+    /// Checks that a lane's totals and reports match the journals. `drawers` lacks the salvaged sales.
+    fn check_money(&self, snapshot: &LaneSnapshot, ledgers: &Ledgers, drawers: &Ledgers) {
         let who = &snapshot.name;
         self.report_money_mismatch(who, snapshot.violations.first().cloned());
         for (lane, ledger) in ledgers {
@@ -594,7 +615,7 @@ impl FinalChecker<'_> {
             let reports = reports.map(|(_, tally)| tally);
             self.report_money_mismatch(who, ledger.compare_reports(*lane, reports));
         }
-        if let Some(own) = ledgers.get(&snapshot.lane) {
+        if let Some(own) = drawers.get(&snapshot.lane) {
             self.report_money_mismatch(who, own.compare_periods(snapshot.lane, &snapshot.period));
             self.report_money_mismatch(who, own.errors.first().cloned());
         }
@@ -604,7 +625,8 @@ impl FinalChecker<'_> {
     fn check_aggregates(&self, snapshot: &LaneSnapshot) {
         let who = &snapshot.name;
         self.check_totals(who, &snapshot.totals);
-        let receipts = self.acknowledged.iter().map(|it| &it.receipt);
+        let sales = self.acknowledged.iter().chain(self.salvaged);
+        let receipts = sales.map(|it| &it.receipt);
         let requests = &snapshot.applied.stock_requests;
         let skew = self.store.clock_skew_reached();
         let mut stock = BTreeMap::new();

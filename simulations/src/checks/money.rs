@@ -18,7 +18,7 @@ use model::{
 type Tenders = BTreeMap<String, i128>;
 
 /// The cash flows recorded in a lane's journal, in minor units.
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct CashFlows {
     /// Two sums for each business day: the tenders (net of change) and the receipt totals.
     days: BTreeMap<BusinessDay, (Tenders, i128)>,
@@ -202,6 +202,13 @@ impl CashFlows {
             ));
         }
         self.put_into_drawer(-change);
+        self.add_to_day(receipt);
+    }
+
+    /// Adds a receipt to its day, but not to the drawer. A salvaged receipt was paid at another machine.
+    pub fn add_to_day(&mut self, receipt: &Receipt) {
+        let change = i128::from(receipt.change.minor());
+        let is_duplicate = receipt.voids_duplicate();
         let (tenders, total) = self.days.entry(receipt.day).or_default();
         for tender in &receipt.tenders {
             let minor = i128::from(tender.amount().minor());

@@ -1,13 +1,14 @@
 //! Handles salvaged receipts.
 //!
 //! The journal on a cloned disk can fork from the store's copy of that lane's journal. The receipts on the
-//! fork are salvaged and flagged for review, and do not count toward any total.
+//! fork are salvaged and flagged for review, and each sale counts once. This module decides which
+//! do without the ledger's help.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 
 use ledger::{Entry, Fact};
-use model::Receipt;
+use model::{Receipt, Tender};
 
 use super::final_state::receipt_of;
 use super::sealed::applied_entries;
@@ -16,14 +17,57 @@ use crate::store::{AcknowledgedSale, Store};
 /// If `entry` is a `Salvaged` fact, returns the original entry that it wraps.
 pub fn salvaged_entry(entry: &Entry) -> Option<Entry> {
     match entry.body().ok()?.fact {
-        Fact::Salvaged { entry } => Some(entry),
+        Fact::Salvaged { entry } => Some(salvaged_entry(&entry).unwrap_or(entry)),
         _ => None,
     }
 }
 
-/// Returns the acknowledged sales that count toward the totals. Salvaged sales are excluded, and the voids
-/// of duplicates are included.
-pub fn countable_sales<'a>(
+/// Returns whether two receipts record one sale with the same items and payments.
+pub fn is_same_sale(one: &Receipt, other: &Receipt) -> bool {
+    let is_noncash = |tender: &&Tender| !matches!(tender, Tender::Cash { .. });
+    (&one.id, one.cart, one.opened_at) == (&other.id, other.cart, other.opened_at)
+        && (&one.lines, one.totals.total) == (&other.lines, other.totals.total)
+        && (one.tenders.iter().filter(is_noncash)).eq(other.tenders.iter().filter(is_noncash))
+}
+
+/// Returns the salvaged sales that must count in addition to the `journaled` ones.
+pub fn salvaged_sales(
+    store: &Store,
+    journaled: &[AcknowledgedSale],
+) -> anyhow::Result<Vec<AcknowledgedSale>> {
+    let mut sales: Vec<AcknowledgedSale> = Vec::new();
+    for (Entry { lane, seq, .. }, receipt) in receipts(store)? {
+        let mut counted = journaled.iter().chain(&sales);
+        if !counted.any(|it| is_same_sale(&it.receipt, &receipt)) {
+            sales.push(AcknowledgedSale { lane, seq, receipt });
+        }
+    }
+    Ok(sales)
+}
+
+/// Returns the applied entries, with each of the `salvaged` sales in place of the first entry that wraps it.
+pub fn with_salvaged_sales<'a>(
+    applied: &'a [(u64, Entry)],
+    salvaged: &[AcknowledgedSale],
+) -> Cow<'a, [(u64, Entry)]> {
+    let mut entries = Cow::Borrowed(applied);
+    let mut left = Vec::from_iter(salvaged.iter().map(|sale| &sale.receipt));
+    for (at, (_, entry)) in applied.iter().enumerate() {
+        if !left.is_empty()
+            && let Some(original) = salvaged_entry(entry)
+            && let Some(receipt) = receipt_of(&original)
+            && let Some(index) = left.iter().position(|it| **it == receipt)
+        {
+            left.remove(index);
+            entries.to_mut()[at].1 = original;
+        }
+    }
+    entries
+}
+
+/// Returns the acknowledged sales that must be in their own lanes' journals, because they were not salvaged. The
+/// voids of duplicates are included.
+pub fn journaled_sales<'a>(
     store: &Store,
     acknowledged: &'a [AcknowledgedSale],
 ) -> anyhow::Result<Cow<'a, [AcknowledgedSale]>> {
@@ -75,7 +119,7 @@ fn duplicate_voids(
 }
 
 /// Returns whether the store has applied `original` although a lane salvaged it. Such a sale counts as usual.
-pub fn is_applied<'a>(original: &Entry, mut applied: impl Iterator<Item = &'a Entry>) -> bool {
+fn is_applied<'a>(original: &Entry, mut applied: impl Iterator<Item = &'a Entry>) -> bool {
     applied.any(|it| it.seq == original.seq && it.bytes == original.bytes)
 }
 
@@ -117,10 +161,10 @@ pub fn record_forked_payments(store: &Store, applied: &[(u64, Entry)]) {
             continue;
         };
         for tender in &receipt.tenders {
-            if let model::Tender::Card { amount, card } = tender {
+            if let Tender::Card { amount, card } = tender {
                 let id = &card.approval.transaction.id;
-                // The other machine reversed the charge, and the store does not count this receipt. If a
-                // customer received it, it has already been recorded.
+                // The other machine reversed the charge, which a manager is asked to check. If a
+                // customer received this receipt, it has already been recorded.
                 if is_salvaged && store.accounts.with_charges(|it| it.is_reversed(id)) {
                     continue;
                 }

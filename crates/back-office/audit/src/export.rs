@@ -17,7 +17,7 @@ use catalog::{EmployeeId, Reference};
 use clap::{Args, ValueEnum};
 use jiff::Timestamp;
 use lane::{Identity, LANE_FILE};
-use ledger::{Entry, Fact, Hlc, LaneId, Seq, StoreView};
+use ledger::{CountedReceipts, Entry, Fact, Hlc, LaneId, Seq, StoreView};
 use model::{
     BusinessDay, Cart, DrawerEvent, Event, LineTotal, LocalTime, Register, SaleEvent, SessionEvent,
 };
@@ -548,25 +548,32 @@ impl Entries<'_> {
     ) -> anyhow::Result<ExportCounts> {
         let mut count = ExportCounts::default();
         let mut registers: BTreeMap<LaneId, Register> = BTreeMap::new();
+        let mut receipts = CountedReceipts::default();
         self.for_each(|entry, number| {
-            match entry.body() {
-                Ok(body) => {
-                    if let Fact::Register { event, .. } = &body.fact {
-                        let register = registers.entry(entry.lane).or_default();
-                        let register_event = RegisterEvent {
-                            lane: number.unwrap_or(0),
-                            seq: body.seq,
-                            before: register,
-                            event,
-                        };
-                        let wanted = day
-                            .is_none_or(|day| register_event.business_day().as_ref() == Some(day));
-                        let exported = wanted && each(&register_event)?;
-                        count.entries += u64::from(exported);
-                        evolve(register, event);
-                    }
-                }
-                Err(_) => count.unreadable += 1,
+            let Ok(body) = entry.body() else {
+                count.unreadable += 1;
+                return Ok(());
+            };
+            let register = registers.entry(entry.lane).or_default();
+
+            // A salvaged receipt is listed under the entry that salvaged it.
+            if let Some(counted) = receipts.admit(&body)
+                && let Fact::Register { event, .. } = &counted.fact
+            {
+                let register_event = RegisterEvent {
+                    lane: number.unwrap_or(0),
+                    seq: body.seq,
+                    before: register,
+                    event,
+                };
+                let wanted =
+                    day.is_none_or(|day| register_event.business_day().as_ref() == Some(day));
+                let exported = wanted && each(&register_event)?;
+                count.entries += u64::from(exported);
+            }
+
+            if let Fact::Register { event, .. } = &body.fact {
+                evolve(register, event);
             }
             Ok(())
         })?;

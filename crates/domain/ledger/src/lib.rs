@@ -40,6 +40,7 @@ pub use journal::authenticity::{
     AuthenticatedEntries, authenticate_entries, end_at_signature, sign_entries,
     take_unsigned_tails, thin_signatures,
 };
+pub use journal::counting::{CountedReceipts, ReceiptHash};
 pub use journal::entry::{
     ENTRY_BYTES_MAX, Entry, EntryBody, EntryError, EntryHash, Head, Hlc, Seq,
 };

@@ -46,7 +46,7 @@ pub trait StoreQueries {
     /// orders, in thousandths.
     fn reserved_by_orders(&self, item: &ItemId) -> Option<(String, i64)>;
 
-    /// Whether a clone of a lane also issued a receipt with this number. That sale is not in the store's books.
+    /// Whether a clone of a lane also issued a receipt with this number. That sale cannot be looked up.
     fn is_issued_by_clone(&self, _receipt: &str) -> bool {
         false
     }

@@ -59,6 +59,19 @@ CREATE TABLE total (
     PRIMARY KEY (store, day, lane)
 );
 
+-- The entries of main branches that salvage a receipt, whether or not another copy of it was counted first.
+-- distributed by store
+CREATE TABLE salvaged_receipt (
+    store BYTEA NOT NULL,
+    lane BYTEA NOT NULL,
+    seq BIGINT NOT NULL,
+    -- A ledger::ReceiptHash.
+    hash BIGINT NOT NULL,
+    -- The receipt's own entry, as a ledger::EntryBody in CBOR.
+    original BYTEA NOT NULL,
+    PRIMARY KEY (store, lane, seq)
+);
+
 -- The books of each day as they were when the store closed it.
 -- distributed by store
 CREATE TABLE closed_books (

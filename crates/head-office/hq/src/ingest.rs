@@ -6,6 +6,7 @@
 
 mod forks;
 mod prepare;
+mod salvaged;
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -100,7 +101,9 @@ pub(crate) fn ingest_group(
     // The hooks read journals, so they must see every entry of the group.
     ingestion.save_journals()?;
     let batches = admitted.iter();
-    ingestion.load_totals(batches.map(|(_, upload, _)| (upload.store(), &upload.batch.entries)))?;
+    ingestion.load_totals(
+        batches.map(|(_, upload, _)| (upload.store(), &upload.batch.entries.valid[..])),
+    )?;
     for (_, upload, placed) in &mut admitted {
         ingestion.complete(upload, placed)?;
     }
@@ -399,7 +402,7 @@ impl<'a> Ingestion<'a> {
         let new = if new_from.iter().all(|from| *from == 0) {
             Cow::Borrowed(entries.valid.as_slice())
         } else {
-            let new = valid.clone().filter(|(_, place)| is_new(**place));
+            let new = valid.filter(|(_, place)| is_new(**place));
             new.map(|(entry, _)| entry.clone()).collect()
         };
         let mut problems = BTreeMap::<_, Vec<String>>::new();
@@ -408,22 +411,27 @@ impl<'a> Ingestion<'a> {
             let entry = &entries.runs[*run].entries[*index];
             report((entry.lane, entry.seq), error.to_string());
         }
+        let counted = salvaged::admit(self.tx, store, &new)?;
         if !new.is_empty() {
-            for (lane, seq, reason) in sharing::record(self.tx, store, &new)? {
+            for (lane, seq, reason) in sharing::record(self.tx, store, &new, &counted)? {
                 report((lane, seq), reason);
             }
-            crate::customers::record(self.tx, store, &new)?;
+            crate::customers::record(self.tx, store, &counted)?;
             crate::store_records::record(self.tx, store, &new)?;
-            feeds::record(self.tx, store, &new)?;
+            feeds::record(self.tx, store, &counted)?;
             health::record(self.tx, store, &new, now_ms)?;
         }
-        self.load_totals([(store, entries)].into_iter())?;
-        for (entry, place) in valid {
+        let posted: &[NewEntry] = if failpoints::is("hq-counts-twice") {
+            &entries.valid
+        } else {
+            &counted
+        };
+        self.load_totals([(store, posted)].into_iter())?;
+        for entry in posted {
             if let Some((event, day)) = posted_event(&entry.body)
-                && (is_new(*place) || failpoints::is("hq-counts-twice"))
                 && let Some(dated) = event.postings()
             {
-                let key = (store, day, entry.lane);
+                let key = (store, day, entry.body.lane);
                 let total = self.totals.entry(key).or_default();
                 if let Err(error) = DayTotal::add_to(total, event, &dated) {
                     let subject = match event {
@@ -450,15 +458,15 @@ impl<'a> Ingestion<'a> {
     /// Loads the totals that the postings in `batches` belong to, unless they are loaded already.
     fn load_totals<'e>(
         &mut self,
-        batches: impl Iterator<Item = (StoreId, &'e PreparedEntries)>,
+        batches: impl Iterator<Item = (StoreId, &'e [NewEntry])>,
     ) -> Result<(), HqError> {
         let mut missing = Vec::new();
         for (store, entries) in batches {
-            for entry in &entries.valid {
+            for entry in entries {
                 if let Some((_, day)) = posted_event(&entry.body) {
-                    let key = (store, day, entry.lane);
+                    let key = (store, day, entry.body.lane);
                     self.totals.entry(key).or_insert_with(|| {
-                        missing.push(params![store, day, entry.lane]);
+                        missing.push(params![store, day, entry.body.lane]);
                         None
                     });
                 }

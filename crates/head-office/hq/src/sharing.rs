@@ -122,20 +122,24 @@ fn event(entry: &NewEntry) -> Option<&Event> {
 }
 
 /// Records what newly stored entries mean for other stores. Returns the entries to quarantine, with reasons.
-/// The store must be locked.
+/// `counted` holds the same entries as [`ledger::CountedReceipts`] admits them. The store must be locked.
 pub(crate) fn record(
     tx: &Tx<'_>,
     store: StoreId,
     entries: &[NewEntry],
+    counted: &[NewEntry],
 ) -> Result<Vec<(LaneId, Seq, String)>, HqError> {
-    balances::record(tx, store, entries)?;
+    balances::record(tx, store, counted)?;
     crate::books::record(tx, store, entries)?;
     receipts::index(tx, store, entries)?;
     let sales = (entries.iter()).filter_map(|entry| Some((entry, completed_receipt(entry)?)));
-    let names = sales.clone().flat_map(|(_, receipt)| {
-        let returned = receipts::returns(store, receipt).into_keys();
-        returned.chain(single_use::used(receipt))
-    });
+    let counted = (counted.iter()).filter_map(|entry| Some((entry, completed_receipt(entry)?)));
+    let returned = sales
+        .clone()
+        .flat_map(|(_, receipt)| receipts::returns(store, receipt).into_keys());
+    let used = counted
+        .clone()
+        .flat_map(|(_, receipt)| single_use::used(receipt));
     // The rows of a transfer are shared with the other store, and its requests lock their balances.
     let transferred = entries.iter().filter_map(|entry| match &entry.body.fact {
         Fact::Decided(Decision::Transferred { sent, received, .. }) => {
@@ -144,16 +148,16 @@ pub(crate) fn record(
         _ => None,
     });
     let transferred = transferred.flatten().map(|one| one.balance.clone());
-    lock_names(tx, names.chain(transferred))?;
+    lock_names(tx, returned.chain(used).chain(transferred))?;
     settlement::record(tx, store, entries)?;
     let mut findings = Vec::new();
     for (entry, receipt) in sales {
-        let returned = receipts::record_returns(tx, store, entry, receipt)?;
-        let coupon = single_use::record(tx, store, entry, receipt)?;
-        let reasons = Vec::from_iter(returned.into_iter().chain(coupon));
-        if !reasons.is_empty() {
-            findings.push((entry.lane, entry.seq, reasons.join("; ")));
-        }
+        let reason = receipts::record_returns(tx, store, entry, receipt)?;
+        findings.extend(reason.map(|reason| (entry.lane, entry.seq, reason)));
+    }
+    for (entry, receipt) in counted {
+        let reason = single_use::record(tx, store, entry, receipt)?;
+        findings.extend(reason.map(|reason| (entry.lane, entry.seq, reason)));
     }
     Ok(findings)
 }

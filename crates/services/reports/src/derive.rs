@@ -1,7 +1,7 @@
-//! Turns journal entries into rows. This is pure, and an entry's rows depend only on its own journal.
+//! Turns journal entries into rows. This is pure.
 //!
-//! As in the ledger, training events and salvaged entries count for nothing, and a sale that was finished twice
-//! counts twice until the void of the duplicate arrives.
+//! As in the ledger, training events count for nothing, a salvaged receipt counts once, and a sale that two lanes
+//! finished counts twice until the void of the duplicate arrives.
 
 pub(crate) mod outages;
 mod receipts;
@@ -10,7 +10,9 @@ mod stock;
 use std::collections::BTreeMap;
 
 use catalog::EmployeeId;
-use ledger::{AuditAction, Decision, EntryBody, Fact, LaneDayRecord, RecordChange};
+use ledger::{
+    AuditAction, CountedReceipts, Decision, EntryBody, Fact, LaneDayRecord, RecordChange,
+};
 use model::{
     CartEvent, CashMovement, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus,
     LocalTime, SaleEvent, SessionEvent, Tally,
@@ -40,6 +42,7 @@ pub(crate) struct JournalState {
 /// The rows for some entries of one store.
 #[derive(Default)]
 pub(crate) struct Derived {
+    pub counted: CountedReceipts,
     pub rollup: Rollup,
     pub names: BTreeMap<(Kind, String), (u64, String)>,
     pub movements: Vec<Movement>,
@@ -91,9 +94,26 @@ impl JournalState {
 impl Derived {
     /// Adds the next valid entry of a journal. `parts` holds the changes of a change set that has parts.
     pub fn add(&mut self, state: &mut JournalState, body: &EntryBody, parts: &[RecordChange]) {
-        let origin = state.advance(body);
+        let mut origin = state.advance(body);
+        let Some(counted) = self.counted.admit(body) else {
+            state.at_ms = body.hlc.wall_ms;
+            return;
+        };
+
+        if let Some(receipt) = counted.receipt() {
+            // A salvaged receipt keeps its own time, but its rows point to the entry that salvaged it.
+            let is_salvaged = matches!(body.fact, Fact::Salvaged { .. });
+            if is_salvaged {
+                origin = origin.by(&receipt.cashier.0);
+                origin.day = receipt.day;
+                origin.at = receipt.priced_at;
+                origin.stamp.hlc = counted.hlc;
+            }
+            self.list_receipt(&origin, counted.lane, receipt, is_salvaged);
+        }
+
         let moved = self.movements.len();
-        match &body.fact {
+        match &counted.fact {
             Fact::Register { event, .. } => self.add_event(state, &origin, event),
             Fact::Audit { by, action } => self.add_audit(&origin.by(by), action),
             Fact::ChangeSet(set) => self.add_import(&origin, set, parts),

@@ -5,10 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{Entry, EntryBody, Fact, Head, RecordChange};
+use ledger::{CountedReceipts, Entry, EntryBody, Fact, Head, ReceiptHash, RecordChange};
 use model::{LaneId, StoreId};
 
-use crate::db::{Result, insert, query_each};
+use crate::db::{Columns, Result, insert, key_text, query_each};
 use crate::derive::{Derived, JournalState};
 use crate::value::Cbor;
 use crate::{ReportCursor, ReportDb, SCHEMA, costing, params};
@@ -33,6 +33,28 @@ impl ReportBatch {
         }
     }
 
+    /// Loads the counted receipts that this batch may repeat.
+    fn load_counted(&self, db: &dyn ReportDb) -> Result<CountedReceipts> {
+        let store = self.store;
+        let read = |row: &mut Columns| row.take().map(ReceiptHash);
+
+        let select = "SELECT hash FROM report_receipt WHERE store = $1 AND is_salvaged = 1";
+        let salvaged = query_each(db, select, vec![params![store]], read)?;
+
+        let numbers = self.entries.iter().filter_map(|(_, body)| {
+            let original = body.as_ref()?.salvaged_sale()?;
+            let number = key_text(&original.receipt()?.id);
+            Some(params![store, number])
+        });
+        let select = "SELECT hash FROM report_receipt WHERE store = $1 AND number = $2";
+        let journaled = query_each(db, select, numbers.collect(), read)?;
+
+        Ok(CountedReceipts {
+            journaled: BTreeSet::from_iter(journaled),
+            salvaged: BTreeSet::from_iter(salvaged),
+        })
+    }
+
     /// Adds the entries that continue their journals, and ignores the others. If a journal has changed to another
     /// branch, this deletes the store's reports instead and returns `false`. The caller then starts over.
     pub fn apply(&self, db: &dyn ReportDb) -> Result<bool> {
@@ -48,7 +70,10 @@ impl ReportBatch {
                 };
                 Ok((lane, (head, row.take::<Cbor<JournalState>>()?.0)))
             })?);
-        let mut derived = Derived::default();
+        let mut derived = Derived {
+            counted: self.load_counted(db)?,
+            ..Derived::default()
+        };
         let mut moved = BTreeSet::new();
         for (entry, body) in &self.entries {
             let (head, state) = journals.entry(entry.lane).or_default();

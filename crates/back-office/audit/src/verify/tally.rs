@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
-use ledger::{DayFigures, DayTotals, Entry, EntryError, Fact, LaneId};
+use ledger::{CountedReceipts, DayFigures, DayTotals, Entry, EntryError, Fact, LaneId};
 use model::{BusinessDay, Event, Receipt, ReceiptId, SaleEvent};
 use money::{Currency, Money};
 
@@ -14,33 +14,7 @@ pub type TotalsByDay = BTreeMap<(BusinessDay, LaneId), DayFigures>;
 
 /// Returns the receipt in an entry, if the entry completes a sale.
 pub fn decode_receipt(entry: &Entry) -> Result<Option<Box<Receipt>>, EntryError> {
-    Ok(match event(entry)? {
-        Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(receipt),
-        _ => None,
-    })
-}
-
-/// Returns the register event in an entry, if any.
-fn event(entry: &Entry) -> Result<Option<Event>, EntryError> {
-    Ok(match entry.body()?.fact {
-        Fact::Register { event, .. } => Some(event),
-        Fact::LaneStarted { .. }
-        | Fact::LaneClosed
-        | Fact::Decided(_)
-        | Fact::Rejoined { .. }
-        | Fact::CaughtUp { .. }
-        | Fact::StatusChanged { .. }
-        | Fact::SharesReturned { .. }
-        | Fact::ClockCorrected { .. }
-        | Fact::StockNews(_)
-        | Fact::Worksheet(_)
-        | Fact::Audit { .. }
-        | Fact::ChangePart(_)
-        | Fact::ChangeSet(_)
-        | Fact::ChangeSetDue { .. }
-        | Fact::SellingResumed { .. }
-        | Fact::Salvaged { .. } => None,
-    })
+    Ok(entry.body()?.receipt().cloned().map(Box::new))
 }
 
 /// Sales totals and stock movements, recomputed from journal entries.
@@ -53,6 +27,7 @@ pub struct EntryTally {
     /// decreased.
     pub stock_milli: BTreeMap<ItemId, i64>,
     receipts: BTreeSet<ReceiptId>,
+    counted: CountedReceipts,
     /// The store's currency, if it is known. The store quarantines a receipt in any other.
     currency: Option<Currency>,
     /// Receipts whose amounts could not be added to their day's total.
@@ -84,26 +59,42 @@ impl EntryTally {
     }
 
     pub fn add_entry(&mut self, entry: &Entry) -> TallyEffect {
-        let event = match event(entry) {
-            Ok(Some(event)) if !self.is_foreign(&event) => event,
-            Ok(None) => return TallyEffect::NoSale,
-            Ok(Some(_)) | Err(_) => {
-                self.unreadable += 1;
-                return TallyEffect::NoSale;
-            }
+        let Ok(body) = entry.body() else {
+            self.unreadable += 1;
+            return TallyEffect::NoSale;
         };
-        self.move_stock(&event);
-        if let Some(books) = &mut self.books {
-            books.add_event(&event);
+        let is_salvaged = matches!(body.fact, Fact::Salvaged { .. });
+        let Some(counted) = self.counted.admit(&body) else {
+            return if is_salvaged {
+                TallyEffect::NoSale
+            } else {
+                TallyEffect::Sale
+            };
+        };
+        let Fact::Register { event, .. } = &counted.fact else {
+            return TallyEffect::NoSale;
+        };
+        if self.is_foreign(event) {
+            self.unreadable += 1;
+            return TallyEffect::NoSale;
         }
-        let is_counted = self.totals.add_event(entry.lane, &event).is_ok();
+
+        self.move_stock(event);
+        if let Some(books) = &mut self.books {
+            books.add_event(event);
+        }
+        let is_counted = self.totals.add_event(counted.lane, event).is_ok();
         let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
             return TallyEffect::NoSale;
         };
         if !is_counted {
             self.uncountable.push(receipt.id.to_string());
         }
-        if self.receipts.insert(receipt.id.clone()) {
+
+        // A salvaged receipt is not a sale of this journal, and may share its number with one.
+        if is_salvaged {
+            TallyEffect::NoSale
+        } else if self.receipts.insert(receipt.id.clone()) {
             TallyEffect::Sale
         } else {
             TallyEffect::Duplicate(receipt.id.to_string())
@@ -119,7 +110,7 @@ impl EntryTally {
     }
 
     pub fn receipt_count(&self) -> u64 {
-        self.receipts.len() as u64
+        (self.receipts.len() + self.counted.salvaged.len()) as u64
     }
 }
 

@@ -228,7 +228,7 @@ impl HeadOfficeCheck<'_> {
             for fork in &summary.forks {
                 let note = format!(
                     "{}: The journal of {} forked at entry {}. The other branch is kept as \
-                     evidence and is not included in any total: {} entries, {} sales.",
+                     evidence, and its sales count once a lane has salvaged them: {} entries, {} sales.",
                     self.hq.name(),
                     self.audit.lane_name(*lane),
                     fork.from,

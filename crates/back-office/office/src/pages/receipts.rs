@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{Entry, Seq};
 use maud::html;
-use model::{BusinessDay, Event, LaneId, LocalTime, Receipt, SaleEvent, StoreId};
+use model::{BusinessDay, LaneId, LocalTime, Receipt, StoreId};
 use reports::{ReceiptCriteria, ReportFilter, RowRange};
 
 use crate::table::DataCell;
@@ -44,10 +44,8 @@ pub(crate) fn routes() -> Vec<PageRoute> {
 }
 
 fn receipt_in(entry: &Entry) -> Option<Receipt> {
-    match entry.event()? {
-        Event::Sale(SaleEvent::Completed { receipt, .. }) => Some(*receipt),
-        _ => None,
-    }
+    let body = entry.body().ok()?;
+    body.salvaged_sale().unwrap_or(body).receipt().cloned()
 }
 
 /// Returns up to `limit` of the scope's receipts on these days, newest first, and whether there are more.

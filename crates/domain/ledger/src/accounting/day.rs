@@ -27,10 +27,7 @@ impl Rules<'_, '_> {
         if Tally::counts(event)
             && let Some(day) = day
         {
-            let key = day_key(&day, entry.lane);
-            let mut tally: Tally = row(self.tables, Table::Tally, &key)?.unwrap_or_default();
-            tally.add(event);
-            self.put_row(Table::Tally, &key, &tally)?;
+            self.add_to_tally(entry.lane, &day, event)?;
             self.add_to_day_reports(&day, cashier.as_ref(), event)?;
         }
 
@@ -69,6 +66,18 @@ impl Rules<'_, '_> {
         }
     }
 
+    pub(crate) fn add_to_tally(
+        &mut self,
+        lane: LaneId,
+        day: &BusinessDay,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        let key = day_key(day, lane);
+        let mut tally: Tally = row(self.tables, Table::Tally, &key)?.unwrap_or_default();
+        tally.add(event);
+        self.put_row(Table::Tally, &key, &tally)
+    }
+
     /// Closes a business day for the store. If two partitioned lanes both closed the day, the close that
     /// appears first in the log wins.
     fn close_store_day(
@@ -92,7 +101,11 @@ impl Rules<'_, '_> {
 
     /// If `day` is closed, raises one exception for each lane that has receipts which the Z report lacks. The
     /// store may apply such receipts before or after the close.
-    fn report_late_receipts(&mut self, entry: &Entry, day: &BusinessDay) -> Result<(), TableError> {
+    pub(crate) fn report_late_receipts(
+        &mut self,
+        entry: &Entry,
+        day: &BusinessDay,
+    ) -> Result<(), TableError> {
         let Some(mut record) = StoreView::new(self.tables).store_day(day)? else {
             return Ok(());
         };
@@ -112,7 +125,7 @@ impl Rules<'_, '_> {
     }
 
     /// Updates the lane's day state and returns the business day and the cashier of `event`.
-    fn track_business_day(
+    pub(crate) fn track_business_day(
         &mut self,
         lane: LaneId,
         event: &Event,

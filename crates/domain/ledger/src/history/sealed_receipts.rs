@@ -1,5 +1,5 @@
 //! The indexes that lead from a receipt number or a business day to a segment. They have a few rows for each
-//! segment, and none for a single receipt.
+//! segment, and only a 32-bit fingerprint for each receipt.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,7 @@ use crate::history::segments::segment_key;
 use crate::log::apply::Rules;
 use crate::sales::receipt_list::day_prefix;
 use crate::state::store::decode;
-use crate::{Entry, SegmentRef, Seq, StoreView, Table, TableError};
+use crate::{Entry, ReceiptHash, SegmentRef, Seq, StoreView, Table, TableError};
 
 /// Splits a receipt id into the lane's number and the receipt's.
 pub(crate) fn parse_receipt_id(id: &str) -> Option<(u32, u64)> {
@@ -60,8 +60,8 @@ impl SealedDayPart {
 }
 
 impl StoreView<'_> {
-    /// Returns the segment that holds a receipt, if it is sealed.
-    pub fn segment_of_receipt(&self, id: &str) -> Result<Option<SegmentRef>, TableError> {
+    /// Returns the lane and the first entry of a sealed receipt's segment, and the receipt's fingerprint.
+    fn find_sealed(&self, id: &str) -> Result<Option<(LaneId, Seq, u32)>, TableError> {
         let Some((prefix, number)) = parse_receipt_id(id) else {
             return Ok(None);
         };
@@ -75,9 +75,31 @@ impl StoreView<'_> {
             return Ok(None);
         };
 
-        let (first, lane, seq): (u64, LaneId, Seq) = decode(&value)?;
-        let segment = self.segments_from(lane, seq, 1)?.pop();
-        Ok(if first <= number { segment } else { None })
+        let (first, lane, seq, fingerprints): (u64, LaneId, Seq, Vec<u32>) = decode(&value)?;
+        let at = number.checked_sub(first);
+        let fingerprint = at.and_then(|at| fingerprints.get(at as usize));
+        Ok(fingerprint.map(|fingerprint| (lane, seq, *fingerprint)))
+    }
+
+    /// Returns the segment that holds a receipt, if it is sealed.
+    pub fn segment_of_receipt(&self, id: &str) -> Result<Option<SegmentRef>, TableError> {
+        let Some((lane, seq, _)) = self.find_sealed(id)? else {
+            return Ok(None);
+        };
+        Ok(self.segments_from(lane, seq, 1)?.pop())
+    }
+
+    /// Returns the fingerprint of the receipt that `lane` journaled under this number, sealed or not.
+    pub(crate) fn receipt_fingerprint(
+        &self,
+        lane: LaneId,
+        id: &str,
+    ) -> Result<Option<u32>, TableError> {
+        if let Some(global) = self.receipt(id)?.and_then(|record| record.entry) {
+            let receipt = self.receipt_in_entry(global)?;
+            return Ok(receipt.map(|receipt| ReceiptHash::of(lane, &receipt).fingerprint()));
+        }
+        Ok(self.find_sealed(id)?.map(|(.., fingerprint)| fingerprint))
     }
 
     pub(crate) fn is_receipt_sealed(&self, id: &str) -> Result<bool, TableError> {
@@ -122,7 +144,13 @@ impl Rules<'_, '_> {
         let numbers = Vec::from_iter(receipts.keys().copied());
         for run in numbers.chunk_by(|one, next| one + 1 == *next) {
             let key = number_key(prefix, run[run.len() - 1]);
-            self.put_row(Table::SealedNumbers, &key, &(run[0], lane, seq))?;
+            let hashes = run.iter().map(|it| ReceiptHash::of(lane, &receipts[it]));
+            let fingerprints = Vec::from_iter(hashes.map(ReceiptHash::fingerprint));
+            self.put_row(
+                Table::SealedNumbers,
+                &key,
+                &(run[0], lane, seq, fingerprints),
+            )?;
         }
 
         let mut days = BTreeMap::new();

@@ -43,7 +43,8 @@ pub enum Fact {
     /// The start time of a scheduled change set has come. Any number of lanes may report this.
     ChangeSetDue { id: Revision },
     /// An entry from a forked journal, written by a clone of a lane's disk. A lane that held a replica of the
-    /// entry preserves it here unchanged, so that it is not lost with the clone.
+    /// entry preserves it here unchanged, so that it is not lost with the clone. A receipt among such entries
+    /// counts. See [`crate::CountedReceipts`].
     Salvaged { entry: Entry },
     /// A copy of a decision that the store made while this lane was the leader.
     Decided(crate::Decision),

@@ -1,6 +1,7 @@
 //! A lane's journal: its facts, their hash chain and their signatures.
 
 pub(crate) mod authenticity;
+pub(crate) mod counting;
 pub(crate) mod entry;
 pub(crate) mod fact;
 pub(crate) mod journal_mark;

@@ -6,9 +6,7 @@ use i18n::exception;
 use model::{Event, LaneId, SaleEvent, SessionEvent};
 
 use crate::reference::book::RecordScope;
-use crate::state::store::{
-    ENTRY_COUNT_KEY, STORE_KEY, cloned_receipt_key, counter, encode, salvaged_key,
-};
+use crate::state::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode};
 use crate::{
     Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord, Outcome,
     Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
@@ -289,6 +287,9 @@ impl Rules<'_, '_> {
                 if let Some(reason) = self.foreign_currency_reason(&body.fact)? {
                     return self.quarantine(entry, &reason);
                 }
+                if self.adopt_salvaged(entry, global, &body)? {
+                    return Ok(());
+                }
 
                 match body.fact {
                     Fact::LaneStarted { supports, .. } => {
@@ -383,58 +384,10 @@ impl Rules<'_, '_> {
             _ => {}
         }
 
+        self.record_offer_limits(event)?;
         self.apply_card_event(entry, event)?;
         self.apply_customer_event(entry, event)?;
         self.apply_day_event(entry, event)?;
         self.track_open_sale(entry, global, event)
-    }
-
-    /// Whether the store has applied `entry` as the receipt with this id, and has not sealed it yet.
-    fn is_receipt_entry(&self, id: &str, entry: &Entry) -> Result<bool, TableError> {
-        let store = StoreView::new(self.tables);
-        let Some(global) = store.receipt(id)?.and_then(|record| record.entry) else {
-            return Ok(false);
-        };
-        let applied = store.entries_after(global.saturating_sub(1), 1)?;
-        Ok(applied.iter().any(|(_, it)| it.hash() == entry.hash()))
-    }
-
-    /// Raises one exception for a receipt issued by a cloned lane, even if several lanes salvaged the
-    /// receipt.
-    ///
-    /// The receipt is excluded from all totals. The original lane has probably used the same receipt number,
-    /// and the cash in the clone's drawer has to be counted manually.
-    fn apply_salvaged(&mut self, entry: &Entry, original: &Entry) -> Result<(), TableError> {
-        let key = salvaged_key(original.hash());
-        if self.tables.get(Table::Meta, &key)?.is_some() {
-            return Ok(());
-        }
-        self.put_row(Table::Meta, &key, &entry.lane)?;
-
-        let Some(event) = original.event() else {
-            return Ok(());
-        };
-        self.track_salvaged_cards(entry, original, &event)?;
-
-        let Event::Sale(SaleEvent::Completed { receipt, .. }) = event else {
-            return Ok(());
-        };
-        // A lane whose state had diverged may have salvaged the branch that the store chose in the end.
-        if self.is_receipt_entry(&receipt.id, original)? {
-            return Ok(());
-        }
-
-        self.put_row(Table::Meta, &cloned_receipt_key(&receipt.id), &true)?;
-        let lane = StoreView::new(self.tables).lane(original.lane)?;
-        let lane = lane.map_or_else(
-            || original.lane.short(),
-            |lane| format!("{} ({})", lane.number, lane.name),
-        );
-        let sold = exception::SoldOnCopy {
-            receipt: &receipt.id,
-            total: receipt.totals.total,
-            lane,
-        };
-        self.raise_for_entry(ExceptionKind::SoldOnClone, Some(entry), sold.note())
     }
 }

@@ -61,18 +61,10 @@ impl RedemptionRecord {
 }
 
 impl Rules<'_, '_> {
-    /// Counts a receipt's redemptions. A return may have been applied before the receipt, in which case the
-    /// redemptions that it released are not counted.
-    pub(crate) fn count_redemptions(
-        &mut self,
-        receipt: &Receipt,
-        record: &ReceiptRecord,
-    ) -> Result<(), TableError> {
+    pub(crate) fn count_redemptions(&mut self, receipt: &Receipt) -> Result<(), TableError> {
         let times = receipt.totals.redemptions();
         let times = times.map(|(promotion, times)| (promotion, u64::from(times)));
-        self.update_redemptions(receipt, times.collect(), RedemptionRecord::add)?;
-        let freed = released_redemptions(receipt, record);
-        self.release_redemptions(receipt, freed)
+        self.update_redemptions(receipt, times.collect(), RedemptionRecord::add)
     }
 
     /// Reverses the effect that returned items had on purchase history and redemptions. `before` and

@@ -1,5 +1,5 @@
 //! Detects resources that were spent beyond their supply. This can happen only if a sale accepted the risk of
-//! spending without a share, or if a share was written off.
+//! spending without a share, if a share was written off, or if a disk was copied.
 //!
 //! An offline lane may have spent value that a reachable peer had just added. Overspending is therefore
 //! reported only after the store has applied every entry that the lane had seen.
@@ -8,7 +8,10 @@
 //! their journals arrive in any order when they return, so a report also waits until none of them is missing.
 
 use i18n::{Note, exception};
-use model::{Event, LaneId, LimitedResource, Receipt, ReceiptCode, ReceiptId, SaleEvent};
+use model::{
+    CartEvent, Event, LaneId, LimitedResource, Receipt, ReceiptCode, ReceiptId, Reservation,
+    SaleEvent,
+};
 use money::Money;
 use serde::{Deserialize, Serialize};
 
@@ -16,7 +19,7 @@ use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
 use crate::reservations::escrow::resource_key;
 use crate::state::store::{encode, row};
-use crate::{Entry, ExceptionKind, Fact, Seq, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, Seq, StoreView, Table, TableError};
 
 const SUSPECTED_OVERSPENDS: &[u8] = b"suspicions";
 
@@ -27,6 +30,14 @@ struct SuspectedOverspend {
     entry: (LaneId, Seq),
     kind: ExceptionKind,
     message: Note,
+}
+
+/// The highest limits under which any sale has reserved a promotion, indexed by whether the limit is per day and
+/// whether it is per customer.
+type OfferLimits = [[Option<u32>; 2]; 2];
+
+fn offer_limits_key(promotion: &str) -> Vec<u8> {
+    [b"offer-limits/", promotion.as_bytes()].concat()
 }
 
 /// The sales state of one serial-numbered unit.
@@ -89,20 +100,22 @@ impl Rules<'_, '_> {
         message: Note,
     ) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
-        // A duplicate receipt spends the same resources as the original. Do not report it, because voiding
-        // the duplicate will restore them.
-        if let Ok(Fact::Register {
-            event: Event::Sale(SaleEvent::Completed { receipt, .. }),
-            ..
-        }) = entry.body().map(|body| body.fact)
-            && store.original_of_duplicate(&receipt)?.is_some()
-        {
-            return Ok(());
-        }
+        let mut seen = Vec::new();
 
-        let mut seen = store.open_sale_record(entry.lane)?.unwrap_or_default().seen;
-        if seen.is_empty() && store.escrow(&resource)?.has_shrunk {
-            return Ok(());
+        // The records of open and finished sales say nothing about a sale on another branch of the journal.
+        if !store.is_salvaged(entry.hash())? {
+            // A duplicate receipt spends the same resources as the original. Do not report it, because voiding
+            // the duplicate will restore them.
+            if let Some(Event::Sale(SaleEvent::Completed { receipt, .. })) = entry.event()
+                && store.original_of_duplicate(&receipt)?.is_some()
+            {
+                return Ok(());
+            }
+
+            seen = store.open_sale_record(entry.lane)?.unwrap_or_default().seen;
+            if seen.is_empty() && store.escrow(&resource)?.has_shrunk {
+                return Ok(());
+            }
         }
 
         seen.retain(|(lane, _)| *lane != entry.lane);
@@ -149,6 +162,66 @@ impl Rules<'_, '_> {
         Ok(totals.get(&kind).is_some_and(|sum| sum.reclaimed > 0))
     }
 
+    fn offer_limits(&self, promotion: &str) -> Result<OfferLimits, TableError> {
+        Ok(row(self.tables, Table::Meta, &offer_limits_key(promotion))?.unwrap_or_default())
+    }
+
+    /// Remembers the limits of the offers that an event reserves. The ledger has no other source for them.
+    pub(crate) fn record_offer_limits(&mut self, event: &Event) -> Result<(), TableError> {
+        let Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) = event else {
+            return Ok(());
+        };
+
+        for reservation in reservations {
+            if let LimitedResource::Offer {
+                promotion,
+                day,
+                customer,
+                limit,
+            } = &reservation.resource
+            {
+                let mut limits = self.offer_limits(promotion)?;
+                let highest =
+                    &mut limits[usize::from(day.is_some())][usize::from(customer.is_some())];
+                if *highest < Some(*limit) {
+                    *highest = Some(*limit);
+                    self.put_row(Table::Meta, &offer_limits_key(promotion), &limits)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// Like [`Rules::check_offers`], for a receipt whose reservations the store has not tracked.
+    pub(crate) fn check_salvaged_offers(
+        &mut self,
+        original: &Entry,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        for (promotion, times) in receipt.totals.redemptions() {
+            if !receipt.detail.terms.remaining_uses.contains_key(promotion) {
+                continue;
+            }
+
+            let days = [None, Some(receipt.day)];
+            for (day, limits) in std::iter::zip(days, self.offer_limits(promotion)?) {
+                let customers = [None].into_iter().chain(receipt.customer.clone().map(Some));
+                for (customer, limit) in customers.zip(limits) {
+                    let Some(limit) = limit else { continue };
+                    let resource = LimitedResource::Offer {
+                        promotion: promotion.to_owned(),
+                        day,
+                        customer,
+                        limit,
+                    };
+                    let units = i64::from(times);
+                    self.check_offer(original, receipt, Reservation { resource, units }, true)?;
+                }
+            }
+        }
+        Ok(())
+    }
+
     /// Reports any offer limits that a receipt exceeded.
     pub(crate) fn check_offers(
         &mut self,
@@ -159,49 +232,54 @@ impl Rules<'_, '_> {
             .open_sale_record(entry.lane)?
             .unwrap_or_default();
         for reservation in open.reservations {
-            let LimitedResource::Offer {
-                promotion, limit, ..
-            } = &reservation.resource
-            else {
-                continue;
-            };
-
-            let count = StoreView::new(self.tables)
-                .supply(&reservation.resource)?
-                .saturating_neg()
-                .min(reservation.units);
-
-            // Report only if the sale accepted a risk or a share was written off. Otherwise, the supply is
-            // negative only because it is computed from the limit in the reservation, and that limit has
-            // since been raised.
-            if count > 0
-                && (!open.seen.is_empty() || self.was_written_off(reservation.resource.kind())?)
-            {
-                let part = receipt
-                    .totals
-                    .promotions
-                    .iter()
-                    .find(|part| part.promotion == *promotion);
-                let amount =
-                    part.map_or(Money::zero(receipt.change.currency()), |part| part.amount);
-                let message = exception::OfferOverLimit {
-                    promotion,
-                    limit,
-                    count,
-                    amount,
-                    receipt: &receipt.id,
-                    lane: self.lane_number(entry.lane)?,
-                }
-                .note();
-                self.report_overspend(
-                    entry,
-                    reservation.resource,
-                    ExceptionKind::OfferOverLimit,
-                    message,
-                )?;
-            }
+            self.check_offer(entry, receipt, reservation, !open.seen.is_empty())?;
         }
         Ok(())
+    }
+
+    fn check_offer(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        Reservation { resource, units }: Reservation,
+        is_risked: bool,
+    ) -> Result<(), TableError> {
+        let LimitedResource::Offer {
+            promotion,
+            day,
+            customer,
+            limit,
+        } = &resource
+        else {
+            return Ok(());
+        };
+        let supply = StoreView::new(self.tables).supply(&resource)?;
+        let count = supply.saturating_neg().min(units);
+        if count <= 0 {
+            return Ok(());
+        }
+
+        // The supply is computed from the limit in the reservation, so it is also negative if that limit has
+        // since been raised.
+        let limits = self.offer_limits(promotion)?;
+        let highest = limits[usize::from(day.is_some())][usize::from(customer.is_some())];
+        if highest > Some(*limit) && !is_risked && !self.was_written_off(resource.kind())? {
+            return Ok(());
+        }
+
+        let mut parts = receipt.totals.promotions.iter();
+        let part = parts.find(|part| part.promotion == *promotion);
+        let amount = part.map_or(Money::zero(receipt.change.currency()), |part| part.amount);
+        let message = exception::OfferOverLimit {
+            promotion,
+            limit,
+            count,
+            amount,
+            receipt: &receipt.id,
+            lane: self.lane_number(entry.lane)?,
+        }
+        .note();
+        self.report_overspend(entry, resource, ExceptionKind::OfferOverLimit, message)
     }
 
     /// Records the serial numbers that a receipt sells and returns.

@@ -53,7 +53,7 @@ impl Rules<'_, '_> {
     /// The store cannot tell where a fork ends, so every request raises an exception. The exception is
     /// settled if a later entry of the fork shows that the request was declined or is on a receipt. A
     /// salvaged receipt has its own exception. So does each of its offline payments, until the fork shows the
-    /// result, because no lane charges the cards on a receipt that the store does not count.
+    /// result, because no lane charges the cards on a salvaged receipt.
     pub(crate) fn track_salvaged_cards(
         &mut self,
         entry: &Entry,

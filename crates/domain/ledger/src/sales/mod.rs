@@ -7,5 +7,6 @@ pub(crate) mod finished;
 pub(crate) mod open_sales;
 pub(crate) mod receipt_list;
 pub(crate) mod returns;
+pub(crate) mod salvaged;
 pub(crate) mod stranded;
 pub(crate) mod stray_charges;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use catalog::{CustomerId, ItemId, Reference};
 use i18n::{Note, exception};
-use model::{Portion, PostVoid, PurchaseHistory, Receipt, ReceiptId, Tender, parse_voucher_key};
+use model::{Portion, PurchaseHistory, Receipt, ReceiptId, Tender, parse_voucher_key};
 use money::Money;
 
 use crate::customers::purchases::customer_prefix;
@@ -29,6 +29,40 @@ impl Rules<'_, '_> {
         global: u64,
         receipt: &Receipt,
     ) -> Result<(), TableError> {
+        self.record_purchase(entry, receipt)?;
+        let record = self.index_receipt(entry, global, receipt)?;
+        self.apply_returns(entry, receipt, &|_| true)?;
+
+        // The receipt may have been voided before it was applied. In that case, its single-use coupons and
+        // vouchers stay available.
+        if record.voided_by.is_none() {
+            self.record_single_uses(entry, receipt)?;
+        }
+        Ok(())
+    }
+
+    /// Counts a receipt toward its customer's history, the limits of offers, and the limit on returns without a
+    /// receipt.
+    pub(crate) fn record_purchase(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        self.add_to_history(receipt)?;
+        self.count_redemptions(receipt)?;
+        for (key, minor) in receipt.unreceipted_refunds() {
+            self.record_unreceipted_return(entry, receipt, &key, minor)?;
+        }
+        Ok(())
+    }
+
+    /// Files a receipt under its number, and returns its record.
+    pub(crate) fn index_receipt(
+        &mut self,
+        entry: &Entry,
+        global: u64,
+        receipt: &Receipt,
+    ) -> Result<ReceiptRecord, TableError> {
         let mut record = self.receipt_record(&receipt.id)?;
         // A lane must not replace a peer's receipt by reusing its number.
         if (receipt.id).starts_with(&format!("{}-", self.lane_number(entry.lane)?))
@@ -42,21 +76,37 @@ impl Rules<'_, '_> {
         let by = (entry.lane, entry.seq);
         self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
 
-        self.add_to_history(receipt)?;
-        self.reverse_history(receipt, &ReceiptRecord::default(), &record)?;
         self.index_purchase(receipt, global)?;
         self.list_receipt(receipt, global)?;
-        self.count_redemptions(receipt, &record)?;
 
         // Returns against this receipt may have been applied before it.
+        self.reverse_benefits(receipt, &ReceiptRecord::default(), &record)?;
         for line in over {
             let price = receipt.line_price(line);
             let sold_for = price.map(|amount| exception::LineSoldFor { amount }.note());
             self.report_over_return(by, (&receipt.id, line), sold_for)?;
         }
+        self.check_funding(by, receipt, &Portion::default(), &record)?;
 
+        for payment in receipt.offline_card_payments() {
+            let lane = entry.lane;
+            let key = offline_card_key(&payment.source);
+            self.set_offline_card(&key, Some(&OfflineCardRecord { lane, payment }))?;
+        }
+        Ok(record)
+    }
+
+    /// Records what a receipt returns or voids of the earlier receipts that `includes` selects.
+    pub(crate) fn apply_returns(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+        includes: &dyn Fn(&ReceiptId) -> bool,
+    ) -> Result<(), TableError> {
         for line in &receipt.lines {
-            if let Some((of, number, milli)) = line.receipted_return() {
+            if let Some((of, number, milli)) = line.receipted_return()
+                && includes(of)
+            {
                 let refund = exception::RefundedOn {
                     receipt: &receipt.id,
                     amount: Money::from_minor(line.refund_minor(), receipt.change.currency()),
@@ -65,42 +115,36 @@ impl Rules<'_, '_> {
             }
         }
 
-        for (key, minor) in receipt.unreceipted_refunds() {
-            self.record_unreceipted_return(entry, receipt, &key, minor)?;
-        }
-
-        self.check_funding(by, receipt, &Portion::default(), &record)?;
         for (of, taken) in receipt.portions_taken() {
-            self.take_portion(entry, of, &taken)?;
-            self.track_borrowed(of, None)?;
-        }
-
-        for payment in receipt.offline_card_payments() {
-            let lane = entry.lane;
-            let key = offline_card_key(&payment.source);
-            self.set_offline_card(&key, Some(&OfflineCardRecord { lane, payment }))?;
-        }
-
-        // The receipt may have been voided before it was applied. In that case, its single-use coupons and
-        // vouchers stay available.
-        if record.voided_by.is_none() {
-            for key in receipt.single_use_ids() {
-                self.record_single_use(entry, &key, receipt)?;
+            if includes(of) {
+                self.take_portion(entry, of, &taken)?;
+                self.track_borrowed(of, None)?;
             }
         }
 
-        match &receipt.detail.voids {
-            Some(voids) => self.record_void(voids, &receipt.id),
-            None => Ok(()),
+        if let Some(voids) = &receipt.detail.voids
+            && includes(&voids.receipt)
+        {
+            let mut record = self.receipt_record(&voids.receipt)?;
+            record.voided_by.get_or_insert(receipt.id.clone());
+            self.put_row(Table::Receipt, voids.receipt.as_bytes(), &record)?;
         }
+        Ok(())
     }
 
-    /// Marks a receipt as voided and makes its single-use coupons and vouchers available again.
-    fn record_void(&mut self, voids: &PostVoid, by: &ReceiptId) -> Result<(), TableError> {
-        let mut record = self.receipt_record(&voids.receipt)?;
-        record.voided_by.get_or_insert(by.clone());
-        self.put_row(Table::Receipt, voids.receipt.as_bytes(), &record)?;
+    /// Uses up a receipt's single-use coupons and vouchers. A void makes those of its receipt available again.
+    pub(crate) fn record_single_uses(
+        &mut self,
+        entry: &Entry,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        for key in receipt.single_use_ids() {
+            self.record_single_use(entry, &key, receipt)?;
+        }
 
+        let Some(voids) = &receipt.detail.voids else {
+            return Ok(());
+        };
         for key in &voids.released {
             let used: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
             if used.as_ref() == Some(&voids.receipt) {

@@ -78,7 +78,7 @@ pub(crate) fn offline_card_key(tender: &CardTenderRef) -> Vec<u8> {
     format!("{}/{}", tender.receipt, tender.tender).into_bytes()
 }
 
-/// Returns the key that marks a receipt number as issued by a clone.
+/// Returns the key of the salvaged receipts with this number.
 pub(crate) fn cloned_receipt_key(id: &str) -> Vec<u8> {
     [b"cloned-receipt/", id.as_bytes()].concat()
 }

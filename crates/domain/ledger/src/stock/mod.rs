@@ -178,12 +178,7 @@ impl Rules<'_, '_> {
                 ..
             } => {
                 let stamp = self.stamp(entry, hlc, receipt.priced_at)?;
-                let mut books = Books::new(receipt.priced_at, receipt.day);
-                let skipped = usize::from(failpoints::is("stock-skips-a-line"));
-                for line in receipt.lines.iter().skip(skipped) {
-                    self.deduct_sold_stock((entry, stamp), receipt, line, &mut books)?;
-                }
-                self.close_books(books)
+                self.deduct_receipt(entry, stamp, receipt)
             }
             Fact::Register {
                 event: Event::Stock(event),
@@ -201,6 +196,33 @@ impl Rules<'_, '_> {
             }
             _ => Ok(()),
         }
+    }
+
+    /// Deducts a receipt from a forked journal. A count that has seen its position may have seen the other branch,
+    /// so the branch gets a tag of its own, and only timestamps order the two.
+    pub(crate) fn deduct_salvaged_stock(
+        &mut self,
+        original: &Entry,
+        hlc: Hlc,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        let mut stamp = self.stamp(original, hlc, receipt.priced_at)?;
+        stamp.lane ^= 1;
+        self.deduct_receipt(original, stamp, receipt)
+    }
+
+    fn deduct_receipt(
+        &mut self,
+        entry: &Entry,
+        stamp: Stamp,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        let mut books = Books::new(receipt.priced_at, receipt.day);
+        let skipped = usize::from(failpoints::is("stock-skips-a-line"));
+        for line in receipt.lines.iter().skip(skipped) {
+            self.deduct_sold_stock((entry, stamp), receipt, line, &mut books)?;
+        }
+        self.close_books(books)
     }
 
     fn open_books(&self, at: LocalTime) -> Books {

@@ -26,6 +26,7 @@ mod quarantine;
 mod reference;
 mod replicas;
 mod returns;
+mod salvage;
 mod samples;
 mod sealing;
 mod stock;

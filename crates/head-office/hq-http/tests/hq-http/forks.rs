@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use futures::future::BoxFuture;
 use hq::{EntryPage, ForkSummary};
-use ledger::{Entry, Epoch, Head, LaneId, Seq};
+use ledger::{Entry, Epoch, Fact, Head, LaneId, Seq};
 use providers::{Clock, Random};
 use sync::{
     CommittedStateError, SyncProblem, SyncRole, UploadSource, UploadStatus, Uploader, UploaderDeps,
@@ -242,5 +242,34 @@ async fn a_displaced_branch_returns_only_in_a_later_epoch() {
             .insert(side.lane(0), (epoch, side.lanes[0].1));
         sync::HqLink::deliver(&link, batch).await.unwrap();
         assert_eq!(summary(&office).await.0, [total], "in epoch {epoch}");
+    }
+}
+
+#[tokio::test]
+async fn a_salvaged_sale_counts_once_whichever_branch_arrives_first() {
+    let mut base = TestStore::new(1, 2);
+    base.sell(0, DAY, 1);
+    let mut clone = base.clone();
+    clone.sell(0, DAY, 1_000);
+    let mut real = base.clone();
+    real.sell(0, DAY, 10);
+
+    // The second lane salvages the losing branch twice, and the winning one as well.
+    let lost = clone.committed[1].clone();
+    let chosen = real.committed[1].clone();
+    let unsalvaged = real.clone();
+    for entry in [lost.clone(), chosen, lost] {
+        real.commit(1, Fact::Salvaged { entry });
+    }
+    let mut only_salvaged = real.clone();
+    only_salvaged.committed.remove(1);
+    only_salvaged.lanes[0].1 = base.lanes[0].1;
+
+    for first in [&clone, &unsalvaged, &only_salvaged] {
+        let office = TestHq::open().await;
+        flush(&office, first, 0).await;
+        flush(&office, &real, 0).await;
+        assert!(flush(&office, &real, 1).await.0);
+        assert_eq!(summary(&office).await.0, [1_011]);
     }
 }

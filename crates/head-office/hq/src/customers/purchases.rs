@@ -36,8 +36,8 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
             total: receipt.totals.total,
         };
         let at_ms = receipt.priced_at.unix_ms;
-        let lane = entry.lane;
-        let seq = entry.seq;
+        let lane = entry.body.lane;
+        let seq = entry.body.seq;
         (customer.len().max(purchase.receipt.len()) <= NUMBER_BYTES_MAX)
             .then(|| params![customer, at_ms, store, lane, seq, Cbor(purchase)])
     });

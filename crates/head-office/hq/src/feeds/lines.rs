@@ -66,6 +66,7 @@ fn span(items: &[Item], lane: LaneId, from: Seq) -> usize {
 /// Returns `None` if the entry has nothing for this feed, for example because a fork has replaced it.
 fn line(feed: Feed, store: StoreId, entry: &Entry) -> Option<Value> {
     let body = entry.body().ok()?;
+    let body = body.salvaged_sale().unwrap_or(body);
     let is_listed = feeds_of(&body.fact).contains(&feed);
     let event = match body.fact {
         Fact::Register { event, .. } if is_listed => event.masked(),

@@ -3,18 +3,20 @@
 //! The branch that arrives first is the main branch, until another lane reports that the store has committed
 //! a different one. Each fork holds all of its entries from the point where it left the main branch.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{DayTotal, Entry, Epoch, Head, LaneId, Seq, StoreId};
+use ledger::{
+    CountedReceipts, DayTotal, Entry, EntryBody, Epoch, Head, LaneId, ReceiptHash, Seq, StoreId,
+};
 use model::{BusinessDay, Event, SaleEvent};
 use serde::{Deserialize, Serialize};
 use wire::HqFork;
 
 use super::prepare::{PreparedEntries, posted_event};
-use super::{Ingestion, Journal};
+use super::{Ingestion, Journal, NewEntry, salvaged};
 use crate::segments::Branch;
 use crate::sql::{Tx, params};
-use crate::{ForkSummary, HqError, health, sharing};
+use crate::{ForkSummary, HqError, feeds, health, sharing};
 
 /// The maximum number of forks that can be started in one journal.
 const FORKS_MAX: usize = 16;
@@ -49,8 +51,22 @@ fn head_after(entry: &Entry) -> Head {
     }
 }
 
-fn posting_day(entry: &Entry) -> Option<BusinessDay> {
-    posted_event(&entry.body().ok()?).map(|(_, day)| day)
+/// The effects of the entries that were removed from a main branch.
+#[derive(Default)]
+struct Displaced {
+    /// The totals that they were posted to.
+    days: BTreeMap<LaneId, BTreeSet<BusinessDay>>,
+    receipts: BTreeSet<ReceiptHash>,
+}
+
+impl Displaced {
+    fn add(&mut self, body: EntryBody) {
+        let body = body.salvaged_sale().unwrap_or(body);
+        if let Some((_, day)) = posted_event(&body) {
+            self.days.entry(body.lane).or_default().insert(day);
+        }
+        self.receipts.extend(body.receipt_hash());
+    }
 }
 
 fn is_receipt(entry: &Entry) -> bool {
@@ -200,18 +216,15 @@ impl Journal {
         Ok(base.map(|base| (fork, base)))
     }
 
-    /// Moves the main branch's entries after `base` to a new fork. Returns the days of their receipts.
-    fn displace(
-        &mut self,
-        tx: &Tx<'_>,
-        epoch: Epoch,
-        base: Head,
-    ) -> Result<BTreeSet<BusinessDay>, HqError> {
+    /// Moves the main branch's entries after `base` to a new fork.
+    fn displace(&mut self, tx: &Tx<'_>, epoch: Epoch, base: Head) -> Result<Displaced, HqError> {
         let main = self.main;
         let id = self.unused_fork_id();
-        let mut days = BTreeSet::new();
+        let mut displaced = Displaced::default();
         main.for_each_page(tx, (base.next_seq, self.head.next_seq), |page| {
-            days.extend(page.iter().filter_map(posting_day));
+            for body in page.iter().flat_map(Entry::body) {
+                displaced.add(body);
+            }
             self.extend_fork(tx, id, &page)
         })?;
         if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
@@ -224,7 +237,7 @@ impl Journal {
         )?;
         self.head = base;
         self.is_changed = true;
-        Ok(days)
+        Ok(displaced)
     }
 }
 
@@ -249,11 +262,22 @@ impl Ingestion<'_> {
         tracing::warn!(
             "store {store} committed another branch of the journal of lane {lane}: switching to it"
         );
-        let days = journal.displace(tx, epoch, base)?;
+        let displaced = journal.displace(tx, epoch, base)?;
         journal.forks.retain(|other| other.id != fork.id);
         let main = journal.main;
         sharing::forget(tx, store, lane, base.next_seq)?;
-        self.recount(main, &days)?;
+        salvaged::forget(tx, store, lane, base.next_seq)?;
+
+        for (lane, days) in &displaced.days {
+            // A salvaged copy takes the place of a displaced receipt in the feeds, too.
+            let mut copies = self.recount(Branch::main(store, *lane), days)?;
+            copies.retain(|copy| {
+                let hash = copy.body.receipt_hash();
+                hash.is_some_and(|hash| displaced.receipts.contains(&hash))
+            });
+            feeds::record(tx, store, &copies)?;
+        }
+
         let promoted = main.fork(fork.id);
         promoted.for_each_page(tx, (base.next_seq, Seq::MAX), |page| {
             let entries = PreparedEntries::new(store, page)?;
@@ -265,29 +289,46 @@ impl Ingestion<'_> {
         health::recount(tx, store, lane, now_ms)
     }
 
-    /// Recomputes a lane's totals for `days` from its main branch.
-    fn recount(&mut self, main: Branch, days: &BTreeSet<BusinessDay>) -> Result<(), HqError> {
-        if days.is_empty() {
-            return Ok(());
-        }
+    /// Recomputes a lane's totals for `days`, and returns the salvaged receipts that count toward them.
+    fn recount(
+        &mut self,
+        main: Branch,
+        days: &BTreeSet<BusinessDay>,
+    ) -> Result<Vec<NewEntry>, HqError> {
         let tx = self.tx;
         let key = |day| (main.store, day, main.lane);
         for day in days {
             self.totals.insert(key(*day), None);
             self.changed_totals.insert(key(*day));
         }
+
+        let is_affected = |body: &EntryBody| {
+            body.lane == main.lane && posted_event(body).is_some_and(|(_, day)| days.contains(&day))
+        };
+        let mut post = |body: &EntryBody| {
+            if let Some((event, day)) = posted_event(body)
+                && let Some(dated) = event.postings()
+            {
+                // An event that cannot be added was quarantined when it arrived.
+                let _ = DayTotal::add_to(self.totals.entry(key(day)).or_default(), event, &dated);
+            }
+        };
+
+        let mut counted = CountedReceipts::default();
         main.for_each_page(tx, (1, Seq::MAX), |page| {
-            for body in page.iter().filter_map(|entry| entry.body().ok()) {
-                if let Some((event, day)) =
-                    posted_event(&body).filter(|(_, day)| days.contains(day))
-                    && let Some(dated) = event.postings()
-                {
-                    // An event that cannot be added was quarantined when it arrived.
-                    let _ =
-                        DayTotal::add_to(self.totals.entry(key(day)).or_default(), event, &dated);
-                }
+            for body in page.iter().flat_map(Entry::body).filter(is_affected) {
+                counted.journaled.extend(body.receipt_hash());
+                post(&body);
             }
             Ok(())
-        })
+        })?;
+
+        let mut copies = salvaged::list(tx, main.store)?;
+        copies.retain(|copy| {
+            let hash = copy.body.receipt_hash();
+            is_affected(&copy.body) && hash.is_some_and(|hash| counted.admit_salvaged(hash))
+        });
+        copies.iter().for_each(|copy| post(&copy.body));
+        Ok(copies)
     }
 }

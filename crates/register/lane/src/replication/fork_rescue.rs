@@ -7,7 +7,7 @@
 //! The other branch is detected by comparing hashes at the same sequence numbers. A lane may hold that branch
 //! as a replica, or as its old journal after rejoining. That lane copies the entries unchanged into its own
 //! journal ([`Fact::Salvaged`](ledger::Fact::Salvaged)) and only then deletes the branch. The branch's sales
-//! therefore reach all lanes and head office. They are flagged for review and are never counted twice.
+//! therefore reach all lanes and head office. They count once, and are flagged for review.
 //!
 //! This module never salvages the lane's own journal. A lane whose journal differs from the store's reports
 //! [`MembershipFault::Forked`](crate::cluster::heartbeat::MembershipFault) and must rejoin.
@@ -234,7 +234,8 @@ impl ForkRescue {
             self.core.journal.mark_verified(lane);
             return Ok(ReplicaStatus::Undecided);
         }
-        if !failpoints::is("fork-not-salvaged") {
+        let is_forged = self.is_forged(lane, end, &peer)?;
+        if !is_forged && !failpoints::is("fork-not-salvaged") {
             self.salvage(lane, common, end).await?;
         }
         if self.core.journal.delete_branch(lane, common, end).await? {
@@ -242,14 +243,15 @@ impl ForkRescue {
             tracing::warn!(
                 lane = %lane.short(),
                 count,
-                "salvaged entries written by a clone of that lane's disk"
+                is_forged,
+                "removed a branch of that lane's journal; its entries were salvaged unless they were forged"
             );
         }
         Ok(ReplicaStatus::Undecided)
     }
 
     /// Returns whether a replica ends with an invalid signature. This is possible only if it arrived before
-    /// its lane's key was known. It is then salvaged like a fork, which keeps it as evidence.
+    /// its lane's key was known. It is then deleted, because salvaging it would count its sales.
     fn is_forged(&self, lane: LaneId, end: Head, peer: &str) -> Result<bool, BranchError> {
         let store = self.core.identity.store;
         let key = self.core.key.as_ref();

@@ -2,7 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::{Event, Line, LineTotal, Receipt, SaleEvent, Tally, Tender};
+use ledger::ReceiptHash;
+use model::{Event, LaneId, Line, LineTotal, Receipt, SaleEvent, Tally, Tender};
 use money::{Money, Rate};
 
 use super::Derived;
@@ -168,15 +169,8 @@ impl Derived {
         self.add_taxes(receipt);
         self.add_promotions(origin, receipt);
         self.name(origin, Kind::Cashier, &origin.author, &receipt.cashier_name);
-        self.name(
-            origin,
-            Kind::Lane,
-            &origin.stamp.lane.to_string(),
-            lane_number(&receipt.id),
-        );
-        let class = classify(receipt);
         if !receipt.voids_duplicate() {
-            let action = match class {
+            let action = match classify(receipt) {
                 ReceiptClass::Sale => "sale",
                 ReceiptClass::Refund => "refund",
                 ReceiptClass::Void => "voided-receipt",
@@ -184,15 +178,34 @@ impl Derived {
             let id = format!("{action} {}", origin.author);
             self.add_total(receipt, Kind::Action, &id, Measures { quantity: 1, ..sum });
         }
+    }
+
+    /// Adds the row by which a receipt is found. `lane` printed it.
+    pub(super) fn list_receipt(
+        &mut self,
+        origin: &Origin,
+        lane: LaneId,
+        receipt: &Receipt,
+        is_salvaged: bool,
+    ) {
+        let origin = origin.by(&receipt.cashier.0);
+        self.name(
+            &origin,
+            Kind::Lane,
+            &lane.to_string(),
+            lane_number(&receipt.id),
+        );
         self.receipts.push(origin.row(params![
             key_text(&receipt.id),
-            class,
+            classify(receipt),
             receipt.customer.as_ref().map(|id| &id.0),
             receipt.lines.len(),
             receipt.change.currency(),
-            sum.total,
+            receipt.totals.total.minor(),
             tags(receipt),
             receipt.detail.voids.as_ref().map(|voids| key_text(&voids.receipt)),
+            ReceiptHash::of(lane, receipt).0,
+            is_salvaged,
         ]));
     }
 

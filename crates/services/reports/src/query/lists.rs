@@ -148,6 +148,8 @@ fn read_receipt(row: &mut Columns) -> Result<ReceiptHit> {
     let total = row.take()?;
     let tags: String = row.take()?;
     let _voids: Option<String> = row.take()?;
+    let _hash: i64 = row.take()?;
+    let _is_salvaged: bool = row.take()?;
     let tenders = tags
         .lines()
         .filter_map(|tag| tag.strip_prefix(char::from(Tag::Tender as u8)));

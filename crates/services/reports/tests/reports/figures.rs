@@ -231,14 +231,33 @@ fn an_import_in_several_parts_sets_costs() {
 }
 
 #[test]
-fn salvaged_invalid_and_foreign_receipts_are_not_added() {
+fn a_salvaged_receipt_is_added_once_in_any_order() {
     let mut shop = Shop::new();
-    let entry = shop.journals[1].sell(DAY, &[("roll", 1000, 700)]);
+    let mut copy = shop.journals[0].clone();
+    let lost = copy.sell(DAY, &[("roll", 1000, 700)]);
+    let chosen = shop.journals[0].sell(DAY, &[("roll", 1000, 100)]);
+    let salvaged = [lost.clone(), chosen.clone(), lost]
+        .map(|entry| shop.journals[1].write(Fact::Salvaged { entry }));
+
+    for at in [0, 3] {
+        let mut entries = salvaged.to_vec();
+        entries.insert(at, chosen.clone());
+        let file = TempReports::of(&shop.entries);
+        for batch in entries.chunks(1) {
+            file.file.apply(batch).unwrap();
+        }
+        let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
+        assert_eq!(total.net.minor(), 800);
+    }
+}
+
+#[test]
+fn invalid_and_foreign_receipts_are_not_added() {
+    let mut shop = Shop::new();
     let cart = model::CartId {
-        lane: entry.lane,
+        lane: shop.journals[1].lane,
         number: 1,
     };
-    shop.write(0, Fact::Salvaged { entry });
     let euro: Currency = "EUR".parse().unwrap();
     let mut mixed = journals::receipt(cart, DAY, &[("roll", 1000, 900)]);
     mixed.change = money::Money::zero(euro);

@@ -1,0 +1,159 @@
+//! Applies the receipts of a forked journal. [`CountedReceipts`] decides which of them count.
+//!
+//! A salvaged receipt moves money, balances and stock by the usual rules, which also report any overspending. It
+//! is not indexed, because its number may belong to another sale, and it leaves its lane's open sale alone.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use i18n::exception;
+use model::{Event, Receipt, ReceiptId};
+
+use crate::log::apply::Rules;
+use crate::state::store::{cloned_receipt_key, encode, row, salvaged_key};
+use crate::{
+    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, ReceiptHash, StoreView, Table,
+    TableError,
+};
+
+/// The salvaged receipts with one number. Each lists the receipts of its own branch that it returns or voids. Those
+/// returns are not recorded, because they would be charged to other sales with the same numbers.
+type SalvagedReceipts = BTreeMap<ReceiptHash, BTreeSet<ReceiptId>>;
+
+impl Rules<'_, '_> {
+    fn salvaged_receipts(&self, id: &str) -> Result<SalvagedReceipts, TableError> {
+        Ok(row(self.tables, Table::Meta, &cloned_receipt_key(id))?.unwrap_or_default())
+    }
+
+    /// Marks an entry as salvaged, and returns whether that is new.
+    fn mark_salvaged(&mut self, entry: &Entry, salvaged: &Entry) -> Result<bool, TableError> {
+        let key = salvaged_key(salvaged.hash());
+        let is_new = self.tables.get(Table::Meta, &key)?.is_none();
+        if is_new {
+            self.put_row(Table::Meta, &key, &entry.lane)?;
+        }
+        Ok(is_new)
+    }
+
+    /// Applies `entry`, which salvages `wrapped`.
+    pub(crate) fn apply_salvaged(
+        &mut self,
+        entry: &Entry,
+        wrapped: &Entry,
+    ) -> Result<(), TableError> {
+        if !self.mark_salvaged(entry, wrapped)? {
+            return Ok(());
+        }
+        let Some((original, body)) = wrapped.unwrap_salvaged() else {
+            return Ok(());
+        };
+        if original != *wrapped && !self.mark_salvaged(entry, &original)? {
+            return Ok(());
+        }
+
+        let Fact::Register { event, .. } = &body.fact else {
+            return Ok(());
+        };
+        self.track_salvaged_cards(entry, &original, event)?;
+        self.record_offer_limits(event)?;
+
+        let Some(receipt) = body.receipt() else {
+            return Ok(());
+        };
+        if let Some(reason) = self.foreign_currency_reason(&body.fact)? {
+            return self.quarantine(entry, &reason);
+        }
+
+        let store = StoreView::new(self.tables);
+        let hash = ReceiptHash::of(original.lane, receipt);
+        let mut salvaged = self.salvaged_receipts(&receipt.id)?;
+        let mut counted = CountedReceipts::default();
+        counted.salvaged.extend(salvaged.keys().copied());
+        if store.receipt_fingerprint(original.lane, &receipt.id)? == Some(hash.fingerprint()) {
+            counted.journaled.insert(hash);
+        }
+        if !counted.admit_salvaged(hash) {
+            return Ok(());
+        }
+
+        let lane = store.lane(original.lane)?.map_or_else(
+            || original.lane.short(),
+            |lane| format!("{} ({})", lane.number, lane.name),
+        );
+        let sold = exception::SoldOnCopy {
+            receipt: &receipt.id,
+            total: receipt.totals.total,
+            lane,
+        };
+        self.raise_for_entry(ExceptionKind::SoldOnClone, Some(entry), sold.note())?;
+
+        let unindexed = self.returned_on_same_branch(receipt)?;
+        self.apply_returns(&original, receipt, &|id| !unindexed.contains(id))?;
+        salvaged.insert(hash, unindexed);
+        self.put_row(Table::Meta, &cloned_receipt_key(&receipt.id), &salvaged)?;
+
+        self.count_salvaged(&original, body.hlc, event, receipt)
+    }
+
+    fn count_salvaged(
+        &mut self,
+        original: &Entry,
+        hlc: Hlc,
+        event: &Event,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        self.deduct_salvaged_stock(original, hlc, receipt)?;
+        self.post_event(original, event)?;
+        self.record_purchase(original, receipt)?;
+        self.record_single_uses(original, receipt)?;
+        self.check_salvaged_offers(original, receipt)?;
+        self.track_serials(original, receipt)?;
+        self.record_unknown_codes(receipt)?;
+
+        self.add_to_tally(original.lane, &receipt.day, event)?;
+        self.add_to_day_reports(&receipt.day, None, event)?;
+        self.report_late_receipts(original, &receipt.day)
+    }
+
+    /// Returns the salvaged receipts of the same lane that `receipt` returns or voids.
+    fn returned_on_same_branch(
+        &self,
+        receipt: &Receipt,
+    ) -> Result<BTreeSet<ReceiptId>, TableError> {
+        let voided = receipt.detail.voids.iter().map(|voids| &voids.receipt);
+        let mut found = BTreeSet::new();
+        for id in receipt.portions_taken().into_keys().chain(voided) {
+            let is_same_lane = id.split('-').next() == receipt.id.split('-').next();
+            if is_same_lane && !self.salvaged_receipts(id)?.is_empty() {
+                found.insert(id.clone());
+            }
+        }
+        Ok(found)
+    }
+
+    /// If the receipt in `entry` was counted when it was salvaged, applies only the rest of its effects, and
+    /// returns true.
+    pub(crate) fn adopt_salvaged(
+        &mut self,
+        entry: &Entry,
+        global: u64,
+        body: &EntryBody,
+    ) -> Result<bool, TableError> {
+        let (Fact::Register { event, .. }, Some(receipt)) = (&body.fact, body.receipt()) else {
+            return Ok(false);
+        };
+        let mut salvaged = self.salvaged_receipts(&receipt.id)?;
+        let Some(unindexed) = salvaged.remove(&ReceiptHash::of(entry.lane, receipt)) else {
+            return Ok(false);
+        };
+
+        let others = (!salvaged.is_empty()).then(|| encode(&salvaged));
+        let key = cloned_receipt_key(&receipt.id);
+        self.tables.set(Table::Meta, &key, others.as_deref())?;
+
+        self.index_receipt(entry, global, receipt)?;
+        self.apply_returns(entry, receipt, &|id| unindexed.contains(id))?;
+        self.track_business_day(entry.lane, event)?;
+        self.track_open_sale(entry, global, event)?;
+        Ok(true)
+    }
+}

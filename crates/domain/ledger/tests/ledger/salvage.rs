@@ -1,0 +1,137 @@
+//! Tests that the receipts of a forked journal count exactly once.
+
+use ledger::{CountedReceipts, DayTotals, Entry, ExceptionKind, Fact, Table, Tables};
+use model::{Receipt, Tender};
+
+use crate::fixtures::{DAY, Journal, TestStore, cart_id, receipt, two_lanes, usd};
+use crate::returns::{return_receipt, sold};
+
+fn sale(minor: i64) -> Receipt {
+    receipt(cart_id('a', 1), DAY, &[("milk", 1000, minor)])
+}
+
+/// Returns the first entry of a branch of lane `a`.
+fn printed(receipt: Receipt) -> Entry {
+    Journal::for_lane('a').complete(receipt)
+}
+
+fn salvaged_by(letter: char, entry: Entry) -> Entry {
+    Journal::for_lane(letter).write(Fact::Salvaged { entry })
+}
+
+fn kinds(store: &TestStore) -> Vec<ExceptionKind> {
+    Vec::from_iter(store.exceptions().into_iter().map(|(kind, _)| kind))
+}
+
+#[test]
+fn every_sale_counts_once_in_any_order_whether_or_not_it_is_sealed() {
+    let check = |copy: Receipt, expected: &[i64]| {
+        let mut reference = TestStore::with_lanes("a");
+        let mut journal = Journal::for_lane('a');
+        for minor in expected {
+            reference.ingest(&[journal.sell(DAY, &[("milk", 1000, *minor)])]);
+        }
+        let books = |store: &TestStore| {
+            let view = store.view();
+            let rows = [Table::Total, Table::Tally, Table::CashierDay]
+                .map(|table| store.tables.scan(table, &[], usize::MAX).unwrap());
+            let stock = view.stock_milli(&"milk".into()).unwrap();
+            (rows, stock, view.trial_balance().unwrap())
+        };
+
+        let once = salvaged_by('b', printed(copy));
+        let mut entries = [printed(sale(100)), salvaged_by('c', once.clone()), once];
+        for seals in [false, false, false, true, true, true] {
+            entries.rotate_left(1);
+            let mut store = TestStore::with_lanes("abc");
+            let mut counted = CountedReceipts::default();
+            let mut recomputed = DayTotals::default();
+            for entry in &entries {
+                store.ingest_signed(vec![entry.clone()]);
+                if seals {
+                    store.seal_all();
+                }
+
+                let body = entry.body().unwrap();
+                if let Some(body) = counted.admit(&body)
+                    && let Fact::Register { event, .. } = &body.fact
+                {
+                    recomputed.add_event(body.lane, event).unwrap();
+                }
+            }
+
+            assert_eq!(books(&store), books(&reference), "{entries:?} {seals}");
+            let (day, lane, total) = store.view().daily_totals().unwrap().remove(0);
+            assert_eq!(recomputed.0[&(day, lane)], total);
+            let found = store.view().sold_receipt("1-000001", None).unwrap();
+            assert_eq!(found.map(|it| it.receipt), (!seals).then(|| sale(100)));
+        }
+    };
+
+    // Another sale with the same number.
+    check(sale(700), &[100, 700]);
+    // The salvaged branch is the one that the store chooses.
+    check(sale(100), &[100]);
+
+    let mut finished_on_both = sale(100);
+    finished_on_both.priced_at.unix_ms += 1;
+    finished_on_both.tenders = vec![Tender::Cash { amount: usd(100) }];
+    finished_on_both.change = usd(0);
+    check(finished_on_both, &[100]);
+
+    let mut same_basket = sale(100);
+    same_basket.opened_at.unix_ms -= 1;
+    check(same_basket, &[100, 100]);
+}
+
+#[test]
+fn a_salvaged_receipt_spends_balances_and_vouchers() {
+    let voucher = Tender::Voucher {
+        number: "7".into(),
+        face: usd(100),
+        amount: usd(100),
+    };
+    let gift_card = Tender::GiftCard {
+        number: "8".into(),
+        amount: usd(100),
+        balance: usd(0),
+    };
+    let paid = |minor, tenders| Receipt {
+        tenders,
+        change: usd(0),
+        ..sale(minor)
+    };
+
+    let mut store = TestStore::with_lanes("ab");
+    let copy = paid(200, vec![voucher.clone(), gift_card]);
+    store.ingest(&[salvaged_by('b', printed(copy))]);
+    store.ingest(&[printed(paid(100, vec![voucher]))]);
+
+    use ExceptionKind::{CreditOverspent, SoldOnClone, VoucherUsedTwice};
+    assert_eq!(
+        kinds(&store),
+        [SoldOnClone, CreditOverspent, VoucherUsedTwice]
+    );
+}
+
+#[test]
+fn a_salvaged_return_is_charged_only_to_the_sale_that_it_refunded() {
+    let check = |salvaged: &[Entry], journaled: &[Entry], expected: Option<i64>| {
+        let (mut store, _, mut b) = two_lanes();
+        for entry in salvaged.iter().cloned() {
+            store.ingest_fact(&mut b, Fact::Salvaged { entry });
+        }
+        store.ingest(journaled);
+        let record = store.view().receipt("1-000001").unwrap().unwrap();
+        assert_eq!(record.returned_milli.get(&1).copied(), expected);
+    };
+
+    let mut copy = Journal::for_lane('a');
+    copy.complete(sold("1-000001"));
+    copy.complete(return_receipt("1-000002", 1000, true));
+    let branch = &copy.entries;
+    check(&branch[1..], &branch[..1], Some(1000));
+    check(&branch[1..], branch, Some(1000));
+    check(branch, branch, Some(1000));
+    check(branch, &[printed(sale(700))], None);
+}
