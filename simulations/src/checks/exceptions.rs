@@ -7,9 +7,11 @@
 
 use ledger::{Entry, ExceptionKind, ExceptionRecord, Fact};
 use model::{Event, SaleEvent};
+use tokio::time::Instant;
 
+use super::final_state::receipt_of;
 use super::{Check, Excuse};
-use crate::accounts::{TrackedResource, spent_resources};
+use crate::accounts::{Accounts, ObservedResponse, TrackedResource, spent_resources};
 use crate::store::Store;
 
 /// Returns the resources that an entry draws on.
@@ -88,22 +90,13 @@ pub fn check_exceptions(
             && !has_cause(store, exception)
     };
     let wrong: Vec<&ExceptionRecord> = exceptions.iter().filter(is_wrong).collect();
-    // The store may never learn about payouts that were recorded only on a lost or cloned disk.
-    let hears_all = store.lost_lanes().is_empty() && store.clone_statuses().is_empty();
-    if hears_all {
-        for resource in store.accounts.overdrawn_resources() {
-            store.timeline.record_judged(Check::Reported, 1);
-            if !exceptions.iter().any(|raised| {
-                is_about(raised.kind, &resource)
-                    && resource.is_named_in(&raised.message.to_string())
-            }) {
-                store.timeline.record_violation(
-                    Check::Reported,
-                    "store",
-                    format!("{resource} was overspent, but no exception was raised"),
-                );
-            }
-        }
+    for resource in reportable_resources(store, applied) {
+        let is_reported = exceptions.iter().any(|raised| {
+            is_about(raised.kind, &resource) && resource.is_named_in(&raised.message.to_string())
+        });
+        let wrong = (!is_reported)
+            .then(|| format!("{resource} was overspent, but no exception was raised"));
+        store.timeline.judge(Check::Reported, "store", wrong);
     }
     let judged = exceptions.iter().filter(|it| is_about_customers(it.kind));
     (store.timeline).record_judged(Check::NoFalseExceptions, judged.count());
@@ -114,6 +107,43 @@ pub fn check_exceptions(
             .record_violation(Check::NoFalseExceptions, "store", what);
     }
     wrong.len() as u64
+}
+
+/// Returns the overdrawn resources that must have an exception. If a disk was lost or cloned, those are the ones
+/// that the receipts which reached the store overdraw by themselves.
+fn reportable_resources(store: &Store, applied: &[(u64, Entry)]) -> Vec<TrackedResource> {
+    let mut overdrawn = store.accounts.overdrawn_resources();
+    if store.lost_lanes().is_empty() && store.clone_statuses().is_empty() {
+        return overdrawn;
+    }
+
+    let receipts = Vec::from_iter(applied.iter().filter_map(|(_, entry)| receipt_of(entry)));
+    let known = Accounts::new(&store.scenario);
+    let response = ObservedResponse {
+        lane: "store".to_owned(),
+        requested_at: Instant::now(),
+        responded_at: Instant::now(),
+        at_ms: 0,
+    };
+    for receipt in &receipts {
+        known.record_receipt(receipt, response.clone());
+    }
+
+    let known = known.overdrawn_resources();
+    let count = overdrawn.len();
+    overdrawn.retain(|resource| match resource {
+        TrackedResource::Line((id, _)) if receipts.iter().all(|it| it.id.as_str() != id) => false,
+        _ => known.contains(resource),
+    });
+    if overdrawn.len() < count {
+        let is_cloned = !store.clone_statuses().is_empty();
+        store.timeline.excuse(if is_cloned {
+            Excuse::ContestedIdentity
+        } else {
+            Excuse::LostDisk
+        });
+    }
+    overdrawn
 }
 
 /// Records the open exceptions that report abandoned card payments. The `charged-once` check accepts the
