@@ -340,6 +340,11 @@ impl Accounts {
         self.lock().risks.observe(event);
     }
 
+    /// Treats a sale's reservations as risked, although its lane could not know that.
+    pub fn assume_risk(&self, cart: model::CartId, reservations: &[model::Reservation]) {
+        self.lock().risks.record(cart, reservations.iter());
+    }
+
     pub fn risks(&self) -> RecordedRisks {
         self.lock().risks.clone()
     }

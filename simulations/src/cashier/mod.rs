@@ -347,7 +347,7 @@ impl SimCashier {
             returns_permille,
             ..
         } = self.store.scenario.workload;
-        if !self.slot.is_clone() && self.rng.chance_permille(returns_permille) {
+        if self.rng.chance_permille(returns_permille) {
             self.start_return().await;
             if self.has_cart && self.rng.chance_permille(500) {
                 return self.finish().await;
@@ -504,9 +504,16 @@ impl SimCashier {
             .record_receipt(&receipt, self.observed_response());
         (self.store.shelf).record_receipt(&receipt, &self.observed_response());
         self.check_gift_cards_after_night(&receipt);
-        self.record_returns(&receipt, place, held);
-        self.record_redemptions(&receipt, place);
-        self.record_issued_credit(&receipt, place);
+
+        // If this machine may lose, no journal head proves that another lane knows of the receipt.
+        let mut known_at = place;
+        if self.slot.may_be_fenced() {
+            known_at.seq = Seq::MAX;
+        }
+        self.record_returns(&receipt, known_at, held);
+        self.record_redemptions(&receipt, known_at);
+        self.record_issued_credit(&receipt, known_at);
+
         self.record_sale_cost(&receipt, place);
         self.printed = Some(receipt.clone());
         let sale = AcknowledgedSale { lane, seq, receipt };

@@ -58,16 +58,10 @@ fn new_store_credit() -> PaymentMethod {
 }
 
 impl SimCashier {
-    /// Returns whether customers use stored value at this lane. They pay only by cash or card at a cloned
-    /// lane, because it will soon be stopped.
-    fn uses_credit(&self) -> bool {
-        !self.slot.is_clone()
-    }
-
     /// Attaches a loyalty customer to some sales.
     pub(super) async fn maybe_identify_customer(&mut self) {
         let permille = self.store.scenario.workload.loyalty_permille;
-        if self.customer.is_some() || !self.uses_credit() || !self.rng.chance_permille(permille) {
+        if self.customer.is_some() || !self.rng.chance_permille(permille) {
             return;
         }
         let customer = if self.rng.chance_permille(SIGN_UP_PERMILLE) {
@@ -98,7 +92,7 @@ impl SimCashier {
     /// Sometimes sells a gift card or takes a payment on account.
     pub(super) async fn maybe_buy_credit(&mut self) {
         let permille = self.store.scenario.workload.credit_permille;
-        if !self.uses_credit() || !self.rng.chance_permille(permille) {
+        if !self.rng.chance_permille(permille) {
             return;
         }
         let command = if self.customer.is_some() && self.rng.chance_permille(500) {
@@ -117,7 +111,7 @@ impl SimCashier {
     /// order, so that the caller can pop from it.
     fn choose_tenders(&mut self) -> Vec<Command> {
         let permille = self.store.scenario.workload.credit_permille;
-        let has_credit = self.uses_credit() && self.rng.chance_permille(permille);
+        let has_credit = self.rng.chance_permille(permille);
         if self.is_paying {
             return Vec::new();
         }
@@ -383,8 +377,7 @@ impl SimCashier {
 
     /// Records the gift cards and store credit that the customer received, so that they can be spent later.
     pub(super) fn record_issued_credit(&self, receipt: &Receipt, place: JournalPosition) {
-        // Other lanes never learn about the sales of a fenced lane.
-        if self.slot.is_superseded() || self.is_scripted {
+        if self.is_scripted {
             return;
         }
         let customers = &self.store.customers;

@@ -37,17 +37,21 @@ impl SimCashier {
         self.store.accounts.observe_risk(event);
         match event {
             Event::Cart(CartEvent::ReservationsHeld {
+                cart,
                 reservations,
                 risk,
                 drawn,
-                ..
             }) => {
                 if let Some(risk) = risk {
                     self.accept_risk(risk, reservations, drawn);
                 }
-                // A known gap in P3: an unseen copy of the only voter grants what its twin may grant too.
+                // The limit of P3: an unseen copy of a voter grants what its twin may grant too. The `reported`
+                // check still requires an exception for every overspend.
                 let is_unseen = |it| crate::checks::leads_unseen(&self.store, &self.slot, &it);
-                if self.slot.may_be_fenced() && self.slot.process().is_some_and(is_unseen) {
+                let leads_alone =
+                    self.slot.may_be_fenced() && self.slot.process().is_some_and(is_unseen);
+                if leads_alone || self.slot.is_in_split_epoch() {
+                    self.store.accounts.assume_risk(*cart, reservations);
                     self.store.timeline.excuse(Excuse::UnseenClone);
                     reservations.iter().for_each(|it| self.excuse(it));
                 }

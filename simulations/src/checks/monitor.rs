@@ -129,6 +129,7 @@ impl Monitor {
             );
         }
         for (slot, process) in &running {
+            slot.set_in_split_epoch(self.split_epochs.contains(&Epoch::of(applied(process))));
             self.poll_lane(store, slot, process);
         }
         let newest = running.iter().max_by_key(|(_, process)| applied(process));

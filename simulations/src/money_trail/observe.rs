@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use catalog::ResourceKind;
 use model::{
-    CardApproval, CardOperation, CartEvent, CartId, Event, Line, Receipt, ReceiptCode, Tender,
+    CardApproval, CardOperation, CartEvent, CartId, Event, Line, Receipt, ReceiptCode, Reservation,
+    Tender,
 };
 
 use super::{
@@ -25,11 +26,15 @@ impl RecordedRisks {
             ..
         }) = event
         {
-            // A sale that is resumed twice also refunds its returns twice.
-            let mut kinds = risk.taken.iter().map(|it| it.reservation.resource.kind());
-            *self.0.entry(*cart).or_default() |=
-                kinds.any(|kind| matches!(kind, ResourceKind::Refund | ResourceKind::Sale));
+            self.record(*cart, risk.taken.iter().map(|it| &it.reservation));
         }
+    }
+
+    pub fn record<'a>(&mut self, cart: CartId, risked: impl Iterator<Item = &'a Reservation>) {
+        // A sale that is resumed twice also refunds its returns twice.
+        let mut kinds = risked.map(|it| it.resource.kind());
+        *self.0.entry(cart).or_default() |=
+            kinds.any(|kind| matches!(kind, ResourceKind::Refund | ResourceKind::Sale));
     }
 
     pub fn has_refund_risk(&self) -> bool {

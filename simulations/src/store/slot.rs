@@ -69,6 +69,7 @@ pub(super) struct SlotState {
     pub(super) frozen_at: Option<Instant>,
     /// Whether a copy of this disk has run, and the store has yet to choose between the two.
     pub(super) has_rival: bool,
+    is_in_split_epoch: bool,
     /// Whether this is a clone that can tell that it runs on another computer.
     pub(super) is_new_hardware: bool,
     /// The head of the rival's journal once it had started.
@@ -218,6 +219,15 @@ impl LaneSlot {
     /// Returns whether another machine has run under this one's lane identity, and has not lost to it.
     pub fn may_be_fenced(&self) -> bool {
         self.is_superseded() || self.state().has_rival
+    }
+
+    /// Returns whether a clone and its original may each have formed a quorum in this lane's current epoch.
+    pub fn is_in_split_epoch(&self) -> bool {
+        self.state().is_in_split_epoch
+    }
+
+    pub fn set_in_split_epoch(&self, is_split: bool) {
+        self.state().is_in_split_epoch = is_split;
     }
 
     /// Returns whether this is a clone that can tell that it runs on another computer.
