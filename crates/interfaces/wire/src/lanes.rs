@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{Entry, Epoch, Head, Hlc, Incarnation, LaneId, Seq, StoreId};
+use ledger::{AppliedOrder, Entry, Epoch, Head, Hlc, Incarnation, LaneId, Seq, StoreId};
 use model::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -90,6 +90,10 @@ pub enum LaneRequest {
     Entries {
         lane: LaneId,
         from: Seq,
+    },
+    /// Requests the order in which the peer applied these entries and all later ones.
+    AppliedOrder {
+        from: BTreeMap<LaneId, Seq>,
     },
     /// Requests the sealed entries of `lane` from `first_seq` up to `end`.
     Segment {
@@ -190,6 +194,11 @@ pub enum LaneResponse {
     /// The job was accepted and stays queued until it is printed. A duplicate of an earlier job gets the same
     /// response.
     PrintJobQueued,
+    /// The order of the responder's state, which is applied up to the log index `index`.
+    AppliedOrder {
+        index: u64,
+        order: AppliedOrder,
+    },
     Entries(Vec<Entry>),
     Segment(crate::PackedEntries),
     /// The answer to [`LaneRequest::ReleaseVote`] or [`LaneRequest::ReclaimVote`].

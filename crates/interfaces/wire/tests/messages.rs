@@ -110,6 +110,9 @@ fn requests() -> Vec<LaneRequest> {
             by: approver,
         },
         LaneRequest::Print(job),
+        LaneRequest::AppliedOrder {
+            from: [(LANE, 300)].into(),
+        },
         LaneRequest::Entries {
             lane: LANE,
             from: 300,
@@ -259,6 +262,10 @@ fn responses() -> Vec<LaneResponse> {
             refused: Some("That is not asked for any more.".to_owned()),
         },
         LaneResponse::PrintJobQueued,
+        LaneResponse::AppliedOrder {
+            index: 90_000,
+            order: ledger::AppliedOrder::default(),
+        },
         LaneResponse::Entries(vec![entry()]),
         LaneResponse::HqSyncNoted(Some(vitals())),
         LaneResponse::Agreed(true),

@@ -8,6 +8,7 @@ pub mod incarnations;
 pub mod invitation;
 pub mod join;
 pub mod members;
+pub mod peer_order;
 pub mod propose;
 pub mod relay;
 pub mod replay;
@@ -103,6 +104,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         disk: disk.clone(),
         journal,
         key: parts.key.clone(),
+        peer_orders: Arc::default(),
         known_peers: Arc::default(),
         downloads: Arc::default(),
         repairs: Arc::new(crate::repair::RepairLog::open(disk)),

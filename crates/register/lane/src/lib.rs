@@ -181,6 +181,7 @@ struct Core {
     disk: SharedDisk,
     journal: Journal,
     key: Arc<dyn ledger::LaneSigner>,
+    peer_orders: Arc<cluster::peer_order::PeerOrders>,
     known_peers: Arc<replication::signed_entries::KnownPeers>,
     downloads: Arc<replication::backfill::Downloads>,
     /// The committed state, as far as this lane has applied it.

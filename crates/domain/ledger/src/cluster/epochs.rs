@@ -1,7 +1,7 @@
 //! Epochs, which let a store continue when its voters are switched off or lost.
 //!
 //! One lane, the *founder*, starts a new epoch from its own state, which may be out of date. It then *replays*
-//! the journal entries that its state lacks, in causal order. Nothing is granted until the replay has ended.
+//! the journal entries that its state lacks, in their original order. Nothing is granted until the replay has ended.
 //! Every other lane replaces its state with a snapshot from the new epoch.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,7 +14,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::{Rules, refused};
 use crate::state::store::row;
 use crate::{
-    Decision, Entry, ExceptionKind, Head, Holder, Outcome, Settlement, StoreView, Table, TableError,
+    AppliedOrder, Decision, Entry, ExceptionKind, Head, Holder, Outcome, Settlement, StoreView,
+    Table, TableError,
 };
 
 const REPLAY_KEY: &[u8] = b"replay";
@@ -88,6 +89,8 @@ pub struct ClosingRecord {
     pub index: u64,
     /// How far the store had applied each journal.
     pub heads: BTreeMap<LaneId, Head>,
+    /// The order in which it had applied them, since the member that has been silent longest last wrote.
+    pub order: AppliedOrder,
     pub members: BTreeSet<LaneId>,
     /// The shares that lanes still held, for example because they lost power.
     pub shares: Vec<(LaneId, Share)>,
@@ -157,9 +160,13 @@ impl StoreView<'_> {
         }
 
         let members = lanes.iter().filter(|lane| lane.is_member());
+        let last_entries = members
+            .clone()
+            .map(|it| (it.lane, (it.head.next_seq - 1).max(1)));
         let record = ClosingRecord {
             index,
             heads: lanes.iter().map(|lane| (lane.lane, lane.head)).collect(),
+            order: self.applied_order(&last_entries.collect())?,
             members: members.map(|lane| lane.lane).collect(),
             shares,
             decisions: self.unjournaled_decisions()?,
@@ -238,14 +245,6 @@ impl Rules<'_, '_> {
             self.tables.set(Table::HashAt, &key, None)?;
         }
         Ok(())
-    }
-
-    /// Applies entries one journal at a time, because an entry may change another lane's record.
-    pub(crate) fn replay(&mut self, entries: &[Entry]) -> Result<Outcome, TableError> {
-        for entries in entries.chunk_by(|one, next| one.lane == next.lane) {
-            self.ingest(entries)?;
-        }
-        Ok(Outcome::Done)
     }
 
     pub(crate) fn end_replay(&mut self) -> Result<Outcome, TableError> {

@@ -4,5 +4,6 @@ pub(crate) mod admission;
 pub(crate) mod enrollment;
 pub(crate) mod epochs;
 pub(crate) mod membership;
+pub(crate) mod order;
 pub(crate) mod restoration;
 pub(crate) mod witness;

@@ -1,9 +1,9 @@
 //! Applies commands to the store's state.
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::BTreeMap;
 
 use i18n::exception;
-use model::{Event, LaneId, SaleEvent, SessionEvent};
+use model::{Event, SaleEvent, SessionEvent};
 
 use crate::reference::book::RecordScope;
 use crate::state::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode};
@@ -55,6 +55,11 @@ impl<'a, 'b> Rules<'a, 'b> {
             scope: RecordScope::All,
         }
     }
+
+    /// Whether the rules are applying pending entries to a [`crate::TentativeState`].
+    pub(crate) fn is_tentative(&self) -> bool {
+        self.scope == RecordScope::Shared
+    }
 }
 
 pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome, TableError> {
@@ -92,7 +97,7 @@ impl Rules<'_, '_> {
                 refused("The store is still catching up. Try again in a moment.")
             }
             Proposal::Ingest { entries } => self.ingest(entries),
-            Proposal::Replay { entries, .. } => self.replay(entries),
+            Proposal::Replay { entries, .. } => self.ingest(entries).map(|_| Outcome::Done),
             Proposal::Invite {
                 invitation,
                 code_hash,
@@ -192,23 +197,32 @@ impl Rules<'_, '_> {
         StoreView::new(self.tables).store()
     }
 
+    /// Applies entries. The result must not depend on how they are batched, because a replay batches them
+    /// differently.
     pub(crate) fn ingest(&mut self, entries: &[Entry]) -> Result<Outcome, TableError> {
         let Some(store) = self.store()? else {
             return refused("The store has not been created yet.");
         };
 
-        let mut lanes: BTreeMap<LaneId, Option<LaneRecord>> = BTreeMap::new();
-        for entry in entries {
-            let known = match lanes.entry(entry.lane) {
-                btree_map::Entry::Occupied(known) => known.into_mut(),
-                btree_map::Entry::Vacant(new) => {
-                    new.insert(StoreView::new(self.tables).lane(entry.lane)?)
-                }
-            };
-            let Some(lane) = known else {
-                continue;
-            };
+        // An entry may read or change another lane's record, so each record is stored at the end of its run.
+        let mut next = BTreeMap::new();
+        for run in entries.chunk_by(|one, next| one.lane == next.lane) {
+            if let Some(mut lane) = StoreView::new(self.tables).lane(run[0].lane)? {
+                self.ingest_run(&store, &mut lane, run)?;
+                next.insert(lane.lane, lane.head.next_seq);
+            }
+        }
+        Ok(Outcome::Ingested { next })
+    }
 
+    fn ingest_run(
+        &mut self,
+        store: &StoreRecord,
+        lane: &mut LaneRecord,
+        entries: &[Entry],
+    ) -> Result<(), TableError> {
+        let first = lane.head.next_seq;
+        for entry in entries {
             // Apply only the next expected entry. Earlier entries are duplicates, and later entries will be
             // offered again.
             if entry.seq < lane.head.next_seq && failpoints::is("ingest-dedupe-off") {
@@ -230,19 +244,19 @@ impl Rules<'_, '_> {
                 }
                 Err(error) => self.refuse_entry(entry, &error)?,
             }
-        }
 
-        let mut next = BTreeMap::new();
-        for (id, lane) in lanes {
-            if let Some(lane) = lane {
-                next.insert(id, lane.head.next_seq);
-                self.put_row(Table::Lane, &id.0, &lane)?;
+            if StoreView::new(self.tables).has_suspected_overspends()? {
+                self.put_row(Table::Lane, &lane.lane.0, lane)?;
+                // If the review fails, it is repeated after the next entry. It must not hold up this one.
+                self.isolate(|rules| rules.review_suspected_overspends())?;
             }
         }
 
-        // If the review fails, it is repeated after the next batch. It must not hold up this one.
-        self.isolate(|rules| rules.review_suspected_overspends())?;
-        Ok(Outcome::Ingested { next })
+        if lane.head.next_seq == first {
+            return Ok(());
+        }
+        self.record_order(lane.lane, first..lane.head.next_seq)?;
+        self.put_row(Table::Lane, &lane.lane.0, lane)
     }
 
     /// Raises an exception for an entry that breaks its hash chain, at most once per entry.

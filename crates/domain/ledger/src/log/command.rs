@@ -59,7 +59,7 @@ pub enum Proposal {
     /// The first command of every epoch but the first. Until [`Proposal::EndReplay`], entries are applied
     /// only through [`Proposal::Replay`], and nothing is granted or transferred.
     BeginEpoch(EpochCause),
-    /// Applies entries from earlier epochs, in causal order.
+    /// Applies entries from earlier epochs. See [`crate::ReplayOrder`].
     Replay {
         entries: Vec<Entry>,
         /// The entries that lead from each lane's last one in `entries` to a signature. They are not applied

@@ -75,6 +75,13 @@ impl StoreView<'_> {
         Ok(known.is_some_and(|unit| unit.sold <= 0 || is_resold(&unit)))
     }
 
+    pub(crate) fn has_suspected_overspends(&self) -> Result<bool, TableError> {
+        Ok(self
+            .tables
+            .get(Table::Meta, SUSPECTED_OVERSPENDS)?
+            .is_some())
+    }
+
     /// Returns whether the store has applied every entry that could have added the value that `spender` spent.
     fn can_judge(&self, spender: LaneId, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
         for (lane, next_seq) in seen {

@@ -11,10 +11,11 @@ use api::LaneProblem;
 use i18n::membership;
 use ledger::{
     ClosingRecord, Decision, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord,
-    Outcome, Proposal, Seq, StoreView, TableError,
+    Outcome, Proposal, ReplayOrder, Seq, StoreView, TableError,
 };
 use providers::timeout;
 
+use crate::cluster::peer_order::collect_orders;
 use crate::register::RegisterHandle;
 use crate::replication::backfill::fetch_journal;
 use crate::replication::fork_rescue::has_diverged;
@@ -42,6 +43,11 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
             tracing::warn!("starting epoch {epoch} as decided by {by}")
         }
     }
+
+    if !matches!(cause, EpochCause::Handover(_)) {
+        collect_orders(core, epoch).await?;
+    }
+
     let proposal = core.proposer.sign(&Proposal::BeginEpoch(cause));
     core.consensus.begin_epoch(epoch, proposal).await?;
     core.incarnations.set_founded_epoch(epoch);
@@ -99,12 +105,19 @@ impl Backlog {
     }
 }
 
-/// Merges the unapplied entries of all journals by timestamp. An entry then follows everything that its lane
-/// had seen, so a gift card is loaded before it is spent.
-struct CausalOrder(BTreeMap<LaneId, Backlog>);
+/// Merges the unapplied entries of all journals in their known order, and otherwise by timestamp. An entry then
+/// follows everything that its lane had seen, so a gift card is loaded before it is spent.
+struct JournalMerge {
+    backlogs: BTreeMap<LaneId, Backlog>,
+    order: ReplayOrder,
+}
 
-impl CausalOrder {
-    fn new(core: &Core, ends: &BTreeMap<LaneId, Head>) -> Result<CausalOrder, LaneError> {
+impl JournalMerge {
+    fn new(
+        core: &Core,
+        ends: &BTreeMap<LaneId, Head>,
+        order: ReplayOrder,
+    ) -> Result<JournalMerge, LaneError> {
         let backlogs = core.lanes()?.into_iter().map(|lane| {
             let backlog = Backlog {
                 next: lane.head.next_seq,
@@ -113,11 +126,14 @@ impl CausalOrder {
             };
             (lane.lane, backlog)
         });
-        Ok(CausalOrder(backlogs.collect()))
+        Ok(JournalMerge {
+            backlogs: backlogs.collect(),
+            order,
+        })
     }
 
     fn next(&mut self, core: &Core) -> Result<Option<Entry>, LaneError> {
-        for (lane, backlog) in &mut self.0 {
+        for (lane, backlog) in &mut self.backlogs {
             if backlog.read.is_empty() && backlog.next < backlog.end {
                 let count = (backlog.end - backlog.next).min(BATCH_ENTRIES_MAX as u64) as usize;
                 let page = core.read_signed(*lane, backlog.next, count, BATCH_BYTES_MAX)?;
@@ -129,13 +145,16 @@ impl CausalOrder {
             }
         }
         let mut waiting = self
-            .0
+            .backlogs
             .values_mut()
             .filter(|backlog| !backlog.read.is_empty());
         let earliest = if failpoints::is("replay-ignores-causality") {
             waiting.next_back()
         } else {
-            waiting.min_by_key(|backlog| backlog.read[0].0)
+            waiting.min_by_key(|backlog| {
+                let (timestamp, entry) = &backlog.read[0];
+                (self.order.rank(entry.lane, entry.seq), *timestamp)
+            })
         };
         Ok(earliest
             .and_then(|backlog| backlog.read.pop_front())
@@ -160,17 +179,17 @@ impl CausalOrder {
             if entry.signature.is_some() {
                 unproven.remove(&entry.lane);
             } else {
-                let rest = self.0[&entry.lane].rest_of_span();
+                let rest = self.backlogs[&entry.lane].rest_of_span();
                 unproven.insert(entry.lane, rest.map(|entry| entry.bytes.len()).sum());
             }
-            let has_unknown_lanes = ends.keys().any(|lane| !self.0.contains_key(lane));
+            let has_unknown_lanes = ends.keys().any(|lane| !self.backlogs.contains_key(lane));
             let admitted = has_unknown_lanes.then(|| self.admits_new_lane(&entry));
             bytes += entry.bytes.len();
             entries.push(entry);
             if let Some(lane) = admitted.flatten() {
                 let end = ends.get(&lane).map_or(1, |head| head.next_seq);
                 let read = VecDeque::new();
-                self.0.insert(lane, Backlog { next: 1, end, read });
+                self.backlogs.insert(lane, Backlog { next: 1, end, read });
                 // The store must learn the new lane's key before it can verify that lane's entries.
                 break;
             }
@@ -178,7 +197,9 @@ impl CausalOrder {
         if entries.is_empty() {
             return Ok(Proposal::EndReplay);
         }
-        let proof = unproven.keys().flat_map(|lane| self.0[lane].rest_of_span());
+        let proof = unproven
+            .keys()
+            .flat_map(|lane| self.backlogs[lane].rest_of_span());
         let proof = proof.cloned().collect();
         Ok(Proposal::Replay { entries, proof })
     }
@@ -187,7 +208,7 @@ impl CausalOrder {
     fn admits_new_lane(&self, entry: &Entry) -> Option<LaneId> {
         match entry.body().ok()?.fact {
             Fact::Decided(Decision::Admitted(record)) => {
-                Some(record.lane).filter(|lane| !self.0.contains_key(lane))
+                Some(record.lane).filter(|lane| !self.backlogs.contains_key(lane))
             }
             _ => None,
         }
@@ -196,13 +217,19 @@ impl CausalOrder {
 
 /// Proposes every unapplied entry that this lane holds, then ends the replay. Returns whether it has ended.
 async fn replay(core: &Core, epoch: Epoch, cause: &EpochCause) -> Result<bool, LaneError> {
+    let mut order = ReplayOrder::default();
     if let EpochCause::Handover(closing) = cause {
         fetch_closing_journals(core, closing).await?;
+        order.follow(&closing.order);
     }
+    for applied in core.peer_orders.of_epoch(epoch) {
+        order.follow(&applied);
+    }
+
     let ends = core.journal.heads();
-    let mut order = CausalOrder::new(core, &ends)?;
+    let mut merge = JournalMerge::new(core, &ends, order)?;
     loop {
-        let proposal = order.next_proposal(core, &ends)?;
+        let proposal = merge.next_proposal(core, &ends)?;
         let is_last = matches!(proposal, Proposal::EndReplay);
         // Never forward these proposals, because another leader may be replaying a newer epoch.
         if core.consensus.newest_epoch() != epoch {

@@ -21,6 +21,7 @@ use wire::{
 use crate::Core;
 use crate::cluster::incarnations::{IncarnationConflict, StreamGuard};
 use crate::cluster::invitation::{Side, compute_proof, proof_matches};
+use crate::cluster::peer_order::read_order;
 use crate::cluster::relay::is_relayable;
 use crate::cluster::rpc_server::RequestHandler;
 use crate::customers::gossip;
@@ -261,6 +262,9 @@ impl RpcHandlers {
             }
             LaneRequest::Vitals => {
                 LaneResponse::HqSyncNoted(crate::head_office::health::vitals(&self.core))
+            }
+            LaneRequest::AppliedOrder { from } => {
+                read_order(&self.core.state, &from).unwrap_or_else(refused)
             }
             LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
             LaneRequest::Entries { lane, from } => self.entries(lane, from),
