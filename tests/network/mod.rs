@@ -15,6 +15,7 @@ mod head_office;
 mod joining;
 pub mod lan;
 mod lossy_link;
+mod overnight;
 mod partitions;
 mod reservations;
 mod robots;

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{ExceptionKind, LaneId, Proposal, Settlement, StoreView};
+use ledger::{ExceptionKind, LaneId, StoreView};
 use tokio::time::{Instant, sleep, sleep_until};
 
 use super::FaultDriver;
@@ -178,21 +178,13 @@ impl FaultDriver {
         let number = self.expect_exception(slot, ExceptionKind::Restored).await;
         wait_until(REPLACEMENT_TIMEOUT, || unsettled_reason(store).is_none()).await;
         if let Some((number, process)) = number.zip(slot.process()) {
-            let unix_ms = process.lane.providers().clock.wall_ms();
-            let settlement = Settlement {
-                by: fixtures::MANAGER_ID.to_owned(),
-                at: model::LocalTime {
-                    unix_ms,
-                    offset_minutes: 0,
-                },
-                decision: "no sale is missing".to_owned(),
+            let settle = async move |lane: lane::Lane| {
+                let manager = fixtures::MANAGER_ID.to_owned();
+                lane.settle_exception(manager, number, "no sale is missing", false)
+                    .await
             };
             // If this fails, the cashier reports the refusals that follow.
-            drop(
-                process
-                    .propose(Proposal::Settle { number, settlement })
-                    .await,
-            );
+            drop(process.run_in_process(settle).await);
         }
         drop(self.joined.send(slot.clone()));
     }

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use api::CommandRequest;
 use catalog::BookVersion;
-use lane::{EditError, InvitationCode, Lane, ProposeFailure};
-use ledger::{DepartureReason, Edit, LaneId, Outcome, Proposal, Seq};
+use lane::{DecisionError, EditError, InvitationCode, Lane, ProposeFailure};
+use ledger::{Edit, LaneId, Outcome, Proposal, Seq};
 use providers::PeerId;
 use tokio::sync::watch;
 use tokio::time::Instant;
@@ -159,14 +159,10 @@ impl SimProcess {
     }
 
     /// Retires a lane from the store on behalf of a manager.
-    pub async fn retire_lane(&self, lane: LaneId) -> Result<Outcome, ProposeFailure> {
-        let command = Proposal::Retire {
-            lane,
-            reason: DepartureReason::Retired,
-            by: "manager".to_owned(),
-            now_ms: self.lane.providers().clock.wall_ms(),
-        };
-        self.propose(command).await
+    pub async fn retire_lane(&self, retired: LaneId) -> Result<Outcome, DecisionError> {
+        self.run_in_process(async move |lane: Lane| lane.retire_lane(retired, "manager").await)
+            .await
+            .unwrap_or(Err(DecisionError::Pending))
     }
 
     /// Executes a register command. Returns `None` if the process is killed before it responds.

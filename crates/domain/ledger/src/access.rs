@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::state::store::row;
-use crate::{ChangeSet, Entry, ExceptionKind, Revision, StoreView, Table, TableError};
+use crate::{ChangeSet, Entry, ExceptionKind, Revision, StoreView, Subject, Table, TableError};
 
 const CREDENTIALS_KEY: &[u8] = b"credentials";
 /// The number of back office sessions that are kept, including revoked ones. Those that expire first are
@@ -169,6 +169,8 @@ impl Rules<'_, '_> {
             .note(),
             None => exception::UnknownSignIns { count, day, lane }.note(),
         };
-        self.raise_for_entry(ExceptionKind::WrongPins, Some(entry), note)
+        let subject = Subject::of((known, day, count));
+        let culprit = (entry.lane, entry.seq);
+        self.raise_conflict(ExceptionKind::WrongPins, subject, culprit, note)
     }
 }

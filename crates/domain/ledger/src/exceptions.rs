@@ -6,9 +6,10 @@ use money::Money;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::log::apply::{Rules, refused};
-use crate::state::store::{EXCEPTION_COUNT_KEY, counter, row};
-use crate::{Entry, ExceptionKind, ExceptionRecord, Outcome, Seq, StoreView, Table, TableError};
+use crate::history::reviews::Culprit;
+use crate::log::apply::Rules;
+use crate::state::store::{EXCEPTION_COUNT_KEY, counter, encode, row};
+use crate::{Entry, ExceptionKind, ExceptionRecord, Seq, StoreView, Table, TableError};
 
 const SETTLED_KEY: &[u8] = b"exceptions-settled";
 
@@ -33,6 +34,18 @@ impl Settlement {
             at,
             decision: decision.to_owned(),
         }
+    }
+}
+
+/// A hash of the thing that an exception is about, such as a gift card, or a day and a lane. Unlike the
+/// exception's number and the lane that it blames, it does not depend on the order of the entries.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Subject(#[serde(with = "serde_bytes")] [u8; 8]);
+
+impl Subject {
+    pub(crate) fn of(value: impl Serialize) -> Subject {
+        let hash = blake3::hash(&encode(&value));
+        Subject(std::array::from_fn(|at| hash.as_bytes()[at]))
     }
 }
 
@@ -93,9 +106,12 @@ impl ExceptionKind {
 }
 
 impl StoreView<'_> {
+    pub(crate) fn exception(&self, number: u64) -> Result<Option<ExceptionRecord>, TableError> {
+        row(self.tables, Table::Exception, &number.to_be_bytes())
+    }
+
     pub fn is_exception_open(&self, number: u64) -> Result<bool, TableError> {
-        let record: Option<ExceptionRecord> =
-            row(self.tables, Table::Exception, &number.to_be_bytes())?;
+        let record = self.exception(number)?;
         Ok(record.is_some_and(|record| record.settled.is_none()))
     }
 
@@ -117,7 +133,20 @@ impl Rules<'_, '_> {
             .map(drop)
     }
 
-    /// Records an exception and returns its number.
+    /// Raises an exception for entries that break a rule together. Another order would blame another one of them.
+    pub(crate) fn raise_conflict(
+        &mut self,
+        kind: ExceptionKind,
+        subject: Subject,
+        (lane, seq): Culprit,
+        message: Note,
+    ) -> Result<(), TableError> {
+        self.raise_about(kind, subject, Some(lane), Some(seq), message)
+            .map(drop)
+    }
+
+    /// Raises an exception about an entry or a lane, and returns its number. Without either, the message blames
+    /// nobody and names the subject itself.
     pub(crate) fn raise_exception(
         &mut self,
         kind: ExceptionKind,
@@ -125,10 +154,36 @@ impl Rules<'_, '_> {
         seq: Option<Seq>,
         message: Note,
     ) -> Result<u64, TableError> {
+        let subject = match lane {
+            Some(lane) => Subject::of((lane, seq)),
+            None => Subject::of(&message),
+        };
+        self.raise_about(kind, subject, lane, seq, message)
+    }
+
+    /// Records an exception and returns its number.
+    pub(crate) fn raise_about(
+        &mut self,
+        kind: ExceptionKind,
+        subject: Subject,
+        lane: Option<LaneId>,
+        seq: Option<Seq>,
+        message: Note,
+    ) -> Result<u64, TableError> {
+        let cause = if lane.is_some() {
+            lane.zip(seq)
+        } else {
+            let global = StoreView::new(self.tables).entry_count()?;
+            let current: Option<Entry> = row(self.tables, Table::Entry, &global.to_be_bytes())?;
+            current.map(|entry| (entry.lane, entry.seq))
+        };
+
         let number = self.increment_counter(EXCEPTION_COUNT_KEY)?;
         let record = ExceptionRecord {
             number,
             kind,
+            subject,
+            cause,
             index: self.index,
             lane,
             seq,
@@ -136,6 +191,7 @@ impl Rules<'_, '_> {
             settled: None,
         };
         self.put_row(Table::Exception, &number.to_be_bytes(), &record)?;
+        self.apply_early_settlements(&record)?;
         Ok(number)
     }
 
@@ -179,50 +235,20 @@ impl Rules<'_, '_> {
         self.put_row(Table::Meta, &key, &number)
     }
 
-    /// Applies a manager's decision on an exception. If the exception reports reservations held by an
-    /// unreachable lane, those reservations are written off.
-    pub(crate) fn settle(
-        &mut self,
-        number: u64,
-        settlement: &Settlement,
-    ) -> Result<Outcome, TableError> {
-        self.discard_held_back(number)?;
-        if let Some(ExceptionRecord {
-            kind: ExceptionKind::ReservationsStranded,
-            lane: Some(lane),
-            settled: None,
-            ..
-        }) = row(self.tables, Table::Exception, &number.to_be_bytes())?
-        {
-            self.write_off_holdings(lane)?;
-        }
-        self.record_settlement(number, settlement)
-    }
-
-    /// Marks an exception as settled. The first decision is final, and repeating it has no effect.
+    /// Marks an exception as settled, unless it already is.
     pub(crate) fn record_settlement(
         &mut self,
         number: u64,
         settlement: &Settlement,
-    ) -> Result<Outcome, TableError> {
-        let key = number.to_be_bytes();
-        let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
-            return refused(format!("There is no exception {number}."));
+    ) -> Result<(), TableError> {
+        let record = StoreView::new(self.tables).exception(number)?;
+        let Some(mut record) = record.filter(|record| record.settled.is_none()) else {
+            return Ok(());
         };
 
-        match record.settled.replace(settlement.clone()) {
-            None => {
-                self.increment_counter(SETTLED_KEY)?;
-                self.put_row(Table::Exception, &key, &record)?;
-            }
-            Some(first) if first == *settlement => {}
-            Some(Settlement { by, decision, .. }) => {
-                return refused(format!(
-                    "Employee {by} has already settled exception {number}: {decision}"
-                ));
-            }
-        }
-        Ok(Outcome::Done)
+        record.settled = Some(settlement.clone());
+        self.increment_counter(SETTLED_KEY)?;
+        self.put_row(Table::Exception, &number.to_be_bytes(), &record)
     }
 
     /// Returns the lane number printed on receipts, for use in messages.

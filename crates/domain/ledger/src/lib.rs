@@ -34,7 +34,7 @@ pub use customers::directory::{
     CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, short_digest,
 };
 pub use customers::purchases::ReceiptPosition;
-pub use exceptions::Settlement;
+pub use exceptions::{Settlement, Subject};
 pub use history::sealed_receipts::{SealedDayPart, receipts_in};
 pub use history::segments::SegmentRef;
 pub use journal::authenticity::{
@@ -54,9 +54,10 @@ pub use journal::lane_key::{
 pub use log::apply::apply;
 pub use log::cluster_version::{CLUSTER_VERSION, Gate};
 pub use log::command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};
-pub use log::decisions::{Decision, ExceptionKey};
+pub use log::decisions::Decision;
 pub use log::proposer::{SignedProposal, apply_signed};
 pub use log::quarantine::{RULE_FAILED, contain_panic, is_panic_contained};
+pub use log::settlements::ExceptionKey;
 pub use model::{CartId, LaneId, StoreId};
 pub use reference::book::{apply_edit, book_version, replay_change, with_change_set};
 pub use reference::change_log::{AccessChange, AccessGrant, LoggedChangeSet};

@@ -6,10 +6,7 @@ use std::time::Duration;
 
 use api::LaneProblem;
 use catalog::{CustomerId, EmployeeId, Record, Reference, Role};
-use ledger::{
-    AuditAction, ChangeSource, Credential, CredentialHolder, DepartureReason, Edit, LaneId,
-    Outcome, Proposal, StoreView, TokenScope,
-};
+use ledger::{AuditAction, Credential, CredentialHolder, Edit, StoreView, TokenScope};
 use model::{Pin, Refusal};
 
 use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};
@@ -155,33 +152,6 @@ impl Lane {
             .map_err(unavailable)
     }
 
-    /// Applies the head office records that were held back for a manager's decision on an exception.
-    async fn accept_published(&self, manager: &str, number: u64) -> Result<(), LaneProblem> {
-        let held = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            Ok((
-                store.held_back_records(number)?,
-                store.is_exception_open(number)?,
-            ))
-        });
-        let (records, is_open) = held.map_err(unavailable)?;
-        if !is_open {
-            return Ok(());
-        }
-        if records.is_empty() {
-            return Err(unavailable(format!(
-                "Exception {number} has no head office changes to accept, or the records \
-                 have changed since. Nothing was settled."
-            )));
-        }
-        let edit = Edit {
-            source: ChangeSource::Accepted,
-            ..Edit::new(manager, records)
-        };
-        let accepted = self.edit(edit).await.map(drop);
-        accepted.map_err(|error| unavailable(format!("{error} Nothing was settled.")))
-    }
-
     /// Opens an invitation on behalf of an authorized author. The code is returned only after the invitation
     /// is journaled.
     pub async fn invite_as(&self, author: &str) -> Result<InvitationCode, LaneProblem> {
@@ -216,93 +186,6 @@ impl Lane {
             self.authenticate(manager, pin, Role::Manager).await?.id.0
         };
         self.continue_without_absent_lanes(&author).await
-    }
-
-    /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the
-    /// store is known to be waiting for absent lanes.
-    pub async fn retire_lane(
-        &self,
-        lane: LaneId,
-        manager: &str,
-    ) -> Result<Outcome, ProposeFailure> {
-        let command = Proposal::Retire {
-            lane,
-            reason: DepartureReason::Retired,
-            by: manager.to_owned(),
-            now_ms: self.shared.core.clock.wall_ms(),
-        };
-        let mut custody = self.shared.core.custody.status.subscribe();
-        let is_waiting = async {
-            let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
-            drop(waiting.await);
-        };
-        let outcome = tokio::select! {
-            biased;
-            () = is_waiting => return Err(ProposeFailure::NoQuorum),
-            outcome = self.propose(&command) => outcome?,
-        };
-        // A failure to journal the retirement is only logged. The store's record of the lane also names the
-        // manager, so the information is not lost.
-        if !matches!(outcome, Outcome::Refused { .. })
-            && let Err(problem) = self
-                .journal_change(manager, format!("lane {lane}"), "retired")
-                .await
-        {
-            tracing::warn!(?problem, "failed to journal the retirement");
-        }
-        Ok(outcome)
-    }
-
-    /// Records an authorized manager's decision on an exception.
-    pub async fn settle_exception(
-        &self,
-        manager: String,
-        number: u64,
-        decision: &str,
-        accept_published: bool,
-    ) -> Result<(), LaneProblem> {
-        const DECISION_CHARS_MAX: usize = 500;
-        if catalog::contains_card_data(decision) {
-            return Err(self.refusal_problem(Refusal::CardData));
-        }
-        let decision: String = decision.trim().chars().take(DECISION_CHARS_MAX).collect();
-        if decision.is_empty() {
-            return Err(self.refusal_problem(Refusal::ReasonNeeded));
-        }
-        let at = self
-            .with_context(|_, context| context.now)
-            .map_err(unavailable)?;
-        if accept_published {
-            self.accept_published(&manager, number).await?;
-        }
-        // Journal the decision before proposing it, so that a crash cannot hide it.
-        let change =
-            audit_trail::audited_change(format!("exception {number}"), None, Some(&decision));
-        let register = &self.shared.register;
-        let journaled = register.append_audit(&manager, AuditAction::Changed(vec![change]));
-        let seq = journaled.await.map_err(unavailable)?;
-        let settlement = ledger::Settlement {
-            by: manager.clone(),
-            at,
-            decision,
-        };
-        let reason = match self.propose(&Proposal::Settle { number, settlement }).await {
-            Ok(Outcome::Refused { reason }) => reason,
-            Ok(_) => return Ok(()),
-            Err(_) if accept_published => format!(
-                "Head office's changes are now in effect, but exception {number} is still open. Settle it \
-                 when the lanes are connected."
-            ),
-            Err(failure) => failure.to_string(),
-        };
-        let action = AuditAction::Unconfirmed {
-            seq,
-            reason: reason.clone(),
-        };
-        if let Err(error) = register.append_audit(&manager, action).await {
-            tracing::warn!(error, "failed to journal that a decision was not confirmed");
-        }
-        Err(unavailable(reason))
     }
 
     /// Issues a badge or token on behalf of an authenticated manager and returns its secret. Only the hash of

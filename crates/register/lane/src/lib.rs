@@ -11,6 +11,7 @@ mod clock;
 mod close;
 mod cluster;
 mod customers;
+mod decisions;
 mod edits;
 mod employees;
 mod flight;
@@ -75,6 +76,7 @@ pub use cluster::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MI
 pub use cluster::join::{JoinDeps, JoinError, join, reset_for_rejoin};
 pub use cluster::propose::ProposeFailure;
 pub use consensus::LogLimits;
+pub use decisions::DecisionError;
 pub use edits::EditError;
 pub use head_office::enrollment::{EnrollAttempt, EnrollError, HqConnector};
 pub use head_office::validation;

@@ -43,7 +43,7 @@ pub fn start(
         register: register.clone(),
     };
     tasks.spawn(fork_rescue_task.run());
-    tasks.spawn(absent_lanes::report(core.clone()));
+    tasks.spawn(absent_lanes::report(core.clone(), register.clone()));
     crate::history::start(core, tasks);
     committed_seen
 }

@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
 use ledger::{
-    CLUSTER_VERSION, ClosingRecord, Edit, Entry, EntryBody, Epoch, EpochCause, ExceptionKind, Fact,
-    Head, Hlc, LaneId, LaneSignature, MemoryTables, Outcome, Proposal, StoreId, StoreView, Table,
-    Tables, apply, compute_hash, stored_hash,
+    CLUSTER_VERSION, ClosingRecord, Decision, Edit, Entry, EntryBody, Epoch, EpochCause,
+    ExceptionKind, Fact, Head, Hlc, LaneId, LaneSignature, MemoryTables, Outcome, Proposal,
+    Settlement, StoreId, StoreView, Table, Tables, apply, compute_hash, stored_hash,
 };
 use model::{
     BusinessDay, CardApproval, CardTransaction, CartId, Event, Line, LineData, LineTax, LineTotal,
@@ -123,6 +123,47 @@ impl TestStore {
     /// Writes a fact to `journal` and applies it.
     pub fn ingest_fact(&mut self, journal: &mut Journal, fact: Fact) {
         self.ingest(&[journal.write(fact)]);
+    }
+
+    /// Applies a decision as the next entry of a lane whose journal the test does not continue.
+    pub fn decide(&mut self, letter: char, decision: Decision) -> Outcome {
+        let mut journal = Journal::for_lane(letter);
+        journal.head = self.view().lane(journal.lane).unwrap().unwrap().head;
+        self.ingest_fact(&mut journal, Fact::Decided(decision.clone()));
+
+        let outcome = self.view().decision_outcome(journal.lane, &decision);
+        outcome.unwrap().unwrap_or(Outcome::Done)
+    }
+
+    /// Settles an exception like [`TestStore::decide`].
+    pub fn settle(&mut self, letter: char, number: u64) -> Outcome {
+        self.decide(letter, self.settlement(number))
+    }
+
+    /// Returns a manager's decision on an exception.
+    pub fn settlement(&self, number: u64) -> Decision {
+        Decision::Settled {
+            exception: self.view().exception_key(number).unwrap().unwrap(),
+            settlement: Settlement {
+                by: "102".to_owned(),
+                at: fixed_time(),
+                decision: "seen".to_owned(),
+            },
+        }
+    }
+
+    /// Returns the leader's report that a lane is unreachable.
+    pub fn unreachable(&self, letter: char, leases_expired: bool) -> Decision {
+        let lane = lane(letter);
+        let mut shares = self.view().shares().unwrap();
+        shares.retain(|(holder, _)| *holder == lane);
+
+        Decision::Unreachable {
+            lane,
+            next_seq: self.view().lane(lane).unwrap().unwrap().head.next_seq,
+            leases_expired,
+            shares: shares.into_iter().map(|(_, share)| share).collect(),
+        }
     }
 
     /// Copies the store's decisions into `journal`, as the leader does.

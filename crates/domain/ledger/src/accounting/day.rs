@@ -13,8 +13,8 @@ use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
 use crate::state::store::{day_key, row};
 use crate::{
-    Entry, ExceptionKind, Holder, LaneDayRecord, StoreDayRecord, StoreView, SuspendedRecord, Table,
-    TableError,
+    Entry, ExceptionKind, Holder, LaneDayRecord, StoreDayRecord, StoreView, Subject,
+    SuspendedRecord, Table, TableError,
 };
 
 impl Rules<'_, '_> {
@@ -92,7 +92,14 @@ impl Rules<'_, '_> {
                 first: self.lane_number(first.closed_on)?,
                 second: self.lane_number(entry.lane)?,
             };
-            return self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), twice.note());
+            let subject = Subject::of(day);
+            let culprit = (entry.lane, entry.seq);
+            return self.raise_conflict(
+                ExceptionKind::LateReceipts,
+                subject,
+                culprit,
+                twice.note(),
+            );
         }
 
         self.put_row(Table::StoreDay, day.to_string().as_bytes(), record)?;
@@ -117,7 +124,9 @@ impl Rules<'_, '_> {
             let lane = lane.number;
             if record.late_receipts(lane, &tally).is_some() && record.reported_late.insert(lane) {
                 let message = exception::ClosedWithout { day, lane }.note();
-                self.raise_for_entry(ExceptionKind::LateReceipts, Some(entry), message)?;
+                let subject = Subject::of((day, lane));
+                let culprit = (entry.lane, entry.seq);
+                self.raise_conflict(ExceptionKind::LateReceipts, subject, culprit, message)?;
                 self.put_row(Table::StoreDay, day.to_string().as_bytes(), &record)?;
             }
         }
@@ -166,7 +175,9 @@ impl Rules<'_, '_> {
             };
             // Both sales count the payments that were made before the sale was suspended.
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
-            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
+            let subject = Subject::of(ticket);
+            let culprit = (entry.lane, entry.seq);
+            return self.raise_conflict(ExceptionKind::ResumedTwice, subject, culprit, message);
         }
 
         if let Some(open) = known.open {

@@ -14,6 +14,31 @@ use crate::{
 /// The rule name recorded when a machine rejoins and replaces its previous lane.
 const REJOINED: &str = "rejoined";
 
+impl StoreView<'_> {
+    /// Returns the outcome of a departure that would change nothing, or `None` if the lane can leave.
+    pub(crate) fn departure_outcome(
+        &self,
+        lane: LaneId,
+        departure: &Departure,
+    ) -> Result<Option<Outcome>, TableError> {
+        let lanes = self.lanes()?;
+        let Some(record) = lanes.iter().find(|known| known.lane == lane) else {
+            return refused("This store has no such lane.").map(Some);
+        };
+
+        if !record.is_member() {
+            return Ok(Some(Outcome::Done));
+        }
+        if lanes.iter().filter(|lane| lane.is_member()).count() == 1 {
+            return refused("The last lane of a store cannot be retired.").map(Some);
+        }
+        if departure.reason == DepartureReason::NeverStarted && record.head != Head::default() {
+            return refused("This lane has already started.").map(Some);
+        }
+        Ok(None)
+    }
+}
+
 impl Rules<'_, '_> {
     pub(crate) fn admit_invited(
         &mut self,
@@ -131,38 +156,19 @@ impl Rules<'_, '_> {
         self.put_row(Table::Lane, &lane.lane.0, &lane)
     }
 
-    pub(crate) fn retire(
-        &mut self,
-        lane: LaneId,
-        reason: &DepartureReason,
-        by: &str,
-        at_ms: u64,
-    ) -> Result<Outcome, TableError> {
-        let lanes = StoreView::new(self.tables).lanes()?;
-        let Some(record) = lanes.iter().find(|known| known.lane == lane) else {
-            return refused("This store has no such lane.");
+    /// Removes a lane from the store, unless it has left already or may not leave.
+    pub(crate) fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        if store.departure_outcome(lane, departure)?.is_some() {
+            return Ok(());
+        }
+        let Some(mut record) = store.lane(lane)? else {
+            return Ok(());
         };
 
-        if !record.is_member() {
-            return Ok(Outcome::Done);
-        }
-        if lanes.iter().filter(|lane| lane.is_member()).count() == 1 {
-            return refused("The last lane of a store cannot be retired.");
-        }
-        if *reason == DepartureReason::NeverStarted
-            && record.head.next_seq > Head::default().next_seq
-        {
-            return refused("This lane has already started.");
-        }
-
-        let departure = Departure {
-            reason: reason.clone(),
-            by: by.to_owned(),
-            at_ms,
-        };
-        self.record_departure(record.clone(), departure)?;
-        self.raise_cluster_version()?;
-        Ok(Outcome::Done)
+        record.departure = Some(departure.clone());
+        self.put_row(Table::Lane, &lane.0, &record)?;
+        self.raise_cluster_version()
     }
 
     /// Restores a lane that was admitted in an earlier epoch.
@@ -184,25 +190,6 @@ impl Rules<'_, '_> {
         match StoreView::new(self.tables).replay_in_progress()? {
             Some(crate::EpochCause::Manager { by, .. }) if record.is_member() => {
                 self.continue_without([record.lane].into(), &by)
-            }
-            _ => Ok(()),
-        }
-    }
-
-    /// Restores a departure from an earlier epoch, unless the store would be left without a lane.
-    pub(crate) fn restore_departure(
-        &mut self,
-        lane: LaneId,
-        departure: &Departure,
-    ) -> Result<(), TableError> {
-        let mut members = StoreView::new(self.tables).lanes()?;
-        members.retain(LaneRecord::is_member);
-        match members.iter().find(|member| member.lane == lane) {
-            Some(record) if members.len() > 1 => {
-                let mut record = record.clone();
-                record.departure = Some(departure.clone());
-                self.put_row(Table::Lane, &lane.0, &record)?;
-                self.raise_cluster_version()
             }
             _ => Ok(()),
         }

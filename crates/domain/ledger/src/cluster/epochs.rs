@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::{Rules, refused};
 use crate::state::store::row;
 use crate::{
-    AppliedOrder, Decision, Entry, ExceptionKind, Head, Holder, Outcome, Settlement, StoreView,
+    AppliedOrder, Decision, Entry, ExceptionKind, Head, Outcome, Settlement, StoreView, Subject,
     Table, TableError,
 };
 
@@ -91,6 +91,8 @@ pub struct ClosingRecord {
     pub heads: BTreeMap<LaneId, Head>,
     /// The order in which it had applied them, since the member that has been silent longest last wrote.
     pub order: AppliedOrder,
+    /// The subjects of the exceptions that those entries raised, or may still raise.
+    pub reported: BTreeSet<Subject>,
     pub members: BTreeSet<LaneId>,
     /// The shares that lanes still held, for example because they lost power.
     pub shares: Vec<(LaneId, Share)>,
@@ -148,27 +150,19 @@ impl StoreView<'_> {
     /// Returns the closing record for this state, which was applied up to the log index `index`.
     pub fn closing_record(&self, index: u64) -> Result<ClosingRecord, TableError> {
         let lanes = self.lanes()?;
-        let mut shares = Vec::new();
-        for escrow in self.escrows()? {
-            for (holder, units) in escrow.holdings {
-                if let Holder::Share(lane, id) = holder {
-                    let resource = escrow.resource.clone();
-                    let reservation = model::Reservation { resource, units };
-                    shares.push((lane, Share { id, reservation }));
-                }
-            }
-        }
-
         let members = lanes.iter().filter(|lane| lane.is_member());
         let last_entries = members
             .clone()
             .map(|it| (it.lane, (it.head.next_seq - 1).max(1)));
+        let order = self.applied_order(&last_entries.collect())?;
+
         let record = ClosingRecord {
             index,
             heads: lanes.iter().map(|lane| (lane.lane, lane.head)).collect(),
-            order: self.applied_order(&last_entries.collect())?,
+            reported: self.reported_subjects(&order)?,
+            order,
             members: members.map(|lane| lane.lane).collect(),
-            shares,
+            shares: self.shares()?,
             decisions: self.unjournaled_decisions()?,
         };
 
@@ -270,6 +264,7 @@ impl Rules<'_, '_> {
         }
 
         self.tables.set(Table::Meta, REPLAY_KEY, None)?;
+        self.expire_early_settlements()?;
         Ok(Outcome::Done)
     }
 

@@ -50,6 +50,18 @@ impl AppliedOrder {
         }
     }
 
+    /// Whether the order starts at or before this entry.
+    pub(crate) fn reaches_back_to(&self, lane: LaneId, seq: Seq) -> bool {
+        self.starts
+            .iter()
+            .any(|(of, start)| *of == lane && *start <= seq)
+    }
+
+    pub(crate) fn contains(&self, lane: LaneId, seq: Seq) -> bool {
+        self.runs()
+            .any(|(of, seqs)| of == lane && seqs.contains(&seq))
+    }
+
     /// Returns the runs, oldest first. An order may come from a peer, so a malformed run is skipped.
     fn runs(&self) -> impl Iterator<Item = (LaneId, Range<Seq>)> {
         let mut positions = self.starts.clone();

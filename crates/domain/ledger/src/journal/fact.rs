@@ -46,7 +46,7 @@ pub enum Fact {
     /// entry preserves it here unchanged, so that it is not lost with the clone. A receipt among such entries
     /// counts. See [`crate::CountedReceipts`].
     Salvaged { entry: Entry },
-    /// A copy of a decision that the store made while this lane was the leader.
+    /// A decision that was made at this lane, or by the store while this lane was the leader.
     Decided(crate::Decision),
     /// The lane has joined `epoch`, which a manager started without it.
     Rejoined { epoch: crate::Epoch },

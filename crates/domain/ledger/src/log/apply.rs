@@ -111,12 +111,6 @@ impl Rules<'_, '_> {
                 peer,
                 now_ms,
             } => self.admit_invited(*invitation, *lane, lane_name, peer, *now_ms),
-            Proposal::Retire {
-                lane,
-                reason,
-                by,
-                now_ms,
-            } => self.retire(*lane, reason, by, *now_ms),
             Proposal::BeginEpoch(cause) => self.begin_epoch(cause),
             Proposal::Enroll(enrollment) => self.enroll(enrollment),
             Proposal::Seal { lane, end, globals } => self.seal(*lane, *end, globals),
@@ -135,12 +129,6 @@ impl Rules<'_, '_> {
                 incoming,
                 outgoing,
             } => self.transfer(*day, incoming, outgoing),
-            Proposal::LaneUnreachable {
-                lane,
-                next_seq,
-                leases_expired,
-            } => self.report_unreachable(*lane, *next_seq, *leases_expired),
-            Proposal::Settle { number, settlement } => self.settle_and_record(*number, settlement),
             Proposal::Fence {
                 lane,
                 active,

@@ -6,10 +6,7 @@ use model::{LaneId, StoreId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{
-    DepartureReason, Entry, EpochCause, Grant, Incarnation, InvitationId, Seq, Settlement,
-    ShareRequest, Transfer,
-};
+use crate::{Entry, EpochCause, Grant, Incarnation, InvitationId, Seq, ShareRequest, Transfer};
 
 /// The version of the command encoding that this release writes. It is the first byte of every command.
 pub const COMMAND_FORMAT: u8 = 1;
@@ -49,13 +46,6 @@ pub enum Proposal {
         /// invitation has expired.
         now_ms: u64,
     },
-    /// Permanently removes a lane from the store.
-    Retire {
-        lane: LaneId,
-        reason: DepartureReason,
-        by: String,
-        now_ms: u64,
-    },
     /// The first command of every epoch but the first. Until [`Proposal::EndReplay`], entries are applied
     /// only through [`Proposal::Replay`], and nothing is granted or transferred.
     BeginEpoch(EpochCause),
@@ -75,22 +65,12 @@ pub enum Proposal {
         active: Incarnation,
         fenced: Incarnation,
     },
-    /// Records a manager's decision on an exception.
-    Settle { number: u64, settlement: Settlement },
     /// Requests shares of limited resources for a lane. `entries` are applied first, because they may add to
     /// a requested resource, for example by loading a gift card.
     Claim {
         lane: LaneId,
         entries: Vec<Entry>,
         requests: Vec<ShareRequest>,
-    },
-    /// Reports that a lane has been unreachable for a while. `next_seq` is the end of its journal as last
-    /// seen.
-    LaneUnreachable {
-        lane: LaneId,
-        next_seq: Seq,
-        /// Whether the leases on all of the lane's shares have expired. See [`crate::lease_expiry_ms`].
-        leases_expired: bool,
     },
     /// Moves balances between this store and other stores, as directed by head office.
     Transfer {

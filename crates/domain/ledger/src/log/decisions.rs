@@ -1,18 +1,20 @@
-//! Decisions: the lasting results of proposals that are not journal entries.
+//! Decisions about the store itself. They are journal facts, because a new epoch keeps the journals but may lose
+//! the end of the log.
 //!
-//! A new epoch keeps the journals but may lose the end of the log. The leader therefore copies every decision
-//! into its journal. Applying that copy restores the decision if it was lost, and otherwise changes nothing.
+//! A settlement, a retirement or a report of an unreachable lane is written once, by the lane that decides, and
+//! takes effect when that entry is applied. The others result from proposals, and the leader copies them into its
+//! journal. Applying such a copy restores the decision if it was lost, and otherwise changes nothing.
 
 use std::collections::BTreeSet;
 
-use model::LaneId;
+use model::{LaneId, Share};
 use serde::{Deserialize, Serialize};
 
-use crate::log::apply::Rules;
+use crate::log::apply::{Rules, refused};
 use crate::state::store::{encode, row};
 use crate::{
-    Departure, Epoch, ExceptionKind, ExceptionRecord, Incarnation, LaneRecord, Seq, Settlement,
-    StoreView, Table, TableError, Transfer,
+    Departure, Epoch, ExceptionKey, Incarnation, LaneRecord, Outcome, Seq, Settlement, StoreView,
+    Table, TableError, Transfer,
 };
 
 const UNJOURNALED_KEY: &[u8] = b"unjournaled-decisions";
@@ -33,6 +35,15 @@ pub enum Decision {
         exception: ExceptionKey,
         settlement: Settlement,
     },
+    /// The leader has not reached `lane` for a while. `next_seq` is the end of its journal as last seen.
+    Unreachable {
+        lane: LaneId,
+        next_seq: Seq,
+        /// Whether the leases on all of the lane's shares have expired. See [`crate::lease_expiry_ms`].
+        leases_expired: bool,
+        /// The lane's shares. A replay needs them, because grants are in no journal.
+        shares: Vec<Share>,
+    },
     /// The new cumulative amounts that were received from and sent to other stores.
     Transferred {
         day: model::BusinessDay,
@@ -48,30 +59,39 @@ pub enum Decision {
     Enrolled(crate::StoreEnrollment),
 }
 
-/// Identifies an exception in any epoch. Its number cannot be used, because the numbers depend on the order
-/// in which the journals were applied.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ExceptionKey {
-    kind: ExceptionKind,
-    lane: Option<LaneId>,
-    seq: Option<Seq>,
-    /// The start of the message's hash.
-    message: [u8; 8],
-}
-
-impl ExceptionKey {
-    pub(crate) fn of(record: &ExceptionRecord) -> ExceptionKey {
-        let hash = blake3::hash(&encode(&record.message));
-        ExceptionKey {
-            kind: record.kind,
-            lane: record.lane,
-            seq: record.seq,
-            message: std::array::from_fn(|at| hash.as_bytes()[at]),
-        }
-    }
-}
-
 impl StoreView<'_> {
+    /// Returns the outcome of a settlement or retirement by the lane `author`: it is in effect, or it is refused.
+    /// Returns `None` if it has yet to be applied.
+    pub fn decision_outcome(
+        &self,
+        author: LaneId,
+        decision: &Decision,
+    ) -> Result<Option<Outcome>, TableError> {
+        let outcome = match decision {
+            Decision::Departed { lane, departure } => self.departure_outcome(*lane, departure)?,
+            Decision::Settled {
+                exception,
+                settlement,
+            } => {
+                let first = self.find_exception(exception)?.and_then(|it| it.settled);
+                match first {
+                    None => None,
+                    Some(first) if first == *settlement => Some(Outcome::Done),
+                    Some(Settlement { by, decision, .. }) => Some(refused(format!(
+                        "Employee {by} has already settled exception {}: {decision}",
+                        exception.number
+                    ))?),
+                }
+            }
+            _ => None,
+        };
+
+        if outcome.is_none() && self.lane(author)?.is_some_and(|lane| !lane.is_member()) {
+            return refused("This lane has left the store.").map(Some);
+        }
+        Ok(outcome)
+    }
+
     /// Returns the decisions that no applied journal entry contains yet, oldest first.
     pub fn unjournaled_decisions(&self) -> Result<Vec<Decision>, TableError> {
         Ok(row(self.tables, Table::Meta, UNJOURNALED_KEY)?.unwrap_or_default())
@@ -94,6 +114,15 @@ impl Rules<'_, '_> {
         author: &mut LaneRecord,
         decision: &Decision,
     ) -> Result<(), TableError> {
+        // Exceptions and write-offs take effect only once they are committed.
+        let is_about_exception = matches!(
+            decision,
+            Decision::Settled { .. } | Decision::Unreachable { .. }
+        );
+        if is_about_exception && self.is_tentative() {
+            return Ok(());
+        }
+
         let mut all = StoreView::new(self.tables).unjournaled_decisions()?;
         if let Some(at) = all.iter().position(|known| known == decision) {
             all.remove(at);
@@ -107,6 +136,7 @@ impl Rules<'_, '_> {
         if author.is_member() || matches!(decision, Decision::Transferred { .. }) {
             // The decision may change the author's own record.
             self.put_row(Table::Lane, &author.lane.0, author)?;
+            self.log_decision(author.lane, decision)?;
             self.restore(decision)?;
             if let Some(changed) = StoreView::new(self.tables).lane(author.lane)? {
                 *author = changed;
@@ -121,7 +151,7 @@ impl Rules<'_, '_> {
     pub(crate) fn restore(&mut self, decision: &Decision) -> Result<(), TableError> {
         match decision {
             Decision::Admitted(record) => self.restore_lane(record),
-            Decision::Departed { lane, departure } => self.restore_departure(*lane, departure),
+            Decision::Departed { lane, departure } => self.retire(*lane, departure),
             Decision::Fenced {
                 lane,
                 active,
@@ -130,19 +160,13 @@ impl Rules<'_, '_> {
             Decision::Settled {
                 exception,
                 settlement,
-            } => {
-                let mut alike = StoreView::new(self.tables).exception_list()?;
-                alike.retain(|record| ExceptionKey::of(record) == *exception);
-                let is_done = |one: &ExceptionRecord| one.settled.as_ref() == Some(settlement);
-                if alike.iter().any(is_done) {
-                    return Ok(());
-                }
-
-                match alike.iter().find(|record| record.settled.is_none()) {
-                    Some(open) => self.settle(open.number, settlement).map(drop),
-                    None => Ok(()),
-                }
-            }
+            } => self.settle(exception, settlement),
+            Decision::Unreachable {
+                lane,
+                next_seq,
+                leases_expired,
+                shares,
+            } => self.report_unreachable(*lane, *next_seq, *leases_expired, shares),
             Decision::Enrolled(enrollment) => self.restore_enrollment(enrollment),
             Decision::Transferred {
                 day,
@@ -153,26 +177,5 @@ impl Rules<'_, '_> {
                 .iter()
                 .try_for_each(|lane| self.report_missing(*lane, *epoch, by)),
         }
-    }
-
-    /// Applies a manager's settlement and records it as a decision.
-    pub(crate) fn settle_and_record(
-        &mut self,
-        number: u64,
-        settlement: &Settlement,
-    ) -> Result<crate::Outcome, TableError> {
-        let before: Option<ExceptionRecord> =
-            row(self.tables, Table::Exception, &number.to_be_bytes())?;
-        let outcome = self.settle(number, settlement)?;
-
-        if let Some(before) = before.filter(|before| before.settled.is_none())
-            && !StoreView::new(self.tables).is_exception_open(number)?
-        {
-            self.record_decision(Decision::Settled {
-                exception: ExceptionKey::of(&before),
-                settlement: settlement.clone(),
-            })?;
-        }
-        Ok(outcome)
     }
 }

@@ -6,3 +6,4 @@ pub(crate) mod command;
 pub(crate) mod decisions;
 pub(crate) mod proposer;
 pub(crate) mod quarantine;
+pub(crate) mod settlements;

@@ -74,15 +74,10 @@ impl Proposal {
         }
     }
 
-    /// Whether `proposer` may propose this command after it has left the store.
-    fn outlives_membership(&self, proposer: LaneId) -> bool {
-        match self {
-            // A lane that retires itself repeats the command if the response is lost.
-            Proposal::Retire { lane, .. } => *lane == proposer,
-            // The replay may reveal that the founder has left. It must still end, so that another lane can lead.
-            Proposal::BeginEpoch(_) | Proposal::EndReplay => true,
-            _ => false,
-        }
+    /// Whether a lane may propose this command after it has left the store.
+    fn outlives_membership(&self) -> bool {
+        // The replay may reveal that the founder has left. It must still end, so that another lane can lead.
+        matches!(self, Proposal::BeginEpoch(_) | Proposal::EndReplay)
     }
 }
 
@@ -168,7 +163,7 @@ impl Rules<'_, '_> {
             Some("The request is not signed by a lane of this store.")
         } else if command.acting_lane().is_some_and(|lane| lane != proposer) {
             Some("A lane cannot make a request in another lane's name.")
-        } else if has_left && !command.outlives_membership(proposer) {
+        } else if has_left && !command.outlives_membership() {
             Some("This lane has left the store.")
         } else if matches!(command, Proposal::BeginEpoch(_)) && is_mid_epoch {
             Some("This epoch has already begun.")

@@ -12,7 +12,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode, row};
-use crate::{ChangeSet, CredentialHolder, Proposal, RecordChange, StoreView, Table, TableError};
+use crate::{
+    ChangeSet, CredentialHolder, Decision, DepartureReason, Proposal, RecordChange, StoreView,
+    Table, TableError,
+};
 
 const ACCESS_CHANGES_KEY: &[u8] = b"access-changes";
 /// The number of access changes that are kept for review.
@@ -223,18 +226,58 @@ impl Rules<'_, '_> {
                 let name = record.map_or_else(|| lane_name.clone(), |record| record.name);
                 ("an invitation", format!("Admitted {name:.60}"))
             }
-            Proposal::Retire { lane, by, .. } => (
-                by.as_str(),
-                format!("Retired lane {}", self.lane_number(*lane)?),
-            ),
-            Proposal::Settle { number, settlement } => (
-                settlement.by.as_str(),
-                format!("Settled exception {number}"),
-            ),
             Proposal::Enroll(new) => ("an enrollment", format!("Head office {:.200}", new.url())),
             _ => return Ok(()),
         };
 
+        let id = [b"proposal".as_slice(), &self.index.to_be_bytes()].concat();
+        self.log_change(lane, &id, author, changed)
+    }
+
+    /// Logs a manager's decision from the journal of `lane`, if it is about to take effect.
+    pub(crate) fn log_decision(
+        &mut self,
+        lane: LaneId,
+        decision: &Decision,
+    ) -> Result<(), TableError> {
+        let (author, changed) = match decision {
+            Decision::Departed { lane, departure }
+                if matches!(
+                    departure.reason,
+                    DepartureReason::Retired | DepartureReason::NeverStarted
+                ) =>
+            {
+                (
+                    &departure.by,
+                    format!("Retired lane {}", self.lane_number(*lane)?),
+                )
+            }
+            Decision::Settled {
+                exception,
+                settlement,
+            } => (
+                &settlement.by,
+                format!("Settled exception {}", exception.number),
+            ),
+            _ => return Ok(()),
+        };
+
+        let store = StoreView::new(self.tables);
+        if self.is_tentative() || store.decision_outcome(lane, decision)?.is_some() {
+            return Ok(());
+        }
+
+        let id = [b"decision".as_slice(), &store.entry_count()?.to_be_bytes()].concat();
+        self.log_change(lane, &id, author, changed)
+    }
+
+    fn log_change(
+        &mut self,
+        lane: LaneId,
+        id: &[u8],
+        author: &str,
+        changed: String,
+    ) -> Result<(), TableError> {
         // Not every command has a time, so use that of the last applied entry.
         let store = StoreView::new(self.tables);
         let last = store
@@ -249,8 +292,7 @@ impl Rules<'_, '_> {
         };
 
         let newest_first = (!logged.at_ms).to_be_bytes();
-        let index = self.index.to_be_bytes();
-        let key = [lane.0.as_slice(), &newest_first, b"proposal", &index].concat();
+        let key = [lane.0.as_slice(), &newest_first, id].concat();
         self.put_row(Table::ChangeLog, &key, &logged)
     }
 

@@ -240,6 +240,21 @@ impl StoreView<'_> {
         self.list_rows(Table::Escrow)
     }
 
+    /// Returns all shares, with the lanes that hold them.
+    pub fn shares(&self) -> Result<Vec<(LaneId, Share)>, TableError> {
+        let mut shares = Vec::new();
+        for escrow in self.escrows()? {
+            for (holder, units) in escrow.holdings {
+                if let Holder::Share(lane, id) = holder {
+                    let resource = escrow.resource.clone();
+                    let reservation = Reservation { resource, units };
+                    shares.push((lane, Share { id, reservation }));
+                }
+            }
+        }
+        Ok(shares)
+    }
+
     /// Returns the number of units that can still be granted.
     pub fn available_units(&self, record: &EscrowRecord) -> Result<i64, TableError> {
         if failpoints::is("grants-ignore-each-other") {

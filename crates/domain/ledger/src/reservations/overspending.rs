@@ -7,6 +7,8 @@
 //! The same holds for lanes that a manager continued without. They may have kept granting in their old epoch, and
 //! their journals arrive in any order when they return, so a report also waits until none of them is missing.
 
+use std::collections::BTreeSet;
+
 use i18n::{Note, exception};
 use model::{
     CartEvent, Event, LaneId, LimitedResource, Receipt, ReceiptCode, ReceiptId, Reservation,
@@ -19,7 +21,9 @@ use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
 use crate::reservations::escrow::resource_key;
 use crate::state::store::{encode, row};
-use crate::{Entry, ExceptionKind, Seq, StoreView, Table, TableError};
+use crate::{
+    AppliedOrder, Entry, EpochCause, ExceptionKind, Seq, StoreView, Subject, Table, TableError,
+};
 
 const SUSPECTED_OVERSPENDS: &[u8] = b"suspicions";
 
@@ -38,6 +42,10 @@ type OfferLimits = [[Option<u32>; 2]; 2];
 
 fn offer_limits_key(promotion: &str) -> Vec<u8> {
     [b"offer-limits/", promotion.as_bytes()].concat()
+}
+
+fn subject_of(resource: &LimitedResource) -> Subject {
+    Subject::of(resource_key(resource))
 }
 
 /// The sales state of one serial-numbered unit.
@@ -73,6 +81,26 @@ impl StoreView<'_> {
                 && receipt.is_some_and(|receipt| unit.receipt != receipt)
         };
         Ok(known.is_some_and(|unit| unit.sold <= 0 || is_resold(&unit)))
+    }
+
+    /// Returns the subjects of the suspected overspends, and of the exceptions caused by the entries in `order`.
+    pub(crate) fn reported_subjects(
+        &self,
+        order: &AppliedOrder,
+    ) -> Result<BTreeSet<Subject>, TableError> {
+        let suspected: Vec<SuspectedOverspend> =
+            row(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?.unwrap_or_default();
+        let mut subjects = BTreeSet::from_iter(suspected.iter().map(|it| subject_of(&it.resource)));
+
+        for record in self.exception_list()? {
+            if record
+                .cause
+                .is_some_and(|(lane, seq)| order.reaches_back_to(lane, seq))
+            {
+                subjects.insert(record.subject);
+            }
+        }
+        Ok(subjects)
     }
 
     pub(crate) fn has_suspected_overspends(&self) -> Result<bool, TableError> {
@@ -125,9 +153,20 @@ impl Rules<'_, '_> {
             }
         }
 
+        // A replay lacks the grants, and sees a transfer from another store only when the leader journaled it,
+        // which may be after the sale that spent it. The epoch that applied the receipt first knew better.
+        let subject = subject_of(&resource);
+        if let Some(EpochCause::Handover(closing)) = store.replay_in_progress()?
+            && closing.order.contains(entry.lane, entry.seq)
+            && !closing.reported.contains(&subject)
+        {
+            return Ok(());
+        }
+
         seen.retain(|(lane, _)| *lane != entry.lane);
         if store.can_judge(entry.lane, &seen)? {
-            return self.raise_for_entry(kind, Some(entry), message);
+            let culprit = (entry.lane, entry.seq);
+            return self.raise_conflict(kind, subject, culprit, message);
         }
 
         let mut all: Vec<SuspectedOverspend> =
@@ -155,7 +194,7 @@ impl Rules<'_, '_> {
             if !store.can_judge(one.entry.0, &one.seen)? {
                 waiting.push(one);
             } else if store.supply(&one.resource)? < 0 {
-                self.raise_exception(one.kind, Some(one.entry.0), Some(one.entry.1), one.message)?;
+                self.raise_conflict(one.kind, subject_of(&one.resource), one.entry, one.message)?;
             }
         }
 

@@ -10,7 +10,7 @@ use model::{DuplicateReceipt, LaneId, Receipt, Tender};
 use crate::history::reviews::Culprit;
 use crate::log::apply::Rules;
 use crate::state::store::row;
-use crate::{ExceptionKind, StoreView, Table, TableError};
+use crate::{ExceptionKind, StoreView, Subject, Table, TableError};
 
 fn key(lane: LaneId) -> Vec<u8> {
     [b"duplicates/".as_slice(), &lane.0].concat()
@@ -90,8 +90,13 @@ impl Rules<'_, '_> {
         }
 
         let mut waiting = store.pending_duplicates(lane)?;
-        let number =
-            self.raise_exception(ExceptionKind::FinishedTwice, Some(lane), Some(seq), message)?;
+        let number = self.raise_about(
+            ExceptionKind::FinishedTwice,
+            Subject::of(second.cart),
+            Some(lane),
+            Some(seq),
+            message,
+        )?;
         let duplicate = DuplicateReceipt {
             receipt: second.id.clone(),
             first,

@@ -17,7 +17,7 @@ use crate::log::apply::Rules;
 use crate::sales::abandoned_cards::{request_note, transaction_note};
 use crate::sales::finished::FinishedRecord;
 use crate::state::store::{encode, row};
-use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Subject, Table, TableError};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct OpenSaleRecord {
@@ -357,7 +357,9 @@ impl Rules<'_, '_> {
             };
             self.reconcile_payments(entry, name, |record| record.is_unclear = true)?;
             let message = with_amount_at_stake(twice.note(), cart.amount_paid());
-            return self.raise_for_entry(ExceptionKind::ResumedTwice, Some(entry), message);
+            let subject = Subject::of(name);
+            let culprit = (entry.lane, entry.seq);
+            return self.raise_conflict(ExceptionKind::ResumedTwice, subject, culprit, message);
         }
 
         if let Some(mut old) = store

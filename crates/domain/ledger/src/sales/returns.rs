@@ -13,7 +13,9 @@ use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
 use crate::state::store::{offline_card_key, row, unreceipted_key};
-use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Table, TableError};
+use crate::{
+    Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Subject, Table, TableError,
+};
 
 /// Returns the key for the row that counts how much of `item` a customer has bought.
 pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
@@ -267,7 +269,9 @@ impl Rules<'_, '_> {
                 (ExceptionKind::CouponUsedTwice, twice.note())
             }
         };
-        self.raise_for_entry(kind, Some(entry), with_amount_at_stake(twice, amount))
+        let subject = Subject::of(key);
+        let culprit = (entry.lane, entry.seq);
+        self.raise_conflict(kind, subject, culprit, with_amount_at_stake(twice, amount))
     }
 
     pub(crate) fn receipt_record(&self, id: &str) -> Result<ReceiptRecord, TableError> {
@@ -330,7 +334,14 @@ impl Rules<'_, '_> {
             most: amount(limit),
             lane: self.lane_number(entry.lane)?,
         };
-        self.raise_for_entry(ExceptionKind::ReturnedOverLimit, Some(entry), over.note())
+        let subject = Subject::of(key);
+        let culprit = (entry.lane, entry.seq);
+        self.raise_conflict(
+            ExceptionKind::ReturnedOverLimit,
+            subject,
+            culprit,
+            over.note(),
+        )
     }
 
     /// Records the part of a receipt that a return took. The receipt itself may not have been applied yet.
@@ -377,13 +388,13 @@ impl Rules<'_, '_> {
             receipt: &receipt.id,
             lane: self.lane_number(lane)?,
         };
-        self.raise_exception(
+        let subject = Subject::of(&receipt.id);
+        self.raise_conflict(
             ExceptionKind::RefundedTwice,
-            Some(lane),
-            Some(seq),
+            subject,
+            (lane, seq),
             twice.note(),
         )
-        .map(drop)
     }
 
     pub(crate) fn report_over_return(
@@ -403,7 +414,7 @@ impl Rules<'_, '_> {
             lane: self.lane_number(lane)?,
         };
         let message = amount.into_iter().fold(twice.note(), Note::followed_by);
-        self.raise_exception(ExceptionKind::ReturnedTwice, Some(lane), Some(seq), message)
-            .map(drop)
+        let subject = Subject::of((id, line));
+        self.raise_conflict(ExceptionKind::ReturnedTwice, subject, (lane, seq), message)
     }
 }

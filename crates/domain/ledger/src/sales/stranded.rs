@@ -8,14 +8,14 @@ use std::collections::BTreeMap;
 
 use catalog::Reference;
 use i18n::{Note, exception, resource};
-use model::{LaneId, LocalTime};
+use model::{LaneId, LocalTime, Share};
 use money::Money;
 
 use crate::log::apply::Rules;
 use crate::sales::abandoned_cards::{request_note, transaction_note};
 use crate::state::store::row;
 use crate::{
-    Entry, ExceptionKind, LaneRecord, Outcome, Seq, Settlement, StoreView, Table, TableError,
+    Entry, ExceptionKind, LaneRecord, Seq, Settlement, StoreView, Subject, Table, TableError,
 };
 
 /// Returns the key that stores the numbers of the exceptions raised for an unreachable lane.
@@ -102,21 +102,30 @@ impl Rules<'_, '_> {
         lane: LaneId,
         next_seq: Seq,
         leases_expired: bool,
-    ) -> Result<Outcome, TableError> {
-        let store = StoreView::new(self.tables);
-        let Some(record) = store
-            .lane(lane)?
-            .filter(|record| record.head.next_seq == next_seq)
-        else {
-            return Ok(Outcome::Done);
+        shares: &[Share],
+    ) -> Result<(), TableError> {
+        let record = StoreView::new(self.tables).lane(lane)?;
+        let Some(record) = record.filter(|record| record.head.next_seq == next_seq) else {
+            return Ok(());
         };
 
-        let mut numbers = store.stranded_exceptions(lane)?;
-        for (kind, message) in store.unreported_stranded_sales(&record, leases_expired)? {
-            numbers.insert(kind, self.raise_exception(kind, Some(lane), None, message)?);
+        let mut numbers = StoreView::new(self.tables).stranded_exceptions(lane)?;
+        // Shares that were reported before may have been written off since.
+        if self.is_replaying()? && !numbers.contains_key(&ExceptionKind::ReservationsStranded) {
+            for share in shares {
+                self.restore_share(lane, share)?;
+            }
+        }
+
+        let subject = Subject::of(("unreachable", lane, next_seq));
+        let found =
+            StoreView::new(self.tables).unreported_stranded_sales(&record, leases_expired)?;
+        for (kind, message) in found {
+            let number = self.raise_about(kind, subject, Some(lane), None, message)?;
+            numbers.insert(kind, number);
             self.put_row(Table::Meta, &unreachable_key(lane), &numbers)?;
         }
-        Ok(Outcome::Done)
+        Ok(())
     }
 
     /// Settles the exceptions that were raised because `lane` was unreachable. `entry` comes from that lane

@@ -342,6 +342,9 @@ pub struct ExceptionRecord {
     /// The exception number, starting at 1.
     pub number: u64,
     pub kind: ExceptionKind,
+    pub subject: crate::Subject,
+    /// The entry whose application raised the exception, if any.
+    pub cause: Option<(LaneId, Seq)>,
     /// The log index at which the problem was detected.
     pub index: u64,
     pub lane: Option<LaneId>,

@@ -26,7 +26,7 @@ use crate::log::apply::Rules;
 use crate::state::store::{decode, row};
 use crate::{
     ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, Hlc, RecordChange, Revision,
-    Revisions, Seq, StoreView, Table, TableError,
+    Revisions, Seq, StoreView, Subject, Table, TableError,
 };
 use counts::Count;
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
@@ -362,7 +362,14 @@ impl Rules<'_, '_> {
                     first,
                     second: &receipt.id,
                 };
-                self.raise_for_entry(ExceptionKind::StockBelowZero, Some(entry), message.note())?;
+                let subject = Subject::of((moved.item, day));
+                let culprit = (entry.lane, entry.seq);
+                self.raise_conflict(
+                    ExceptionKind::StockBelowZero,
+                    subject,
+                    culprit,
+                    message.note(),
+                )?;
             }
         }
         Ok(())

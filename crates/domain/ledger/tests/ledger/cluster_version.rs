@@ -53,9 +53,9 @@ fn cluster_version_is_the_highest_that_all_lanes_support() {
     store.apply(&invite(9, 1_000));
     store.apply(&admit(9, 'd', 0));
     assert_eq!(lane_record(&store, 'd').supports, now + 1);
-    store.apply(&retire('c', DepartureReason::Retired));
+    store.decide('a', retire('c', DepartureReason::Retired));
     assert_eq!(store.view().cluster_version().unwrap(), now + 1);
-    store.apply(&retire('d', DepartureReason::NeverStarted));
+    store.decide('a', retire('d', DepartureReason::NeverStarted));
     assert_eq!(store.view().cluster_version().unwrap(), now + 2);
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use ledger::{
     DepartureReason, Epoch, EpochCause, ExceptionKind, Fact, Incarnation, LaneId, Outcome,
-    Proposal, Settlement, ShareRequest, StoreId, Transfer,
+    Proposal, ShareRequest, StoreId, Transfer,
 };
 use model::{CartId, LimitedResource, Reservation, Share, ShareId, Tender};
 
@@ -18,14 +18,14 @@ fn lanes(letters: &str) -> BTreeSet<LaneId> {
     letters.chars().map(lane).collect()
 }
 
-fn without(letters: &str) -> EpochCause {
+pub fn without(letters: &str) -> EpochCause {
     EpochCause::Manager {
         by: "102".to_owned(),
         missing: lanes(letters),
     }
 }
 
-fn card() -> LimitedResource {
+pub fn card() -> LimitedResource {
     LimitedResource::GiftCard("G-1".into())
 }
 
@@ -36,7 +36,7 @@ fn free_balance(store: &TestStore) -> i64 {
 }
 
 /// Returns a sale that loads the gift card, or that pays with it if `minor` is negative.
-fn card_sale(journal: &Journal, minor: i64) -> Fact {
+pub fn card_sale(journal: &Journal, minor: i64) -> Fact {
     let cart = CartId {
         lane: journal.lane,
         number: journal.head.next_seq,
@@ -76,7 +76,7 @@ fn claim(letter: char, units: i64) -> Proposal {
 }
 
 /// Returns a transfer that has received `total` from another store, or that sends the whole balance to it.
-fn transfer(total: Option<i64>) -> Proposal {
+pub fn transfer(total: Option<i64>) -> Proposal {
     let one = vec![Transfer {
         balance: "USD/gift:G-1".to_owned(),
         store: StoreId([7; 16]),
@@ -96,24 +96,14 @@ fn transfer(total: Option<i64>) -> Proposal {
     }
 }
 
-fn settle(number: u64) -> Proposal {
-    Proposal::Settle {
-        number,
-        settlement: Settlement {
-            by: "102".to_owned(),
-            at: fixed_time(),
-            decision: "seen".to_owned(),
-        },
-    }
-}
-
 pub fn enrollment(revision: u32, host: &str) -> ledger::StoreEnrollment {
     let address = format!("https://{host}.example/");
     ledger::StoreEnrollment { revision, address }
 }
 
 /// Returns a store that started with the lanes `abc`, and has made every kind of decision that needs no epoch.
-pub fn store_with_decisions() -> TestStore {
+/// The journal is that of lane `b`, where the manager acted.
+pub fn store_with_decisions() -> (TestStore, Journal) {
     let mut store = TestStore::with_lanes("abc");
     let fence = Proposal::Fence {
         lane: lane('b'),
@@ -123,9 +113,7 @@ pub fn store_with_decisions() -> TestStore {
     for command in [
         invite(9, 1_000),
         admit(9, 'd', 0),
-        retire('c', DepartureReason::Retired),
         fence,
-        settle(1),
         transfer(Some(500)),
         transfer(None),
         transfer(Some(700)),
@@ -134,7 +122,12 @@ pub fn store_with_decisions() -> TestStore {
         let outcome = store.apply(&command);
         assert!(!matches!(outcome, Outcome::Refused { .. }), "{outcome:?}");
     }
-    store
+
+    let mut journal = Journal::for_lane('b');
+    for decision in [retire('c', DepartureReason::Retired), store.settlement(1)] {
+        store.ingest_fact(&mut journal, Fact::Decided(decision));
+    }
+    (store, journal)
 }
 
 #[test]
@@ -172,8 +165,7 @@ fn nothing_is_granted_until_the_replay_has_reached_the_closing_record() {
 #[test]
 fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
     for is_journaled in [false, true] {
-        let mut store = store_with_decisions();
-        let mut leader = Journal::for_lane('b');
+        let (mut store, mut leader) = store_with_decisions();
         if is_journaled {
             store.journal_decisions(&mut leader);
         }
@@ -182,7 +174,7 @@ fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
         let closing = store.closing_record();
         assert_eq!(closing.members, lanes("abd"));
         // The second founder already has every decision, so restoring them must change nothing.
-        for mut founder in [TestStore::with_lanes("abc"), store_with_decisions()] {
+        for mut founder in [TestStore::with_lanes("abc"), store_with_decisions().0] {
             founder.begin_epoch(EpochCause::Handover(closing.clone()));
             founder.finish_replay(&[&leader.entries[..], &newcomer.entries].concat());
             // The new leader journals the decisions that came from the closing record.
@@ -217,8 +209,7 @@ fn a_settlement_follows_its_exception_to_another_number() {
     let mut founder = store.clone();
     store.ingest_fact(&mut a, wrong_clock());
     store.ingest_fact(&mut b, wrong_clock());
-    store.apply(&settle(1));
-    store.journal_decisions(&mut a);
+    store.ingest_fact(&mut a, Fact::Decided(store.settlement(1)));
 
     founder.begin_epoch(EpochCause::Handover(store.closing_record()));
     founder.finish_replay(&[b.entries, a.entries].concat());
@@ -304,7 +295,7 @@ fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
     assert_eq!(store.missing(), lanes("cd"));
     assert_eq!(store.view().open_exception_count().unwrap(), 2);
     assert!(lane_record(&store, 'b').is_member());
-    store.apply(&retire('c', DepartureReason::Retired));
+    store.decide('a', retire('c', DepartureReason::Retired));
     assert_eq!(store.missing(), lanes("d"));
     store.apply(&transfer(None));
     assert_eq!(
@@ -312,7 +303,7 @@ fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
         1000,
         "nothing is sent to other stores yet"
     );
-    store.apply(&settle(3));
+    store.settle('a', 3);
     assert_eq!(store.missing(), lanes(""));
     store.apply(&transfer(None));
     assert_eq!(free_balance(&store), 0);

@@ -2,13 +2,12 @@
 
 use catalog::ResourceKind;
 use ledger::{
-    ExceptionKind, Fact, Grant, Outcome, Proposal, Settlement, ShareRequest, Wallet,
-    lease_expiry_ms,
+    ExceptionKind, Fact, Grant, Outcome, Proposal, ShareRequest, Wallet, lease_expiry_ms,
 };
 use model::{LimitedResource, Reservation, Share, ShareId, Shortage};
 
 use crate::customers::parse_fact;
-use crate::fixtures::{Journal, TestStore, fixed_time, lane, two_lanes};
+use crate::fixtures::{Journal, TestStore, lane, two_lanes};
 
 fn id(number: u64) -> ShareId {
     ShareId { started: 1, number }
@@ -70,11 +69,7 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
         shares: vec![id(1)],
     })]);
     for (leases_expired, expected) in [(false, 0), (true, 1), (true, 1)] {
-        store.apply(&Proposal::LaneUnreachable {
-            lane: lane('b'),
-            next_seq: 1,
-            leases_expired,
-        });
+        store.decide('a', store.unreachable('b', leases_expired));
         assert_eq!(store.exceptions().len(), expected);
     }
     assert_eq!(
@@ -86,15 +81,7 @@ fn only_a_manager_can_release_the_shares_of_an_unreachable_lane() {
         Some(Shortage::AtLane(2))
     );
 
-    let settlement = Settlement {
-        by: "101".to_owned(),
-        at: fixed_time(),
-        decision: "written off".to_owned(),
-    };
-    store.apply(&Proposal::Settle {
-        number: 1,
-        settlement,
-    });
+    store.settle('a', 1);
     assert_eq!(claim(&mut store, 'a', 2, offer(), (1, 0)).units, 1);
     let totals = store.view().reservation_totals().unwrap()[&ResourceKind::Offer];
     assert_eq!((totals.granted, totals.held, totals.reclaimed), (51, 1, 50));

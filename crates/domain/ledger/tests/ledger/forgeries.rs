@@ -165,12 +165,8 @@ fn a_replay_applies_entries_before_their_signature_but_not_the_proof() {
 
 #[test]
 fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
-    let retire = |letter| Proposal::Retire {
-        lane: lane(letter),
-        reason: DepartureReason::Retired,
-        by: "102".to_owned(),
-        now_ms: 0,
-    };
+    let retire =
+        |letter| Fact::Decided(crate::membership::retire(letter, DepartureReason::Retired));
     let claim = Proposal::Claim {
         lane: lane('b'),
         entries: Vec::new(),
@@ -187,7 +183,7 @@ fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
         Outcome::Refused { reason } => assert!(reason.contains(words), "{reason}"),
         other => panic!("{other:?}"),
     };
-    for command in [&claim, &invite(9, 1_000), &retire('a'), &transfer] {
+    for command in [&claim, &invite(9, 1_000), &transfer] {
         let posing = command.encode_signed(STORE, lane('b'), &key('c'));
         check(store.commit(&posing), "not signed");
         let from_elsewhere = command.encode_signed(StoreId([1; 16]), lane('b'), &key('b'));
@@ -202,20 +198,22 @@ fn a_lane_proposes_only_in_its_own_name_and_only_while_it_is_a_member() {
         Outcome::Granted { .. }
     ));
 
-    assert_eq!(store.propose('a', &retire('c')), Outcome::Done);
-    check(store.propose('c', &retire('a')), "has left");
+    store.ingest(signed('a', &[Journal::for_lane('a').write(retire('c'))]));
+    let mut stolen = Journal::for_lane('c');
+    store.ingest(signed('c', &[stolen.write(retire('a'))]));
+    assert!(crate::membership::lane_record(&store.0, 'a').is_member());
     let changes = |letter| {
         let logged = store.0.view().change_sets_of(lane(letter)).unwrap();
         Vec::from_iter(logged.into_iter().flat_map(|one| one.changed))
     };
     assert_eq!(
         changes('a'),
-        ["Admitted Lane 2", "Admitted Lane 3", "Retired lane 3"]
+        ["Retired lane 3", "Admitted Lane 2", "Admitted Lane 3"]
     );
     assert_eq!(changes('c'), [""; 0]);
     check(store.propose('c', &transfer), "has left");
-    store.ingest(signed('c', &sales('c', 1).entries));
-    assert_eq!(store.applied('c'), 1, "a retired lane's last sales count");
+    store.ingest(signed('c', &[stolen.sell(DAY, &[("tv", 1000, 100)])]));
+    assert_eq!(store.applied('c'), 2, "a retired lane's last sales count");
 }
 
 fn long_journal(count: usize) -> Vec<Entry> {

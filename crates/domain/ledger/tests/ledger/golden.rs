@@ -56,8 +56,6 @@ fn commands() {
 }
 
 fn all_commands() -> Vec<Proposal> {
-    let now_ms = 1_795_773_600_000;
-    let by = || "102".to_owned();
     let mut commands = creation_commands("ab");
     commands.extend([
         Proposal::Ingest {
@@ -68,27 +66,10 @@ fn all_commands() -> Vec<Proposal> {
                 signature: Some(ledger::LaneSignature([4; 64])),
             }],
         },
-        Proposal::Retire {
-            lane: lane('b'),
-            reason: DepartureReason::Replaced { by: lane('c') },
-            by: by(),
-            now_ms,
-        },
         Proposal::Fence {
             lane: lane('a'),
             active: Incarnation(7),
             fenced: Incarnation(u64::MAX),
-        },
-        Proposal::Settle {
-            number: 3,
-            settlement: ledger::Settlement {
-                by: by(),
-                at: model::LocalTime {
-                    unix_ms: now_ms,
-                    offset_minutes: -300,
-                },
-                decision: "Written off".to_owned(),
-            },
         },
     ]);
     commands.extend(reservation_commands());
@@ -100,7 +81,13 @@ fn all_commands() -> Vec<Proposal> {
 fn epoch_commands() -> [Proposal; 6] {
     let by = || "102".to_owned();
     let missing = || [lane('b')].into();
-    let mut closing = crate::epochs::store_with_decisions().closing_record();
+    let (store, _) = crate::epochs::store_with_decisions();
+    let mut closing = store.closing_record();
+    closing.decisions.extend([
+        crate::membership::retire('b', DepartureReason::Replaced { by: lane('c') }),
+        store.settlement(1),
+        store.unreachable('b', true),
+    ]);
     closing.shares = vec![(lane('b'), samples::shares().remove(0))];
     closing.decisions.push(ledger::Decision::ContinuedWithout {
         epoch: ledger::Epoch::FIRST.next(1),
@@ -130,7 +117,7 @@ fn epoch_commands() -> [Proposal; 6] {
     ]
 }
 
-fn reservation_commands() -> [Proposal; 3] {
+fn reservation_commands() -> [Proposal; 2] {
     assert_all_variants(&samples::limited_resources());
     let wants = samples::shares()
         .into_iter()
@@ -148,11 +135,6 @@ fn reservation_commands() -> [Proposal; 3] {
             lane: lane('a'),
             entries: Vec::new(),
             requests: wants.collect(),
-        },
-        Proposal::LaneUnreachable {
-            lane: lane('b'),
-            next_seq: 301,
-            leases_expired: true,
         },
         Proposal::Transfer {
             day: crate::fixtures::DAY.parse().unwrap(),

@@ -14,6 +14,7 @@ mod escrow;
 mod forgeries;
 mod golden;
 mod goods;
+mod handover;
 mod ingest;
 mod limits;
 mod membership;

@@ -1,8 +1,8 @@
 //! Tests for creating the store, managing its lanes, and advancing the head office cursor.
 
 use ledger::{
-    DepartureReason, Entry, ExceptionKind, FENCED_INCARNATIONS_KEPT, Fact, Incarnation,
-    InvitationId, LaneRecord, Outcome, Proposal,
+    Decision, Departure, DepartureReason, Entry, ExceptionKind, FENCED_INCARNATIONS_KEPT, Fact,
+    Incarnation, InvitationId, LaneRecord, Outcome, Proposal,
 };
 
 use crate::fixtures::{
@@ -91,12 +91,14 @@ fn departure_reason(store: &TestStore, letter: char) -> Option<DepartureReason> 
     lane_record(store, letter).departure.map(|left| left.reason)
 }
 
-pub fn retire(letter: char, reason: DepartureReason) -> Proposal {
-    Proposal::Retire {
+pub fn retire(letter: char, reason: DepartureReason) -> Decision {
+    Decision::Departed {
         lane: lane(letter),
-        reason,
-        by: "102".to_owned(),
-        now_ms: 5,
+        departure: Departure {
+            reason,
+            by: "102".to_owned(),
+            at_ms: 5,
+        },
     }
 }
 
@@ -141,26 +143,26 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
 fn retirement_is_permanent_but_entries_are_still_ingested() {
     let mut store = TestStore::with_lanes("abc");
     assert_refused(
-        &store.apply(&retire('x', DepartureReason::Retired)),
+        &store.decide('a', retire('x', DepartureReason::Retired)),
         "no such lane",
     );
     let mut journal = Journal::for_lane('b');
     store.ingest(&[journal.write(Fact::LaneClosed)]);
     assert_refused(
-        &store.apply(&retire('b', DepartureReason::NeverStarted)),
+        &store.decide('a', retire('b', DepartureReason::NeverStarted)),
         "already started",
     );
     assert_eq!(
-        store.apply(&retire('c', DepartureReason::NeverStarted)),
+        store.decide('a', retire('c', DepartureReason::NeverStarted)),
         Outcome::Done
     );
     assert_eq!(
-        store.apply(&retire('b', DepartureReason::Retired)),
+        store.decide('a', retire('b', DepartureReason::Retired)),
         Outcome::Done
     );
     // Retiring a lane again does not change the original reason.
     assert_eq!(
-        store.apply(&retire('c', DepartureReason::Retired)),
+        store.decide('a', retire('c', DepartureReason::Retired)),
         Outcome::Done
     );
     assert_eq!(
@@ -168,7 +170,7 @@ fn retirement_is_permanent_but_entries_are_still_ingested() {
         Some(DepartureReason::NeverStarted)
     );
     assert_refused(
-        &store.apply(&retire('a', DepartureReason::Retired)),
+        &store.decide('a', retire('a', DepartureReason::Retired)),
         "last lane",
     );
     store.ingest(&[journal.write(Fact::LaneClosed)]);

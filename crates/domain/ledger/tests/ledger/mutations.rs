@@ -231,12 +231,14 @@ impl Stage {
             }
             Event::Sale(SaleEvent::Suspended { open, .. }) => register.cart = Some(*open.clone()),
             Event::Cart(_) | Event::Card(_) => {
-                let unreachable = Proposal::LaneUnreachable {
+                let unreachable = ledger::Decision::Unreachable {
                     lane: lane('a'),
                     next_seq: self.journal.head.next_seq + 1,
                     leases_expired: true,
+                    shares: Vec::new(),
                 };
-                apply(tables, 101, &unreachable).unwrap();
+                let entries = vec![Journal::for_lane('b').write(Fact::Decided(unreachable))];
+                apply(tables, 101, &Proposal::Ingest { entries }).unwrap();
             }
             _ => {}
         }

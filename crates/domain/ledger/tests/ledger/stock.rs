@@ -103,7 +103,7 @@ fn time(unix_ms: u64) -> LocalTime {
     }
 }
 
-fn delivered(lot: Option<&str>, milli: i64, cost: Option<UnitCost>, at: LocalTime) -> Fact {
+pub fn delivered(lot: Option<&str>, milli: i64, cost: Option<UnitCost>, at: LocalTime) -> Fact {
     fact(Event::Stock(StockEvent::StockMoved {
         item: "milk".into(),
         code: "milk".to_owned(),
@@ -117,7 +117,7 @@ fn delivered(lot: Option<&str>, milli: i64, cost: Option<UnitCost>, at: LocalTim
     }))
 }
 
-fn sold(journal: &Journal, lot: Option<&str>, milli: i64, at: LocalTime) -> Fact {
+pub fn sold(journal: &Journal, lot: Option<&str>, milli: i64, at: LocalTime) -> Fact {
     let lane = journal.lane;
     let number = journal.head.next_seq;
     let mut receipt = receipt(CartId { lane, number }, DAY, &[("milk", milli, 99)]);

@@ -1,6 +1,6 @@
 //! Tests for reconciling payments between the two lanes of a takeover.
 
-use ledger::{ExceptionKind, Fact, Proposal, Settlement};
+use ledger::{ExceptionKind, Fact, Proposal};
 use model::{
     CardEvent, CardOperation, CardPayment, CardRequest, CardResponse, Cart, CartPhase, Event,
     InheritedCardRequest, SaleEvent, TakeoverSource, Tender,
@@ -284,15 +284,7 @@ fn a_stray_charge_stays_an_open_exception_until_it_is_reversed() {
     assert_eq!(sale.reverse_next_charge(declined()), None);
 
     let mut sale = Sale::from_steps("b takes / a gives up:x");
-    let settlement = Settlement {
-        by: "101".to_owned(),
-        at: fixed_time(),
-        decision: "paid back in cash".to_owned(),
-    };
-    sale.store.apply(&Proposal::Settle {
-        number: 1,
-        settlement,
-    });
+    sale.store.settle('c', 1);
     assert_eq!(sale.reverse_next_charge(approved("back")), None);
 }
 
@@ -327,11 +319,7 @@ fn reports_the_card_payments_of_a_lane_that_never_returns() {
             sale.write(0, card_events(None).remove(0));
         }
         takeover.into_iter().for_each(|step| sale.step(step));
-        sale.store.apply(&Proposal::LaneUnreachable {
-            lane: lane('a'),
-            next_seq: sale.journals[0].entries.len() as u64 + 1,
-            leases_expired: false,
-        });
+        sale.store.decide('c', sale.store.unreachable('a', false));
         let open = sale.open_exceptions();
         assert_eq!(open.len(), usize::from(!expected.is_empty()), "{open:?}");
         let is_stated = |words: &&str| open[0].1.contains(words);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use consensus::Member;
 use futures::future::join_all;
-use ledger::{DepartureReason, Head, LaneId, LaneRecord, Proposal, StoreView};
+use ledger::{Head, LaneId, LaneRecord, StoreView};
 use providers::{Announcement, Discovery, PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
@@ -21,12 +21,6 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How often peers exchange addresses.
 const GOSSIP_INTERVAL: Duration = Duration::from_secs(20);
 const GOSSIP_TIMEOUT: Duration = Duration::from_secs(2);
-/// An admitted lane is retired if it does not start within this time.
-const FIRST_START_MS_MAX: u64 = 7 * 24 * 60 * 60 * 1000;
-/// How long to wait for a commit when retiring a lane that never started.
-const RETIRE_TIMEOUT: Duration = Duration::from_secs(2);
-/// The author that the ledger records when a lane is retired because it never started.
-const RETIRE_AUTHOR: &str = "not started within seven days";
 
 pub struct MembershipTracker {
     pub core: Core,
@@ -257,7 +251,6 @@ impl MembershipTracker {
     async fn reconcile_group(&self, lanes: &[LaneRecord]) {
         self.admit_to_group(lanes).await;
         self.remove_from_group(lanes).await;
-        self.retire_unstarted_lanes(lanes).await;
     }
 
     /// Removes lanes that have left the store from the Raft group.
@@ -271,39 +264,6 @@ impl MembershipTracker {
                 Ok(()) => tracing::info!(lane = lane.name, "removed a lane from the Raft group"),
                 Err(error) => {
                     tracing::warn!(lane = lane.name, %error, "failed to remove a lane from the Raft group");
-                }
-            }
-        }
-    }
-
-    /// Retires lanes that were admitted but never started, for example because the machine failed or the join
-    /// response was lost.
-    async fn retire_unstarted_lanes(&self, lanes: &[LaneRecord]) {
-        let now_ms = self.core.clock.wall_ms();
-        let never_started = |lane: &LaneRecord| {
-            lane.is_member()
-                && lane.head == Head::default()
-                && lane.admitted_ms > 0
-                && now_ms.saturating_sub(lane.admitted_ms) > FIRST_START_MS_MAX
-        };
-        if !self.core.consensus.watch_status().borrow().is_leader {
-            return;
-        }
-        let connected = self.core.network.connected_peers();
-        for lane in lanes.iter().filter(|lane| never_started(lane)) {
-            if connected.contains(&PeerId(lane.peer.clone())) {
-                continue;
-            }
-            let command = Proposal::Retire {
-                lane: lane.lane,
-                reason: DepartureReason::NeverStarted,
-                by: RETIRE_AUTHOR.to_owned(),
-                now_ms,
-            };
-            match self.core.proposer.propose(&command, RETIRE_TIMEOUT).await {
-                Ok(_) => tracing::info!(lane = lane.name, "retired a lane that never started"),
-                Err(error) => {
-                    tracing::warn!(lane = lane.name, %error, "failed to retire a lane that never started")
                 }
             }
         }

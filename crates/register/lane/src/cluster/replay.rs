@@ -1,6 +1,6 @@
 //! Starts epochs, and brings the state of a new epoch up to date from the journals.
 //!
-//! The leader also copies the store's decisions into its journal, so that a later epoch can restore them. If it
+//! The leader also copies the results of proposals into its journal, so that a later epoch can restore them. If it
 //! fails before it has copied an admission, the followers do so. They also copy any admission that a new epoch
 //! lacks, because the leader's copy may be on the losing branch of a fork. The new lane would otherwise be locked out.
 

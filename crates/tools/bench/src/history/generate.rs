@@ -9,7 +9,8 @@ use std::sync::{Arc, mpsc};
 use anyhow::{Context as _, anyhow, ensure};
 use harness::history::{EntryChain, ROWS_MAX, copy_tables, lane_started, to_fact};
 use ledger::{
-    DepartureReason, Ed25519LaneKey, Entry, Fact, Hlc, MemoryTables, Outcome, Proposal, StoreView,
+    Decision, Departure, DepartureReason, Ed25519LaneKey, Entry, Fact, Hlc, MemoryTables, Outcome,
+    Proposal, StoreView,
 };
 use model::{Command, DrawerCommand, LocalTime, StoreId};
 use promotions::{Basket, workload};
@@ -158,19 +159,19 @@ impl<'a> PastStore<'a> {
 
     /// Retires the generated lanes, and writes the working set to disk.
     async fn save(mut self, mut state: StateDb, now_ms: u64) -> anyhow::Result<()> {
-        for past in std::mem::take(&mut self.lanes) {
+        for mut past in std::mem::take(&mut self.lanes) {
+            let lane = past.register.lane();
+            let departure = Departure {
+                reason: DepartureReason::Retired,
+                by: "bench".to_owned(),
+                at_ms: now_ms,
+            };
+            let retired = Fact::Decided(Decision::Departed { lane, departure });
+            self.ingest(past.write(self.id, [retired]))?;
+
             for entries in past.unsealed.chunks(500) {
                 self.journal.store_replicas(entries.to_vec()).await?;
             }
-            let lane = past.register.lane();
-            let reason = DepartureReason::Retired;
-            let by = "bench".to_owned();
-            self.apply(&Proposal::Retire {
-                lane,
-                reason,
-                by,
-                now_ms,
-            })?;
         }
         state
             .writer

@@ -1,0 +1,230 @@
+//! Settles exceptions and retires lanes on behalf of a manager.
+//!
+//! A decision is a fact in this lane's journal, so it cannot be withdrawn once it is written. The lane therefore
+//! first makes sure that the store is committing, and checks the decision against the current state.
+
+use api::LaneProblem;
+use ledger::{
+    AuditAction, ChangeSource, Decision, Departure, DepartureReason, Edit, Fact, LaneId, Outcome,
+    Proposal, Settlement, StoreView, TableError,
+};
+use model::Refusal;
+use providers::timeout;
+
+use crate::replies::unavailable;
+use crate::{Lane, LaneError, MANAGER_TIMEOUT, ProposeFailure, audit_trail};
+
+/// The reason that a manager's decision has no outcome.
+#[derive(Debug, thiserror::Error)]
+pub enum DecisionError {
+    #[error(transparent)]
+    NotCommitting(#[from] ProposeFailure),
+    #[error(transparent)]
+    State(#[from] LaneError),
+    #[error("{0}")]
+    Journal(String),
+    #[error(
+        "the decision was recorded, but the store has not confirmed it yet. It takes effect once \
+         the lanes are connected"
+    )]
+    Pending,
+}
+
+impl Lane {
+    /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the
+    /// store is known to be waiting for absent lanes.
+    pub async fn retire_lane(&self, lane: LaneId, manager: &str) -> Result<Outcome, DecisionError> {
+        let mut custody = self.shared.core.custody.status.subscribe();
+        let is_waiting = async {
+            let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
+            drop(waiting.await);
+        };
+        tokio::select! {
+            biased;
+            () = is_waiting => return Err(ProposeFailure::NoQuorum.into()),
+            ready = self.prepare_to_decide() => ready?,
+        }
+
+        let departure = Departure {
+            reason: DepartureReason::Retired,
+            by: manager.to_owned(),
+            at_ms: self.shared.core.clock.wall_ms(),
+        };
+        let outcome = self
+            .commit_decision(Decision::Departed { lane, departure })
+            .await?;
+
+        // A failure to write the audit trail is only logged, because the decision also names the manager.
+        if !matches!(outcome, Outcome::Refused { .. })
+            && let Err(problem) = self
+                .journal_change(manager, format!("lane {lane}"), "retired")
+                .await
+        {
+            tracing::warn!(?problem, "failed to audit the retirement");
+        }
+        Ok(outcome)
+    }
+
+    /// Records an authorized manager's decision on an exception.
+    pub async fn settle_exception(
+        &self,
+        manager: String,
+        number: u64,
+        decision: &str,
+        accept_published: bool,
+    ) -> Result<(), LaneProblem> {
+        const DECISION_CHARS_MAX: usize = 500;
+        if catalog::contains_card_data(decision) {
+            return Err(self.refusal_problem(Refusal::CardData));
+        }
+        let decision: String = decision.trim().chars().take(DECISION_CHARS_MAX).collect();
+        if decision.is_empty() {
+            return Err(self.refusal_problem(Refusal::ReasonNeeded));
+        }
+        let at = self
+            .with_context(|_, context| context.now)
+            .map_err(unavailable)?;
+        if accept_published {
+            self.accept_published(&manager, number).await?;
+        }
+
+        // The audit trail also shows an attempt that fails.
+        let change =
+            audit_trail::audited_change(format!("exception {number}"), None, Some(&decision));
+        let register = &self.shared.register;
+        let journaled = register.append_audit(&manager, AuditAction::Changed(vec![change]));
+        let seq = journaled.await.map_err(unavailable)?;
+
+        let settlement = Settlement {
+            by: manager.clone(),
+            at,
+            decision,
+        };
+        let reason = match self.commit_settlement(number, settlement).await {
+            Ok(Outcome::Refused { reason }) => reason,
+            Ok(_) => return Ok(()),
+            Err(DecisionError::NotCommitting(_)) if accept_published => format!(
+                "Head office's changes are now in effect, but exception {number} is still open. Settle it \
+                 when the lanes are connected."
+            ),
+            Err(failure) => failure.to_string(),
+        };
+
+        let action = AuditAction::Unconfirmed {
+            seq,
+            reason: reason.clone(),
+        };
+        if let Err(error) = register.append_audit(&manager, action).await {
+            tracing::warn!(error, "failed to journal that a decision was not confirmed");
+        }
+        Err(unavailable(reason))
+    }
+
+    /// Applies the head office records that were held back for a manager's decision on an exception.
+    async fn accept_published(&self, manager: &str, number: u64) -> Result<(), LaneProblem> {
+        let held = self.read_tentative(|tables| {
+            let store = StoreView::new(tables);
+            Ok((
+                store.held_back_records(number)?,
+                store.is_exception_open(number)?,
+            ))
+        });
+        let (records, is_open) = held.map_err(unavailable)?;
+        if !is_open {
+            return Ok(());
+        }
+        if records.is_empty() {
+            return Err(unavailable(format!(
+                "Exception {number} has no head office changes to accept, or the records \
+                 have changed since. Nothing was settled."
+            )));
+        }
+        let edit = Edit {
+            source: ChangeSource::Accepted,
+            ..Edit::new(manager, records)
+        };
+        let accepted = self.edit(edit).await.map(drop);
+        accepted.map_err(|error| unavailable(format!("{error} Nothing was settled.")))
+    }
+
+    async fn commit_settlement(
+        &self,
+        number: u64,
+        settlement: Settlement,
+    ) -> Result<Outcome, DecisionError> {
+        // A new epoch may renumber the exceptions while this lane catches up.
+        let read_key =
+            || self.read_committed(|tables| StoreView::new(tables).exception_key(number));
+        let seen = read_key()?;
+        self.prepare_to_decide().await?;
+
+        let Some(exception) = seen.or(read_key()?) else {
+            let reason = format!("There is no exception {number}.");
+            return Ok(Outcome::Refused { reason });
+        };
+        self.commit_decision(Decision::Settled {
+            exception,
+            settlement,
+        })
+        .await
+    }
+
+    /// Waits until the store has committed a proposal, and this lane has applied its own journal.
+    async fn prepare_to_decide(&self) -> Result<(), DecisionError> {
+        let me = self.identity().lane;
+        let end = self.journal().head(me).next_seq;
+        self.shared.flush_signal.flush(end - 1);
+
+        let entries = Vec::new();
+        self.propose(&Proposal::Ingest { entries }).await?;
+
+        let applied =
+            self.wait_for_state(|store| Ok(store.lane(me)?.filter(|own| own.head.next_seq >= end)));
+        applied.await?.ok_or(ProposeFailure::NoQuorum)?;
+        Ok(())
+    }
+
+    /// Journals a decision, unless it would change nothing, and waits for its outcome.
+    async fn commit_decision(&self, decision: Decision) -> Result<Outcome, DecisionError> {
+        let me = self.identity().lane;
+        let known =
+            self.read_committed(|tables| StoreView::new(tables).decision_outcome(me, &decision))?;
+        if let Some(outcome) = known {
+            return Ok(outcome);
+        }
+
+        let facts = vec![Fact::Decided(decision.clone())];
+        let written = self.shared.register.append_facts(facts).await;
+        let seq = written.map_err(DecisionError::Journal)?;
+
+        // The store stops replicating to a lane that retires itself, so that lane may never apply its decision.
+        let outcome = if matches!(decision, Decision::Departed { lane, .. } if lane == me) {
+            let committed = self.wait_until_committed(seq, MANAGER_TIMEOUT).await?;
+            (committed >= seq).then_some(Outcome::Done)
+        } else {
+            self.wait_for_state(|store| store.decision_outcome(me, &decision))
+                .await?
+        };
+        outcome.ok_or(DecisionError::Pending)
+    }
+
+    /// Waits for `find` to find something in the committed state, for as long as a manager may wait.
+    async fn wait_for_state<T>(
+        &self,
+        find: impl Fn(&StoreView<'_>) -> Result<Option<T>, TableError>,
+    ) -> Result<Option<T>, LaneError> {
+        let core = &self.shared.core;
+        let mut applied = core.consensus.watch_applied_index();
+        let search = async {
+            loop {
+                applied.mark_unchanged();
+                let found = self.read_committed(|tables| find(&StoreView::new(tables)))?;
+                if found.is_some() || applied.changed().await.is_err() {
+                    return Ok::<_, LaneError>(found);
+                }
+            }
+        };
+        let found = timeout(core.clock.as_ref(), MANAGER_TIMEOUT, search).await;
+        found.unwrap_or(Ok(None))
+    }
+}
