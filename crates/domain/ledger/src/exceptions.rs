@@ -173,9 +173,7 @@ impl Rules<'_, '_> {
         let cause = if lane.is_some() {
             lane.zip(seq)
         } else {
-            let global = StoreView::new(self.tables).entry_count()?;
-            let current: Option<Entry> = row(self.tables, Table::Entry, &global.to_be_bytes())?;
-            current.map(|entry| (entry.lane, entry.seq))
+            self.current_entry()?
         };
 
         let number = self.increment_counter(EXCEPTION_COUNT_KEY)?;
@@ -193,6 +191,13 @@ impl Rules<'_, '_> {
         self.put_row(Table::Exception, &number.to_be_bytes(), &record)?;
         self.apply_early_settlements(&record)?;
         Ok(number)
+    }
+
+    /// Returns the position of the entry that is being applied, or that was applied last.
+    pub(crate) fn current_entry(&self) -> Result<Option<Culprit>, TableError> {
+        let global = StoreView::new(self.tables).entry_count()?;
+        let current: Option<Entry> = row(self.tables, Table::Entry, &global.to_be_bytes())?;
+        Ok(current.map(|entry| (entry.lane, entry.seq)))
     }
 
     /// Appends a follow-up note to an exception.

@@ -155,8 +155,11 @@ impl Rules<'_, '_> {
 
         // A replay lacks the grants, and sees a transfer from another store only when the leader journaled it,
         // which may be after the sale that spent it. The epoch that applied the receipt first knew better.
+        // The order says nothing about a salvaged receipt, which is wrapped in the current entry.
+        let culprit = (entry.lane, entry.seq);
         let subject = subject_of(&resource);
         if let Some(EpochCause::Handover(closing)) = store.replay_in_progress()?
+            && self.current_entry()? == Some(culprit)
             && closing.order.contains(entry.lane, entry.seq)
             && !closing.reported.contains(&subject)
         {
@@ -165,7 +168,6 @@ impl Rules<'_, '_> {
 
         seen.retain(|(lane, _)| *lane != entry.lane);
         if store.can_judge(entry.lane, &seen)? {
-            let culprit = (entry.lane, entry.seq);
             return self.raise_conflict(kind, subject, culprit, message);
         }
 

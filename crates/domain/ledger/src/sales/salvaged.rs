@@ -11,8 +11,8 @@ use model::{Event, Receipt, ReceiptId};
 use crate::log::apply::Rules;
 use crate::state::store::{cloned_receipt_key, encode, row, salvaged_key};
 use crate::{
-    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, ReceiptHash, StoreView, Table,
-    TableError,
+    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, ReceiptHash, StoreView, Subject,
+    Table, TableError,
 };
 
 /// The salvaged receipts with one number. Each lists the receipts of its own branch that it returns or voids. Those
@@ -84,7 +84,9 @@ impl Rules<'_, '_> {
             total: receipt.totals.total,
             lane,
         };
-        self.raise_for_entry(ExceptionKind::SoldOnClone, Some(entry), sold.note())?;
+        let subject = Subject::of(hash);
+        let salvager = (entry.lane, entry.seq);
+        self.raise_conflict(ExceptionKind::SoldOnClone, subject, salvager, sold.note())?;
 
         let unindexed = self.returned_on_same_branch(receipt)?;
         self.apply_returns(&original, receipt, &|id| !unindexed.contains(id))?;
