@@ -1,6 +1,7 @@
 //! Applies the decisions of [`crate::autopilot`] while this node is the leader.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
@@ -31,9 +32,10 @@ pub struct Autopilot {
 pub struct Control {
     /// The lanes that have shut down cleanly, and the applied index as of which they had.
     pub closed: Mutex<(u64, BTreeSet<NodeId>)>,
-    /// Held during a membership change, so that only one runs at a time. The value is true once this node has
-    /// closed as the only voter, after which the voters must not change.
-    pub changing: tokio::sync::Mutex<bool>,
+    /// Held during a membership change, so that only one runs at a time.
+    pub changing: tokio::sync::Mutex<()>,
+    /// See [`crate::Consensus::freeze_as_only_voter`].
+    pub is_frozen: AtomicBool,
     /// Makes the autopilot decide now rather than at its next interval.
     pub wake: Notify,
 }
@@ -64,10 +66,11 @@ impl Autopilot {
             }
 
             // Decide under the lock, so that a lane that was told it may leave is never promoted afterward.
-            let is_final = self.control.changing.lock().await;
+            let _turn = self.control.changing.lock().await;
+            let is_frozen = self.control.is_frozen.load(Ordering::SeqCst);
             let metrics = self.raft.metrics().borrow_watched().clone();
             let is_superseded = self.liveness.gate.is_superseded(metrics.current_term);
-            if metrics.state != ServerState::Leader || is_superseded || *is_final {
+            if metrics.state != ServerState::Leader || is_superseded || is_frozen {
                 leader_term = None;
                 continue;
             }

@@ -7,11 +7,12 @@
 //!
 //! Invariant: a node starts elections only while its log belongs to the newest epoch that it knows of. A node
 //! that used a new term with an old log could depose the founder. Requests from earlier epochs are refused.
+//! So are requests from a provisional epoch that lacks part of this node's history (see [`Lineage`]).
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use ledger::Epoch;
+use ledger::{Epoch, Lineage};
 use storage::StateDb;
 
 use crate::codec::decode;
@@ -26,6 +27,10 @@ pub struct ElectionGate(Mutex<GateState>);
 pub struct GateState {
     /// The newest epoch that this node knows of.
     pub newest: Epoch,
+    /// The lineage of `newest`.
+    pub lineage: Lineage,
+    /// The newest provisional epoch that this node has refused to join.
+    pub outranked: Epoch,
     /// Whether the lane has allowed elections. See [`crate::ConsensusConfig::defer_elections`].
     pub is_allowed: bool,
     pub log: LogCondition,
@@ -36,6 +41,8 @@ impl ElectionGate {
     pub fn new(config: &crate::ConsensusConfig, position: u64, log: LogCondition) -> ElectionGate {
         ElectionGate(Mutex::new(GateState {
             newest: config.newest_epoch.max(Epoch::of(position)),
+            lineage: Lineage::default(),
+            outranked: Epoch::FIRST,
             is_allowed: !config.defer_elections,
             log,
         }))
@@ -43,6 +50,10 @@ impl ElectionGate {
 
     pub fn lock(&self) -> MutexGuard<'_, GateState> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn provisional_lineage(&self) -> Option<Lineage> {
+        Some(self.lock().lineage.clone()).filter(Lineage::is_provisional)
     }
 
     /// Whether the log index or term `position` belongs to an epoch that has ended.

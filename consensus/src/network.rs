@@ -94,6 +94,7 @@ impl Connection {
             from: shared.me,
             to: self.target,
             leads_quorum: shared.liveness.leads_quorum(),
+            lineage: shared.liveness.gate.provisional_lineage(),
             ask: body,
         };
 

@@ -1,5 +1,6 @@
 //! A node in the Raft group.
 
+mod handover;
 pub mod lost_log;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use ledger::Epoch;
+use ledger::{Epoch, Lineage};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, Fatal, InitializeError, RaftError};
 use openraft::impls::leader_id_adv::LeaderId;
@@ -114,6 +115,8 @@ struct Inner {
 
     stop: watch::Sender<()>,
     is_stopped: AtomicBool,
+    /// Whether something has been proposed since the node was frozen.
+    is_vote_wanted: watch::Sender<bool>,
 }
 
 impl Inner {
@@ -244,6 +247,7 @@ impl Consensus {
             damage_detector,
             stop,
             is_stopped: AtomicBool::new(false),
+            is_vote_wanted: watch::Sender::new(false),
         };
 
         inner.update_gate(|_| ());
@@ -312,7 +316,7 @@ impl Consensus {
     /// Tells this node that `epoch` exists. If its log is from an earlier epoch, the node commits nothing
     /// more until a leader from the newest epoch has contacted it.
     pub fn observe_epoch(&self, epoch: Epoch) {
-        self.inner.observe_epoch(epoch);
+        self.inner.observe_epoch(epoch, Lineage::default());
     }
 
     /// Starts `epoch` from this node's state, with this node as the only voter. `proposal` is applied before
@@ -321,6 +325,7 @@ impl Consensus {
     pub fn begin_epoch(
         &self,
         epoch: Epoch,
+        lineage: Lineage,
         proposal: Vec<u8>,
     ) -> BoxFuture<'_, Result<(), ConsensusError>> {
         Box::pin(async move {
@@ -343,7 +348,7 @@ impl Consensus {
             let file = inner.snapshot_actor.build_epoch(id, &membership, proposal);
             let snapshot = to_openraft_snapshot(file.await?).map_err(|error| failed(&error))?;
 
-            inner.observe_epoch(epoch);
+            inner.observe_epoch(epoch, lineage);
             if self.newest_epoch() > epoch {
                 return Err(failed(&"another lane has started a newer epoch"));
             }
@@ -417,9 +422,9 @@ impl Consensus {
     ) -> Result<(), ConsensusError> {
         let Inner { clock, timing, .. } = self.inner.as_ref();
         let carried_out = async {
-            let is_final = self.inner.control.changing.lock().await;
-            if *is_final {
-                return Err(stopped("the lane is closing"));
+            let _turn = self.inner.control.changing.lock().await;
+            if self.inner.needs_vote() {
+                return Err(ConsensusError::NoQuorum);
             }
             for change in changes {
                 self.change_until_done(change).await?;
@@ -475,7 +480,7 @@ impl Consensus {
             if self.inner.is_stopped.load(Ordering::SeqCst) {
                 return Err(shut_down());
             }
-            if self.inner.is_superseded() {
+            if self.inner.is_superseded() || self.inner.needs_vote() {
                 return Err(ProposeError::NoQuorum);
             }
 
@@ -484,6 +489,9 @@ impl Consensus {
             match written {
                 // The lane may already have written its closing record, which must include every grant.
                 Some(Ok(_)) if self.inner.is_stopped.load(Ordering::SeqCst) => Err(shut_down()),
+                Some(Ok(_)) if self.inner.is_superseded() || self.inner.needs_vote() => {
+                    Err(ProposeError::NoQuorum)
+                }
                 Some(Ok(response)) => Ok(response.data.0),
                 Some(Err(RaftError::APIError(
                     ClientWriteError::ForwardToLeader(forward)
@@ -527,7 +535,9 @@ impl Consensus {
         if inner.liveness.gate.is_superseded(position) {
             return refused("the store has started a newer epoch");
         }
-        inner.observe_epoch(Epoch::of(position));
+        if !self.meet_epoch(Epoch::of(position), request.lineage.unwrap_or_default()) {
+            return refused("this node has more of the store's history");
+        }
 
         if matches!(request.ask, RaftRequest::Vote(_)) {
             inner.liveness.detector.record_candidate();
@@ -612,28 +622,6 @@ impl Consensus {
         })
     }
 
-    /// If this node leads as the only voter, refuses all further proposals and changes of voters and returns `true`. No
-    /// other node can commit in this epoch until this one runs again.
-    pub fn freeze_as_only_voter(&self) -> BoxFuture<'_, bool> {
-        Box::pin(async move {
-            let inner = self.inner.as_ref();
-            let mut is_final = inner.control.changing.lock().await;
-            *is_final = inner
-                .settled_voters()
-                .is_some_and(|voters| voters.iter().eq([&inner.me]));
-
-            if *is_final {
-                // No learner may be ahead of the state from which the lane builds its closing record.
-                inner.is_stopped.store(true, Ordering::SeqCst);
-                let mut status = self.watch_status();
-                let is_drained = status.wait_for(|status| status.applied >= status.last_log);
-                drop(timeout(inner.clock.as_ref(), inner.timing.election_max, is_drained).await);
-            }
-
-            *is_final && has_begun(*inner.applied.borrow())
-        })
-    }
-
     /// Stops the node. Its state on disk is kept for the next start.
     pub fn shutdown(&self) -> BoxFuture<'_, ()> {
         Box::pin(async move {
@@ -660,8 +648,14 @@ impl Inner {
     }
 
     /// Also enables elections again once a snapshot from the newest epoch has been installed.
-    fn observe_epoch(&self, epoch: Epoch) {
-        self.update_gate(|gate| gate.newest = gate.newest.max(epoch));
+    fn observe_epoch(&self, epoch: Epoch, lineage: Lineage) {
+        self.update_gate(|gate| {
+            if epoch > gate.newest {
+                gate.newest = epoch;
+                gate.lineage = lineage;
+                self.control.is_frozen.store(false, Ordering::SeqCst);
+            }
+        });
     }
 
     /// Whether this node's term belongs to an epoch that has ended.

@@ -19,6 +19,9 @@ pub struct Request {
     pub to: NodeId,
     /// Whether the sender is the leader and has recently heard from a quorum.
     pub leads_quorum: bool,
+    /// The lineage of the sender's epoch, if it is provisional.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lineage: Option<ledger::Lineage>,
     pub ask: RaftRequest,
 }
 

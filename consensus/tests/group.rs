@@ -541,7 +541,7 @@ async fn leadership_is_handed_over_before_a_lane_closes() {
     let closing = nodes[0].consensus.clone();
     let term = closing.watch_status().borrow().term;
     assert_eq!(closing.release_vote(1).await, VoteRelease::Pending);
-    assert!(!closing.freeze_as_only_voter().await);
+    assert!(!nodes[1].consensus.freeze_as_only_voter().await);
     assert_eq!(close(&mut nodes, 1, &[1]).await, VoteRelease::Released);
     let refused = closing.propose(b"milk=1".to_vec()).await;
     assert!(
@@ -585,7 +585,10 @@ async fn lanes_close_down_to_one_voter_and_open_again() {
 async fn begin_epoch(node: &Node) -> Epoch {
     let epoch = node.consensus.newest_epoch().next(node.id as u32);
     let proposal = format!("founder={}", node.id).into_bytes();
-    node.consensus.begin_epoch(epoch, proposal).await.unwrap();
+    node.consensus
+        .begin_epoch(epoch, Default::default(), proposal)
+        .await
+        .unwrap();
     wait_until_applied(node, epoch.base() + 1).await;
     epoch
 }
@@ -670,7 +673,10 @@ async fn the_higher_of_two_concurrent_epochs_wins() {
     wait_until_applied(&nodes[2], commit(&nodes[..1], "milk=1").await).await;
     store.links.isolate(&[]);
     assert_all_join(&nodes, higher, "2").await;
-    let late = nodes[2].consensus.begin_epoch(lower, Vec::new()).await;
+    let late = nodes[2]
+        .consensus
+        .begin_epoch(lower, Default::default(), Vec::new())
+        .await;
     assert!(late.unwrap_err().to_string().contains("newer epoch"));
     assert_all_join(&nodes, higher, "2").await;
 }
@@ -721,11 +727,21 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
         epoch = epoch.next(1);
         let proposal = || format!("trial={trial}").into_bytes();
         let limit = Duration::from_micros(rng.u64(..killed_within_us));
-        drop(tokio::time::timeout(limit, node.consensus.begin_epoch(epoch, proposal())).await);
+        drop(
+            tokio::time::timeout(
+                limit,
+                node.consensus
+                    .begin_epoch(epoch, Default::default(), proposal()),
+            )
+            .await,
+        );
         node.kill();
         node = store.start(1).await.unwrap();
         if *node.consensus.watch_applied_index().borrow() < epoch.base() {
-            node.consensus.begin_epoch(epoch, proposal()).await.unwrap();
+            node.consensus
+                .begin_epoch(epoch, Default::default(), proposal())
+                .await
+                .unwrap();
         }
         wait_until_applied(&node, epoch.base() + 1).await;
         assert_eq!(node.value("trial"), Some(trial.to_string()));

@@ -29,7 +29,7 @@ pub const COVERAGE_MARKS: &[&str] = &[
     "a lane claims the vote from head office",
     "a lane is away with a sale or reservations",
     "a lane learns that its sale was taken over",
-    "a lane takes its vote back from its peers",
+    "lanes open without the store's vote",
     "a leader that cannot write hands over",
     "a request is relayed",
     "a reservation is denied",

@@ -93,6 +93,13 @@ async fn assert_reunited(store: &Store) {
     store.assert_complete().await;
 }
 
+async fn wait_until_certain(lane: &Lane) {
+    lane.wait_for_status("the store works at no risk", |status| {
+        status.mode == Mode::Connected && !has_warning(status, "working without")
+    })
+    .await;
+}
+
 fn has_warning(lane: &LaneStatus, words: &str) -> bool {
     lane.warnings.iter().any(|warning| warning.contains(words))
 }
@@ -273,7 +280,7 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
     store.lanes[1].stop();
     store.lanes[0].stop();
     store.hq_process().kill();
-    let is_unconfirmed = |status: &LaneStatus| has_warning(status, "cannot confirm");
+    let is_unconfirmed = |status: &LaneStatus| has_warning(status, "working without Lane 2.");
     store.lanes[0].restart().await;
     let lane = &mut store.lanes[0];
     lane.wait_for_status("the lane states the risk", is_unconfirmed)
@@ -293,7 +300,7 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
 
     // The only other lane confirms that it has not claimed the vote, which lifts the limit.
     store.lanes[1].restart().await;
-    store.wait_connected().await;
+    wait_until_certain(&store.lanes[0]).await;
     run(&store.lanes[0], "scan kettle / with gift-card GC-2 / cash").await;
     store.start_hq().await;
     assert_reunited(&store).await;
@@ -301,28 +308,57 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
-async fn without_head_office_the_first_lane_to_open_names_the_last_to_close() {
-    let mut store = start_with_gift_cards(false).await;
-    store.lanes[0].stop();
-    store.lanes[1].stop();
-    store.lanes[0].restart().await;
-    let first = &store.lanes[0];
-    first
-        .wait_for_status("the lane names the register to switch on", |status| {
-            status.waiting_for == [2] && has_warning(status, "Switch on Lane 2.")
+async fn two_lanes_that_open_without_the_third_spend_a_card_once() {
+    let mut store = start_with_gift_cards(true).await;
+    store.join_lane(3).await;
+    store.wait_replicated().await;
+    store.lanes.iter_mut().rev().for_each(|lane| lane.stop());
+    store.hq_process().kill();
+
+    for lane in &mut store.lanes[..2] {
+        lane.restart().await;
+    }
+    for lane in &store.lanes[..2] {
+        lane.wait_for_status("the open lanes commit", |status| {
+            has_warning(status, "working without Lane 3.")
         })
         .await;
-    assert_contains!(first.run_cli("status", &[]), "waiting for Lane 2");
-    let refused = pay_with_card(first, "GC-1").await;
-    assert!(
-        matches!(refused, Err(Refusal::RiskNeeded { .. })),
-        "{refused:?}"
-    );
+    }
+    run(&store.lanes[0], "scan kettle / with gift-card GC-1").await;
+    assert!(pay_with_card(&store.lanes[1], "GC-1").await.is_err());
+    run(&store.lanes[0], "cash").await;
+
+    // Head office confirms that lane 3 has not opened, which lifts the limit.
+    store.start_hq().await;
+    wait_until_certain(&store.lanes[0]).await;
+    run(&store.lanes[0], "scan kettle / with gift-card GC-2 / cash").await;
+    store.lanes[2].restart().await;
+    assert_reunited(&store).await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_lane_opens_alone_after_a_night_at_the_wall_switch() {
+    let mut store = start_with_gift_cards(false).await;
+    run(&store.lanes[1], "scan kettle / cash").await;
+    for lane in store.lanes.iter().rev() {
+        lane.run_commands("close day").await;
+    }
+    store.wait_replicated().await;
+    store.lanes.iter_mut().for_each(|lane| lane.process.kill());
 
     store.lanes[1].restart().await;
-    store.wait_connected().await;
-    run(&store.lanes[0], "scan kettle / with gift-card GC-1 / cash").await;
+    let first = &store.lanes[1];
+    first
+        .wait_for_status("the lane commits", |status| status.mode == Mode::Connected)
+        .await;
+    assert_eq!(pay_with_card(first, "GC-1").await, Ok(()));
+    assert_eq!(first.status().await.exceptions, 0);
+
+    store.lanes[0].restart().await;
+    wait_until_certain(&store.lanes[1]).await;
     assert_reunited(&store).await;
+    assert!(pay_with_card(&store.lanes[0], "GC-1").await.is_err());
 }
 
 #[tokio::test]

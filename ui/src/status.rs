@@ -37,6 +37,12 @@ pub fn status_text(view: &LaneView) -> StatusText {
     };
     let plain = |id| localize(locale, id).to_owned();
     match &view.status.mode {
+        // Several registers rarely fail at once.
+        Mode::Offline { .. } if view.status.waiting_for.len() > 1 => make_text(
+            StatusLevel::Offline,
+            plain("state-check-network"),
+            plain("state-waiting-detail"),
+        ),
         Mode::Partial { .. } | Mode::Offline { .. } if !view.status.waiting_for.is_empty() => {
             let detail = plain("state-waiting-detail");
             make_text(StatusLevel::Offline, waiting_headline(view), detail)

@@ -351,6 +351,7 @@ state-catching-up = Synchronisiert …
 state-partial = { $reachable } von { $lanes } Kassen verbunden
 state-waiting = { $names } einschalten
 state-waiting-many = { $count } Kassen einschalten
+state-check-network = Netzwerk prüfen
 state-waiting-detail = Verkauf möglich. Für Details tippen.
 state-alone = Offline seit { $since }. Verkauf ist möglich.
 state-alone-detail = { $count ->

@@ -363,6 +363,7 @@ state-catching-up = Syncing
 state-partial = { $reachable } of { $lanes } registers connected
 state-waiting = Switch on { $names }
 state-waiting-many = Switch on { $count } registers
+state-check-network = Check the network
 state-waiting-detail = Keep selling. Tap for details.
 state-alone = Offline since { $since }. You can keep selling.
 state-alone-detail = { $count ->

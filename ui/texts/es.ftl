@@ -354,6 +354,7 @@ state-catching-up = Sincronizando
 state-partial = { $reachable } de { $lanes } cajas
 state-waiting = Encienda { $names }
 state-waiting-many = Encienda { $count } cajas
+state-check-network = Revise la red
 state-waiting-detail = Puede vender. Toque para ver más.
 state-alone = Sin conexión desde { $since }. Puede vender.
 state-alone-detail = { $count ->

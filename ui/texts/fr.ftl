@@ -354,6 +354,7 @@ state-catching-up = Synchronisation
 state-partial = { $reachable } caisses sur { $lanes }
 state-waiting = Allumez { $names }
 state-waiting-many = Allumez { $count } caisses
+state-check-network = Vérifiez le réseau
 state-waiting-detail = Vente possible. Touchez pour les détails.
 state-alone = Hors ligne depuis { $since }. Vente possible.
 state-alone-detail = { $count ->

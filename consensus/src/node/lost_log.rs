@@ -172,6 +172,7 @@ impl Consensus {
                 // The state that lists the node ids may be lost too.
                 to: 0,
                 leads_quorum: false,
+                lineage: inner.liveness.gate.provisional_lineage(),
                 ask: RaftRequest::Readmit(self.newest_epoch()),
             });
 

@@ -124,12 +124,10 @@ enum Step {
     Ask {
         is_answered: bool,
     },
-    /// The lane asks its peers to waive their claims.
-    AskPeers {
-        is_answered: bool,
-    },
+    /// The only voter takes its vote into an epoch after those of its peers.
+    Reunite,
     BeginEpoch,
-    /// A manager continues without the other lanes.
+    /// The lane continues without the other lanes, at opening or on a manager's decision.
     Continue,
 }
 
@@ -147,9 +145,7 @@ enum Bug {
     DepositRecordedAfterResponse,
     StaleDepositAccepted,
     VoteClaimedTwice,
-    ClaimedVoteWaived,
-    WaivedVoteClaimed,
-    ReclaimedFromSomePeers,
+    ReunionWithoutVote,
     NoJointConsensus,
     SharesNotRestored,
     JournalsNotReplayed,
@@ -459,8 +455,7 @@ impl Store {
             }
             Phase::Downloaded(closing) => {
                 lane.phase = Phase::Open;
-                let may_claim = log.index <= closing.index
-                    && (promises.claim(closing.index) || self.is(Bug::WaivedVoteClaimed));
+                let may_claim = log.index <= closing.index;
                 may_claim.then(|| Request::Claim(closing.index, epoch_after(closing, at)))
             }
             Phase::Off | Phase::Closing | Phase::Claimed(_) => None,
@@ -505,7 +500,7 @@ impl Store {
             (_, Request::Report(index))
                 if lane.promises.deposited.is_some() && record.returns_vote(index) =>
             {
-                lane.promises.take_back();
+                lane.promises.deposited = None;
             }
             (Phase::Open, _) if lane.promises.deposited.is_none() => {
                 let offer = closing.filter(|closing| {
@@ -520,28 +515,20 @@ impl Store {
         Some(())
     }
 
-    /// If the requests are not answered, the last peer does not receive its request.
-    fn ask_peers(&self, state: &mut State, at: usize, is_answered: bool) -> Option<()> {
-        let index = state.lanes[at].promises.deposited?;
-        let present = state.reachable(at);
-        if present != ALL && !self.is(Bug::ReclaimedFromSomePeers) {
+    fn reunite(&self, state: &mut State, at: usize) -> Option<()> {
+        let newest = state.lanes.iter().map(|lane| lane.promises.newest).max()?;
+        let is_provisional =
+            |lane: &Lane| Epoch::of(lane.log.index) == newest && lane.log.books.missing != 0;
+        let log = state.lanes[at].log;
+        let holds_vote = log.voters == [1 << at; 2] && self.leads(state, at);
+        let may_reunite = (holds_vote || self.is(Bug::ReunionWithoutVote))
+            && log.replay.is_none()
+            && log.books.missing == 0;
+        if !may_reunite || newest.base() <= log.index || !state.lanes.iter().any(is_provisional) {
             return None;
         }
-        let peers = LANES
-            .into_iter()
-            .filter(|peer| *peer != at && has(present, *peer));
-        let mut has_consent = true;
-        for peer in peers.take(1 + usize::from(is_answered)) {
-            let promises = &mut state.lanes[peer].promises;
-            has_consent &=
-                promises.waive(index, promises.newest) || self.is(Bug::ClaimedVoteWaived);
-        }
-        if !is_answered {
-            return take_one(&mut state.left.faults);
-        }
-        if has_consent {
-            state.lanes[at].promises.take_back();
-        }
+
+        self.begin_epoch(&mut state.lanes[at], at, newest.next(at as u32 + 1), None);
         Some(())
     }
 
@@ -607,7 +594,7 @@ impl Store {
                 state.lanes[at].has_spent = true;
             }
             Step::Ask { is_answered } => self.ask(state, at, is_answered)?,
-            Step::AskPeers { is_answered } => self.ask_peers(state, at, is_answered)?,
+            Step::Reunite => self.reunite(state, at)?,
             Step::BeginEpoch => {
                 let Phase::Claimed(closing) = state.lanes[at].phase else {
                     return None;
@@ -639,15 +626,11 @@ impl Store {
         add(may_fail, Step::PowerCut);
         let is_claiming = matches!(phase, Phase::Claimed(_));
         let may_ask = !is_claiming && *phase != Phase::Closing;
-        let may_ask_peers = *phase == Phase::Open && promises.deposited.is_some();
+        add(*phase == Phase::Open, Step::Reunite);
         for is_answered in [true, false] {
             add(
                 may_ask && (is_answered || may_fail),
                 Step::Ask { is_answered },
-            );
-            add(
-                may_ask_peers && (is_answered || may_fail),
-                Step::AskPeers { is_answered },
             );
         }
         if *phase == Phase::Last {
@@ -796,14 +779,7 @@ fn milestones() -> Vec<Property<Store>> {
             && store.any_leader(state, |lane| lane.has_share && is_in_new_epoch(lane))
     });
     add("head office returns the vote", |store, state| {
-        state.witness.1.is_none()
-            && store.any_leader(state, |lane| {
-                lane.promises.waived > 0 && lane.promises.waived + 1 == state.witness.0
-            })
-    });
-    add("the peers return the vote", |store, state| {
-        state.witness.1.is_some()
-            && store.any_leader(state, |lane| lane.promises.waived == state.witness.0)
+        store.start == Start::Night && store.any_leader(state, |lane| !is_in_new_epoch(lane))
     });
     add("three lanes vote in a new epoch", |store, state| {
         store.any_leader(state, |lane| {
@@ -831,10 +807,8 @@ fn milestones() -> Vec<Property<Store>> {
             && store.any_leader(state, |lane| lane.has_share)
     });
     add("the cap ends when all lanes are back", |store, state| {
-        state
-            .lanes
-            .iter()
-            .all(|lane| lane.promises.claimed.is_none())
+        state.witness_record().unclaimed().is_some()
+            && Epoch::of(state.witness.0) == Epoch::FIRST
             && store.any_leader(state, |lane| lane.has_share && is_in_new_epoch(lane))
     });
     all
@@ -879,7 +853,6 @@ fn no_two_lanes_grant_from_one_balance_unless_a_risk_was_accepted() {
     let mut reached = BTreeSet::from_iter(scopes.into_iter().flat_map(check));
     // These scopes are too large to exhaust here, so each search ends at its milestone.
     for (milestone, start, budget) in [
-        ("the peers return the vote", Start::Morning, [0, 0, 0]),
         ("three lanes vote in a new epoch", Start::Morning, [0, 0, 0]),
         ("a new epoch keeps an old share", Start::Evening, [1, 1, 0]),
         (
@@ -919,9 +892,7 @@ fn every_broken_rule_is_caught() {
         ),
         (Bug::StaleDepositAccepted, LastLane, [2, 1, 0], SAFETY),
         (Bug::VoteClaimedTwice, Night, [2, 0, 0], SAFETY),
-        (Bug::ClaimedVoteWaived, Morning, [0, 0, 0], SAFETY),
-        (Bug::WaivedVoteClaimed, Morning, [0, 0, 0], SAFETY),
-        (Bug::ReclaimedFromSomePeers, Night, [2, 0, 0], SAFETY),
+        (Bug::ReunionWithoutVote, Morning, [0, 0, 1], SAFETY),
         (Bug::NoJointConsensus, Day, [0, 1, 0], SAFETY),
         (Bug::SharesNotRestored, Evening, [1, 0, 0], SAFETY),
         (Bug::JournalsNotReplayed, NightAfterSale, [1, 0, 0], SAFETY),

@@ -28,6 +28,7 @@ pub use cluster::enrollment::StoreEnrollment;
 pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause};
 pub use cluster::membership::{Departure, DepartureReason, FENCED_INCARNATIONS_KEPT, Incarnation};
 pub use cluster::order::{AppliedOrder, ReplayOrder};
+pub use cluster::opening::Lineage;
 pub use cluster::restoration::Restoration;
 pub use cluster::witness::{Promises, WitnessRecord, WitnessRequest};
 pub use customers::directory::{

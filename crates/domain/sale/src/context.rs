@@ -60,6 +60,8 @@ pub struct Reservations<'a> {
     pub(crate) is_offline: bool,
     /// See [`Reservations::at_accepted_risk`].
     pub(crate) is_risk_accepted: bool,
+    /// See [`Reservations::provisional`].
+    pub(crate) is_provisional: bool,
     /// The employee who accepts the risk for this command.
     pub(crate) risked_by: Option<&'a OverrideReason>,
     /// The amount the lane has risked today, in minor units.

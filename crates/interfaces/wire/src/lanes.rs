@@ -105,11 +105,6 @@ pub enum LaneRequest {
     HqSync(Box<HqSyncReport>),
     /// Asks the leader whether the sender, which has closed, no longer votes and can stop.
     ReleaseVote,
-    /// Asks the peer never to claim the vote that the sender left at head office with the closing record at
-    /// this log index.
-    ReclaimVote {
-        index: u64,
-    },
     Relay(Box<RelayedRequest>),
     /// Offers records of the customer directory.
     Customers(crate::CustomerOffer),
@@ -151,8 +146,10 @@ pub struct ClusterReport {
     pub epoch: Epoch,
     /// The lane numbers of the voters, or `None` if the lane is part of a quorum.
     pub voters: Option<Vec<u32>>,
-    /// Whether the lane left the store's vote at head office and has not been able to take it back.
-    pub is_vote_unconfirmed: bool,
+    /// The lineage of `epoch`.
+    pub lineage: ledger::Lineage,
+    /// The lineage of the epoch that the lane would start, or `None` if it may not start one without a manager.
+    pub candidacy: Option<ledger::Lineage>,
     /// The members that the lane cannot reach directly, by peer id, each with the number of links on the
     /// shortest detour, or `None` if there is no detour.
     pub detours: BTreeMap<String, Option<u8>>,
@@ -201,7 +198,7 @@ pub enum LaneResponse {
     },
     Entries(Vec<Entry>),
     Segment(crate::PackedEntries),
-    /// The answer to [`LaneRequest::ReleaseVote`] or [`LaneRequest::ReclaimVote`].
+    /// The answer to [`LaneRequest::ReleaseVote`].
     Agreed(bool),
     /// The answer to [`LaneRequest::HqSync`], with the responder's health unless it is still starting.
     HqSyncNoted(Option<LaneVitals>),

@@ -125,7 +125,6 @@ fn requests() -> Vec<LaneRequest> {
             age_ms: Some(250),
         })),
         LaneRequest::ReleaseVote,
-        LaneRequest::ReclaimVote { index: 90_000 },
         LaneRequest::Relay(Box::new(relayed())),
         LaneRequest::Vitals,
         LaneRequest::Segment {
@@ -154,7 +153,8 @@ fn cluster_report() -> wire::ClusterReport {
     wire::ClusterReport {
         epoch: epoch(),
         voters: Some(vec![2]),
-        is_vote_unconfirmed: true,
+        lineage: ledger::Lineage::default().forked_at(90_000),
+        candidacy: None,
         detours: [("12D3KooX".to_owned(), Some(2))].into(),
     }
 }

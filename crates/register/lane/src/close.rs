@@ -1,14 +1,17 @@
 //! Clean shutdown of a lane. It returns its reservations, gets its last entries committed and gives up its
 //! vote, so that the lanes that stay open are a working store. The last lane leaves its vote at head office.
+//! The leader does the same at End of day, because many stores then switch their registers off at the wall.
 
 use std::time::Duration;
 
 use consensus::{RaftStatus, VoteRelease};
 use futures::future::BoxFuture;
-use ledger::LaneRecord;
+use ledger::{LaneRecord, StoreView};
 use providers::{PeerId, StreamClass, timeout};
+use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
+use crate::head_office::HqSync;
 use crate::{Core, Lane};
 
 /// How long a closing lane waits for its register to finish.
@@ -25,6 +28,10 @@ const SUCCESSOR_TIMEOUT: Duration = Duration::from_secs(5);
 const LINGER: Duration = Duration::from_millis(200);
 /// How long the last lane may take to upload the rest of the journals.
 const UPLOAD_TIMEOUT: Duration = Duration::from_secs(8);
+/// How long nothing must have been committed after End of day before the vote is left at head office.
+const QUIET_PERIOD: Duration = Duration::from_millis(500);
+/// The delay before the next attempt to leave the vote, if head office could not be reached.
+const DEPOSIT_RETRY_DELAY: Duration = Duration::from_secs(15);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -46,6 +53,10 @@ impl Lane {
             shared.closing.send_replace(true);
             if let Some(recorder) = &core.flight {
                 recorder.record(recording::FlightEvent::Closed);
+            }
+            // A vote that was left at End of day stays at head office, unless this lane can take it back now.
+            if core.consensus.is_frozen() {
+                core.reclaim_vote().await;
             }
             // No vote is claimed from now on, and a claim in progress is completed first.
             let claim = core.custody.transfer.write();
@@ -81,8 +92,8 @@ impl Lane {
         let mut register = shared.register.state.clone();
         let finished = async { while register.changed().await.is_ok() {} };
         timeout(core.clock.as_ref(), FINISH_TIMEOUT, finished).await;
-        // Without a working disk, the lane cannot announce that it has closed.
-        if register.borrow().stopped.is_some() {
+        // Without a working disk or its vote, the lane cannot announce that it has closed.
+        if register.borrow().stopped.is_some() || core.consensus.is_frozen() {
             return Exit::Unconfirmed;
         }
         let last = core.journal.head(core.identity.lane).next_seq - 1;
@@ -92,6 +103,9 @@ impl Lane {
             return exit;
         }
         // The closing record covers whatever is unfinished, so the only voter can still leave its vote.
+        if !core.can_lead_alone(&core.raft_status()) {
+            return Exit::Unconfirmed;
+        }
         let frozen = core.consensus.freeze_as_only_voter();
         match timeout(core.clock.as_ref(), QUORUM_TIMEOUT, frozen).await {
             Some(true) => Exit::Last,
@@ -109,15 +123,67 @@ impl Lane {
         if exit != Exit::Last || core.raft_status().members.len() < 2 {
             return;
         }
-        let may_deposit = is_uploaded && !failpoints::is("vote-not-deposited");
-        if may_deposit && matches!(core.deposit_vote().await, Ok(true)) {
+        *core.custody.transfer.write().await = true;
+        if is_uploaded && matches!(core.deposit_vote().await, Ok(true)) {
             tracing::info!("left the store's vote at head office: any register can open next");
         } else {
-            tracing::warn!(
-                "this register keeps the store's vote: switch it on when the store opens"
+            tracing::info!(
+                "this register keeps the store's vote: until it opens, the others work at a capped risk"
             );
         }
     }
+}
+
+/// Leaves the vote at head office whenever the store is at rest after End of day. The next proposal takes it back.
+pub async fn hand_over_at_end_of_day(core: Core, hq_sync: watch::Receiver<Option<HqSync>>) {
+    let mut applied = core.consensus.watch_applied_index();
+    while applied.changed().await.is_ok() {
+        core.clock.sleep(QUIET_PERIOD).await;
+
+        let Some(hq_sync) = hq_sync.borrow().clone() else {
+            continue;
+        };
+        let index = *applied.borrow();
+        if applied.has_changed().unwrap_or(true) || !holds_idle_vote(&core) {
+            continue;
+        }
+        if !hq_sync.flush(UPLOAD_TIMEOUT).await {
+            core.clock.sleep(DEPOSIT_RETRY_DELAY).await;
+            applied.mark_changed();
+            continue;
+        }
+
+        let is_closing = core.custody.transfer.write().await;
+        if *is_closing || !holds_idle_vote(&core) || !core.consensus.freeze_as_only_voter().await {
+            continue;
+        }
+
+        // Head office must hold every entry that the closing record names.
+        let is_uploaded = *applied.borrow() == index;
+        if is_uploaded && matches!(core.deposit_vote().await, Ok(true)) {
+            tracing::info!(
+                "left the store's vote at head office: the registers can be switched off"
+            );
+        } else if core.custody.promises().deposited.is_none() {
+            core.consensus.thaw();
+        }
+    }
+}
+
+/// Whether this lane is the only voter of a store that has closed its day.
+fn holds_idle_vote(core: &Core) -> bool {
+    let raft = core.raft_status();
+    if !core.can_lead_alone(&raft)
+        || raft.learners.is_empty()
+        || core.consensus.lineage().is_provisional()
+    {
+        return false;
+    }
+
+    let is_over = core
+        .state
+        .read(|tables| StoreView::new(tables).is_day_over());
+    matches!(is_over, Ok(Ok(true)))
 }
 
 async fn wait_for_release(core: &Core) -> Exit {
@@ -126,8 +192,7 @@ async fn wait_for_release(core: &Core) -> Exit {
     loop {
         let raft = core.raft_status();
         let now = core.clock.monotonic_time();
-        let holds_vote = core.can_lead_alone(&raft) && core.custody.promises().deposited.is_none();
-        if raft.has_quorum || holds_vote {
+        if raft.has_quorum || core.can_lead_alone(&raft) {
             worked_at = now;
         } else if now.saturating_sub(worked_at) >= QUORUM_TIMEOUT {
             return Exit::Unconfirmed;

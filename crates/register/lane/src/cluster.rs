@@ -9,6 +9,7 @@ pub mod invitation;
 pub mod join;
 pub mod members;
 pub mod peer_order;
+pub mod opening;
 pub mod propose;
 pub mod relay;
 pub mod replay;
@@ -131,6 +132,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         office_access: Arc::default(),
     };
     core.refresh_head_office();
+    opening::note_start(&core)?;
     Ok(Participant {
         core,
         started,
@@ -310,6 +312,7 @@ fn start_custody(
     tasks: &mut Tasks,
 ) {
     let core = || core.clone();
+    tasks.spawn(opening::run(core(), fault.clone()));
     let custodian = Custodian {
         core: core(),
         fault,

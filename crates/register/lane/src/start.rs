@@ -183,6 +183,10 @@ impl Lane {
             hq_sync: hq_sync.clone(),
         };
         tasks.spawn(backfill.run());
+        tasks.spawn(crate::close::hand_over_at_end_of_day(
+            core.clone(),
+            hq_sync.clone(),
+        ));
         crate::backups::start(&core, &fault, &mut tasks);
         let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);
         crate::clock::wait_for_witnesses(&core).await;

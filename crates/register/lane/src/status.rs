@@ -550,13 +550,17 @@ fn absence_warnings(
         let unreachable = names(&|lane| is_alone && !lane.reachable && !lane.switched_off);
         (missing.map(|names| membership::Missing { names }.localize(language)))
             .or(unreachable.map(|names| membership::Unreachable { names }.localize(language)))
-    } else if custody.is_vote_unconfirmed {
-        Some(membership::VOTE_UNCONFIRMED.localize(language).to_owned())
+    } else if waiting_for.is_empty() && custody.is_claiming {
+        Some(membership::DOWNLOADING.localize(language).to_owned())
     } else {
         // This lane may never have heard of a register that joined while it was switched off.
         let names = names(&|lane| waiting_for.contains(&lane.number))
             .or(waiting_for.first().map(|number| format!("#{number}")));
-        names.map(|names| membership::SwitchOn { names }.localize(language))
+        if matches!(mode, Mode::Offline { .. }) {
+            names.map(|names| membership::CheckNetwork { names }.localize(language))
+        } else {
+            names.map(|names| membership::SwitchOn { names }.localize(language))
+        }
     };
     warning.into_iter().collect()
 }

@@ -75,7 +75,8 @@ impl WarningSources {
     fn unknown_peers(&self) -> Option<String> {
         let core = &self.core;
         let is_stranded = !core.address_book.unknown_peers().is_empty()
-            && !core.custody.status.borrow().waiting_for.is_empty()
+            && (core.consensus.lineage().is_provisional()
+                || !core.custody.status.borrow().waiting_for.is_empty())
             && !(core.address_book.members().iter()).any(|peer| core.custody.has_answered(peer));
         is_stranded.then(|| {
             let rejoin = i18n::membership::REJOIN.localize(core.locale());

@@ -23,6 +23,8 @@ impl Rules<'_, '_> {
         entry: &Entry,
         event: &Event,
     ) -> Result<(), TableError> {
+        self.track_end_of_day(entry.lane, event)?;
+
         let (day, cashier) = self.track_business_day(entry.lane, event)?;
         if Tally::counts(event)
             && let Some(day) = day

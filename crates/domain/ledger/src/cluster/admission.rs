@@ -85,6 +85,16 @@ impl Rules<'_, '_> {
             None => {}
         }
 
+        // An absent lane may have given the next number to another machine.
+        if let Some(absent) = StoreView::new(self.tables).absent_since_opening()?.first() {
+            let number = self.lane_number(*absent)?;
+            return refused(format!(
+                "The store opened without register {number}. Switch it on, or retire it if it is gone for good, \
+                 and then use the same code again."
+            ));
+        }
+        self.end_provisional()?;
+
         let used = InvitationRecord {
             used_by: Some(lane),
             ..record

@@ -105,6 +105,13 @@ pub struct ClosingRecord {
 pub enum EpochCause {
     /// The lane claimed the vote that the last lane to close left at head office.
     Handover(ClosingRecord),
+    /// Lanes opened without the store's vote. The epoch is provisional.
+    Opening {
+        founder: LaneId,
+        lineage: crate::Lineage,
+    },
+    /// The lane that holds the store's vote has met lanes that opened without it.
+    Reunion,
     /// A manager chose to continue without the `missing` lanes.
     Manager {
         by: String,
@@ -132,10 +139,10 @@ impl StoreView<'_> {
         Ok(row(self.tables, Table::Meta, MISSING_KEY)?.unwrap_or_default())
     }
 
-    /// Returns the lanes that a manager continued without, and that may have spent balances in an earlier
+    /// Returns the lanes that the store continued without, and that may have spent balances in an earlier
     /// epoch. A lane is listed until it returns, it is retired, or a manager settles its exception.
     pub fn missing_lanes(&self) -> Result<BTreeSet<LaneId>, TableError> {
-        let mut missing = BTreeSet::new();
+        let mut missing = self.absent_since_opening()?;
         for (lane, absence) in self.absences()? {
             if let Some(number) = absence.exception
                 && self.is_exception_open(number)?
@@ -199,6 +206,7 @@ impl Rules<'_, '_> {
 
     pub(crate) fn begin_epoch(&mut self, cause: &EpochCause) -> Result<Outcome, TableError> {
         self.forget_hashes()?;
+        self.end_provisional()?;
 
         match cause {
             // The replay needs to know every lane.
@@ -209,6 +217,10 @@ impl Rules<'_, '_> {
                     }
                 }
             }
+            EpochCause::Opening { founder, lineage } => {
+                self.begin_provisional(*founder, lineage)?
+            }
+            EpochCause::Reunion => {}
             EpochCause::Restore(restoration) => self.begin_restoration(restoration)?,
             EpochCause::Manager { by, missing } => self.continue_without(missing.clone(), by)?,
         }
@@ -286,8 +298,10 @@ impl Rules<'_, '_> {
             return Ok(());
         }
 
-        let exception = if store.missing_lanes()?.contains(&lane) {
-            known.and_then(|known| known.exception)
+        let exception = if let Some(number) = known.and_then(|known| known.exception)
+            && store.is_exception_open(number)?
+        {
+            Some(number)
         } else {
             let number = record.number;
             let name = &record.name;
@@ -305,6 +319,8 @@ impl Rules<'_, '_> {
 
     /// Records that a lane has joined `epoch`. Everything it did in earlier epochs precedes `entry`.
     pub(crate) fn record_rejoin(&mut self, entry: &Entry, epoch: Epoch) -> Result<(), TableError> {
+        self.join_provisional(entry.lane, epoch)?;
+
         let mut absences = StoreView::new(self.tables).absences()?;
         let known = absences.get(&entry.lane);
         if known.is_some_and(|known| known.epoch > epoch) {

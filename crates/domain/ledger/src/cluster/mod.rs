@@ -5,5 +5,6 @@ pub(crate) mod enrollment;
 pub(crate) mod epochs;
 pub(crate) mod membership;
 pub(crate) mod order;
+pub(crate) mod opening;
 pub(crate) mod restoration;
 pub(crate) mod witness;

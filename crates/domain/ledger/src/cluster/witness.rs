@@ -91,28 +91,14 @@ pub struct Promises {
     pub newest: Epoch,
     /// The index of the closing record with which this lane may have left its vote at head office.
     pub deposited: Option<u64>,
-    /// The index of the last closing record whose vote this lane may have claimed.
-    pub claimed: Option<u64>,
-    /// This lane has promised never to claim a closing record at or before this index.
-    pub waived: u64,
 }
 
 impl Promises {
-    /// Returns the promises of a lane that has lost its own, and may have made any of them in the epoch of
-    /// its applied index.
+    /// Returns the promises of a lane that has lost its own, and may have deposited its vote.
     pub fn assume_all(applied: u64) -> Promises {
-        let newest = Epoch::of(applied);
-        let end = newest.last_index();
-        debug_assert_eq!(
-            Epoch::of(end),
-            newest,
-            "the promises do not extend into a later epoch"
-        );
         Promises {
-            newest,
+            newest: Epoch::of(applied),
             deposited: Some(applied),
-            claimed: Some(end),
-            waived: end,
         }
     }
 
@@ -121,32 +107,5 @@ impl Promises {
         self.newest = self.newest.max(epoch);
         let newest = self.newest;
         self.deposited.take_if(|index| Epoch::of(*index) < newest);
-    }
-
-    /// Takes the deposited vote back, and returns whether there was one. Head office may still offer the vote,
-    /// so this lane also gives up its own right to claim it.
-    pub fn take_back(&mut self) -> bool {
-        self.waived = self.waived.max(self.deposited.unwrap_or(0));
-        self.deposited.take().is_some()
-    }
-
-    /// Records that this lane is about to claim the closing record at `index`. Returns `false` if it has
-    /// promised not to.
-    pub fn claim(&mut self, index: u64) -> bool {
-        let may_claim = self.waived < index;
-        if may_claim {
-            self.claimed = self.claimed.max(Some(index));
-        }
-        may_claim
-    }
-
-    /// Promises never to claim the closing record at `index`. Returns `false` if this lane may already have
-    /// claimed it, or knows that its epoch has ended.
-    pub fn waive(&mut self, index: u64, newest: Epoch) -> bool {
-        let is_taken = self.claimed >= Some(index) || newest > Epoch::of(index);
-        if !is_taken {
-            self.waived = self.waived.max(index);
-        }
-        !is_taken
     }
 }

@@ -48,7 +48,7 @@ pub enum Fact {
     Salvaged { entry: Entry },
     /// A decision that was made at this lane, or by the store while this lane was the leader.
     Decided(crate::Decision),
-    /// The lane has joined `epoch`, which a manager started without it.
+    /// The lane has joined `epoch`, which was started without it.
     Rejoined { epoch: crate::Epoch },
     /// The lane will never draw on these shares again.
     SharesReturned { shares: Vec<ShareId> },

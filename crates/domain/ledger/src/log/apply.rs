@@ -295,6 +295,7 @@ impl Rules<'_, '_> {
 
                 match body.fact {
                     Fact::LaneStarted { supports, .. } => {
+                        self.resume_trading(entry.lane)?;
                         lane.closed = false;
                         lane.supports = supports;
                         self.put_row(Table::Lane, &lane.lane.0, lane)?;

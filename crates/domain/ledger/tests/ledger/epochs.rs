@@ -276,6 +276,40 @@ fn an_automatic_repair_is_not_attributed_to_a_manager() {
 }
 
 #[test]
+fn an_opening_is_provisional_until_every_member_or_the_vote_is_back() {
+    for has_vote in [false, true] {
+        let mut store = TestStore::with_lanes("abc");
+        let lineage = ledger::Lineage::default().forked_at(7);
+        let epoch = store.begin_epoch(EpochCause::Opening {
+            founder: lane('a'),
+            lineage: lineage.clone(),
+        });
+        store.finish_replay(&[]);
+
+        let mut b = Journal::for_lane('b');
+        store.ingest_fact(
+            &mut b,
+            Fact::Rejoined {
+                epoch: Epoch::FIRST,
+            },
+        );
+        assert_eq!(store.missing(), lanes("bc"));
+        store.ingest_fact(&mut b, Fact::Rejoined { epoch });
+        assert_eq!(store.missing(), lanes("c"));
+        assert_eq!(store.view().lineage().unwrap(), lineage);
+
+        if has_vote {
+            store.begin_epoch(EpochCause::Reunion);
+        } else {
+            store.ingest_fact(&mut Journal::for_lane('c'), Fact::Rejoined { epoch });
+        }
+        assert_eq!(store.missing(), lanes(""));
+        assert!(!store.view().lineage().unwrap().is_provisional());
+        assert_eq!(store.exceptions(), []);
+    }
+}
+
+#[test]
 fn a_lane_is_missing_until_it_rejoins_is_retired_or_is_settled() {
     let mut store = TestStore::with_lanes("abcd");
     store.apply(&transfer(Some(1000)));

@@ -83,23 +83,6 @@ fn a_vote_is_returned_only_if_nothing_has_happened_since_the_deposit() {
 }
 
 #[test]
-fn a_lane_never_both_claims_and_waives_a_vote() {
-    let first = Epoch::FIRST;
-    let second = Epoch::FIRST.next(2);
-    let mut promises = Promises::default();
-    assert!(promises.waive(5, first) && !promises.claim(5) && promises.waive(5, first));
-    assert!(promises.claim(8) && !promises.waive(8, first) && promises.claim(8));
-    assert!(!promises.waive(9, second));
-
-    promises.deposited = Some(12);
-    assert!(promises.take_back() && !promises.take_back() && !promises.claim(12));
-
-    let mut lost = Promises::assume_all(5);
-    assert!(!lost.claim(9) && !lost.waive(9, first));
-    assert!(lost.claim(second.base() + 1));
-}
-
-#[test]
 fn a_deposit_from_an_ended_epoch_is_dropped() {
     let mut promises = Promises::default();
     let second = Epoch::FIRST.next(2);

@@ -25,6 +25,7 @@ impl<'a> Reservations<'a> {
         shares: None,
         is_offline: false,
         is_risk_accepted: false,
+        is_provisional: false,
         risked_by: None,
         risked_minor: 0,
     };
@@ -43,6 +44,15 @@ impl<'a> Reservations<'a> {
     pub fn at_accepted_risk(self, is_risk_accepted: bool) -> Reservations<'a> {
         Reservations {
             is_risk_accepted,
+            ..self
+        }
+    }
+
+    /// Sets whether the store took that risk on its own, at opening. A resource whose offline rule the owner has
+    /// set to `refuse` is then refused.
+    pub fn provisional(self, is_provisional: bool) -> Reservations<'a> {
+        Reservations {
+            is_provisional,
             ..self
         }
     }
@@ -212,12 +222,19 @@ impl Allocation {
 
     /// Counts a resource toward the lane's risk although the store has granted it.
     fn risk_granted(&mut self, demand: Demand, ctx: &Context<'_>) -> Result<(), Refusal> {
+        let settings = ctx.reference.settings();
+        let resource = &demand.reservation.resource;
+        let what = resource.display_name().localize(settings.locale());
+
+        let rule = settings.offline.rules.get(&resource.kind());
+        if ctx.reservations.is_provisional && rule == Some(&OfflineRule::Refuse) {
+            return Err(Refusal::Offline { what });
+        }
+
         let left = self.risk_left(ctx);
         if demand.worth_minor > left {
-            let settings = ctx.reference.settings();
-            let what = demand.reservation.resource.display_name();
             return Err(Refusal::RiskLimit {
-                what: what.localize(settings.locale()),
+                what,
                 left: Money::from_minor(left, settings.currency),
             });
         }
@@ -279,8 +296,7 @@ impl Allocation {
 
         let money = |minor| Money::from_minor(minor, settings.currency);
         let left = self.risk_left(ctx);
-        let is_approved = reservations.risked_by.is_some()
-            || (reservations.is_risk_accepted && reservations.is_offline);
+        let is_approved = reservations.risked_by.is_some();
         let is_allowed =
             rule == OfflineRule::Accept || (rule == OfflineRule::Manager && is_approved);
 

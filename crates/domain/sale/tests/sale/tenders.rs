@@ -245,7 +245,7 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
         (false, true, Manager, "paid paid limit", 400),
         (false, true, Refuse, "paid paid limit", 400),
         (true, false, Manager, "approval approval approval", 0),
-        (true, true, Manager, "paid paid limit", 400),
+        (true, true, Manager, "approval approval approval", 0),
         (true, true, Refuse, "offline offline offline", 0),
     ] {
         let mut lane = Lane::after("in 101 7391 / sell card-25 no G-1 / cash");
@@ -299,8 +299,12 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
 fn returning_to_a_business_day_does_not_renew_its_risk_limit() {
     let mut lane = Lane::after("in 101 7391 / sell card-25 no G-1 / cash");
     lane.reference.settings.offline.risk_max_minor = Some(500);
+    lane.reference
+        .settings
+        .offline
+        .rules
+        .insert(ResourceKind::StoredValue, OfflineRule::Accept);
     lane.is_offline = true;
-    lane.is_risk_accepted = true;
     let today = lane.receipt().day;
     for round in 1..=3 {
         for day in [today, today.next()] {

@@ -3,25 +3,24 @@
 //! The last lane to close is the only voter. It leaves its vote at head office (see [`WitnessRecord`]). The
 //! next morning, one of two things happens:
 //!
-//! - That lane opens and takes its vote back, either from head office or with the consent of every other
-//!   lane. It grants nothing before then, and works at a capped, recorded risk if it cannot.
+//! - That lane opens and takes its vote back. It grants nothing before then.
 //! - Another lane opens first, downloads the journals, claims the vote and starts a new epoch.
 //!
-//! In any other case without a quorum, the lane names the registers to switch on.
+//! If neither is possible, see [`super::opening`]. A lane that loses its quorum during the day names the registers
+//! that it needs.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use consensus::RaftStatus;
-use futures::future::join_all;
 use ledger::{
-    ClosingRecord, Epoch, EpochCause, LaneRecord, Promises, StoreView, WitnessRecord,
+    ClosingRecord, Epoch, EpochCause, LaneRecord, Lineage, Promises, StoreView, WitnessRecord,
     WitnessRequest,
 };
-use providers::{DiskError, PeerId, SharedDisk, StreamClass, timeout};
+use providers::{DiskError, PeerId, SharedDisk, timeout};
 use tokio::sync::watch;
-use wire::{ClusterReport, HelloResponse, LaneRequest, LaneResponse};
+use wire::{ClusterReport, HelloResponse};
 
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::replay;
@@ -32,7 +31,6 @@ use crate::{Core, LaneError};
 
 pub const CUSTODY_FILE: &str = "vote.json";
 const WITNESS_TIMEOUT: Duration = Duration::from_secs(3);
-const PEER_TIMEOUT: Duration = Duration::from_secs(1);
 /// How often the lane's situation is reviewed, with and without a quorum.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(1);
 const URGENT_REVIEW_INTERVAL: Duration = Duration::from_millis(250);
@@ -49,10 +47,26 @@ const STUCK_DELAY: Duration = Duration::from_secs(15);
 pub struct CustodyStatus {
     /// Whether head office has been asked since this process started, successfully or not.
     pub has_asked: bool,
-    /// Whether this lane or a peer left the vote at head office and has not been able to take it back.
-    pub is_vote_unconfirmed: bool,
+    /// Whether this lane needs the vote that it left at head office, and has failed to take it back.
+    pub is_vote_stranded: bool,
+    /// Whether this lane is about to claim the vote at head office, or is downloading the journals for that.
+    pub is_claiming: bool,
+    /// Whether the store is opening, so that a missing quorum is expected within seconds.
+    pub is_opening: bool,
+    /// See [`ClusterReport::candidacy`].
+    pub candidacy: Option<Lineage>,
     /// The numbers of the absent lanes that the store needs in order to commit.
     pub waiting_for: Vec<u32>,
+}
+
+/// What the peers' reports mean for a lane that could start a provisional epoch.
+#[derive(Default)]
+pub struct PeerSurvey {
+    /// A peer is part of a quorum that this lane can join.
+    pub has_working_store: bool,
+    /// A peer lost its quorum while the store was selling.
+    pub has_cut_off_lane: bool,
+    pub has_better_founder: bool,
 }
 
 pub struct Custody {
@@ -107,17 +121,28 @@ impl Custody {
         true
     }
 
-    pub fn take_vote_back(&self) {
-        if self.promise(Promises::take_back) {
-            tracing::info!("took the store's vote back");
-            self.status
-                .send_modify(|status| status.is_vote_unconfirmed = false);
-        }
+    pub fn update_status(&self, change: impl FnOnce(&mut CustodyStatus)) {
+        self.status.send_if_modified(|status| {
+            let before = status.clone();
+            change(status);
+            *status != before
+        });
     }
 
-    /// Handles [`LaneRequest::ReclaimVote`].
-    pub fn waive_claim(&self, index: u64, newest: Epoch) -> bool {
-        self.promise(|promises| promises.waive(index, newest))
+    /// Compares the peers with this lane, whose epoch would have the lineage `own`.
+    pub(crate) fn survey_peers(&self, core: &Core, own: &Lineage) -> PeerSurvey {
+        let me = core.network.local_peer();
+        let newest = core.consensus.newest_epoch();
+
+        let mut survey = PeerSurvey::default();
+        for (peer, (applied, report)) in lock(&self.peers).iter() {
+            match (&report.voters, &report.candidacy) {
+                (None, _) => survey.has_working_store |= report.epoch == newest,
+                (_, None) => survey.has_cut_off_lane |= *applied > 0,
+                (_, Some(theirs)) => survey.has_better_founder |= (theirs, peer) > (own, &me),
+            }
+        }
+        survey
     }
 
     pub fn record_hello(&self, peer: &PeerId, response: Option<&HelloResponse>) {
@@ -208,18 +233,19 @@ impl Core {
             && raft.failed.is_none()
             && !self.consensus.has_lost_log()
             && Epoch::of(raft.applied) >= self.consensus.newest_epoch()
-            && !self.custody.status.borrow().is_vote_unconfirmed
+            && self.custody.promises().deposited.is_none()
     }
 
     /// Returns this lane's part of a hello response.
     pub(crate) fn cluster_report(&self) -> ClusterReport {
         let has_quorum = self.consensus.watch_status().borrow().has_quorum;
         let voters = || voter_numbers(&self.raft_status(), &self.lanes().unwrap_or_default());
-        let has_asked = self.custody.status.borrow().has_asked;
+        let candidacy = self.custody.status.borrow().candidacy.clone();
         ClusterReport {
             epoch: self.consensus.newest_epoch(),
             voters: (!has_quorum).then(voters),
-            is_vote_unconfirmed: has_asked && self.custody.promises().deposited.is_some(),
+            lineage: self.consensus.lineage(),
+            candidacy,
             detours: self.router.detours(&self.address_book.members()),
         }
     }
@@ -231,15 +257,111 @@ impl Core {
         let response = link.witness(self.identity.store, request);
         let record = timeout(self.clock.as_ref(), WITNESS_TIMEOUT, response).await?;
         let record = record.ok()?;
-        self.consensus.observe_epoch(Epoch::of(record.index));
+        // A provisional epoch already counts on others granting, so news of them need not stop it.
+        if !self.consensus.lineage().is_provisional() {
+            self.consensus.observe_epoch(Epoch::of(record.index));
+        }
         lock(&self.custody.witness).clone_from(&record);
         Some(record)
     }
 
-    /// Leaves the store's only vote at head office. Raft must have stopped, and head office must hold every
+    /// Takes back the vote that this lane left at head office, by reporting an index beyond its closing record.
+    pub(crate) async fn reclaim_vote(&self) {
+        let is_closing = self.custody.transfer.read().await;
+        let Some(deposited) = self.custody.promises().deposited else {
+            return;
+        };
+        if *is_closing {
+            return;
+        }
+
+        let index = deposited.max(self.raft_status().last_log) + 1;
+        let voters = vec![self.identity.number];
+        let record = self
+            .ask_witness(WitnessRequest::Report { index, voters })
+            .await;
+
+        let is_returned = record.is_some_and(|record| record.returns_vote(index));
+        if is_returned
+            && self
+                .custody
+                .promise(|promises| promises.deposited.take().is_some())
+        {
+            tracing::info!("took the store's vote back");
+            self.consensus.thaw();
+        }
+
+        self.record_newest_epoch();
+        let is_stranded = self.custody.promises().deposited.is_some();
+        self.custody
+            .status
+            .send_modify(|status| status.is_vote_stranded = is_stranded);
+    }
+
+    /// Remembers the newest epoch across restarts. A vote from an earlier epoch is worthless.
+    pub(crate) fn record_newest_epoch(&self) {
+        let newest = self.consensus.newest_epoch();
+        let is_new = self.custody.promise(|promises| {
+            let before = promises.clone();
+            promises.learn(newest);
+            *promises != before
+        });
+
+        if is_new {
+            tracing::info!("the store is now in epoch {newest}");
+            self.custody
+                .status
+                .send_modify(|status| status.is_vote_stranded = false);
+        }
+    }
+
+    /// Returns the numbers of the voters, according to whoever knows most.
+    fn latest_voters(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {
+        let newest = self.consensus.newest_epoch();
+        let witness = lock(&self.custody.witness).clone();
+        let peers = lock(&self.custody.peers).clone();
+
+        let reported = peers
+            .into_values()
+            .filter_map(|(applied, peer)| Some((applied, peer.voters?)));
+        let known = reported.chain([
+            (newest.base(), vec![newest.founder()]),
+            (witness.index, witness.voters),
+            (raft.applied, voter_numbers(raft, lanes)),
+        ]);
+        let current = known.filter(|(index, _)| Epoch::of(*index) == newest);
+        current
+            .max_by_key(|(index, _)| *index)
+            .unwrap_or_default()
+            .1
+    }
+
+    fn is_present(&self, number: u32, lanes: &[LaneRecord]) -> bool {
+        number == self.identity.number
+            || lanes
+                .iter()
+                .any(|lane| lane.number == number && self.can_reach(lane))
+    }
+
+    /// Whether enough voters are present to elect a leader.
+    pub(crate) fn reaches_majority(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> bool {
+        let voters = self.latest_voters(raft, lanes);
+        let present = voters
+            .iter()
+            .filter(|voter| self.is_present(**voter, lanes));
+        2 * present.count() > voters.len()
+    }
+
+    /// Leaves the store's only vote at head office. Raft must be frozen, and head office must hold every
     /// entry that this lane has applied.
     pub(crate) async fn deposit_vote(&self) -> Result<bool, LaneError> {
-        *self.custody.transfer.write().await = true;
+        let lineage = self
+            .state
+            .read(|tables| StoreView::new(tables).lineage())??;
+        if lineage.is_provisional() || failpoints::is("vote-not-deposited") {
+            return Ok(false);
+        }
+
         let read =
             |index, tables: &dyn ledger::Tables| StoreView::new(tables).closing_record(index);
         let record = self.state.read_with_index(read)??;
@@ -279,12 +401,18 @@ impl Custodian {
         let mut reported = None;
         let mut reported_at = Duration::ZERO;
         let mut rounds_without_quorum = 0_u32;
+        let mut is_wanted = core.consensus.watch_vote_wanted();
         loop {
             let raft = core.raft_status();
             let now = core.clock.monotonic_time();
             let peers = core.address_book.members();
             let hq = core.hq.enrollment();
-            let group = Some((Epoch::of(raft.applied), raft.voters.clone(), hq.clone()));
+            let group = Some((
+                Epoch::of(raft.applied),
+                core.consensus.lineage(),
+                raft.voters.clone(),
+                hq.clone(),
+            ));
             let is_absent = |peer: &PeerId| {
                 *peer != core.network.local_peer() && !lock(&core.custody.peers).contains_key(peer)
             };
@@ -297,8 +425,15 @@ impl Custodian {
             } else {
                 rounds_without_quorum + 1
             };
-            let has_others = raft.members.len() > 1 || core.custody.promises().deposited.is_some();
-            if is_due && has_others && hq.is_some() && self.fault.borrow().is_none() {
+            let is_member = self.fault.borrow().is_none();
+            let is_resting = !*is_wanted.borrow_and_update()
+                && core.consensus.is_frozen()
+                && core.consensus.outranked_epoch().is_none();
+            if core.custody.promises().deposited.is_some() {
+                if is_member && !is_resting && !raft.members.is_empty() {
+                    core.reclaim_vote().await;
+                }
+            } else if is_due && is_member && raft.members.len() > 1 && hq.is_some() {
                 match self.consult_once(&raft, rounds_without_quorum).await {
                     Ok(true) => {
                         reported = group;
@@ -307,6 +442,11 @@ impl Custodian {
                     Ok(false) => {}
                     Err(error) => tracing::warn!(%error, "failed to take over the store's vote"),
                 }
+            }
+            // By the third round, the lane has had its turn to claim.
+            if !(1..=2).contains(&rounds_without_quorum) {
+                core.custody
+                    .update_status(|status| status.is_claiming = false);
             }
             // The Raft status is empty for a moment after startup.
             if !raft.members.is_empty() {
@@ -319,18 +459,20 @@ impl Custodian {
                 _ => 3 * REVIEW_INTERVAL,
             };
             rounds_without_quorum *= u32::from(!raft.members.is_empty());
-            core.clock.sleep(pause).await;
+            timeout(core.clock.as_ref(), pause, is_wanted.changed()).await;
         }
     }
 
     /// Returns whether head office responded.
     async fn consult_once(&self, raft: &RaftStatus, rounds: u32) -> Result<bool, LaneError> {
         let core = &self.core;
-        if let Some(index) = core.custody.promises().deposited {
-            return Ok(self
-                .reclaim_from_witness(index.max(raft.last_log) + 1)
-                .await);
+        let lineage = core
+            .state
+            .read(|tables| StoreView::new(tables).lineage())??;
+        if lineage.is_provisional() || core.consensus.lineage().is_provisional() {
+            return self.confirm_opening(raft, &lineage).await;
         }
+
         let index = raft.applied;
         let voters = voter_numbers(raft, &core.lanes()?);
         let Some(record) = core
@@ -346,6 +488,9 @@ impl Custodian {
         let is_freshest =
             (lock(&core.custody.peers).values()).all(|(applied, _)| *applied <= index);
         let may_claim = rounds > if is_freshest { 1 } else { 2 };
+        let is_claiming = rounds > 0 && record.unclaimed().is_some();
+        core.custody
+            .update_status(|status| status.is_claiming = is_claiming);
         if may_claim && let Some(closing) = record.unclaimed() {
             self.claim(closing, latest.next(me)).await?;
         } else if let Some(closing) = record.claimed_for(latest)
@@ -357,24 +502,46 @@ impl Custodian {
         Ok(true)
     }
 
-    /// Takes the vote back by reporting `index`, which is beyond the closing record.
-    async fn reclaim_from_witness(&self, index: u64) -> bool {
+    /// Ends a provisional epoch by claiming the vote, if nobody else has since the store closed. Head office is
+    /// never told of the provisional epoch itself, because that would stop lanes that do hold the vote.
+    async fn confirm_opening(
+        &self,
+        raft: &RaftStatus,
+        lineage: &Lineage,
+    ) -> Result<bool, LaneError> {
         let core = &self.core;
-        let is_closing = core.custody.transfer.read().await;
-        if *is_closing {
-            return false;
+        let query = WitnessRequest::Report {
+            index: 0,
+            voters: Vec::new(),
+        };
+        let Some(record) = core.ask_witness(query).await else {
+            return Ok(false);
+        };
+        let Some(closing) = record.unclaimed() else {
+            return Ok(true);
+        };
+        if !raft.is_leader || !lineage.follows_directly(closing.index) {
+            return Ok(true);
         }
-        let voters = vec![core.identity.number];
-        let report = WitnessRequest::Report { index, voters };
-        let record = core.ask_witness(report).await;
-        if record
-            .as_ref()
-            .is_some_and(|record| record.returns_vote(index))
-        {
-            core.custody.take_vote_back();
+
+        let is_closing = core.custody.transfer.write().await;
+        let is_current = Epoch::of(raft.applied) == core.consensus.newest_epoch();
+        if *is_closing || !is_current || !core.consensus.freeze_as_only_voter().await {
+            return Ok(false);
         }
-        self.record_newest_epoch();
-        record.is_some()
+
+        let epoch = core.next_epoch();
+        let index = closing.index;
+        let claimed = core
+            .ask_witness(WitnessRequest::Claim { index, epoch })
+            .await;
+        let begun = if claimed.is_some_and(|record| record.claimed_for(epoch) == Some(closing)) {
+            replay::begin_epoch(core, epoch, EpochCause::Reunion).await
+        } else {
+            Ok(())
+        };
+        core.consensus.thaw();
+        begun.map(|()| true)
     }
 
     /// Downloads the journals that `closing` names, claims its vote and starts `epoch`.
@@ -386,16 +553,14 @@ impl Custodian {
         let is_eligible = closing.members.contains(&me)
             && core.lanes()?.iter().any(|lane| lane.lane == me)
             && !has_foreign_entries(&core.journal, me, own_head)?
-            && applied() <= closing.index
-            && core.custody.promises().waived < closing.index;
+            && applied() <= closing.index;
         if !is_eligible || !replay::fetch_closing_journals(core, closing).await? {
             return Ok(());
         }
         let is_closing = core.custody.transfer.write().await;
         let index = closing.index;
-        let may_claim = |promises: &mut Promises| promises.claim(index);
         let is_outdated = || applied() > index || core.consensus.newest_epoch() > epoch;
-        if *is_closing || is_outdated() || !core.custody.promise(may_claim) {
+        if *is_closing || is_outdated() {
             return Ok(());
         }
         let record = core
@@ -409,100 +574,43 @@ impl Custodian {
         Ok(())
     }
 
-    /// Remembers the newest epoch across restarts. A vote from an earlier epoch is worthless.
-    fn record_newest_epoch(&self) {
-        let custody = &self.core.custody;
-        let newest = self.core.consensus.newest_epoch();
-        let is_new = custody.promise(|promises| {
-            let before = promises.clone();
-            promises.learn(newest);
-            *promises != before
-        });
-        if is_new {
-            tracing::info!("the store is now in epoch {newest}");
-            custody
-                .status
-                .send_modify(|status| status.is_vote_unconfirmed = false);
-        }
-    }
-
     /// Keeps [`CustodyStatus`] up to date.
     pub async fn watch(self) {
         let core = &self.core;
         let mut worked_at = core.clock.monotonic_time();
         let mut outdated_since = None;
         loop {
-            self.record_newest_epoch();
+            core.record_newest_epoch();
             if self.fault.borrow().is_none() {
                 outdated_since = replace_outdated_voter(core, outdated_since).await;
             }
             let raft = core.raft_status();
             let now = core.clock.monotonic_time();
-            let mut is_unconfirmed = false;
+            let status = core.custody.status.borrow().clone();
             let mut waiting_for = Vec::new();
             if raft.has_quorum || core.custody.transfer.try_read().is_err() {
                 worked_at = now;
-            } else if let Ok(lanes) = core.lanes() {
-                self.reclaim_from_peers(&lanes).await;
-                is_unconfirmed = core.cluster_report().is_vote_unconfirmed
-                    || (lock(&core.custody.peers).values()).any(|(_, peer)| {
-                        peer.is_vote_unconfirmed && peer.epoch >= core.consensus.newest_epoch()
-                    });
+            } else if !status.is_opening
+                && !status.is_claiming
+                && let Ok(lanes) = core.lanes()
+            {
                 let stuck_for = now.saturating_sub(worked_at);
                 if stuck_for >= WAITING_DELAY {
-                    waiting_for = self.absent_voters(&raft, &lanes, is_unconfirmed);
+                    waiting_for = self.absent_voters(&raft, &lanes, false);
                 }
                 if stuck_for >= STUCK_DELAY && waiting_for.is_empty() {
                     waiting_for = self.absent_voters(&raft, &lanes, true);
                     self.repeat_interrupted_epoch(&raft, &lanes).await;
                 }
             }
-            core.custody.status.send_if_modified(|status| {
-                let before = status.clone();
-                status.is_vote_unconfirmed = is_unconfirmed;
-                status.waiting_for = waiting_for;
-                *status != before
-            });
+            core.custody
+                .update_status(|status| status.waiting_for = waiting_for);
             let pause = if raft.has_quorum {
                 REVIEW_INTERVAL
             } else {
                 URGENT_REVIEW_INTERVAL
             };
             core.clock.sleep(pause).await;
-        }
-    }
-
-    /// Takes the vote back without head office, if every other lane promises never to claim it.
-    async fn reclaim_from_peers(&self, lanes: &[LaneRecord]) {
-        let core = &self.core;
-        let Some(index) = core.custody.promises().deposited else {
-            return;
-        };
-        let Ok(is_closing) = core.custody.transfer.try_read() else {
-            return;
-        };
-        if *is_closing {
-            return;
-        }
-        let others = lanes
-            .iter()
-            .filter(|lane| lane.is_member() && lane.lane != core.identity.lane);
-        let (present, absent): (Vec<_>, Vec<_>) = others.partition(|lane| core.can_reach(lane));
-        if !absent.is_empty() {
-            return;
-        }
-        let requests = present.iter().map(|lane| async move {
-            let peer = PeerId(lane.peer.clone());
-            let request = LaneRequest::ReclaimVote { index };
-            let response = core
-                .rpc
-                .call(&peer, StreamClass::Control, request, PEER_TIMEOUT);
-            matches!(response.await, Ok(LaneResponse::Agreed(true)))
-        });
-        let has_consent = join_all(requests).await.into_iter().all(|agreed| agreed);
-        if has_consent {
-            failpoints::sometimes!("a lane takes its vote back from its peers");
-            core.custody.take_vote_back();
         }
     }
 
@@ -540,17 +648,8 @@ impl Custodian {
         {
             return Vec::new();
         }
-        let witness = lock(&core.custody.witness).clone();
-        let known = peers
-            .into_values()
-            .filter_map(|(applied, peer)| Some((applied, peer.voters?)));
-        let known = known.chain([
-            (newest.base(), vec![newest.founder()]),
-            (witness.index, witness.voters),
-            (raft.applied, voter_numbers(raft, lanes)),
-        ]);
-        let mut needed =
-            BTreeSet::from_iter(known.max_by_key(|(index, _)| *index).unwrap_or_default().1);
+
+        let mut needed = BTreeSet::from_iter(core.latest_voters(raft, lanes));
         if needs_all {
             needed.extend(
                 lanes
@@ -559,15 +658,9 @@ impl Custodian {
                     .map(|lane| lane.number),
             );
         }
-        let is_present = |number: &u32| {
-            *number == core.identity.number
-                || lanes
-                    .iter()
-                    .any(|lane| lane.number == *number && core.can_reach(lane))
-        };
         needed
             .into_iter()
-            .filter(|number| *number > 0 && !is_present(number))
+            .filter(|number| *number > 0 && !core.is_present(*number, lanes))
             .collect()
     }
 }

@@ -228,7 +228,14 @@ impl Heartbeat {
             response.as_ref()
         };
         if let Some(member) = member {
-            self.core.consensus.observe_epoch(member.cluster.epoch);
+            let report = &member.cluster;
+            if member.verdict == MembershipVerdict::Member {
+                self.core
+                    .consensus
+                    .meet_epoch(report.epoch, report.lineage.clone());
+            } else {
+                self.core.consensus.observe_epoch(report.epoch);
+            }
         }
         self.core.custody.record_hello(peer, member);
         let detours = member.map(|member| member.cluster.detours.clone());

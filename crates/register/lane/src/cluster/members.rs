@@ -39,18 +39,43 @@ fn memberships(lanes: &[LaneRecord]) -> Memberships {
         .collect()
 }
 
-fn closed_nodes(lanes: &[LaneRecord]) -> BTreeSet<u64> {
-    let closed = lanes.iter().filter(|lane| lane.closed || !lane.is_member());
-    closed.map(|lane| lane.node).collect()
-}
-
 impl Core {
+    /// Returns the nodes that should give up their votes, because they are off or may be switched off at the wall.
+    /// After End of day those are all of them, which leaves the vote with the leader. A leader that then shuts down
+    /// still hands it to a lane that is on.
+    fn closed_nodes(&self, lanes: &[LaneRecord]) -> BTreeSet<u64> {
+        let is_off = |lane: &LaneRecord| lane.closed || !lane.is_member();
+        let is_leaving = lanes
+            .iter()
+            .any(|lane| lane.lane == self.identity.lane && is_off(lane));
+
+        let resting = self.state.read(|tables| {
+            let store = StoreView::new(tables);
+            let is_over = store.is_day_over().unwrap_or(false);
+            let is_resting = |lane: &LaneId| {
+                if is_over {
+                    !is_leaving
+                } else {
+                    store.is_resting(*lane).unwrap_or(false)
+                }
+            };
+            BTreeSet::from_iter(lanes.iter().map(|lane| lane.lane).filter(is_resting))
+        });
+        let resting = resting.unwrap_or_default();
+
+        let closed = lanes
+            .iter()
+            .filter(|lane| is_off(lane) || resting.contains(&lane.lane));
+        closed.map(|lane| lane.node).collect()
+    }
+
     /// Reads the store's lanes and tells consensus right away which of them have closed.
     pub(crate) fn publish_closed_lanes(&self) -> Result<Vec<LaneRecord>, crate::LaneError> {
         let read = |index, tables: &dyn ledger::Tables| (index, StoreView::new(tables).lanes());
         let (index, lanes) = self.state.read_with_index(read)?;
         let lanes = lanes?;
-        self.consensus.set_closed_lanes(index, closed_nodes(&lanes));
+        self.consensus
+            .set_closed_lanes(index, self.closed_nodes(&lanes));
         Ok(lanes)
     }
 }
@@ -174,7 +199,7 @@ impl MembershipTracker {
         if is_new {
             self.core
                 .consensus
-                .set_closed_lanes(applied, closed_nodes(&lanes));
+                .set_closed_lanes(applied, self.core.closed_nodes(&lanes));
             self.apply_lane_list(&lanes);
         }
         // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this

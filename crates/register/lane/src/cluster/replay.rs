@@ -38,6 +38,12 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
         EpochCause::Handover(_) => {
             tracing::info!("starting epoch {epoch} with the vote from head office")
         }
+        EpochCause::Opening { .. } => {
+            tracing::info!("starting epoch {epoch} without the store's vote")
+        }
+        EpochCause::Reunion => {
+            tracing::info!("starting epoch {epoch} for the lanes that opened first")
+        }
         EpochCause::Restore(_) => tracing::warn!("starting epoch {epoch} from a backup"),
         EpochCause::Manager { by, .. } => {
             tracing::warn!("starting epoch {epoch} as decided by {by}")
@@ -48,9 +54,14 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
         collect_orders(core, epoch).await?;
     }
 
+    let lineage = match &cause {
+        EpochCause::Opening { lineage, .. } => lineage.clone(),
+        _ => ledger::Lineage::default(),
+    };
     let proposal = core.proposer.sign(&Proposal::BeginEpoch(cause));
-    core.consensus.begin_epoch(epoch, proposal).await?;
+    core.consensus.begin_epoch(epoch, lineage, proposal).await?;
     core.incarnations.set_founded_epoch(epoch);
+    core.record_newest_epoch();
     Ok(())
 }
 
@@ -348,6 +359,12 @@ async fn review(
     Ok(is_done)
 }
 
+/// Downloads what can be had of these lanes' journals within `limit`.
+pub async fn collect_journals(core: &Core, lanes: &[LaneRecord], limit: Duration) {
+    let download = fetch_journals(core, lanes.iter().map(|lane| lane.lane));
+    timeout(core.clock.as_ref(), limit, download).await;
+}
+
 /// Starts an epoch without the store's vote, unless the store works again by the time that the journals have
 /// been collected. Every other lane counts as missing until it has joined the epoch, because any of them may
 /// get the old vote before it hears of the new epoch.
@@ -362,8 +379,7 @@ pub async fn force_epoch_if(
     is_needed: impl Fn() -> bool,
 ) -> Result<bool, LaneError> {
     let lanes = core.lanes()?;
-    let download = fetch_journals(core, lanes.iter().map(|lane| lane.lane));
-    timeout(core.clock.as_ref(), COLLECT_TIMEOUT, download).await;
+    collect_journals(core, &lanes, COLLECT_TIMEOUT).await;
     let is_closing = core.custody.transfer.write().await;
     if *is_closing || !is_needed() {
         return Ok(false);
@@ -374,7 +390,7 @@ pub async fn force_epoch_if(
         by: by.to_owned(),
         missing: others.map(|lane| lane.lane).collect(),
     };
-    let epoch = core.consensus.newest_epoch().next(core.identity.number);
+    let epoch = core.next_epoch();
     begin_epoch(core, epoch, cause).await.map(|()| true)
 }
 

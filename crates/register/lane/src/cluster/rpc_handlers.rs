@@ -318,10 +318,6 @@ impl RpcHandlers {
             LaneRequest::Backups(call) => Box::pin(self.backups(lane, &call)).await,
             LaneRequest::Recording(day) => Box::pin(self.recording(&day)).await,
             LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
-            LaneRequest::ReclaimVote { index } => {
-                let newest = self.core.consensus.newest_epoch();
-                LaneResponse::Agreed(self.core.custody.waive_claim(index, newest))
-            }
             LaneRequest::Join(_)
             | LaneRequest::Hello(_)
             | LaneRequest::Relay(_)

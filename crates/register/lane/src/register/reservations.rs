@@ -46,7 +46,7 @@ fn is_sole_leader(raft: &RaftStatus) -> bool {
 impl Core {
     /// Whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.
     pub(crate) fn is_offline(&self, raft: &RaftStatus) -> bool {
-        !raft.has_quorum && !self.can_lead_alone(raft)
+        !raft.has_quorum && !self.can_lead_alone(raft) && !self.custody.status.borrow().is_opening
     }
 
     /// Returns what a command may spend, given this lane's `shares`.
@@ -56,18 +56,15 @@ impl Core {
         shares: &'a [Share],
         store: &StoreView<'_>,
     ) -> sale::Reservations<'a> {
-        let is_offline = self.is_offline(raft);
-        let is_risk_accepted = if is_offline {
-            self.custody.status.borrow().is_vote_unconfirmed
-        } else {
-            let missing = store.defer_error(store.missing_lanes());
-            // Until its first snapshot arrives, a lane does not know why the epoch was started.
-            let newest = self.consensus.newest_epoch();
-            let is_unknown = newest != ledger::Epoch::FIRST && raft.applied <= newest.base();
-            (is_unknown || missing.is_some_and(|lanes| !lanes.is_empty()))
-                && !failpoints::is("missing-lane-risk-not-capped")
-        };
-        sale::Reservations::from_shares(shares, is_offline).at_accepted_risk(is_risk_accepted)
+        let missing = store.defer_error(store.missing_lanes());
+        // Until its first snapshot arrives, a lane does not know why the epoch was started.
+        let newest = self.consensus.newest_epoch();
+        let is_unknown = newest != ledger::Epoch::FIRST && raft.applied <= newest.base();
+        let is_in_doubt = is_unknown || missing.is_some_and(|lanes| !lanes.is_empty());
+
+        sale::Reservations::from_shares(shares, self.is_offline(raft))
+            .at_accepted_risk(is_in_doubt && !failpoints::is("missing-lane-risk-not-capped"))
+            .provisional(self.consensus.lineage().is_provisional())
     }
 }
 

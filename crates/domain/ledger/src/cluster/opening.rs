@@ -1,0 +1,182 @@
+//! The end of a store's day, and the provisional epochs in which it may open again.
+//!
+//! Lanes that open without the store's vote start a *provisional* epoch. They commit and reserve among
+//! themselves, but an absent lane may have granted too, so every grant is at a capped risk. That doubt ends when
+//! every member has joined the epoch, or when a lane that holds the vote starts the next one.
+
+use std::collections::BTreeSet;
+
+use model::{DrawerEvent, Event, LaneId, SaleEvent};
+use serde::{Deserialize, Serialize};
+
+use crate::log::apply::Rules;
+use crate::state::store::row;
+use crate::{Epoch, StoreView, Table, TableError};
+
+const PROVISIONAL_KEY: &[u8] = b"provisional";
+const END_OF_DAY_KEY: &[u8] = b"end-of-day";
+/// The maximum length of a lineage. Each morning without the same lane may add one index.
+const FORKS_MAX: usize = 32;
+
+/// The log indexes at which a history went into each of its provisional epochs, oldest first. It is empty if the
+/// history is not provisional.
+///
+/// The greater of two lineages kept more of the history that they share. When two sides meet, that one continues,
+/// so a lane that went home early cannot reorder what the others did later that evening.
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Lineage(Vec<u64>);
+
+impl Lineage {
+    pub fn is_provisional(&self) -> bool {
+        !self.0.is_empty()
+    }
+
+    /// Returns the lineage of a provisional epoch that starts from this history at the log index `index`.
+    #[must_use]
+    pub fn forked_at(&self, index: u64) -> Lineage {
+        let earlier = self.0.iter().copied().take(FORKS_MAX - 1);
+        Lineage(earlier.chain([index]).collect())
+    }
+
+    /// Whether this history includes the log up to `index`, and has had exactly one provisional epoch since.
+    pub fn follows_directly(&self, index: u64) -> bool {
+        matches!(self.0[..], [fork] if fork >= index && Epoch::of(fork) == Epoch::of(index))
+    }
+}
+
+#[derive(Serialize, Deserialize)]
+struct Provisional {
+    epoch: Epoch,
+    lineage: Lineage,
+    joined: BTreeSet<LaneId>,
+}
+
+/// The widest close since a lane was last started or used.
+#[derive(Serialize, Deserialize)]
+enum EndOfDay {
+    Lane,
+    Store,
+}
+
+fn resting_key(lane: LaneId) -> Vec<u8> {
+    [b"resting/".as_slice(), &lane.0].concat()
+}
+
+impl StoreView<'_> {
+    /// Whether a lane has closed its day, and has been neither started nor used since.
+    pub fn is_resting(&self, lane: LaneId) -> Result<bool, TableError> {
+        Ok(self.tables.get(Table::Meta, &resting_key(lane))?.is_some())
+    }
+
+    fn provisional(&self) -> Result<Option<Provisional>, TableError> {
+        row(self.tables, Table::Meta, PROVISIONAL_KEY)
+    }
+
+    /// Returns the members that have not joined the current epoch, if it is provisional.
+    pub(crate) fn absent_since_opening(&self) -> Result<BTreeSet<LaneId>, TableError> {
+        let Some(Provisional { joined, .. }) = self.provisional()? else {
+            return Ok(BTreeSet::new());
+        };
+
+        let mut lanes = self.lanes()?;
+        lanes.retain(|lane| lane.is_member() && !joined.contains(&lane.lane));
+        Ok(lanes.iter().map(|lane| lane.lane).collect())
+    }
+
+    /// Returns the lineage of this state.
+    pub fn lineage(&self) -> Result<Lineage, TableError> {
+        match self.provisional()? {
+            Some(open) if !self.absent_since_opening()?.is_empty() => Ok(open.lineage),
+            _ => Ok(Lineage::default()),
+        }
+    }
+
+    /// Whether the store, or every lane that is still on, has closed its day, and no lane has been started or
+    /// has begun a sale since. The power may then go off at any moment.
+    pub fn is_day_over(&self) -> Result<bool, TableError> {
+        match row(self.tables, Table::Meta, END_OF_DAY_KEY)? {
+            None => return Ok(false),
+            Some(EndOfDay::Store) => return Ok(true),
+            Some(EndOfDay::Lane) => {}
+        }
+
+        for lane in self.lanes()? {
+            let day = self.lane_day(lane.lane)?;
+            let is_trading = day.open.or(day.unclosed).or(day.sale).is_some();
+            if is_trading && lane.is_member() && !lane.closed {
+                return Ok(false);
+            }
+        }
+        Ok(true)
+    }
+}
+
+impl Rules<'_, '_> {
+    pub(crate) fn begin_provisional(
+        &mut self,
+        founder: LaneId,
+        lineage: &Lineage,
+    ) -> Result<(), TableError> {
+        let provisional = Provisional {
+            epoch: Epoch::of(self.index),
+            lineage: lineage.clone(),
+            joined: [founder].into(),
+        };
+        self.put_row(Table::Meta, PROVISIONAL_KEY, &provisional)
+    }
+
+    pub(crate) fn join_provisional(
+        &mut self,
+        lane: LaneId,
+        epoch: Epoch,
+    ) -> Result<(), TableError> {
+        match StoreView::new(self.tables).provisional()? {
+            Some(mut open) if open.epoch == epoch => {
+                open.joined.insert(lane);
+                self.put_row(Table::Meta, PROVISIONAL_KEY, &open)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn end_provisional(&mut self) -> Result<(), TableError> {
+        self.remove_marker(PROVISIONAL_KEY)
+    }
+
+    pub(crate) fn track_end_of_day(
+        &mut self,
+        lane: LaneId,
+        event: &Event,
+    ) -> Result<(), TableError> {
+        match event {
+            Event::Drawer(DrawerEvent::StoreClosed { .. }) => {
+                self.put_row(Table::Meta, END_OF_DAY_KEY, &EndOfDay::Store)
+            }
+            Event::Drawer(DrawerEvent::DayClosed { .. }) => {
+                self.put_row(Table::Meta, &resting_key(lane), &true)?;
+                if StoreView::new(self.tables).is_day_over()? {
+                    return Ok(());
+                }
+                self.put_row(Table::Meta, END_OF_DAY_KEY, &EndOfDay::Lane)
+            }
+            Event::Drawer(DrawerEvent::DayOpened { .. })
+            | Event::Sale(SaleEvent::CartOpened { .. } | SaleEvent::Resumed { .. }) => {
+                self.resume_trading(lane)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    pub(crate) fn resume_trading(&mut self, lane: LaneId) -> Result<(), TableError> {
+        self.remove_marker(&resting_key(lane))?;
+        self.remove_marker(END_OF_DAY_KEY)
+    }
+
+    /// Writes nothing in the usual case that the row does not exist.
+    fn remove_marker(&mut self, key: &[u8]) -> Result<(), TableError> {
+        if self.tables.get(Table::Meta, key)?.is_some() {
+            self.tables.set(Table::Meta, key, None)?;
+        }
+        Ok(())
+    }
+}

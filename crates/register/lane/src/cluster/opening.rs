@@ -1,0 +1,252 @@
+//! Lets the lanes that are on at opening commit among themselves, whether or not they have the store's vote.
+//!
+//! Without the vote, the lane with the most history starts a provisional epoch. If a lane with more history
+//! appears later, it starts the next epoch from its own state, so the evening's order survives. See [`Lineage`].
+//!
+//! Invariant: a lane that was cut off while the store was selling starts no epoch here, unless it meets lanes
+//! that already have.
+
+use std::time::Duration;
+
+use ledger::{Epoch, EpochCause, LaneRecord, Lineage, StoreView, TableError};
+use tokio::sync::watch;
+
+use crate::clock::last_event_time_ms;
+use crate::cluster::heartbeat::MembershipFault;
+use crate::cluster::replay;
+use crate::{Core, LaneError};
+
+/// A lane that has not been used for this long is opening, even if nobody closed it.
+const NIGHT_MS_MIN: u64 = 4 * 60 * 60 * 1000;
+/// How long a lane looks for absent peers before it starts an epoch without them.
+const SEARCH_DELAY: Duration = Duration::from_secs(3);
+/// How long a lane leaves it to an election, or to a peer with more history.
+const PATIENCE: Duration = Duration::from_secs(12);
+/// How long the founder waits for the entries that it lacks. Any others are applied after the replay.
+const COLLECT_TIMEOUT: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
+
+/// The part of the committed state that decides whether a lane starts an epoch.
+struct Standing {
+    lanes: Vec<LaneRecord>,
+    lineage: Lineage,
+    is_day_over: bool,
+    is_replaying: bool,
+}
+
+impl Standing {
+    /// Reads the state, and tells consensus its lineage.
+    fn refresh(core: &Core) -> Result<Standing, LaneError> {
+        Ok(core.state.read_with_index(|index, tables| {
+            let store = StoreView::new(tables);
+            let lineage = store.lineage()?;
+            core.consensus.set_lineage(index, lineage.clone());
+
+            Ok::<_, TableError>(Standing {
+                lanes: store.lanes()?,
+                lineage,
+                is_day_over: store.is_day_over()?,
+                is_replaying: store.replay_in_progress()?.is_some(),
+            })
+        })??)
+    }
+
+    fn own(&self, core: &Core) -> Option<&LaneRecord> {
+        self.lanes
+            .iter()
+            .find(|lane| lane.lane == core.identity.lane && lane.is_member())
+    }
+}
+
+impl Core {
+    /// Returns the epoch that this lane would start.
+    pub(crate) fn next_epoch(&self) -> Epoch {
+        let outranked = self.consensus.outranked_epoch();
+        let latest = outranked.unwrap_or(self.consensus.newest_epoch());
+        latest.next(self.identity.number)
+    }
+}
+
+/// Determines whether this process is opening, rather than restarting after a failure. Call this before the
+/// process writes to its journal or talks to a peer.
+pub fn note_start(core: &Core) -> Result<(), LaneError> {
+    let me = core.identity.lane;
+    let standing = Standing::refresh(core)?;
+    let Some(own) = standing.own(core) else {
+        return Ok(());
+    };
+
+    // After a power cut, the close may be in the journal but not in the committed state.
+    let day = core
+        .tentative
+        .read(|tables| StoreView::new(tables).lane_day(me))??;
+    let is_day_closed = day.closed.is_some() && day.open.or(day.unclosed).or(day.sale).is_none();
+    let used_ms = last_event_time_ms(&core.journal, me)?;
+    let has_rested =
+        used_ms.is_some_and(|used_ms| core.clock.wall_ms().saturating_sub(used_ms) >= NIGHT_MS_MIN);
+
+    let is_opening = own.closed || standing.is_day_over || is_day_closed || has_rested;
+    core.custody
+        .status
+        .send_modify(|status| status.is_opening = is_opening);
+    Ok(())
+}
+
+/// Starts an epoch whenever it is this lane's turn to. Runs until the lane closes or leaves the store.
+pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
+    let has_just_opened = core.custody.status.borrow().is_opening;
+    let mut opener = Opener {
+        worked_at: core.clock.monotonic_time(),
+        has_just_opened,
+        core,
+    };
+
+    while fault.borrow().is_none() {
+        if let Err(error) = opener.review().await {
+            tracing::warn!(%error, "failed to open the store without its absent lanes");
+            opener.worked_at = opener.core.clock.monotonic_time();
+            opener.core.clock.sleep(SEARCH_DELAY).await;
+        }
+        opener.core.clock.sleep(POLL_INTERVAL).await;
+    }
+    opener.publish(None, false);
+}
+
+struct Opener {
+    core: Core,
+    /// Whether this process has opened, and has not been part of a working store yet.
+    has_just_opened: bool,
+    /// When the store last worked, or this lane last saw progress toward that.
+    worked_at: Duration,
+}
+
+impl Opener {
+    fn publish(&self, candidacy: Option<Lineage>, is_opening: bool) {
+        self.core.custody.update_status(|status| {
+            status.candidacy = candidacy;
+            status.is_opening = is_opening;
+        });
+    }
+
+    async fn review(&mut self) -> Result<(), LaneError> {
+        let core = &self.core;
+        let now = core.clock.monotonic_time();
+        let is_senior = core.consensus.outranked_epoch().is_some();
+
+        if self.works() {
+            self.worked_at = now;
+            self.has_just_opened = false;
+            // A provisional epoch may be replaced at any moment. That is a short wait, and not an outage.
+            let is_provisional = core.consensus.lineage().is_provisional();
+            self.publish(None, is_provisional || is_senior);
+
+            if is_provisional {
+                Standing::refresh(core)?;
+            }
+            if is_senior {
+                Box::pin(self.reunite()).await?;
+            }
+            return Ok(());
+        }
+
+        core.record_newest_epoch();
+        let standing = Standing::refresh(core)?;
+        let raft = core.raft_status();
+        let custody = core.custody.status.borrow().clone();
+        let waited = now.saturating_sub(self.worked_at);
+        let must_act = is_senior || custody.is_vote_stranded;
+        let is_able =
+            standing.own(core).is_some() && raft.failed.is_none() && !core.consensus.has_lost_log();
+        if !is_able || !(must_act || self.has_just_opened || standing.is_day_over) {
+            let is_joining = raft.applied <= core.consensus.newest_epoch().base();
+            self.publish(
+                None,
+                custody.is_opening && is_joining && waited < SEARCH_DELAY,
+            );
+            return Ok(());
+        }
+
+        let lineage = standing.lineage.forked_at(core.consensus.history_end());
+        let peers = core.custody.survey_peers(core, &lineage);
+        let is_allowed = must_act || !peers.has_cut_off_lane;
+        self.publish(Some(lineage), is_allowed && waited < PATIENCE);
+
+        let is_present =
+            |lane: &LaneRecord| lane.lane == core.identity.lane || core.can_reach(lane);
+        let mut members = standing.lanes.iter().filter(|lane| lane.is_member());
+        let can_elect = !custody.is_vote_stranded && core.reaches_majority(&raft, &standing.lanes);
+        let delay = if can_elect || peers.has_better_founder {
+            PATIENCE
+        } else if must_act && members.all(is_present) {
+            Duration::ZERO
+        } else {
+            SEARCH_DELAY
+        };
+
+        // The other lanes take a frozen leader for a working one.
+        let can_join = peers.has_working_store && !core.consensus.is_frozen();
+        let is_waiting =
+            !custody.has_asked || custody.is_claiming || can_join || (can_elect && !is_senior);
+        if is_allowed && !is_waiting && waited >= delay {
+            Box::pin(self.open_provisionally(&standing.lanes)).await?;
+            self.worked_at = core.clock.monotonic_time();
+        }
+        Ok(())
+    }
+
+    fn works(&self) -> bool {
+        let core = &self.core;
+        let is_stranded =
+            core.consensus.is_frozen() && core.custody.status.borrow().is_vote_stranded;
+        !is_stranded && core.consensus.watch_status().borrow().has_quorum
+    }
+
+    async fn open_provisionally(&self, lanes: &[LaneRecord]) -> Result<(), LaneError> {
+        let core = &self.core;
+        let newest = core.consensus.newest_epoch();
+        replay::collect_journals(core, lanes, COLLECT_TIMEOUT).await;
+
+        let is_closing = core.custody.transfer.write().await;
+        if *is_closing || self.works() || core.consensus.newest_epoch() != newest {
+            return Ok(());
+        }
+
+        failpoints::sometimes!("lanes open without the store's vote");
+        let cause = self.provisional_cause(&Standing::refresh(core)?);
+        replay::begin_epoch(core, core.next_epoch(), cause).await
+    }
+
+    fn provisional_cause(&self, standing: &Standing) -> EpochCause {
+        EpochCause::Opening {
+            founder: self.core.identity.lane,
+            lineage: standing
+                .lineage
+                .forked_at(self.core.consensus.history_end()),
+        }
+    }
+
+    /// Takes the leader's vote into an epoch that the lanes which opened without it can join.
+    async fn reunite(&self) -> Result<(), LaneError> {
+        let core = &self.core;
+        let standing = Standing::refresh(core)?;
+        if !core.raft_status().is_leader || standing.is_replaying {
+            return Ok(());
+        }
+        replay::collect_journals(core, &standing.lanes, COLLECT_TIMEOUT).await;
+
+        let is_closing = core.custody.transfer.write().await;
+        let holds_vote = !*is_closing && core.custody.promises().deposited.is_none();
+        if !holds_vote || !core.consensus.freeze_as_only_voter().await {
+            return Ok(());
+        }
+
+        let cause = if standing.lineage.is_provisional() {
+            self.provisional_cause(&standing)
+        } else {
+            EpochCause::Reunion
+        };
+        let begun = replay::begin_epoch(core, core.next_epoch(), cause).await;
+        core.consensus.thaw();
+        begun
+    }
+}
