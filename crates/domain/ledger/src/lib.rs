@@ -27,8 +27,8 @@ pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
 pub use cluster::enrollment::StoreEnrollment;
 pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause};
 pub use cluster::membership::{Departure, DepartureReason, FENCED_INCARNATIONS_KEPT, Incarnation};
-pub use cluster::order::{AppliedOrder, ReplayOrder};
 pub use cluster::opening::Lineage;
+pub use cluster::order::{AppliedOrder, ReplayOrder};
 pub use cluster::restoration::Restoration;
 pub use cluster::witness::{Promises, WitnessRecord, WitnessRequest};
 pub use customers::directory::{

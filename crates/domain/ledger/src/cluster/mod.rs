@@ -4,7 +4,7 @@ pub(crate) mod admission;
 pub(crate) mod enrollment;
 pub(crate) mod epochs;
 pub(crate) mod membership;
-pub(crate) mod order;
 pub(crate) mod opening;
+pub(crate) mod order;
 pub(crate) mod restoration;
 pub(crate) mod witness;
