@@ -83,7 +83,9 @@ fn is_cut_off_from_newer_epoch(store: &Store, slot: &LaneSlot, applied_index: u6
 
 /// Returns whether there is a newer epoch of which neither a peer nor head office could have told this lane.
 pub(super) fn cannot_know_epoch(store: &Store, slot: &LaneSlot, applied_index: u64) -> bool {
-    is_cut_off_from_newer_epoch(store, slot, applied_index) && !is_hq_reachable(store)
+    // Head office is not told of a provisional epoch.
+    is_cut_off_from_newer_epoch(store, slot, applied_index)
+        && (!is_hq_reachable(store) || store.is_in_doubt())
 }
 
 fn is_hq_reachable(store: &Store) -> bool {

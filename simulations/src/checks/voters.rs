@@ -1,6 +1,8 @@
 //! Checks that the store has the planned number of voters. That number is computed here, independently of the
 //! code under test.
 
+use ledger::StoreView;
+
 use crate::store::Store;
 
 /// Returns the planned number of voters for a store with this many lanes. The number is small to keep commits
@@ -26,7 +28,15 @@ pub fn voter_mismatch(store: &Store) -> Option<String> {
     }
     let voters = raft.voters.len();
     let lanes = raft.members.len();
-    let wanted = planned_voter_count(lanes);
+    // A store that has closed its day keeps one voter, so that the lanes can be switched off at the wall.
+    let is_day_over = leader
+        .lane
+        .read_committed(|tables| StoreView::new(tables).is_day_over());
+    let wanted = if is_day_over.unwrap_or(false) {
+        1
+    } else {
+        planned_voter_count(lanes)
+    };
     (voters != wanted)
         .then(|| format!("{voters} of {lanes} lanes are voters, but {wanted} should be"))
 }
