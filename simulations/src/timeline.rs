@@ -456,7 +456,7 @@ mod tests {
             timeline.record_sample("lane-1", sample);
             tokio::time::advance(std::time::Duration::from_millis(250)).await;
         }
-        let samples = &timeline.page_data().samples["lane-1"];
+        let samples = &timeline.marks().samples["lane-1"];
         assert!(samples.len() <= SAMPLES_MAX);
         let outage = samples
             .iter()
