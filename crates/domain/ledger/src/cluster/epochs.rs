@@ -277,6 +277,9 @@ impl Rules<'_, '_> {
 
         self.tables.set(Table::Meta, REPLAY_KEY, None)?;
         self.expire_early_settlements()?;
+
+        // The epoch may have ended the wait for missing lanes without applying any entry.
+        self.isolate(|rules| rules.review_suspected_overspends())?;
         Ok(Outcome::Done)
     }
 

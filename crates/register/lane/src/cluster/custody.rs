@@ -517,7 +517,9 @@ impl Custodian {
         let Some(record) = core.ask_witness(query).await else {
             return Ok(false);
         };
-        let Some(closing) = record.unclaimed() else {
+        // The response to an earlier claim by this lane may have been lost.
+        let claimed_before = record.claimed_for(core.next_epoch());
+        let Some(closing) = record.unclaimed().or(claimed_before) else {
             return Ok(true);
         };
         if !raft.is_leader || !lineage.follows_directly(closing.index) {
