@@ -78,6 +78,11 @@ impl Consensus {
             let Some(voters) = inner.settled_voters() else {
                 return false;
             };
+            // A leader that has just handed its vote to a successor must not take it back.
+            if !voters.contains(&inner.me) {
+                return false;
+            }
+
             if voters != me {
                 let changed = self.change_until_done(ChangeMembers::ReplaceAllVoters(me));
                 let Some(Ok(())) = timeout(clock, inner.timing.propose_timeout, changed).await
