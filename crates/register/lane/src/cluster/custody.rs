@@ -104,7 +104,7 @@ impl Custody {
     }
 
     /// Changes the promises durably if `change` returns `true`. Returns whether the change is in effect.
-    fn promise(&self, change: impl FnOnce(&mut Promises) -> bool) -> bool {
+    pub fn promise(&self, change: impl FnOnce(&mut Promises) -> bool) -> bool {
         let mut promises = lock(&self.promises);
         let mut changed = promises.clone();
         if !change(&mut changed) {

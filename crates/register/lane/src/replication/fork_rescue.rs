@@ -15,7 +15,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, Seq, StoreView, TableError};
+use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, StoreView, TableError};
 use storage::{Journal, StateReader, StorageError};
 
 use crate::register::RegisterHandle;
