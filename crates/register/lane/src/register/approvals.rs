@@ -317,7 +317,7 @@ impl Lane {
             OpenApprovalRequest::new(register, id, command, reason, context)
         });
         let open = open.map_err(unavailable)?.map_err(|refusal| {
-            if crate::guesses::is_miss(&refusal)
+            if crate::guesses::is_miss(&refusal, command.awaits_store())
                 && let Some(limit) = limit
             {
                 limit.record_miss(now);
