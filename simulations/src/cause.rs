@@ -19,7 +19,7 @@ use serde::Serialize;
 
 use crate::checks::{Check, InspectedDamage, inspect};
 use crate::scenario::Scenario;
-use crate::simulation::{Options, POLL_INTERVAL, RunReport, simulate, simulate_observed};
+use crate::simulation::{Options, POLL_INTERVAL, RunReport, simulate_observed};
 use crate::store::Store;
 use crate::timeline::{TimelineEvent, Violation};
 
