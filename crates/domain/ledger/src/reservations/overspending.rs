@@ -110,8 +110,9 @@ impl StoreView<'_> {
             .is_some())
     }
 
-    /// Returns whether the store has applied every entry that could have added the value that `spender` spent.
-    fn can_judge(&self, spender: LaneId, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
+    /// Returns whether the store has applied every entry that could have added the value that a sale spent.
+    /// Its own lane counts too if it is missing, because it may have refunded the sale before the others spent.
+    fn can_judge(&self, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
         for (lane, next_seq) in seen {
             if self
                 .lane(*lane)?
@@ -120,7 +121,7 @@ impl StoreView<'_> {
                 return Ok(false);
             }
         }
-        Ok(self.missing_lanes()?.iter().all(|lane| *lane == spender))
+        Ok(self.missing_lanes()?.is_empty())
     }
 }
 
@@ -167,7 +168,7 @@ impl Rules<'_, '_> {
         }
 
         seen.retain(|(lane, _)| *lane != entry.lane);
-        if store.can_judge(entry.lane, &seen)? {
+        if store.can_judge(&seen)? {
             return self.raise_conflict(kind, subject, culprit, message);
         }
 
@@ -193,7 +194,7 @@ impl Rules<'_, '_> {
         let mut waiting = Vec::new();
         for one in all {
             let store = StoreView::new(self.tables);
-            if !store.can_judge(one.entry.0, &one.seen)? {
+            if !store.can_judge(&one.seen)? {
                 waiting.push(one);
             } else if store.supply(&one.resource)? < 0 {
                 self.raise_conflict(one.kind, subject_of(&one.resource), one.entry, one.message)?;

@@ -363,6 +363,22 @@ fn overspending_is_judged_once_the_missing_lanes_have_returned() {
 }
 
 #[test]
+fn a_missing_lane_that_refunded_what_it_spent_has_not_overspent() {
+    for (refunded, reports) in [(500, 0), (499, 1)] {
+        let (mut store, _, mut b) = two_lanes();
+        let epoch = store.begin_epoch(without("b"));
+        store.finish_replay(&[]);
+
+        for minor in [-500, refunded] {
+            let sale = card_sale(&b, minor);
+            store.ingest_fact(&mut b, sale);
+        }
+        store.ingest_fact(&mut b, Fact::Rejoined { epoch });
+        assert_eq!(store.view().open_exception_count().unwrap(), reports);
+    }
+}
+
+#[test]
 fn a_lane_that_the_founder_learns_of_during_the_replay_is_missing() {
     let (mut store, mut journal) = one_lane();
     let mut older_copy = store.clone();
