@@ -17,3 +17,24 @@ fn a_night_keeps_the_costs_of_a_day_with_a_partition() {
     assert_eq!(report["nights"], 2);
     assert!(report["judged"]["night-changes-nothing"].as_u64() >= Some(3));
 }
+
+/// Lane 2 misses two epochs and opens alone. Lane 3 then tells it of the newest one, whose only voter is off.
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn lanes_open_again_after_hearing_of_an_epoch_whose_voter_is_off() {
+    let outages = [(2, 3, 33), (3, 5, 5), (1, 7, 11), (3, 28, 16), (1, 32, 28)];
+    let faults = outages.map(|(lane, at_s, duration_s)| {
+format!("[[fault]]\nkind = 'restart'\nlane = {lane}\nat = '{at_s}s'\nduration = '{duration_s}s'\n")
+});
+    let workspace = Workspace::new(
+        "lanes = 3\nstandalone = true\nduration = '60s'\nworkload = { rate = 2, scans = 1 }",
+        &faults.concat(),
+    );
+
+    let mut run = workspace.command("run --scenario mine.toml --seed 1 --verbose");
+    let output = run.env("RUST_LOG", "lane::cluster=info").output().unwrap();
+
+    let log = String::from_utf8(output.stdout).unwrap();
+    assert!(output.status.success(), "{log}");
+    assert!(log.contains("starting epoch 4.3 without"), "{log}");
+}

@@ -157,7 +157,11 @@ impl Opener {
         let must_act = is_senior || custody.is_vote_stranded;
         let is_able =
             standing.own(core).is_some() && raft.failed.is_none() && !core.consensus.has_lost_log();
-        if !is_able || !(must_act || self.has_just_opened || standing.is_day_over) {
+        // A lane that opens later may bring news of an epoch whose voters are off. The opening then starts over.
+        let is_overtaken = standing.lineage.is_provisional()
+            && Epoch::of(raft.applied) < core.consensus.newest_epoch();
+        let may_open = self.has_just_opened || is_overtaken || standing.is_day_over;
+        if !is_able || !(must_act || may_open) {
             let is_joining = raft.applied <= core.consensus.newest_epoch().base();
             self.publish(
                 None,
