@@ -306,6 +306,16 @@ impl FencingPoll {
         loop {
             let (voters, learners) = self.members_except(lane);
             let connected = self.core.network.connected_peers();
+
+            // A new lane learns the Raft group only from a leader that it accepts. It asks the members that it
+            // was given when it joined, if there are enough of them for a full check.
+            if *self.core.consensus.watch_applied_index().borrow() == 0 {
+                let known = &self.core.address_book.members() & &connected;
+                if known.len() >= FENCING_QUERIES_MAX {
+                    return known.into_iter().take(FENCING_QUERIES_MAX).collect();
+                }
+            }
+
             let members = voters.iter().chain(&learners);
             let reachable = members.filter(|peer| connected.contains(peer));
             let reachable: Vec<PeerId> = reachable.take(FENCING_QUERIES_MAX).cloned().collect();
