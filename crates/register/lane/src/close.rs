@@ -180,8 +180,9 @@ fn holds_idle_vote(core: &Core) -> bool {
         return false;
     }
 
+    // A lane may have started, or begun a sale, without committing that yet.
     let is_over = core
-        .state
+        .tentative
         .read(|tables| StoreView::new(tables).is_day_over());
     matches!(is_over, Ok(Ok(true)))
 }

@@ -215,6 +215,12 @@ impl ReservationClient {
         let clock = self.core.clock.as_ref();
         let consensus = &self.core.consensus;
         clock.sleep(limit).await;
+
+        // A leader that has put its vote aside, or has heard of a newer epoch, is not waiting for its disk.
+        if consensus.is_frozen() || !self.core.can_lead_alone(&self.core.raft_status()) {
+            return;
+        }
+
         let mut raft = consensus.watch_status();
         let mut rejected_writes = consensus.watch_rejected_writes();
         tokio::select! {
