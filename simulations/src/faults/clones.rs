@@ -191,11 +191,14 @@ impl FaultDriver {
             || rivals.is_chosen(store, &rivals.original) && rivals.is_chosen(store, &rivals.copy);
         while self.spec.companion.is_some() && is_split() && Instant::now() < deadline {
             sleep(RETRY_DELAY).await;
+
+            // A panic does not name its lane, and Raft also stops on a lane that is fenced.
+            let panics = std::iter::from_fn(crate::simulation::take_raft_panic).count();
             for slot in store.slots().iter().chain([&rivals.copy]) {
                 let has_failed = slot
                     .process()
                     .is_some_and(|it| it.lane.raft_status().failed.is_some());
-                if has_failed && crate::simulation::take_raft_panic().is_some() {
+                if has_failed && panics > 0 {
                     store.timeline.excuse(Excuse::RaftStops);
                     store
                         .timeline
