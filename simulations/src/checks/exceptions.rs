@@ -196,6 +196,12 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
                 .any(|(_, process)| Some(process.lane.identity().lane) == exception.lane);
             !faults.is_empty() && (exception.settled.is_some() || !runs)
         }
+        // The value came from the losing machine, and the store withdrew its report when it learned of that sale.
+        ExceptionKind::CreditOverspent | ExceptionKind::AccountOverLimit => {
+            let settled = exception.settled.as_ref();
+            !store.clone_statuses().is_empty()
+                && settled.is_some_and(|it| it.by == ledger::Settlement::BY_RULE)
+        }
         ExceptionKind::CardUnpaid => super::offline_cards::is_unpaid(store, exception),
         ExceptionKind::ClockWrong => {
             faults.iter().any(|fault| fault.kind.contains("clock"))

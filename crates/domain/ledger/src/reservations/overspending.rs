@@ -11,8 +11,8 @@ use std::collections::BTreeSet;
 
 use i18n::{Note, exception};
 use model::{
-    CartEvent, Event, LaneId, LimitedResource, Receipt, ReceiptCode, ReceiptId, Reservation,
-    SaleEvent,
+    CartEvent, Event, LaneId, LimitedResource, Posting, Receipt, ReceiptCode, ReceiptId,
+    Reservation, SaleEvent,
 };
 use money::Money;
 use serde::{Deserialize, Serialize};
@@ -22,7 +22,8 @@ use crate::log::apply::Rules;
 use crate::reservations::escrow::resource_key;
 use crate::state::store::{encode, row};
 use crate::{
-    AppliedOrder, Entry, EpochCause, ExceptionKind, Seq, StoreView, Subject, Table, TableError,
+    AppliedOrder, Entry, EpochCause, ExceptionKind, Seq, Settlement, StoreView, Subject, Table,
+    TableError,
 };
 
 const SUSPECTED_OVERSPENDS: &[u8] = b"suspicions";
@@ -204,6 +205,35 @@ impl Rules<'_, '_> {
         let value = (!waiting.is_empty()).then(|| encode(&waiting));
         self.tables
             .set(Table::Meta, SUSPECTED_OVERSPENDS, value.as_deref())
+    }
+
+    /// Settles the reports about balances that looked overspent only because this salvaged receipt was missing.
+    pub(crate) fn settle_covered_overspends(
+        &mut self,
+        receipt: &Receipt,
+    ) -> Result<(), TableError> {
+        let decision = format!("receipt {} added the missing value", receipt.id);
+        let settlement = Settlement::by_rule(receipt.priced_at, &decision);
+
+        let postings = receipt.postings();
+        for (account, debit) in postings.iter().flat_map(Posting::debits) {
+            let Some(resource) = account.limit() else {
+                continue;
+            };
+            let supply = StoreView::new(self.tables).supply(&resource)?;
+            let before = supply.saturating_add(debit);
+            if before >= 0 || supply < 0 {
+                continue;
+            }
+
+            let exceptions = StoreView::new(self.tables).exception_list()?;
+            for exception in exceptions {
+                if exception.subject == subject_of(&resource) {
+                    self.record_settlement(exception.number, &settlement)?;
+                }
+            }
+        }
+        Ok(())
     }
 
     fn was_written_off(&self, kind: catalog::ResourceKind) -> Result<bool, TableError> {

@@ -105,6 +105,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         self.deduct_salvaged_stock(original, hlc, receipt)?;
         self.post_event(original, event)?;
+        self.settle_covered_overspends(receipt)?;
         self.record_purchase(original, receipt)?;
         self.record_single_uses(original, receipt)?;
         self.check_salvaged_offers(original, receipt)?;

@@ -135,3 +135,23 @@ fn a_salvaged_return_is_charged_only_to_the_sale_that_it_refunded() {
     check(branch, branch, Some(1000));
     check(branch, &[printed(sale(700))], None);
 }
+
+#[test]
+fn a_gift_card_that_a_copy_loaded_is_not_overspent_once_that_sale_arrives() {
+    for (loaded, stays_open) in [(100, false), (99, true)] {
+        let mut spent = sale(100);
+        spent.change = usd(0);
+        spent.tenders = vec![Tender::GiftCard {
+            number: "8".into(),
+            amount: usd(100),
+            balance: usd(0),
+        }];
+        let mut load = sale(loaded);
+        load.lines[0].detail.gift_card = Some("8".into());
+
+        let mut store = TestStore::with_lanes("ab");
+        store.ingest(&[printed(spent), salvaged_by('b', printed(load))]);
+        assert_eq!(kinds(&store)[0], ExceptionKind::CreditOverspent);
+        assert_eq!(store.view().is_exception_open(1).unwrap(), stays_open);
+    }
+}
