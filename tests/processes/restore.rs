@@ -179,7 +179,7 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
 
     let exceptions = async || succeed(&["exceptions", path_str(&store.lanes[0].dir)]);
     wait_for("both exceptions", exceptions, |text| {
-        text.contains("a second computer") && text.contains("overspent")
+        text.to_string().contains("a second computer") && text.to_string().contains("overspent")
     })
     .await;
     assert_eq!(store.lanes[0].total("receipts", Some(2)).await, 5);
