@@ -100,20 +100,25 @@ impl Store {
     pub fn adopt_clone(&self, copy: &Arc<LaneSlot>, lane: LaneId) {
         self.clones_lock().retain(|other| !Arc::ptr_eq(other, copy));
         self.adopted_lock().extend(CloneStatus::from_slot(copy));
+        self.record_contested_runs(copy, lane);
         self.adopt_clone_receipts(lane);
+    }
+
+    /// Records that the store may have fenced any process that a machine has run as `lane`.
+    fn record_contested_runs(&self, machine: &LaneSlot, lane: LaneId) {
+        let runs = std::mem::take(&mut machine.state().contested_runs);
+        let statuses = runs.into_iter().map(|run| CloneStatus {
+            lane,
+            run,
+            is_fenced: false,
+        });
+        self.adopted_lock().extend(statuses);
     }
 
     /// Records that the store has chosen a clone over `original`. The lane's journal has forked, and the branch
     /// that the store applies is authoritative.
     pub fn supersede(&self, original: &LaneSlot, lane: LaneId) {
-        let runs = std::mem::take(&mut original.state().contested_runs);
-        let is_fenced = false;
-        self.adopted_lock()
-            .extend(runs.into_iter().map(|run| CloneStatus {
-                lane,
-                run,
-                is_fenced,
-            }));
+        self.record_contested_runs(original, lane);
         if !original.superseded.send_replace(true) {
             self.lost_lanes_lock().push(LostLane::from_fork(
                 &original.name,
