@@ -354,6 +354,7 @@ fn reports_a_card_request_in_a_forked_journal_unless_it_was_declined_or_is_on_a_
         if is_completed {
             let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
             paid.tenders = tenders("x");
+            paid.change = usd(0);
             if let Tender::Card { card, .. } = &mut paid.tenders[0] {
                 card.number = 8;
             }
@@ -378,6 +379,7 @@ fn reports_an_offline_payment_in_a_forked_journal_unless_it_was_charged() {
         let mut fork = Journal::for_lane('a');
         let mut paid = receipt(cart(0, "").id, DAY, &[("milk", 1000, 500)]);
         paid.tenders = tenders("r");
+        paid.change = usd(0);
         let payment = Box::new(paid.offline_card_payments().next().unwrap());
         fork.complete(paid);
         if let Some(response) = response {

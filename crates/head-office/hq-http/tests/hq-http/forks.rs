@@ -265,11 +265,15 @@ async fn a_salvaged_sale_counts_once_whichever_branch_arrives_first() {
     only_salvaged.committed.remove(1);
     only_salvaged.lanes[0].1 = base.lanes[0].1;
 
+    // The store's choice of a branch travels with the next upload.
+    let mut later = real.clone();
+    later.sell(0, DAY, 100);
+
     for first in [&clone, &unsalvaged, &only_salvaged] {
         let office = TestHq::open().await;
         flush(&office, first, 0).await;
         flush(&office, &real, 0).await;
-        assert!(flush(&office, &real, 1).await.0);
-        assert_eq!(summary(&office).await.0, [1_011]);
+        assert!(flush(&office, &later, 1).await.0);
+        assert_eq!(summary(&office).await.0, [1_111]);
     }
 }
