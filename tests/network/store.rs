@@ -22,6 +22,7 @@ pub struct LanStore {
     /// The host of each lane.
     pub hosts: Vec<Host>,
     pub hq_host: Host,
+    pub terminal_hosts: Vec<Host>,
     pub lan: Lan,
 }
 
@@ -64,6 +65,7 @@ impl LanStore {
             store,
             hosts: Vec::new(),
             hq_host,
+            terminal_hosts: Vec::new(),
             lan,
         };
         store.add_host(overrides);

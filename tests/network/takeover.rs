@@ -10,13 +10,14 @@ use super::lan::INITIAL_NETWORK;
 use super::store::{LanStore, NO_EXCEPTIONS, open_exceptions, wait_for_exception};
 use crate::common::*;
 
-/// Gives a lane its own simulated terminal, which runs on head office's host.
+/// Gives a lane its own simulated terminal. It runs on a separate host, so a lane without a WAN still reaches it.
 async fn attach_terminal(
     store: &mut LanStore,
     index: usize,
     behaviors: &'static [PaymentBehavior],
 ) -> &'static Simulator {
-    let plugged = store.hq_host.run(async move {
+    let host = store.lan.add_host();
+    let plugged = host.run(async move {
         let script = Box::new(move |before| {
             *behaviors
                 .get(before as usize)
@@ -37,10 +38,8 @@ async fn attach_terminal(
         (simulator, port)
     });
     let (simulator, port) = plugged.await;
-    let terminal = format!(
-        "POI-{index}@{}:{port}",
-        store.hq_host.address_in(INITIAL_NETWORK)
-    );
+    let terminal = format!("POI-{index}@{}:{port}", host.address_in(INITIAL_NETWORK));
+    store.terminal_hosts.push(host);
     store.lanes[index].reopen(&["--terminal", &terminal]).await;
     store.wait_settled().await;
     // Leak the simulator, because it can only be stopped from inside its namespace.
