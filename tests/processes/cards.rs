@@ -192,11 +192,13 @@ async fn offline_card_payments_on_all_lanes_share_the_store_limit() {
     // lane whose reservation arrives late could accept the second card.
     let settings = "[offline_cards]\nsum_max_minor = 1000\nbrands = { visa = 1000 }\n[offline.rules]\noffline-cards = 'refuse'\n";
     store.lanes[0].import("settings", settings).await;
-    for (lane, terminal) in store.lanes.iter_mut().zip(&terminals) {
+    for (index, terminal) in terminals.iter().enumerate() {
         terminal.set_unreachable(true);
-        restart_with_terminal(lane, terminal.address()).await;
+        restart_with_terminal(&mut store.lanes[index], terminal.address()).await;
+        // A lane that has not rejoined when its peer closes opens on its own, where `refuse` applies.
+        store.wait_replicated().await;
+        store.wait_connected().await;
     }
-    store.wait_connected().await;
     store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
     // Returns whether the lane accepts a card payment of 6.00 within a few tries.
     let accepts_card = async |lane: &Lane| {
