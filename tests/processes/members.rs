@@ -252,11 +252,19 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
     let refusal = pay_with_card(repaired, "GC-1")
         .await
         .expect_err("the card is spent");
-    assert_eq!(
-        matches!(refusal, Refusal::RiskNeeded { .. }),
-        !closes_cleanly,
-        "{refusal:?}"
-    );
+    if closes_cleanly {
+        assert!(
+            !matches!(refusal, Refusal::RiskNeeded { .. }),
+            "{refusal:?}"
+        );
+    } else {
+        // The lane may have downloaded that sale, so only an unspent card shows that it grants nothing.
+        let unspent = pay_with_card(repaired, "GC-2").await;
+        assert!(
+            matches!(unspent, Err(Refusal::RiskNeeded { .. })),
+            "{unspent:?}"
+        );
+    }
     store.lanes[1].restart().await;
     assert_reunited(&store).await;
 }
