@@ -15,7 +15,10 @@ fn trace(top: &str, bottom: &str) -> String {
     let trace = String::from_utf8(output.stdout).unwrap();
     let errors = String::from_utf8(output.stderr).unwrap();
     assert!(output.status.success(), "{trace}{errors}");
-    trace
+
+    let report: serde_json::Value = serde_json::from_str(&trace).unwrap();
+    let events = report["events"].as_array().unwrap();
+    Vec::from_iter(events.iter().filter_map(|event| event["message"].as_str())).join("\n")
 }
 
 #[test]
