@@ -48,21 +48,13 @@ fn a_slow_link_delays_tenders_and_refunds_but_refuses_none() {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn neither_side_of_a_cut_cable_denies_what_the_other_has_issued() {
-    let top = "lanes = 2\nduration = '30s'\nall_tenders = true\nworkload = { scans = 1 }";
-    let mut bottom = "[[fault]]\nkind = 'isolate-all'\nat = '1ms'\nduration = '29s'\n".to_owned();
-    bottom += "[[fault]]\nkind = 'wan-down'\nat = '1ms'\nduration = '29s'\n";
-    for (at, action, lanes) in [
-        (15, "redeem", [1, 2]),
-        (18, "redeem", [2, 1]),
-        (21, "refund", [1, 2]),
-        (24, "resume", [2, 1]),
-    ] {
-        bottom += &format!(
-            "[[customer]]\nat = '{at}s'\nlanes = {lanes:?}\naction = '{action}'\nresource = 'r-{at}'\n"
-        );
-    }
+    let top = "lanes = 2\nduration = '30s'\nall_tenders = true\n\
+               workload = { rate = 40, scans = 1, returns_permille = 400, credit_permille = 700, \
+               suspends_permille = 200 }";
+    let faults = "[[fault]]\nkind = 'isolate-all'\nat = '2s'\nduration = '27s'\n\
+                  [[fault]]\nkind = 'wan-down'\nat = '2s'\nduration = '27s'";
 
-    let trace = trace(top, &bottom);
+    let trace = trace(top, faults);
     for (lane, record) in [
         ("lane-2 ", "Gift card"),
         ("lane-1 ", "Gift card"),
