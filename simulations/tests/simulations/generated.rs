@@ -316,7 +316,16 @@ fn a_lane_that_restarts_without_its_customers_soon_gets_them_again() {
         let trace = String::from_utf8(output.stdout).unwrap();
         assert!(output.status.success(), "{trace}");
         assert!(trace.contains("lane-2 Customer(SetCustomer"));
-        assert!(!trace.contains("CustomersNotSynced"));
+
+        let report: serde_json::Value = serde_json::from_str(&trace).unwrap();
+        let last_ms = |text: &str| {
+            let mut events = report["events"].as_array().unwrap().iter();
+            let last = events.rfind(|event| event["message"].as_str().unwrap().contains(text))?;
+            last["at_ms"].as_u64()
+        };
+        // An empty lane asks its peers after 5 s. Their next unprompted offer would take 30 s.
+        let due_ms = last_ms("is running as process").unwrap() + 6_000;
+        assert!(last_ms("CustomersNotSynced").is_none_or(|at_ms| at_ms < due_ms));
     }
 }
 
