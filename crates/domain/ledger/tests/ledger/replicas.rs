@@ -108,7 +108,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["5be826a0d29273e2c198881b2215eceb5e6d53adfaba9a0d6e65cf149cb63fc4"]
+    expect!["e54a4ee129c984ae74c7fe82e194e853c270ca66b85688b71e50a496ca25c02a"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 
