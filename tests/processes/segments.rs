@@ -63,6 +63,20 @@ fn export(lane: &Lane) -> Result<String, String> {
     }
 }
 
+/// Exports from a lane that has just joined. The only acceptable failure is that it is still fetching history.
+async fn first_export(lane: &Lane) -> String {
+    let exported = wait_for(
+        "the history is fetched",
+        async || export(lane),
+        |result| {
+            !result
+                .as_ref()
+                .is_err_and(|text| text.contains("has not fetched"))
+        },
+    );
+    exported.await.expect("an export")
+}
+
 async fn wait_for_export(lane: &Lane, expected: &str) {
     wait_until("the export is the same", async || {
         export(lane).as_deref() == Ok(expected)
@@ -82,7 +96,7 @@ async fn a_new_lane_fetches_exports_and_repairs_sealed_history() {
     // Nothing may be dropped, because there is neither a head office nor a backup.
     keep_days(&store.lanes[0], 1).await;
     let sold = sell(&store.lanes[1]).await;
-    let expected = export(&store.lanes[1]).expect("an export");
+    let expected = first_export(&store.lanes[1]).await;
     assert_contains!(expected, "2-000003");
     wait_sealed(&store.lanes[0], sold, SegmentPresence::Held).await;
     store.lanes[1].stop();
@@ -120,7 +134,7 @@ async fn old_segments_are_left_to_head_office_and_fetched_again() {
     let mut store = open_store(2, true).await;
     let first = &store.lanes[0];
     let sold = sell(&store.lanes[1]).await;
-    let expected = export(&store.lanes[1]).expect("an export");
+    let expected = first_export(&store.lanes[1]).await;
     keep_days(first, 1).await;
     wait_sealed(first, sold, SegmentPresence::Dropped).await;
     store.wait_uploaded().await;
@@ -153,7 +167,7 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
     let [old, new] = ["old", "new"].map(|name| first.dir.with_file_name(name));
     let back_up = |drive| run_backup(first, &["--to", path_str(drive)], 0);
     let sold = sell(second).await;
-    let expected = export(second).expect("an export");
+    let expected = first_export(second).await;
     wait_sealed(first, sold, SegmentPresence::Held).await;
     back_up(&old);
     keep_days(first, 1).await;

@@ -11,6 +11,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufWriter, Write};
 use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
 
 use anyhow::{Context, anyhow, bail};
 use catalog::{EmployeeId, Reference};
@@ -24,7 +25,7 @@ use model::{
 use money::{Money, Quantity};
 use sale::evolve;
 use serde_json::{Value, json};
-use storage::{OfflineJournal, OfflineState, SegmentId, StorageError};
+use storage::{OfflineJournal, OfflineState, SegmentId, SegmentPresence, StorageError};
 
 mod books;
 mod poslog;
@@ -36,6 +37,12 @@ use table::CsvTable;
 /// The maximum number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
+
+/// How long to wait for a running lane to fetch its sealed history.
+const FETCH_WAIT: Duration = Duration::from_secs(10);
+const FETCH_POLL_INTERVAL: Duration = Duration::from_millis(100);
+const STILL_FETCHING: &str = "this lane has not fetched all of the store's history yet. Leave it running and \
+    try again, or export from another lane";
 
 /// Maps lane ids to lane numbers.
 type LaneNumbers = BTreeMap<LaneId, u32>;
@@ -119,12 +126,8 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     }
     let (dir, identity) = args.lane_dir()?;
     let day = day(args)?;
-    let numbers = numbers(dir, &identity);
-    let journal = OfflineJournal::open(dir)
-        .context("there is no journal to export; the lane may never have been started")?;
-    let state = OfflineState::open(dir)
-        .inspect_err(|error| eprintln!("Receipts of other lanes may be missing: {error}"))
-        .ok();
+    let (state, journal) = open_snapshots(dir)?;
+    let numbers = numbers(state.as_ref(), &identity);
     let mut lanes: Vec<LaneId> = journal
         .heads()?
         .into_keys()
@@ -156,6 +159,43 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     Ok(summary)
 }
 
+/// Opens a lane's state and journal. If the lane is fetching sealed history, first waits briefly for that.
+fn open_snapshots(dir: &Path) -> anyhow::Result<(Option<OfflineState>, OfflineJournal)> {
+    let started = Instant::now();
+    loop {
+        // Sealing moves entries from the state to the journal, so the state is opened first.
+        let state = OfflineState::open(dir);
+        let journal = OfflineJournal::open(dir)
+            .context("there is no journal to export; the lane may never have been started")?;
+        let state = match state {
+            Ok(state) => state,
+            Err(error) => {
+                eprintln!("Receipts of other lanes may be missing: {error}");
+                return Ok((None, journal));
+            }
+        };
+
+        let may_wait = dir.join(api::API_ADDRESS_FILE).exists() && started.elapsed() < FETCH_WAIT;
+        if !may_wait || !lacks_sealed_history(&state, &journal)? {
+            return Ok((Some(state), journal));
+        }
+        std::thread::sleep(FETCH_POLL_INTERVAL);
+    }
+}
+
+fn lacks_sealed_history(state: &OfflineState, journal: &OfflineJournal) -> anyhow::Result<bool> {
+    let store = StoreView::new(state.tables());
+    let heads = journal.heads()?;
+    for record in store.lanes()? {
+        let held = heads.get(&record.lane).copied().unwrap_or_default();
+        if held.next_seq < store.sealed_head(record.lane)?.next_seq {
+            return Ok(true);
+        }
+    }
+
+    Ok(!journal.list_segments(SegmentPresence::Missing)?.is_empty())
+}
+
 /// Writes an export to the output file and returns a JSON summary, or writes it to standard output and returns
 /// null.
 fn write_output(
@@ -178,11 +218,9 @@ fn write_output(
 }
 
 /// Returns the numbers of the store's lanes, or only this lane's if its state cannot be read.
-fn numbers(dir: &Path, identity: &Identity) -> LaneNumbers {
+fn numbers(state: Option<&OfflineState>, identity: &Identity) -> LaneNumbers {
     let mut numbers = LaneNumbers::from([(identity.lane, identity.number)]);
-    let lanes = OfflineState::open(dir)
-        .ok()
-        .and_then(|state| StoreView::new(state.tables()).lanes().ok());
+    let lanes = state.and_then(|state| StoreView::new(state.tables()).lanes().ok());
     let lanes = lanes.into_iter().flatten();
     numbers.extend(lanes.map(|lane| (lane.lane, lane.number)));
     numbers
@@ -470,6 +508,14 @@ impl Entries<'_> {
                         next = id.end.next_seq;
                         continue;
                     }
+                    Err(StorageError::SegmentMissing(id))
+                        if self
+                            .journal
+                            .list_segments(SegmentPresence::Missing)?
+                            .contains(&id) =>
+                    {
+                        bail!(STILL_FETCHING)
+                    }
                     Err(error @ StorageError::SegmentMissing(_)) => bail!(
                         "{error}. Export a recent day with --day, or set history_days to 0 and wait until \
                          `lanemesh status` shows that the lane has fetched its history"
@@ -519,6 +565,10 @@ impl Entries<'_> {
             return Ok(());
         };
         let store = StoreView::new(state.tables());
+        if next < store.sealed_head(lane)?.next_seq {
+            bail!(STILL_FETCHING);
+        }
+
         let end = store.lane(lane)?.map_or(0, |record| record.head.next_seq);
         let mut after = 0;
         while next < end {

@@ -162,9 +162,8 @@ fn check_journals(audit: &mut Audit, lanes: &[LaneDataDir]) {
     }
     for lane in lanes() {
         let place = lane.journal_location();
-        let own = lane.identity.lane;
         let checked = OfflineJournal::open(&lane.path)
-            .and_then(|journal| journals::check_journal(audit, &place, own, &journal));
+            .and_then(|journal| journals::check_journal(audit, &place, lane, &journal));
         if let Err(error) = checked {
             audit
                 .findings

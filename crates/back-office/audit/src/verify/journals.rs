@@ -1,16 +1,21 @@
 //! Verifies every hash chain in a journal, starting from its first entry.
 
+use std::time::Duration;
+
 use ledger::LaneId;
 use storage::{OfflineJournal, SegmentId, SegmentPresence, StorageError};
 
 use super::audit::Audit;
 use super::chain::Chain;
 use super::findings::AuditCheck;
+use super::lane_dirs::LaneDataDir;
 use super::tally::decode_receipt;
 
 /// The maximum number of entries to read at a time.
 const PAGE_ENTRIES: usize = 1_000;
 const PAGE_BYTES: usize = 4 * 1024 * 1024;
+/// The time that a running lane gets to record that it has deleted an expired segment.
+const DROP_WAIT: Duration = Duration::from_secs(2);
 
 /// Records the last entry that a journal holds for each lane. This must run before any journal is read in
 /// full. Otherwise, a replica that grew during verification could appear to be ahead of the lane's own
@@ -26,14 +31,15 @@ pub fn record_heads(
     Ok(())
 }
 
-/// Verifies the hash chain of every lane in a journal. `own` is the lane that the journal belongs to.
+/// Verifies the hash chain of every lane in the journal of `dir`.
 pub fn check_journal(
     audit: &mut Audit,
     location: &str,
-    own: LaneId,
+    dir: &LaneDataDir,
     journal: &OfflineJournal,
 ) -> Result<(), StorageError> {
-    let absent = absent_segments(audit, location, journal)?;
+    let own = dir.identity.lane;
+    let absent = absent_segments(audit, location, dir, journal)?;
     let mut own_last = 0;
     for lane in journal.heads()?.into_keys() {
         let last = chain(audit, location, (lane, own), journal, &absent)?;
@@ -49,6 +55,7 @@ pub fn check_journal(
 fn absent_segments(
     audit: &mut Audit,
     location: &str,
+    dir: &LaneDataDir,
     journal: &OfflineJournal,
 ) -> Result<Vec<SegmentId>, StorageError> {
     let mut absent = journal.list_segments(SegmentPresence::Missing)?;
@@ -59,17 +66,30 @@ fn absent_segments(
         ));
     }
     absent.extend(journal.list_segments(SegmentPresence::Dropped)?);
+
+    let mut unreadable = Vec::new();
     for id in journal.list_segments(SegmentPresence::Held)? {
         if let Err(error) = journal.read_segment_file(&id) {
-            let message = format!(
-                "A sealed part of the journal is lost or damaged: {error}. While the lane runs, it \
-                 replaces the file from another copy."
-            );
-            audit
-                .findings
-                .report_problem(AuditCheck::Files, location, message);
             absent.push(id);
+            unreadable.push((id, error));
         }
+    }
+
+    // Segment files are not part of the journal's snapshot.
+    if !unreadable.is_empty() && dir.may_be_running() {
+        std::thread::sleep(DROP_WAIT);
+        let dropped = OfflineJournal::open(&dir.path)?.list_segments(SegmentPresence::Dropped)?;
+        unreadable.retain(|(id, _)| !dropped.contains(id));
+    }
+
+    for (_, error) in unreadable {
+        let message = format!(
+            "A sealed part of the journal is lost or damaged: {error}. While the lane runs, it \
+             replaces the file from another copy."
+        );
+        audit
+            .findings
+            .report_problem(AuditCheck::Files, location, message);
     }
     Ok(absent)
 }
@@ -88,6 +108,11 @@ fn chain(
         let from = chain.head().next_seq;
         let page = match journal.read(lane, from, PAGE_ENTRIES, PAGE_BYTES) {
             Ok(page) => page,
+            // Either `absent` lists the segment, or the lane has dropped it since its file was checked.
+            Err(StorageError::SegmentMissing(id)) => {
+                chain.skip_segment(id.end);
+                continue;
+            }
             Err(error) => {
                 let holds_it = |id: &&SegmentId| {
                     id.lane == lane && (id.first_seq..id.end.next_seq).contains(&from)
