@@ -111,7 +111,7 @@ async fn attackers_are_rejected_at_little_cost() {
         .wait_for_status("lane 3 is unreachable", gone)
         .await;
     store.hosts[2].replug();
-    store.wait_connected().await;
+    store.wait_for_one_quorum().await;
 
     for target in &targets {
         let target = target.clone();
@@ -134,8 +134,10 @@ async fn attackers_are_rejected_at_little_cost() {
             "lane {} has grown by {grown} bytes",
             lane.dir.display()
         );
-        let status = lane.status().await;
-        assert_eq!((status.lanes.len(), status.warnings), (3, Vec::new()));
+        lane.wait_for_status("the store is healthy", |status| {
+            status.lanes.len() == 3 && status.warnings.is_empty()
+        })
+        .await;
     }
     let talked_to = timeout(
         SLOW_POLL_INTERVAL,

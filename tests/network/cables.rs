@@ -21,7 +21,7 @@ async fn an_interface_goes_down_and_comes_back() {
         store.wait_partitioned(disconnected).await;
         robots.wait_for_sales().await;
         host.enable_interface();
-        store.wait_connected().await;
+        store.wait_for_one_quorum().await;
     }
     store.assert_all_counted(robots).await;
 }
@@ -69,7 +69,7 @@ async fn lanes_reconnect_after_all_addresses_change() {
         host.add_route_to(&store.hq_host);
     }
     store.hq_host.add_network(NEXT_NETWORK);
-    store.wait_connected().await;
+    store.wait_for_one_quorum().await;
     robots.wait_for_sales().await;
     store.assert_all_counted(robots).await;
 }

@@ -143,6 +143,7 @@ async fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
     )
     .await;
     store.assert_consistent().await;
+    wait_for_exception(one, "both changed the phone").await;
     let exceptions = open_exceptions(one);
     assert_contains!(
         exceptions,

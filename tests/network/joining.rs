@@ -18,9 +18,10 @@ async fn lanes_find_their_store_and_each_other() {
     let robots = Robots::start(&store);
     robots.wait_for_sales().await;
     store.add_lane(3, overrides::FAST).await;
-    store.wait_connected().await;
+    store.wait_for_one_quorum().await;
     robots.wait_for_sales().await;
     let mut receipts = robots.finish().await;
+    store.wait_connected().await;
 
     for lane in &mut store.lanes {
         lane.stop();

@@ -72,6 +72,7 @@ async fn costs_and_settlements_survive_a_handover_to_the_lane_that_closed_first(
     let costs = online
         .wait_for_json(&report, |it| it["cost_of_sales"] == 4800)
         .await;
+    online.wait_replicated().await;
     let settled = exceptions(online).await;
 
     for index in [learner, voter] {

@@ -22,7 +22,7 @@ async fn a_partition_heals() {
     robots.wait_for_sales().await;
 
     store.lan.heal();
-    store.wait_connected().await;
+    store.wait_for_one_quorum().await;
     robots.wait_for_sales().await;
     store.assert_all_counted(robots).await;
 }

@@ -74,6 +74,7 @@ impl LanStore {
             store.add_lane(number, overrides).await;
         }
         store.wait_connected().await;
+        store.wait_uploaded().await;
         Some(store)
     }
 
@@ -83,6 +84,9 @@ impl LanStore {
         store.lanes[0].import("items", KETTLE).await;
         for lane in &store.lanes {
             lane.sign_in_as(Role::Manager).await;
+            // Customers do not travel through the Raft log.
+            lane.wait_for_json("/v1/customers/500002", Value::is_object)
+                .await;
         }
         store.wait_settled().await;
         Some(store)
@@ -131,9 +135,17 @@ impl LanStore {
 
     /// Waits until both sides have detected that a lane is cut off.
     pub async fn wait_partitioned(&self, index: usize) {
-        self.wait_for_leader_among(&self.other_indexes(&[index]))
-            .await;
         self.lanes[index].wait_offline().await;
+
+        let rest = self.other_indexes(&[index]);
+        self.wait_for_leader_among(&rest).await;
+        for other in rest {
+            self.lanes[other]
+                .wait_for_status("the lane follows the majority", |status| {
+                    status.mode == api::Mode::Connected && !status.lanes[index].leader
+                })
+                .await;
+        }
     }
 
     /// Replicates everything so far, cuts a lane off, and waits until both sides have detected it. The lane also

@@ -58,6 +58,7 @@ fn staff_changes_are_approved_at_a_register_and_audited() {
     browser.click("Print new badge");
     approve(&browser, lane, &[]);
     browser.expect("The badge was printed");
+    poll_blocking(TIMEOUT, || printer.printouts().pop()).expect("a printout");
     let paper = printer.printouts().concat();
     let mut numbers = paper.split(|c: char| !c.is_ascii_digit());
     let badge = numbers

@@ -47,7 +47,8 @@ async fn call_head_office(store: &Store, path: &str) -> String {
 async fn wait_for_exception(lane: &Lane, words: &str) {
     lane.wait_for_status("an exception is raised", |status| status.exceptions > 0)
         .await;
-    assert_contains!(lane.get_json("/v1/exceptions").await, words);
+    lane.wait_for_json("/v1/exceptions", |all| all.to_string().contains(words))
+        .await;
 }
 
 #[tokio::test]

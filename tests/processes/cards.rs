@@ -147,7 +147,7 @@ async fn an_offline_card_payment_is_charged_once_even_if_its_lane_is_dead() {
     first.launcher = launcher().env(overrides::ENV_VAR, overrides);
     restart_with_terminal(first, other.address()).await;
     // Lane 1 must be known to be open, so that lane 2 hands the vote back to it.
-    first.wait_replicated().await;
+    store.wait_connected().await;
     restart_with_terminal(&mut store.lanes[1], read_by.address()).await;
     store.wait_connected().await;
     store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
@@ -196,7 +196,6 @@ async fn offline_card_payments_on_all_lanes_share_the_store_limit() {
         terminal.set_unreachable(true);
         restart_with_terminal(&mut store.lanes[index], terminal.address()).await;
         // A lane that has not rejoined when its peer closes opens on its own, where `refuse` applies.
-        store.wait_replicated().await;
         store.wait_connected().await;
     }
     store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;

@@ -56,6 +56,9 @@ async fn a_customer_is_shared_by_the_chain_and_erased_from_every_file() {
         .await;
     far.wait_for_json("/v1/customers/8000", |it| it["receipts"] == 1)
         .await;
+    for path in ["/v1/customers/8001", "/v1/customers/8002"] {
+        far.wait_for_json(path, Value::is_object).await;
+    }
     far.run_commands(&format!("scan {ITEM} / customer 8002 / cash"))
         .await;
     far.run_commands(&format!("scan {ITEM} / customer 8000 / cash"))

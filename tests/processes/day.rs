@@ -14,7 +14,7 @@ async fn the_store_is_closed_from_any_lane_and_its_z_report_never_changes() {
     }
     let first = &store.lanes[0];
     let second = &store.lanes[1];
-    first.wait_caught_up_with(second).await;
+    store.wait_replicated().await;
     let sold = second.last_receipt().await;
     let path = &format!("/v1/reports/day?day={}", sold.day);
     let open = first.get_json(path).await;

@@ -138,8 +138,10 @@ impl Demo {
             text.trim().parse::<u16>().unwrap()
         });
         for port in lanes.chain([hq]) {
-            let bound = TcpListener::bind((Ipv4Addr::LOCALHOST, port));
-            assert!(bound.is_ok(), "port {port} is still in use");
+            // Another test may borrow the port as soon as it is free.
+            wait_long(&format!("port {port} to be free"), || {
+                TcpListener::bind((Ipv4Addr::LOCALHOST, port)).ok()
+            });
         }
     }
 }

@@ -101,7 +101,10 @@ async fn head_office_accepts_a_lane_that_joins_until_it_is_retired() {
     let address: HqAddress = hq_url(&store).parse().expect("an address");
     let thief = HttpHqLink::new(&address, &key).expect("a link");
     let read = || thief.fetch_entries(view.store, view.lane, 1);
-    read().await.expect("the first lane endorsed the second");
+    wait_until("the first lane has endorsed the second", async || {
+        read().await.is_ok()
+    })
+    .await;
 
     assert_eq!(run_as_manager(&store.lanes[0], "retire", &["2"]).0, 0);
     let refused = poll(

@@ -157,8 +157,11 @@ async fn a_stolen_key_cannot_speak_for_a_lane_that_is_switched_off() {
     }
     thief.mesh.shutdown().await;
     assert_eq!(store.receipt_count().await, 1);
-    let exceptions = store.lanes[0].get_json("/v1/exceptions").await.to_string();
-    assert_contains!(exceptions, "without its signature");
+    store.lanes[0]
+        .wait_for_json("/v1/exceptions", |all| {
+            all.to_string().contains("without its signature")
+        })
+        .await;
 
     store.lanes[1].restart().await;
     store.lanes[1].sell(ITEM).await;

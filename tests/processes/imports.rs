@@ -345,7 +345,7 @@ async fn opening_balances_are_imported_once() {
     for (lane, new) in [(first, 1), (first, 0), (second, 0)] {
         assert_eq!(import(lane, "cards.csv", cards, &[])["imported"], new);
         assert_eq!(import(lane, "customers.csv", customers, &[])["ok"], true);
-        first.wait_replicated().await;
+        store.wait_replicated().await;
     }
     let refusal = import(
         second,

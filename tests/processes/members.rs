@@ -4,7 +4,9 @@
 use std::time::{Duration, Instant};
 
 use api::{LaneStatus, Mode};
+use hq_http::{HqAddress, HttpHqLink};
 use model::Refusal;
+use sync::HqLink;
 
 use super::restore::run;
 use crate::common::*;
@@ -209,14 +211,33 @@ async fn a_store_without_a_manager_continues_without_credentials() {
         (0, &json!([1])),
         "{recovered}"
     );
-    assert_eq!(second.status().await.mode, Mode::Connected);
+    second
+        .wait_for_status("the lane commits", |status| status.mode == Mode::Connected)
+        .await;
+}
+
+async fn wait_until_head_office_knows_a_new_epoch(store: &Store, lane: &Lane) {
+    let (_, url) = store.hq.as_ref().expect("a head office");
+    let address: HqAddress = url.parse().expect("an address");
+    let key = std::fs::read(lane.dir.join("lane.key")).expect("a key");
+    let link = HttpHqLink::new(&address, &key).expect("a link");
+    let id = lane.view().await.store;
+
+    wait_until("head office knows the epoch", async || {
+        // A report of index 0 only reads the record.
+        let query = ledger::WitnessRequest::Report {
+            index: 0,
+            voters: Vec::new(),
+        };
+        let record = link.witness(id, query).await;
+        record.is_ok_and(|record| ledger::Epoch::of(record.index) != ledger::Epoch::FIRST)
+    })
+    .await;
 }
 
 /// Cases A5 and A6. Lane 1 dies, and lane 2 continues without it and redeems a gift card. Lane 2 is off when
 /// lane 1 returns, so only head office can tell lane 1 about the new epoch.
 async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
-    /// A lane reports a new epoch to head office within a second.
-    const REPORT_DELAY: Duration = Duration::from_secs(3);
     let mut store = start_with_gift_cards(true).await;
     store.lanes[0].process.kill();
     let survivor = &store.lanes[1];
@@ -232,7 +253,7 @@ async fn check_card_pays_once_across_epochs(closes_cleanly: bool) {
     if closes_cleanly {
         store.lanes[1].stop();
     } else {
-        tokio::time::sleep(REPORT_DELAY).await;
+        wait_until_head_office_knows_a_new_epoch(&store, survivor).await;
         store.lanes[1].process.kill();
     }
 
@@ -319,7 +340,7 @@ async fn the_last_lane_reopens_at_a_capped_risk_without_head_office_or_a_peer() 
 async fn two_lanes_that_open_without_the_third_spend_a_card_once() {
     let mut store = start_with_gift_cards(true).await;
     store.join_lane(3).await;
-    store.wait_replicated().await;
+    store.wait_connected().await;
     store.lanes.iter_mut().rev().for_each(|lane| lane.stop());
     store.hq_process().kill();
 

@@ -105,7 +105,8 @@ async fn refuses_every_request_from_a_non_member() {
         }
     }
     // While an invitation is open, a non-member may only request to join.
-    let opened = with_timeout("a stream", stranger.open(&peer, StreamClass::Join)).await;
+    let open = async || stranger.open(&peer, StreamClass::Join).await;
+    let (Ok(opened) | Err(opened)) = poll(TIMEOUT, POLL_INTERVAL, open, Result::is_ok).await;
     let mut stream = opened.expect("an invitation is open");
     for (id, request) in (1..).zip(member_requests()) {
         let description = format!("{request:?}");

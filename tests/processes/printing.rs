@@ -83,7 +83,7 @@ async fn queued_receipts_survive_a_crash() {
     lane.process.kill();
     let pulses = simulator.drawer_pulse_count();
     lane.reopen(&["--printer", &at]).await;
-    assert_eq!(queued_jobs(lane).await, 3);
+    wait_until("the jobs are back", async || queued_jobs(lane).await == 3).await;
     let (code, output) = run_json(&["printer", path_str(&lane.dir), "--cancel", "2"]);
     assert_eq!(
         (code, output["jobs"].as_array().map(Vec::len)),
@@ -252,6 +252,9 @@ async fn queued_jobs_can_be_redirected_to_another_lane() {
     store.lanes[0].sell(ITEM).await;
     wait_for_printouts(&first, 1).await;
     assert!(first.printouts()[0].contains("|1R3"));
+    store.lanes[0]
+        .wait_for_json("/v1/printer", |queue| queue["jobs"] == json!([]))
+        .await;
     let (code, output) = run_json(&redirect);
     let error_text = output["error"].as_str().unwrap_or_default();
     assert!(

@@ -58,18 +58,18 @@ async fn publications_take_effect_at_every_lane() {
         assert_eq!(price_after(lane, 3).await, 250);
     }
 
-    let (code, listed) = run_hq_command(&store, &["publications"]);
+    // Head office learns what a store has applied from its next poll.
+    let list = async || run_hq_command(&store, &["publications"]);
+    let (code, listed) = wait_for("the store polls again", list, |(_, listed)| {
+        let mut stores = listed["stores"].as_array().into_iter().flatten();
+        stores.any(|row| row["name"] == "Test store" && row["last"] == 3)
+    })
+    .await;
     assert_eq!(code, 0, "{listed}");
     let numbers = listed["publications"].as_array().expect("a list").iter();
     let numbers: Vec<_> = numbers.filter_map(|row| row["number"].as_u64()).collect();
     assert_eq!(numbers, [1, 2, 3]);
-    let mut stores = listed["stores"].as_array().expect("a list").iter();
-    let store_row = stores.find(|row| row["name"] == "Test store");
-    assert_eq!(
-        store_row.expect("the store has polled head office")["last"],
-        3,
-        "{listed}"
-    );
+
     store.assert_complete().await;
 }
 

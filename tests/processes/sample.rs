@@ -25,6 +25,7 @@ async fn attach_terminal(store: &mut Store, number: usize) -> devices::nexo::Sim
     let lane = &mut store.lanes[number - 1];
     let at = format!("POI-{number}@{}", terminal.address());
     lane.reopen(&["--terminal", &at]).await;
+    store.wait_connected().await;
     terminal
 }
 
@@ -72,7 +73,6 @@ async fn robots_ring_up_a_varied_day_with_matching_totals() {
         attach_terminal(&mut store, 1).await,
         attach_terminal(&mut store, 2).await,
     ];
-    store.wait_connected().await;
     let progress = ProgressFile::open(&store.path("robots.jsonl")).expect("a file");
     let baskets = baskets();
     let count = baskets.len() as u64;

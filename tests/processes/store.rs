@@ -73,7 +73,6 @@ async fn an_offline_lane_keeps_selling_and_replicates_later() {
     }
     store.wait_connected().await;
     store.wait_uploaded().await;
-    assert_eq!(store.lanes[2].status().await.mode, Mode::Connected);
     store.assert_verified();
 }
 

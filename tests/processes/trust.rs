@@ -310,6 +310,7 @@ async fn an_exception_is_settled_once_and_records_the_manager() {
         )
     };
     assert_eq!(settle(second, "It was Nia").0, 0);
+    store.wait_replicated().await;
     let (_, again) = settle(first, "Nobody knows");
     assert!(again["error"].to_string().contains("It was Nia"), "{again}");
     first

@@ -79,10 +79,10 @@ fn every_path_works_on_real_lanes() {
         &["--terminal", &terminal_at, "--printer", "127.0.0.1:9"],
         &["--printer", path_str(&printer_file)],
     ];
-    for (lane, devices) in store.lanes.iter_mut().zip(devices) {
-        block_on(lane.reopen(devices));
+    for (index, devices) in devices.into_iter().enumerate() {
+        block_on(store.lanes[index].reopen(devices));
+        block_on(store.wait_connected());
     }
-    block_on(store.wait_connected());
     store.write("odd.csv", "Name;Wieviel\nQuince jelly;3,40\n");
     let mut screens = [0, 1].map(|lane| screen(&store.lanes[lane]));
     let day = std::fs::read_to_string(concat!(

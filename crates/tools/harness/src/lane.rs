@@ -204,13 +204,9 @@ impl Lane {
         response
     }
 
-    /// Sends a command, retrying while a reservation is not yet confirmed. On a busy machine, the confirmation
-    /// may arrive late.
+    /// Sends a command, retrying while a reservation, the employees or the customers are still on their way.
     pub async fn try_execute(&self, command: Command) -> Result<CommandOutput, LaneProblem> {
-        self.send(command, |refusal| {
-            matches!(refusal, Refusal::NotConfirmed { .. })
-        })
-        .await
+        self.send(command, is_on_its_way).await
     }
 
     /// Sends a command that must succeed. This also retries while the lane has no contact with its leader,
@@ -218,10 +214,13 @@ impl Lane {
     pub async fn execute(&self, command: Command) -> CommandOutput {
         let description = format!("{command:?}");
         let response = self.send(command, |refusal| {
-            matches!(
-                refusal,
-                Refusal::NotConfirmed { .. } | Refusal::RiskNeeded { .. } | Refusal::Offline { .. }
-            )
+            is_on_its_way(refusal)
+                || matches!(
+                    refusal,
+                    Refusal::CannotCheck { .. }
+                        | Refusal::RiskNeeded { .. }
+                        | Refusal::Offline { .. }
+                )
         });
         response.await.expect(&description)
     }
@@ -321,6 +320,13 @@ impl Lane {
         })
         .await;
     }
+}
+
+fn is_on_its_way(refusal: &Refusal) -> bool {
+    matches!(
+        refusal,
+        Refusal::NotConfirmed { .. } | Refusal::NotReady | Refusal::CustomersNotSynced
+    )
 }
 
 fn refusal_in(response: &Result<CommandOutput, LaneProblem>) -> Option<&Refusal> {

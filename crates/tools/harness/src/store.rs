@@ -3,7 +3,7 @@
 use std::net::{TcpStream, UdpSocket};
 use std::path::{Path, PathBuf};
 
-use api::Mode;
+use api::{LaneStatus, Mode};
 use serde_json::Value;
 use tempfile::TempDir;
 
@@ -42,7 +42,7 @@ impl Store {
         }
     }
 
-    /// Starts a store of `count` lanes, and waits until they are connected.
+    /// Starts a store of `count` lanes, and waits until they are connected and have nothing left to send.
     pub async fn start(launcher: Launcher, files: DataFiles, count: usize, with_hq: bool) -> Store {
         let mut store = Store::new(launcher, files, &std::env::temp_dir());
         let mut code = None;
@@ -56,6 +56,7 @@ impl Store {
             store.join_lane(number).await;
         }
         store.wait_connected().await;
+        store.wait_uploaded().await;
         store
     }
 
@@ -68,6 +69,7 @@ impl Store {
         );
         branch.create(Some(&self.enrollment_code().await)).await;
         branch.wait_connected().await;
+        branch.lanes[0].wait_uploaded().await;
         branch
     }
 
@@ -187,8 +189,34 @@ impl Store {
         &mut self.hq.as_mut().expect("a head office").0
     }
 
-    /// Waits until every lane can reach every peer, has a quorum, and has received the items.
+    /// Waits until `condition` holds for every lane in the same round. Its second argument is the first lane's status.
+    async fn wait_for_all(
+        &self,
+        description: &str,
+        condition: impl Fn(&LaneStatus, &LaneStatus) -> bool,
+    ) {
+        let statuses = async || {
+            let mut all = Vec::new();
+            for lane in &self.lanes {
+                all.push(lane.status().await);
+            }
+            all
+        };
+        wait_for(description, statuses, |all| {
+            all.iter().all(|status| condition(status, &all[0]))
+        })
+        .await;
+    }
+
+    /// Waits until the lanes are one quorum and have the same state, in which each of them has started. Any lane
+    /// can then be stopped. While robots are selling, use [`Store::wait_for_one_quorum`] instead.
     pub async fn wait_connected(&self) {
+        self.wait_replicated().await;
+        self.wait_for_one_quorum().await;
+    }
+
+    /// Waits until every lane can reach every peer, follows the same leader, and has received the items.
+    pub async fn wait_for_one_quorum(&self) {
         let count = self.lanes.len();
         let voters = match count {
             0..=2 => 1,
@@ -196,17 +224,17 @@ impl Store {
             _ => 5,
         };
 
-        for lane in &self.lanes {
-            lane.wait_for_status("the lanes are connected", |status| {
-                status.mode == Mode::Connected
-                    && status.lanes.len() == count
-                    && status.lanes.iter().all(|lane| lane.reachable)
-                    && status.lanes.iter().filter(|lane| lane.voter).count() == voters
-                    && status.leader.is_some()
-                    && status.items > 0
-            })
-            .await;
-        }
+        self.wait_for_all("the lanes are connected", |status, first| {
+            status.mode == Mode::Connected
+                && status.lanes.len() == count
+                && status.lanes.iter().all(|lane| lane.reachable)
+                && status.lanes.iter().filter(|lane| lane.voter).count() == voters
+                && status.leader.is_some()
+                && status.term == first.term
+                && status.items > 0
+                && !status.warnings.concat().contains("working without")
+        })
+        .await;
     }
 
     /// Returns the indexes of all lanes except those in `excluded`.
@@ -238,19 +266,17 @@ impl Store {
 
     /// Waits until every lane has applied every other lane's entries.
     pub async fn wait_replicated(&self) {
-        for lane in &self.lanes {
-            lane.wait_replicated().await;
-            for other in &self.lanes {
-                other.wait_caught_up_with(lane).await;
-            }
-        }
+        self.wait_for_all("the lanes have the same state", |status, first| {
+            status.unreplicated_entries == 0
+                && status.applied_index == first.applied_index
+                && status.state_hash == first.state_hash
+        })
+        .await;
     }
 
-    /// Waits until every lane's entries have reached both the store and head office.
+    /// Waits until every lane's entries have reached both its peers and head office.
     pub async fn wait_uploaded(&self) {
-        for lane in &self.lanes {
-            lane.wait_replicated().await;
-        }
+        self.wait_replicated().await;
         if self.hq.is_some() {
             self.lanes[self.leader_index().await].wait_uploaded().await;
         }
