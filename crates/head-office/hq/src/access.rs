@@ -201,10 +201,9 @@ impl HeadOffice {
     pub async fn revoke_token(&self, actor: &str, id: String, now_ms: u64) -> Result<(), HqError> {
         let actor = actor.to_owned();
         self.write(move |tx| {
-            let found: Option<(String, u64)> = tx.query_opt(
+            let found: Option<(String, u64)> = tx.fetch_opt(
                 "SELECT name, revoked_ms FROM api_token WHERE id = $1 FOR UPDATE",
                 params![id],
-                |row| Ok((row.get(0)?, row.get(1)?)),
             )?;
             let (name, revoked_ms) = found.ok_or_else(|| {
                 HqError::NotFound(format!(
@@ -233,7 +232,7 @@ impl HeadOffice {
     pub async fn region_of_store(&self, store: ledger::StoreId) -> Result<Option<String>, HqError> {
         self.read(move |tx| {
             let sql = "SELECT region FROM store WHERE store = $1";
-            tx.query_opt(sql, params![store], |row| row.get(0))
+            tx.fetch_opt(sql, params![store])
         })
         .await
     }
@@ -285,7 +284,7 @@ pub(crate) fn issue(
 }
 
 fn read_token(row: &SqlRow) -> Result<HqToken, HqError> {
-    let Cbor(scopes) = row.get(3)?;
+    let scopes = row.cbor(3)?;
     let revoked_ms: u64 = row.get(8)?;
     Ok(HqToken {
         id: row.get(0)?,

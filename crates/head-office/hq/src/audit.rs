@@ -33,7 +33,7 @@ pub fn record(
          ON CONFLICT (id) DO UPDATE SET number = audit_head.number + 1",
         params![],
     )?;
-    let number: u64 = tx.query_one("SELECT number FROM audit_head", params![], |row| row.get(0))?;
+    let number: u64 = tx.fetch_one("SELECT number FROM audit_head", params![])?;
     tx.execute(
         "INSERT INTO audit (number, at_ms, actor, action, detail) VALUES ($1, $2, $3, $4, $5)",
         params![number, now_ms, actor, action, detail],
@@ -45,8 +45,7 @@ impl HeadOffice {
     /// Returns the number of the last record, which is also the number of records.
     pub async fn audit_length(&self) -> Result<u64, HqError> {
         let sql = "SELECT coalesce(max(number), 0) FROM audit_head";
-        self.read(move |tx| tx.query_one(sql, params![], |row| row.get(0)))
-            .await
+        self.read(move |tx| tx.fetch_one(sql, params![])).await
     }
 
     /// Returns up to `limit` records that follow the record numbered `after`, oldest first.

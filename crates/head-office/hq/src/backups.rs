@@ -17,7 +17,7 @@ const NAMES_PER_PAGE: u64 = 5_000;
 
 fn owner(tx: &Tx<'_>, vault: &str) -> Result<Option<StoreId>, HqError> {
     let sql = "SELECT store FROM backup_vault WHERE vault = $1";
-    tx.query_opt(sql, params![vault], |row| row.get(0))
+    tx.fetch_opt(sql, params![vault])
 }
 
 fn known_owner(tx: &Tx<'_>, vault: &str) -> Result<StoreId, HqError> {
@@ -55,13 +55,13 @@ impl HeadOffice {
                 return Err(HqError::Forbidden("these backups belong to another store".to_owned()));
             }
             let sql = "DELETE FROM backup_blob WHERE store = $1 AND vault = $2 AND name = $3 RETURNING size";
-            let freed = tx.query_opt(sql, params![store, vault, name], |row| row.get::<i64>(0))?;
+            let freed = tx.fetch_opt::<i64>(sql, params![store, vault, name])?;
             let mut growth = -freed.unwrap_or(0);
             if !contents.is_empty() {
                 let size = contents.len().max(BLOB_BYTES_MIN) as i64;
                 growth += size;
                 let sql = "SELECT CAST(coalesce(sum(size), 0) AS BIGINT) FROM backup_vault WHERE store = $1";
-                if tx.query_one(sql, params![store], |row| row.get::<i64>(0))? + growth > STORE_BYTES_MAX {
+                if tx.fetch_one::<i64>(sql, params![store])? + growth > STORE_BYTES_MAX {
                     return Err(HqError::Conflict("the store's backups have reached their size limit".to_owned()));
                 }
                 let sql = "INSERT INTO backup_blob (store, vault, name, size, contents) VALUES ($1, $2, $3, $4, $5)";
@@ -86,9 +86,7 @@ impl HeadOffice {
             let store = known_owner(tx, &vault)?;
             let sql = "SELECT name FROM backup_blob WHERE store = $1 AND vault = $2 AND name > $3
                        ORDER BY name LIMIT $4";
-            tx.query(sql, params![store, vault, after, NAMES_PER_PAGE], |row| {
-                row.get(0)
-            })
+            tx.fetch(sql, params![store, vault, after, NAMES_PER_PAGE])
         })
         .await
     }
@@ -99,7 +97,7 @@ impl HeadOffice {
             let store = known_owner(tx, &vault)?;
             let sql =
                 "SELECT contents FROM backup_blob WHERE store = $1 AND vault = $2 AND name = $3";
-            let found = tx.query_opt(sql, params![store, vault, name], |row| row.get(0))?;
+            let found = tx.fetch_opt(sql, params![store, vault, name])?;
             found.ok_or_else(|| HqError::NotFound(format!("there is no backup file {name}")))
         })
         .await

@@ -60,7 +60,7 @@ fn stock_in(closed: &ClosedBooks) -> StockDayTotals {
 /// Returns the settings with which a store last closed a day.
 fn last_settings(tx: &Tx<'_>, store: StoreId) -> Result<BookSettings, HqError> {
     let sql = "SELECT books FROM closed_books WHERE store = $1 ORDER BY day DESC LIMIT 1";
-    let last = tx.query_opt(sql, params![store], |row| row.get::<Cbor<ClosedBooks>>(0))?;
+    let last = tx.fetch_opt::<Cbor<ClosedBooks>>(sql, params![store])?;
     Ok(last.map(|last| last.0.settings).unwrap_or_default())
 }
 
@@ -71,7 +71,7 @@ fn books(
     to: Option<BusinessDay>,
 ) -> Result<StoreBooks, HqError> {
     let sql = "SELECT name, currency FROM store WHERE store = $1";
-    let found = tx.query_opt(sql, params![store], |row| Ok((row.get(0)?, row.get(1)?)))?;
+    let found = tx.fetch_opt(sql, params![store])?;
     let (name, currency): (String, String) = found.ok_or(HqError::UnknownStore(store))?;
     let mut currency = currency.parse().unwrap_or(Currency::USD);
     // Days are compared as text, and every date sorts between these defaults.
@@ -80,7 +80,7 @@ fn books(
     let sql = "SELECT DISTINCT day FROM total WHERE store = $1 AND day >= $2 AND day <= $3
                ORDER BY day LIMIT $4";
     let page = params![store, from, to, BOOK_DAYS_MAX + 1];
-    let page: Vec<BusinessDay> = tx.query(sql, page, |row| row.get(0))?;
+    let page: Vec<BusinessDay> = tx.fetch(sql, page)?;
     let next = page.get(BOOK_DAYS_MAX).copied();
     if let Some(next) = next {
         to = next.previous().to_string();
@@ -89,7 +89,7 @@ fn books(
     let mut days = BTreeMap::new();
     let sql = "SELECT day, total FROM total WHERE store = $1 AND day >= $2 AND day <= $3";
     tx.query(sql, range(), |row| {
-        let Cbor(total): Cbor<DayTotal> = row.get(1)?;
+        let total: DayTotal = row.cbor(1)?;
         currency = total.currency;
         of(&mut days, row.get(0)?).add_total(&total);
         Ok(())
@@ -98,18 +98,16 @@ fn books(
         of(&mut days, day).changes.add_postings(&sums);
     }
     let sql = "SELECT day, totals FROM stock_day WHERE store = $1 AND day >= $2 AND day <= $3";
-    let stock = tx.query(sql, range(), |row| {
-        Ok((row.get(0)?, row.get::<Cbor<_>>(1)?.0))
-    })?;
+    let stock = tx.query(sql, range(), |row| Ok((row.get(0)?, row.cbor(1)?)))?;
     let mut stock: BTreeMap<BusinessDay, StockDayTotals> = stock.into_iter().collect();
     let sql = "SELECT day, books, earlier_stock FROM closed_books
                WHERE store = $1 AND day >= $2 AND day <= $3";
     tx.query(sql, range(), |row| {
         let day: BusinessDay = row.get(0)?;
-        let Cbor(closed): Cbor<ClosedBooks> = row.get(1)?;
+        let closed: ClosedBooks = row.cbor(1)?;
         // Stock is reported apart from the journals. Until it is reported again, the close is more recent.
         let reported = stock.entry(day).or_default();
-        if *reported == row.get::<Cbor<StockDayTotals>>(2)?.0 {
+        if *reported == row.cbor::<StockDayTotals>(2)? {
             *reported = stock_in(&closed);
         }
         of(&mut days, day).closed = Some(Box::new(closed));

@@ -45,7 +45,7 @@ pub(crate) fn check_in_service(connection: &dyn SqlConnection) -> Result<(), HqE
 }
 
 fn state(tx: &Tx<'_>) -> Result<Option<String>, HqError> {
-    tx.query_opt("SELECT state FROM copy_state", params![], |row| row.get(0))
+    tx.fetch_opt("SELECT state FROM copy_state", params![])
 }
 
 fn check_state(tx: &Tx<'_>, may_have_moved: bool) -> Result<(), HqError> {

@@ -137,7 +137,7 @@ impl<'a> Directory<'a> {
         let tx = self.tx;
         let hour = now_ms / HOUR_MS;
         let sql = "SELECT removed FROM customer_removals WHERE store = $1 AND unix_hour = $2";
-        let removed = tx.query_opt(sql, params![store, hour], |row| row.get::<u64>(0))?;
+        let removed = tx.fetch_opt::<u64>(sql, params![store, hour])?;
         let removed = removed.unwrap_or(0) + 1;
         if removed > CUSTOMER_REMOVALS_MAX {
             return Ok(false);
@@ -258,7 +258,7 @@ fn read_page(
     let keys = rows.iter().map(|(_, it)| params![it.id.0, store, currency]);
     let mut elsewhere: BTreeMap<String, PurchaseHistory> = BTreeMap::new();
     tx.query_each(sql, keys.collect(), |row| {
-        let Cbor(history) = row.get(1)?;
+        let history = row.cbor(1)?;
         elsewhere.entry(row.get(0)?).or_default().merge(history);
         Ok(())
     })?;
@@ -366,7 +366,7 @@ impl HeadOffice {
     /// periodically.
     pub async fn purge_erased_customers(&self) -> Result<(), HqError> {
         let sql = "SELECT purge_after FROM customer_counter WHERE purge_after > 0";
-        let due = self.read(move |tx| tx.query_opt(sql, params![], |row| row.get::<u64>(0)));
+        let due = self.read(move |tx| tx.fetch_opt::<u64>(sql, params![]));
         let Some(number) = due.await? else {
             return Ok(());
         };

@@ -393,11 +393,10 @@ fn enrollment(tx: &Tx<'_>, store: StoreId) -> Result<HqEnrolled, HqError> {
 }
 
 fn authenticate(tx: &Tx<'_>, store: StoreId, peer: &str) -> Result<LaneId, HqError> {
-    let newest = tx.query_opt(
+    let newest = tx.fetch_opt(
         "SELECT lane, standing FROM lane_key WHERE store = $1 AND peer = $2
          ORDER BY CASE WHEN standing = 'active' THEN 0 ELSE 1 END, number DESC LIMIT 1",
         params![store, peer],
-        |row| Ok((row.get(0)?, row.get(1)?)),
     )?;
     let reason = match newest {
         Some((lane, KeyStanding::Active)) => return Ok(lane),

@@ -154,7 +154,7 @@ fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<(), HqError> {
         return Ok(());
     }
     let last = "SELECT coalesce(max(number), 0) FROM feed_pending WHERE store = $1";
-    let last: u64 = tx.query_one(last, params![store], |row| row.get(0))?;
+    let last: u64 = tx.fetch_one(last, params![store])?;
     let shard = usize::from(store.0[0]) % SHARDS;
     let sql = "INSERT INTO feed_pending (store, number, shard, items) VALUES ($1, $2, $3, $4)";
     tx.execute(sql, params![store, last + 1, shard, Cbor(items)])
@@ -180,9 +180,7 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool, HqError> {
         let sql = "SELECT store, number, items FROM feed_pending WHERE shard = $1
                    ORDER BY number, store LIMIT $2";
         let pending: Vec<(StoreId, u64, Cbor<Items>)> =
-            tx.query(sql, params![shard, ASSIGNED_ROWS_MAX], |row| {
-                Ok((row.get(0)?, row.get(1)?, row.get(2)?))
-            })?;
+            tx.fetch(sql, params![shard, ASSIGNED_ROWS_MAX])?;
         if pending.is_empty() {
             continue;
         }
@@ -211,7 +209,7 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool, HqError> {
 fn heads(tx: &Tx<'_>, feed: Feed) -> Result<[u64; SHARDS], HqError> {
     let mut heads = [0; SHARDS];
     tx.query("SELECT shard, heads FROM feed_shard", params![], |row| {
-        let Cbor(positions): Cbor<Positions> = row.get(1)?;
+        let positions: Positions = row.cbor(1)?;
         if let Some(head) = heads.get_mut(row.get::<usize>(0)?) {
             *head = positions.get(&feed).copied().unwrap_or(0);
         }
@@ -265,8 +263,7 @@ fn read_page(
         let sql = "SELECT place, store, items FROM feed_chunk
                    WHERE shard = $1 AND feed = $2 AND place > $3 ORDER BY place LIMIT $4";
         let from = params![shard, feed.name(), cursor.positions[shard], PAGE_CHUNKS_MAX];
-        let chunks: Vec<(u64, StoreId, Cbor<Vec<Item>>)> =
-            tx.query(sql, from, |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)))?;
+        let chunks: Vec<(u64, StoreId, Cbor<Vec<Item>>)> = tx.fetch(sql, from)?;
         for (position, store, Cbor(items)) in chunks {
             if lines.len() >= limit {
                 break;

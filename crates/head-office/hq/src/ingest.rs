@@ -477,7 +477,7 @@ impl<'a> Ingestion<'a> {
             missing,
             |row| {
                 let key: TotalKey = (row.get(0)?, row.get(1)?, row.get(2)?);
-                Ok((key, Some(row.get::<Cbor<DayTotal>>(3)?.0)))
+                Ok((key, Some(row.cbor::<DayTotal>(3)?)))
             },
         )?);
         Ok(())

@@ -190,12 +190,11 @@ impl StoreListing {
         let cursor: Option<StoreId> = self.cursor(0)?;
         let first = cursor.max(self.store).unwrap_or(StoreId([0; 16]));
         let last = self.store.unwrap_or(StoreId([u8::MAX; 16]));
-        let stores: Vec<StoreId> = tx.query(
+        let stores: Vec<StoreId> = tx.fetch(
             "SELECT store FROM store
              WHERE store >= $1 AND store <= $2 AND (CAST($3 AS TEXT) IS NULL OR region = $3)
              ORDER BY store",
             params![first, last, self.region],
-            |row| row.get(0),
         )?;
         let mut rows = Vec::new();
         for store in stores {
@@ -455,7 +454,7 @@ pub(crate) fn totals(
                     day: row.get(0)?,
                     lane: row.get(1)?,
                     lane_number: row.get(2)?,
-                    total: row.get::<Cbor<DayTotal>>(3)?.0.figures(),
+                    total: row.cbor::<DayTotal>(3)?.figures(),
                 })
             },
         )

@@ -48,7 +48,7 @@ pub fn migrate(connection: &dyn SqlConnection) -> Result<(), HqError> {
 /// Returns the database's schema version. Fails if this release does not know it.
 pub(crate) fn check_version(tx: &Tx<'_>) -> Result<usize, HqError> {
     let select = "SELECT coalesce(max(version), 0) FROM migration";
-    let found = tx.query_one(select, params![], |row| row.get(0))?;
+    let found = tx.fetch_one(select, params![])?;
     let known = MIGRATIONS.len();
     if found > known {
         return Err(HqError::NewerSchema { found, known });

@@ -312,7 +312,7 @@ fn delay_ms(attempts: u32) -> Option<u64> {
 }
 
 fn read_account(row: &SqlRow) -> Result<OperatorAccount, HqError> {
-    let Cbor(role) = row.get(1)?;
+    let role = row.cbor(1)?;
     Ok(OperatorAccount {
         name: row.get(0)?,
         role,

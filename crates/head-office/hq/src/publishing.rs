@@ -38,7 +38,7 @@ pub use views::{ListedPublication, UpcomingPublication};
 pub use withdrawal::WithdrawalOutcome;
 
 use crate::customers::PublishedCustomers;
-use crate::sql::{Cbor, Tx, params};
+use crate::sql::{Tx, params};
 use crate::{HeadOffice, HqError, Paged};
 
 /// The maximum number of records in one publication.
@@ -298,10 +298,9 @@ fn no_promotions() -> Result<(PatchKey, FieldPatch), HqError> {
 }
 
 fn due_numbers(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>, HqError> {
-    tx.query(
+    tx.fetch(
         "SELECT number FROM publication_schedule WHERE starts_ms <= $1 ORDER BY starts_ms, number",
         params![now_ms],
-        |row| row.get(0),
     )
 }
 
@@ -311,7 +310,7 @@ fn start_due(lock: &mut PublicationLock<'_>, now_ms: u64) -> Result<(), HqError>
     let tx = lock.tx;
     for number in due_numbers(tx, now_ms)? {
         let sql = "SELECT starts_ms FROM publication_schedule WHERE number = $1";
-        let due_ms = tx.query_one(sql, params![number], |row| row.get(0))?;
+        let due_ms = tx.fetch_one(sql, params![number])?;
         tx.execute(
             "DELETE FROM publication_schedule WHERE number = $1",
             params![number],
@@ -491,7 +490,7 @@ impl HeadOffice {
             let rows = tx.query(
                 "SELECT summary FROM publication WHERE number > $1 ORDER BY number LIMIT $2",
                 params![after, limit + 1],
-                |row| Ok(row.get::<Cbor<PublicationSummary>>(0)?.0),
+                |row| row.cbor::<PublicationSummary>(0),
             )?;
             let mut page = Paged::from_rows(rows, limit, |last| last.number.to_string());
             if let Some(region) = &region {

@@ -53,12 +53,11 @@ impl Branch {
         let mut bytes = 0;
         let mut fetched = 1;
         loop {
-            let segments: Vec<(Seq, Cbor<PackedEntries>)> = tx.query(
+            let segments: Vec<(Seq, Cbor<PackedEntries>)> = tx.fetch(
                 "SELECT next_seq, packed FROM segment
                  WHERE store = $1 AND lane = $2 AND branch = $3 AND next_seq > $4
                  ORDER BY next_seq LIMIT $5",
                 params![self.store, self.lane, self.id, from, fetched],
-                |row| Ok((row.get(0)?, row.get(1)?)),
             )?;
             for (next_seq, Cbor(packed)) in &segments {
                 let unpacked = packed.unpack(self.store);
@@ -122,12 +121,11 @@ impl Branch {
     /// Deletes the entries from `from` on.
     pub fn truncate(self, tx: &Tx<'_>, from: Seq) -> Result<(), HqError> {
         let key = params![self.store, self.lane, self.id, from];
-        let first: Option<Seq> = tx.query_opt(
+        let first: Option<Seq> = tx.fetch_opt(
             "SELECT first_seq FROM segment
              WHERE store = $1 AND lane = $2 AND branch = $3 AND next_seq > $4
              ORDER BY next_seq LIMIT 1",
             key.clone(),
-            |row| row.get(0),
         )?;
         let kept = match first.filter(|first| *first < from) {
             Some(first) => self.read(tx, first, (from - first) as usize, usize::MAX)?,
@@ -196,10 +194,9 @@ pub(crate) fn insert(tx: &Tx<'_>, rows: Vec<Vec<SqlValue>>) -> Result<(), HqErro
 type Revision = (Seq, Option<Vec<u8>>);
 
 fn revision(tx: &Tx<'_>, main: Branch) -> Result<Revision, HqError> {
-    tx.query_one(
+    tx.fetch_one(
         "SELECT compacted_seq, forks FROM lane WHERE store = $1 AND lane = $2",
         params![main.store, main.lane],
-        |row| Ok((row.get(0)?, row.get(1)?)),
     )
 }
 
@@ -214,12 +211,11 @@ struct Merge {
 /// Merges the first group of small segments that has not been compacted. Returns `None` if there is no work.
 fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>, HqError> {
     let based_on = revision(tx, main)?;
-    let sizes: Vec<(Seq, Seq, usize)> = tx.query(
+    let sizes: Vec<(Seq, Seq, usize)> = tx.fetch(
         "SELECT first_seq, next_seq, plain_bytes FROM segment
          WHERE store = $1 AND lane = $2 AND branch = 0 AND next_seq > $3
          ORDER BY next_seq LIMIT $4",
         params![main.store, main.lane, based_on.0, SEGMENT_ENTRIES_MAX],
-        |row| Ok((row.get(0)?, row.get(1)?, row.get(2)?)),
     )?;
     let mut from = based_on.0;
     let mut to = based_on.0;

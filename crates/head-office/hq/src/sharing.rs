@@ -68,7 +68,7 @@ fn count_lookup(
         return Ok(());
     }
     let count = "SELECT count(*) FROM lookup WHERE store = $1 AND unix_hour = $2 AND kind = $3";
-    let count: u64 = tx.query_one(count, params![store, hour, kind], |row| row.get(0))?;
+    let count: u64 = tx.fetch_one(count, params![store, hour, kind])?;
     if count >= max {
         return Err(HqError::Forbidden(format!(
             "this store has asked about {max} different {kind} within an hour, which is the limit: \

@@ -50,13 +50,12 @@ impl HeadOffice {
         let read = move |tx: &Tx<'_>| {
             // Counters only grow, so an unchanged sum means that no counter has changed.
             let sql = "SELECT CAST(coalesce(sum(raised), 0) AS BIGINT) FROM signal";
-            let sum: i64 = tx.query_one(sql, params![], |row| row.get(0))?;
+            let sum: i64 = tx.fetch_one(sql, params![])?;
             if sum == seen_sum {
                 return Ok(None);
             }
             let sql = "SELECT store, raised FROM signal";
-            let rows: Vec<(Vec<u8>, i64)> =
-                tx.query(sql, params![], |row| Ok((row.get(0)?, row.get(1)?)))?;
+            let rows: Vec<(Vec<u8>, i64)> = tx.fetch(sql, params![])?;
             Ok(Some(BTreeMap::from_iter(rows)))
         };
         let Some(counters) = self.read(read).await? else {

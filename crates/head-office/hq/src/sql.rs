@@ -7,7 +7,8 @@ use std::cell::Cell;
 
 use ledger::StoreId;
 pub use reports::params;
-pub use reports::value::{Cbor, FromSqlValue, SqlValue, ToSqlValue};
+pub use reports::value::{Cbor, FromSqlRow, FromSqlValue, SqlValue, ToSqlValue};
+use serde::de::DeserializeOwned;
 
 use crate::HqError;
 
@@ -140,6 +141,33 @@ impl<'a> Tx<'a> {
             .ok_or_else(|| HqError::Database(format!("no row was found by {sql}")))
     }
 
+    /// Like [`Tx::query`], for a single column or a tuple of columns.
+    pub fn fetch<T: FromSqlRow>(
+        &self,
+        sql: &'static str,
+        params: Vec<SqlValue>,
+    ) -> Result<Vec<T>, HqError> {
+        self.query(sql, params, SqlRow::columns)
+    }
+
+    /// Like [`Tx::query_opt`], for a single column or a tuple of columns.
+    pub fn fetch_opt<T: FromSqlRow>(
+        &self,
+        sql: &'static str,
+        params: Vec<SqlValue>,
+    ) -> Result<Option<T>, HqError> {
+        self.query_opt(sql, params, SqlRow::columns)
+    }
+
+    /// Like [`Tx::query_one`], for a single column or a tuple of columns.
+    pub fn fetch_one<T: FromSqlRow>(
+        &self,
+        sql: &'static str,
+        params: Vec<SqlValue>,
+    ) -> Result<T, HqError> {
+        self.query_one(sql, params, SqlRow::columns)
+    }
+
     fn rows(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>, HqError> {
         if params.is_empty() {
             return Ok(Vec::new());
@@ -178,6 +206,18 @@ impl<'a> Tx<'a> {
 pub struct SqlRow(pub Vec<SqlValue>);
 
 impl SqlRow {
+    fn columns<T: FromSqlRow>(&self) -> Result<T, HqError> {
+        T::from_sql_row(&self.0).ok_or_else(|| {
+            let expected = std::any::type_name::<T>();
+            HqError::Database(format!("a row does not hold a valid {expected}"))
+        })
+    }
+
+    /// Decodes a column that holds [`Cbor`].
+    pub fn cbor<T: DeserializeOwned>(&self, column: usize) -> Result<T, HqError> {
+        Ok(self.get::<Cbor<T>>(column)?.0)
+    }
+
     /// Returns a column. Columns are numbered from 0.
     pub fn get<T: FromSqlValue>(&self, column: usize) -> Result<T, HqError> {
         let value = self.0.get(column).and_then(T::from_sql_value);

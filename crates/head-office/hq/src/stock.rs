@@ -33,12 +33,12 @@ pub(crate) fn day_totals(
     day: &BusinessDay,
 ) -> Result<Option<StockDayTotals>, HqError> {
     let sql = "SELECT totals FROM stock_day WHERE store = $1 AND day = $2";
-    tx.query_opt(sql, params![store, day], |row| Ok(row.get::<Cbor<_>>(0)?.0))
+    tx.query_opt(sql, params![store, day], |row| row.cbor(0))
 }
 
 fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>, HqError> {
     let sql = "SELECT region FROM store WHERE store = $1";
-    tx.query_opt(sql, params![store], |row| row.get(0))
+    tx.fetch_opt(sql, params![store])
 }
 
 fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>, HqError> {
@@ -85,13 +85,13 @@ fn look_up(
 }
 
 fn document(row: &SqlRow) -> Result<StockTransfer, HqError> {
-    Ok(row.get::<Cbor<_>>(0)?.0)
+    row.cbor(0)
 }
 
 /// Returns the response to a report, and when the store last confirmed its levels.
 fn report_status(tx: &Tx<'_>, store: StoreId) -> Result<(HqStockResponse, u64), HqError> {
     let sql = "SELECT token, confirmed_ms FROM stock_report WHERE store = $1";
-    let known = tx.query_opt(sql, params![store], |row| Ok((row.get(0)?, row.get(1)?)))?;
+    let known = tx.fetch_opt(sql, params![store])?;
     let (previous_token, confirmed_ms) = known.unwrap_or((0, 0));
     let sql = "SELECT document FROM stock_transfer WHERE store = $1 AND is_news = 1
                ORDER BY number LIMIT $2";

@@ -109,7 +109,7 @@ impl HeadOffice {
     /// Returns the latest settings that a store has journaled in a change set of one entry.
     pub async fn store_settings(&self, store: StoreId) -> Result<Option<Settings>, HqError> {
         let sql = "SELECT settings FROM store_settings WHERE store = $1";
-        self.read(move |tx| tx.query_opt(sql, params![store], |row| Ok(row.get::<Cbor<_>>(0)?.0)))
+        self.read(move |tx| tx.query_opt(sql, params![store], |row| row.cbor(0)))
             .await
     }
 
@@ -117,7 +117,7 @@ impl HeadOffice {
     pub async fn stores_with_promotions(&self) -> Result<Vec<StoreId>, HqError> {
         let sql = "SELECT DISTINCT store FROM change_entry WHERE has_promotions = 1";
         self.read(move |tx| {
-            let mut stores = tx.query(sql, params![], |row| row.get(0))?;
+            let mut stores = tx.fetch(sql, params![])?;
             stores.extend(crate::publishing::stores_with_promotions(tx)?);
             Ok(stores)
         })

@@ -38,6 +38,32 @@ pub trait FromSqlValue: Sized {
     fn from_sql_value(value: &SqlValue) -> Option<Self>;
 }
 
+/// A value or a tuple of values that can be read from the first columns of a row.
+pub trait FromSqlRow: Sized {
+    fn from_sql_row(row: &[SqlValue]) -> Option<Self>;
+}
+
+impl<T: FromSqlValue> FromSqlRow for T {
+    fn from_sql_row(row: &[SqlValue]) -> Option<Self> {
+        T::from_sql_value(row.first()?)
+    }
+}
+
+macro_rules! tuple_row {
+    ($($column:ident),*) => {
+        impl<$($column: FromSqlValue),*> FromSqlRow for ($($column),*) {
+            fn from_sql_row(row: &[SqlValue]) -> Option<Self> {
+                let mut values = row.iter();
+                Some(($($column::from_sql_value(values.next()?)?),*))
+            }
+        }
+    };
+}
+
+tuple_row!(A, B);
+tuple_row!(A, B, C);
+tuple_row!(A, B, C, D);
+
 /// Stores any serializable value as CBOR in a `BYTEA` column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Cbor<T>(pub T);

@@ -58,7 +58,7 @@ fn describe(
     }
     let sql = "SELECT history FROM customer_total WHERE customer = $1 AND currency = $2";
     let mut history = PurchaseHistory::default();
-    for Cbor(part) in tx.query(sql, params![id.0, currency.code()], |row| row.get(0))? {
+    for Cbor(part) in tx.fetch(sql, params![id.0, currency.code()])? {
         history.merge(part);
     }
     Ok(Some(ChainCustomer {

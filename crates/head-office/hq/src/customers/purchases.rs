@@ -56,14 +56,14 @@ fn read(tx: &Tx<'_>, store: StoreId, numbers: &[CustomerId]) -> Result<Vec<HqPur
         .iter()
         .map(|id| params![id.0, store, HQ_PURCHASES_MAX]);
     let mut found = tx.query_each(sql, keys.collect(), |row| {
-        Ok((row.get::<StoreId>(0)?, row.get::<Cbor<HqPurchase>>(1)?.0))
+        Ok((row.get::<StoreId>(0)?, row.cbor::<HqPurchase>(1)?))
     })?;
     found.sort_by_key(|(_, purchase)| Reverse(purchase.at.unix_ms));
     found.truncate(HQ_PURCHASES_MAX);
     let sql = "SELECT name FROM store WHERE store = $1";
     let named = found.into_iter().map(|(store, purchase)| {
         Ok(HqPurchase {
-            store_name: tx.query_one(sql, params![store], |row| row.get(0))?,
+            store_name: tx.fetch_one(sql, params![store])?,
             ..purchase
         })
     });

@@ -191,16 +191,12 @@ impl Check {
 
 /// Returns since when a store has been in contact without a pause.
 fn contact_since(tx: &Tx<'_>, store: StoreId) -> Result<u64, HqError> {
-    let until_ms = tx.query_opt(
+    let until_ms = tx.fetch_opt(
         "SELECT until_ms FROM silence WHERE store = $1 ORDER BY since_ms DESC LIMIT 1",
         params![store],
-        |row| row.get(0),
     )?;
     let enrolled = "SELECT enrolled_ms FROM store WHERE store = $1";
-    until_ms.map_or_else(
-        || tx.query_one(enrolled, params![store], |row| row.get(0)),
-        Ok,
-    )
+    until_ms.map_or_else(|| tx.fetch_one(enrolled, params![store]), Ok)
 }
 
 /// Locks the alerts, destinations and outbox. Returns when the latest check started, and since when checks
@@ -211,10 +207,9 @@ pub(super) fn lock(tx: &Tx<'_>) -> Result<(u64, u64), HqError> {
          ON CONFLICT (id) DO NOTHING",
         params![],
     )?;
-    tx.query_one(
+    tx.fetch_one(
         "SELECT checked_ms, watching_ms FROM alert_turn WHERE id = 1 FOR UPDATE",
         params![],
-        |row| Ok((row.get(0)?, row.get(1)?)),
     )
 }
 
@@ -229,11 +224,10 @@ fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>, HqError> {
     if pause > Duration::from_millis(PATIENCE_MS / 2) {
         watching_ms = now_ms;
     }
-    let number = tx.query_one(
+    let number = tx.fetch_one(
         "UPDATE alert_turn SET checked_ms = $1, watching_ms = $2, started = started + 1
          WHERE id = 1 RETURNING started",
         params![now_ms, watching_ms],
-        |row| row.get(0),
     )?;
     let mut open_days = BTreeSet::new();
     for alert in open_alerts(tx)? {
@@ -252,7 +246,7 @@ fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>, HqError> {
 
 fn open_alerts(tx: &Tx<'_>) -> Result<Vec<ChainAlert>, HqError> {
     let select = "SELECT alert FROM alert WHERE ended_ms = 0 ORDER BY id";
-    tx.query(select, params![], |row| Ok(row.get::<Cbor<_>>(0)?.0))
+    tx.query(select, params![], |row| row.cbor(0))
 }
 
 fn save(tx: &Tx<'_>, alert: &ChainAlert) -> Result<(), HqError> {
@@ -312,7 +306,7 @@ fn reconcile(
             group.retain(|it| is_due(it, now_ms + SETTLE_MS));
             group.sort_by_key(|it| it.since.unix_ms);
             let select = "SELECT max(id) FROM alert";
-            let last: Option<u64> = tx.query_one(select, params![], |row| row.get(0))?;
+            let last: Option<u64> = tx.fetch_one(select, params![])?;
             let alert = new_alert(last.unwrap_or(0) + 1, &group, now_ms);
             save(tx, &alert)?;
             outbox::announce(tx, &group[0].region, &NoticeBody::Raised { alert }, now_ms)?;
@@ -435,7 +429,7 @@ impl HeadOffice {
                  WHERE id < $1 AND ended_ms <= $2 AND (CAST($3 AS TEXT) IS NULL OR region = $3)
                  ORDER BY id DESC LIMIT $4",
                 params![before, ended_ms_max, region, limit + 1],
-                |row| Ok(row.get::<Cbor<_>>(0)?.0),
+                |row| row.cbor(0),
             )?;
             Ok(Paged::from_rows(rows, limit, |last| last.id.to_string()))
         })

@@ -164,11 +164,10 @@ impl StoreFacts {
             row.last_seq
         };
         if lane.quarantined > 0 {
-            let first: Option<u64> = tx.query_one(
+            let first: Option<u64> = tx.fetch_one(
                 "SELECT min(seq) FROM quarantine
                  WHERE store = $1 AND lane = $2 AND seq >= $3 AND seq <= $4",
                 params![self.store, lane.lane, row.first_seq, last_seq],
-                |row| row.get(0),
             )?;
             let text = first.map(|seq| format!("has its entry {seq} in quarantine"));
             found.extend(text.map(|text| lane.finding(DayFindingKind::Quarantined, &text)));

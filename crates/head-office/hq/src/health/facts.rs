@@ -92,12 +92,11 @@ pub(super) fn store_ids(
     from: Option<StoreId>,
     limit: usize,
 ) -> Result<Vec<StoreId>, HqError> {
-    tx.query(
+    tx.fetch(
         "SELECT store FROM store
          WHERE store >= $1 AND revoked_ms = 0 AND (CAST($2 AS TEXT) IS NULL OR region = $2)
          ORDER BY store LIMIT $3",
         params![from.unwrap_or(StoreId([0; 16])), region, limit],
-        |row| row.get(0),
     )
 }
 
@@ -242,11 +241,10 @@ impl StoreFacts {
     pub fn overdue_since(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<u64>, HqError> {
         let from = self.last_seen_ms;
         let last_week = |ms: u64| self.day_at(ms.saturating_sub(7 * DAY_MS));
-        let openings: Vec<u64> = tx.query(
+        let openings: Vec<u64> = tx.fetch(
             "SELECT min(first_ms) FROM lane_day
              WHERE store = $1 AND day >= $2 AND day <= $3 AND receipts > 0 GROUP BY day",
             params![self.store, last_week(from), last_week(now_ms)],
-            |row| row.get(0),
         )?;
         let expected = openings.into_iter().map(|ms| ms + 7 * DAY_MS);
         Ok(expected.filter(|ms| (from..=now_ms).contains(ms)).min())

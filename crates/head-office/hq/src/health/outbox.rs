@@ -119,9 +119,7 @@ struct Destination {
 
 fn destinations(tx: &Tx<'_>) -> Result<BTreeMap<String, Destination>, HqError> {
     let select = "SELECT name, record FROM alert_destination";
-    let rows = tx.query(select, params![], |row| {
-        Ok((row.get(0)?, row.get::<Cbor<_>>(1)?.0))
-    })?;
+    let rows = tx.query(select, params![], |row| Ok((row.get(0)?, row.cbor(1)?)))?;
     Ok(rows.into_iter().collect())
 }
 
@@ -190,10 +188,9 @@ impl Destination {
         self.leases += 1;
         self.due_ms = now_ms + LEASE_MS;
         self.save(tx, name)?;
-        let (number, Cbor::<AlertNotice>(notice)) = tx.query_one(
+        let (number, Cbor::<AlertNotice>(notice)) = tx.fetch_one(
             "SELECT number, notice FROM outbox WHERE destination = $1 ORDER BY number LIMIT 1",
             params![name],
-            |row| Ok((row.get(0)?, row.get(1)?)),
         )?;
         Ok(AlertDelivery {
             // The time keeps ids unique after a backup has been restored.

@@ -143,11 +143,10 @@ impl Recorder<'_, '_> {
     /// Compares a Z report with the lane's receipts since its previous one, which may span several days.
     fn check_report(&mut self, mark: Mark, number: u64, reported: Sum) -> Result<(), HqError> {
         self.flush()?;
-        let days: Vec<(u64, i64)> = self.tx.query(
+        let days: Vec<(u64, i64)> = self.tx.fetch(
             "SELECT unreported, unreported_sum FROM lane_day
              WHERE store = $1 AND lane = $2 AND unreported > 0",
             params![self.store, mark.lane],
-            |row| Ok((row.get(0)?, row.get(1)?)),
         )?;
         let count: u64 = days.iter().map(|(count, _)| count).sum();
         let sum = days.iter().fold(0, |sum, day| add_to_sum(sum, day.1));

@@ -58,9 +58,7 @@ pub(super) fn admit<'a>(
 /// Returns the hash of the receipt with this number on a main branch.
 fn journaled_hash(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<ReceiptHash>, HqError> {
     let select = "SELECT lane, seq FROM receipt WHERE store = $1 AND id = $2";
-    let position: Option<(LaneId, Seq)> = tx.query_opt(select, params![store, id], |row| {
-        Ok((row.get(0)?, row.get(1)?))
-    })?;
+    let position: Option<(LaneId, Seq)> = tx.fetch_opt(select, params![store, id])?;
     let Some((lane, seq)) = position else {
         return Ok(None);
     };
@@ -77,7 +75,7 @@ pub(super) fn list(tx: &Tx<'_>, store: StoreId) -> Result<Vec<NewEntry>, HqError
         Ok(NewEntry {
             lane: row.get(0)?,
             seq: row.get(1)?,
-            body: row.get::<Cbor<EntryBody>>(2)?.0,
+            body: row.cbor::<EntryBody>(2)?,
         })
     })
 }

@@ -100,7 +100,7 @@ impl HeadOffice {
     /// Returns a chunk that a recent manifest lists.
     pub async fn publication_chunk(&self, hash: ChunkHash) -> Result<HqChunk, HqError> {
         let sql = "SELECT body FROM publication_chunk WHERE hash = $1";
-        let found = self.read(move |tx| tx.query_opt(sql, params![hash.0], |row| row.get(0)));
+        let found = self.read(move |tx| tx.fetch_opt(sql, params![hash.0]));
         found.await?.map(HqChunk).ok_or_else(|| {
             HqError::NotFound(format!(
                 "there is no chunk {hash}: request the publication again"
@@ -251,7 +251,7 @@ fn cached_chunks(
         "SELECT chunks FROM publication_manifest
          WHERE number = $1 AND audience = $2 AND is_snapshot = $3",
         params![number, audience, is_snapshot],
-        |row| Ok(row.get::<Cbor<Vec<HqChunkSource>>>(0)?.0),
+        |row| row.cbor::<Vec<HqChunkSource>>(0),
     )?;
     if let Some(chunks) = cached {
         return Ok(chunks);

@@ -61,19 +61,17 @@ pub struct PublicationDraft {
 }
 
 pub(super) fn approval_limit(tx: &Tx<'_>) -> Result<Option<u64>, HqError> {
-    tx.query_opt("SELECT records FROM approval_limit", params![], |row| {
-        row.get(0)
-    })
+    tx.fetch_opt("SELECT records FROM approval_limit", params![])
 }
 
 fn waiting(tx: &Tx<'_>) -> Result<Vec<PublicationDraft>, HqError> {
     let sql = "SELECT summary FROM draft WHERE number = 0 AND is_waiting = 1";
-    tx.query(sql, params![], |row| Ok(row.get::<Cbor<_>>(0)?.0))
+    tx.query(sql, params![], |row| row.cbor(0))
 }
 
 fn find(tx: &Tx<'_>, id: &str) -> Result<Option<PublicationDraft>, HqError> {
     let sql = "SELECT summary FROM draft WHERE id = $1";
-    tx.query_opt(sql, params![id], |row| Ok(row.get::<Cbor<_>>(0)?.0))
+    tx.query_opt(sql, params![id], |row| row.cbor(0))
 }
 
 fn parts(tx: &Tx<'_>, id: &str) -> Result<Vec<DraftPart>, HqError> {
@@ -93,7 +91,7 @@ impl PublicationDraft {
     /// Returns the draft that a publication is part of. A draft's numbers are consecutive.
     pub(super) fn of(tx: &Tx<'_>, number: u64) -> Result<Option<PublicationDraft>, HqError> {
         let sql = "SELECT summary FROM draft WHERE number >= $1 ORDER BY number LIMIT 1";
-        let next = tx.query_opt(sql, params![number], |row| row.get::<Cbor<Self>>(0))?;
+        let next = tx.fetch_opt::<Cbor<Self>>(sql, params![number])?;
         Ok(next
             .map(|it| it.0)
             .filter(|it| it.numbers().contains(&number)))

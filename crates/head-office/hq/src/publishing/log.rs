@@ -64,7 +64,7 @@ impl PublicationSummary {
 
     pub(super) fn load(tx: &Tx<'_>, number: u64) -> Result<PublicationSummary, HqError> {
         let sql = "SELECT summary FROM publication WHERE number = $1";
-        let found = tx.query_opt(sql, params![number], |row| Ok(row.get::<Cbor<_>>(0)?.0))?;
+        let found = tx.query_opt(sql, params![number], |row| row.cbor(0))?;
         found.ok_or_else(|| {
             HqError::NotFound(format!(
                 "there is no publication {number}: see `lanemesh hq publications`"
@@ -169,11 +169,10 @@ pub(super) fn first_after(
 ) -> Result<Option<(u64, u64)>, HqError> {
     // One statement sees one state. With a statement for each scope, a publication could be skipped.
     let [chain, region, own] = store.scopes().map(String::from);
-    tx.query_opt(
+    tx.fetch_opt(
         "SELECT number, published_ms FROM publication_scope
          WHERE scope IN ($1, $2, $3) AND number > $4 ORDER BY number LIMIT 1",
         params![chain, region, own, after],
-        |row| Ok((row.get(0)?, row.get(1)?)),
     )
 }
 

@@ -10,7 +10,7 @@ use super::log::first_after;
 use super::patch::{Patches, release_moved_codes};
 use super::state::{Buckets, TargetStore, key_hash, lineage, unpack};
 use super::{PublicationDraft, PublicationSummary, PublishScope, dated};
-use crate::sql::{Cbor, Tx, params};
+use crate::sql::{Tx, params};
 use crate::{HeadOffice, HqError};
 
 /// The number of publications that one query reads.
@@ -109,9 +109,7 @@ impl HeadOffice {
             let mut upcoming = Vec::new();
             let sql =
                 "SELECT number, starts_ms FROM publication_schedule ORDER BY starts_ms, number";
-            for (number, starts_ms) in
-                tx.query(sql, params![], |row| Ok((row.get(0)?, row.get(1)?)))?
-            {
+            for (number, starts_ms) in tx.fetch(sql, params![])? {
                 let summary = PublicationSummary::load(tx, number)?;
                 if summary.scopes.iter().any(|scope| scopes.contains(scope)) {
                     let records = to_records(summary.changes(tx)?)?;
@@ -146,7 +144,7 @@ impl HeadOffice {
                 let page: Vec<PublicationSummary> = tx.query(
                     "SELECT summary FROM publication WHERE number <= $1 ORDER BY number DESC LIMIT $2",
                     params![last, SCAN_ROWS],
-                    |row| Ok(row.get::<Cbor<_>>(0)?.0),
+                    |row| row.cbor(0),
                 )?;
                 let Some(oldest) = page.last() else { break };
                 last = oldest.number.saturating_sub(1);
@@ -164,8 +162,7 @@ impl HeadOffice {
     /// Returns the last publication that each store has applied.
     pub async fn applied_publications(&self) -> Result<BTreeMap<StoreId, u64>, HqError> {
         let sql = "SELECT store, applied FROM publication_progress";
-        let rows =
-            self.read(move |tx| tx.query(sql, params![], |row| Ok((row.get(0)?, row.get(1)?))));
+        let rows = self.read(move |tx| tx.fetch(sql, params![]));
         Ok(rows.await?.into_iter().collect())
     }
 }

@@ -156,7 +156,7 @@ fn rebuild(
     }
     let sql = "SELECT number FROM publication_scope WHERE scope = $1 ORDER BY number DESC";
     let mut newest_first = Vec::new();
-    for number in tx.query(sql, params![scope.to_string()], |row| row.get(0))? {
+    for number in tx.fetch(sql, params![scope.to_string()])? {
         if missing.is_empty() && !has_settings {
             break;
         }

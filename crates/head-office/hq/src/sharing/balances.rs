@@ -58,7 +58,7 @@ pub(super) fn valid(store: StoreId, transfers: &[Transfer]) -> impl Iterator<Ite
 
 fn family_of(tx: &Tx<'_>, store: StoreId, customer: &str) -> Result<Option<String>, HqError> {
     let sql = "SELECT family FROM merged_customer WHERE store = $1 AND customer = $2";
-    tx.query_opt(sql, params![store, customer], |row| row.get(0))
+    tx.fetch_opt(sql, params![store, customer])
 }
 
 fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<(), HqError> {
@@ -150,8 +150,7 @@ fn merged_allowance(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<i128, 
     // The lock keeps the same points from being released under two numbers at once.
     let sql = "SELECT customer FROM merged_customer WHERE store = $1 AND family = $2
                ORDER BY customer LIMIT $3 FOR UPDATE";
-    let members: Vec<String> =
-        tx.query(sql, params![store, family, FAMILY_MAX], |row| row.get(0))?;
+    let members: Vec<String> = tx.fetch(sql, params![store, family, FAMILY_MAX])?;
     let prefix = &balance[..balance.len() - customer.len()];
     let mut sum = 0;
     for other in members.iter().filter(|other| *other != customer) {
@@ -289,7 +288,7 @@ fn ask(
     let sql =
         "UPDATE transfer SET is_wanted = 1 WHERE balance = $1 AND is_wanted = 0 AND released > 0
                RETURNING receiver";
-    let receivers: Vec<StoreId> = tx.query(sql, params![balance], |row| row.get(0))?;
+    let receivers: Vec<StoreId> = tx.fetch(sql, params![balance])?;
     (BTreeSet::from_iter(receivers).into_iter()).try_for_each(|store| signals::raise(tx, store))
 }
 
@@ -321,9 +320,7 @@ pub(super) fn poll(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool, H
     let sql = "SELECT sender, sent, released, received FROM transfer
                WHERE balance = $1 AND receiver = $2 AND is_wanted = 1
                  AND (requested_ms > 0 OR sent > received) ORDER BY sender";
-    let open: Vec<(StoreId, i64, i64, i64)> = tx.query(sql, params![balance, store], |row| {
-        Ok((row.get(0)?, row.get(1)?, row.get(2)?, row.get(3)?))
-    })?;
+    let open: Vec<(StoreId, i64, i64, i64)> = tx.fetch(sql, params![balance, store])?;
     if open.iter().any(|(_, sent, released, _)| sent > released) {
         lock_names(tx, [balance])?;
         release(tx, balance)?;
@@ -349,7 +346,7 @@ pub(super) fn exchange(
     let sql = "SELECT balance FROM transfer
                WHERE receiver = $1 AND sent > received AND sent > released AND is_wanted = 1
                ORDER BY balance LIMIT $2";
-    let waiting: Vec<String> = tx.query(sql, params![store, HQ_TRANSFERS_MAX], |row| row.get(0))?;
+    let waiting: Vec<String> = tx.fetch(sql, params![store, HQ_TRANSFERS_MAX])?;
     let mut balances = BTreeSet::from_iter(waiting.iter().map(String::as_str));
     balances.extend(valid(store, sent).map(|one| one.balance.as_str()));
     let confirmed = valid(store, received).map(|one| one.balance.as_str());

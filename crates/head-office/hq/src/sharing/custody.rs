@@ -66,7 +66,7 @@ pub(super) fn locate(
     let wanted_ms = |store: StoreId| {
         let sql = "SELECT wanted_ms FROM transfer WHERE balance = $1 AND receiver = $2
                    ORDER BY wanted_ms DESC LIMIT 1";
-        let found = tx.query_opt(sql, params![balance, store], |row| row.get::<u64>(0));
+        let found = tx.fetch_opt::<u64>(sql, params![balance, store]);
         found.map(Option::unwrap_or_default)
     };
     // Polling is not counted against the hourly limit, so it must reveal nothing without a request.

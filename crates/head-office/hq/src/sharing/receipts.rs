@@ -122,7 +122,7 @@ fn sum_by_store(
 ) -> Result<BTreeMap<StoreId, Portion>, HqError> {
     let mut sums: BTreeMap<StoreId, Portion> = BTreeMap::new();
     tx.query(sql, params![code], |row| {
-        let Cbor(portion): Cbor<Portion> = row.get(1)?;
+        let portion: Portion = row.cbor(1)?;
         sums.entry(row.get(0)?).or_default().add(&portion);
         Ok(())
     })?;
@@ -218,7 +218,7 @@ fn position(
         (Some(own), _) => vec![own],
         (None, Some((lowest, highest))) => {
             let sql = "SELECT store FROM store WHERE store >= $1 AND store <= $2";
-            tx.query(sql, params![lowest, highest], |row| row.get(0))?
+            tx.fetch(sql, params![lowest, highest])?
         }
         (None, None) => Vec::new(),
     };

@@ -24,9 +24,7 @@ pub(super) fn other_use(
 ) -> Result<Option<(StoreId, String)>, HqError> {
     let sql = "SELECT store, receipt FROM coupon_use WHERE code = $1 AND store <> $2
                ORDER BY store, receipt LIMIT 1";
-    tx.query_opt(sql, params![code, store], |row| {
-        Ok((row.get(0)?, row.get(1)?))
-    })
+    tx.fetch_opt(sql, params![code, store])
 }
 
 /// Records the codes that a receipt uses or releases. Returns a message if another store also accepted one of
@@ -42,7 +40,7 @@ pub(super) fn record(
     for code in used(receipt) {
         if let Some((other, first)) = other_use(tx, store, &code)? {
             let name = "SELECT name FROM store WHERE store = $1";
-            let name: String = tx.query_one(name, params![other], |row| row.get(0))?;
+            let name: String = tx.fetch_one(name, params![other])?;
             let (noun, number) = match parse_voucher_key(&code) {
                 Some(number) => ("voucher", number),
                 None => ("single-use coupon", code.as_str()),

@@ -20,11 +20,11 @@ const RECORD_BYTES_MAX: usize = 1024 * 1024;
 
 fn check_reachable(tx: &Tx<'_>, store: StoreId, index: u64, now_ms: u64) -> Result<(), HqError> {
     let enrolled = "SELECT enrolled_ms FROM store WHERE store = $1";
-    let enrolled_ms: u64 = tx.query_one(enrolled, params![store], |row| row.get(0))?;
+    let enrolled_ms: u64 = tx.fetch_one(enrolled, params![store])?;
     let epoch_max =
         EPOCHS_AT_ENROLLMENT_MAX + now_ms.saturating_sub(enrolled_ms) / EPOCH_INTERVAL_MS;
     let entries = "SELECT CAST(coalesce(sum(next_seq), 0) AS BIGINT) FROM lane WHERE store = $1";
-    let entries: u64 = tx.query_one(entries, params![store], |row| row.get(0))?;
+    let entries: u64 = tx.fetch_one(entries, params![store])?;
     let offset_max = COMMANDS_WITHOUT_ENTRIES_MAX + entries * COMMANDS_PER_ENTRY_MAX;
     if u64::from(Epoch::of(index).number()) > epoch_max || Epoch::offset_of(index) > offset_max {
         return Err(HqError::Invalid(format!(
@@ -47,7 +47,7 @@ impl HeadOffice {
         self.write(move |tx: &Tx<'_>| {
             tx.lock_store(store)?;
             let sql = "SELECT record FROM witness WHERE store = $1";
-            let stored = tx.query_opt(sql, params![store], |row| row.get(0))?;
+            let stored = tx.fetch_opt(sql, params![store])?;
             let before: WitnessRecord = stored.map(|Cbor(record)| record).unwrap_or_default();
             let mut record = before.clone();
             record.apply(request.clone());

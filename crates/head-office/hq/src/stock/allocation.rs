@@ -194,7 +194,7 @@ fn plan(
     let mut stores = BTreeMap::from_iter(stores.into_iter().map(|one| (one.store, one)));
     stores.remove(&warehouse.store);
     let sql = "SELECT count(*) FROM stock_transfer WHERE store = $1";
-    let known: usize = tx.query_one(sql, params![warehouse.store], |row| row.get(0))?;
+    let known: usize = tx.fetch_one(sql, params![warehouse.store])?;
     let mut transfers = Vec::new();
     for (store, lines) in allocate(tx, request, warehouse.store, &stores)? {
         for lines in lines.chunks(StockTransfer::LINES_MAX) {

@@ -7,7 +7,7 @@ use model::{BusinessDay, StockDayTotals, StockTransfer};
 use money::{Currency, UnitCost};
 use reports::ReportScope;
 
-use crate::sql::{Cbor, SqlValue, params};
+use crate::sql::{SqlValue, params};
 use crate::{HeadOffice, HqError};
 
 const TRANSFERS_MAX: usize = 2000;
@@ -93,7 +93,7 @@ impl HeadOffice {
             query(tx, &sql, &values, |row| {
                 days.entry(row.get(0)?)
                     .or_default()
-                    .add(&row.get::<Cbor<StockDayTotals>>(1)?.0);
+                    .add(&row.cbor::<StockDayTotals>(1)?);
                 Ok(())
             })?;
             Ok(days.into_iter().collect())
