@@ -45,6 +45,7 @@ use i18n::{Text, missing};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
 use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
 use model::{BusinessDay, MaskCodes, Pin};
+use openapi::{DescribeHandler, DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -55,7 +56,6 @@ use tokio_stream::wrappers::{BroadcastStream, ReceiverStream, WatchStream};
 use crate::client::{ImportLine, Invitation};
 use crate::import::{self, ImportReport, ImportSource};
 use access::Author;
-use description::{DescribeHandler, DescribeResponse, Operation};
 
 /// The maximum size of a command's request body.
 const COMMAND_BYTES_MAX: usize = 64 * 1024;
@@ -423,8 +423,8 @@ async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, In
 impl<S> DescribeResponse for Sse<S> {
     fn describe(operation: &mut Operation<'_>) {
         // Register the event payload schemas, which the route's summary refers to by name.
-        operation.response_schema::<LaneEvent>();
-        operation.response_schema::<LaneView>();
+        operation.schemas.response::<LaneEvent>();
+        operation.schemas.response::<LaneView>();
         operation.set_response(json!({ "text/event-stream": { "schema": { "type": "string" } } }));
     }
 }
@@ -750,7 +750,7 @@ impl IntoResponse for ImportLines {
 
 impl DescribeResponse for ImportLines {
     fn describe(operation: &mut Operation<'_>) {
-        let line = operation.response_schema::<ImportLine<ImportReport>>();
+        let line = operation.schemas.response::<ImportLine<ImportReport>>();
         operation.set_response(json!({ "application/x-ndjson": { "schema": line } }));
     }
 }

@@ -16,13 +16,13 @@ use hq::{
 };
 use ledger::StoreId;
 use money::Currency;
+use openapi::{DescribeRequest, Operation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value, json};
 use tokio::time::{Instant, sleep_until};
 use wire::{ChunkHash, HQ_LONG_POLL_TIMEOUT, HqChunk, HqManifest, WireError};
 
-use super::description::{DescribeRequest, Operation};
 use super::unpacked_size::UnpackedSize;
 use super::{
     AppState, Caller, Cbor, PageQuery, Problem, Routes, SignedRequest, decode_cbor, now_ms,
@@ -343,8 +343,8 @@ impl FromRequest<AppState> for PutBody {
 
 impl DescribeRequest for PutBody {
     fn describe(operation: &mut Operation<'_>) {
-        let rows = operation.schema::<Vec<Map<String, Value>>>();
-        operation.set_request_body(if operation.path().ends_with("promotions") {
+        let rows = operation.schemas.request::<Vec<Map<String, Value>>>();
+        operation.set_request_body(if operation.path.ends_with("promotions") {
             json!({ "application/toml": {} })
         } else {
             json!({ "application/json": { "schema": rows }, "text/csv": {} })

@@ -10,10 +10,11 @@ use axum::routing::{MethodRouter, delete, get, post, put};
 use axum::{Extension, Router};
 use futures::future::BoxFuture;
 use hq::{AccessScope, HqError};
+use openapi::DescribeHandler;
 
 use super::AppState;
 use super::caller::{Guard, authorize};
-use super::description::{DescribeHandler, Description};
+use super::description::Description;
 use super::limits::SMALL_BODY_BYTES;
 use super::metrics::RoutePattern;
 
@@ -49,7 +50,7 @@ impl Routes {
         Routes {
             state,
             router: Router::new(),
-            description: Description::new(),
+            description: Description::default(),
             tasks: Vec::new(),
         }
     }

@@ -11,11 +11,11 @@ use catalog::{EmployeeId, Role};
 use lane::Authorization;
 use ledger::{CredentialHolder, TokenScope};
 use model::Pin;
+use openapi::{DescribeRequest, Operation};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use super::description::{DescribeRequest, Operation};
 use super::{ApiError, Json, Route, ServerState, Shared, to_api_error};
 use crate::client::{MANAGER_HEADER, PIN_HEADER, TOKEN_HEADER};
 

@@ -6,11 +6,11 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use devices::{Document, DocumentFormat};
 use i18n::missing;
+use openapi::{DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::description::{DescribeResponse, Operation};
 use super::{ApiError, Json, ServerState, not_found};
 
 #[derive(Deserialize, JsonSchema)]
@@ -46,7 +46,7 @@ impl<T: Serialize> IntoResponse for Rendered<T> {
 
 impl<T: JsonSchema> DescribeResponse for Rendered<T> {
     fn describe(operation: &mut Operation<'_>) {
-        let schema = operation.response_schema::<T>();
+        let schema = operation.schemas.response::<T>();
         let document_formats = DocumentFormat::ALL.map(|format| {
             let media_type = format.media_type();
             let media_type = media_type.split(';').next().unwrap_or(media_type);

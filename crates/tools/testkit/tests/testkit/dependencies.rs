@@ -80,7 +80,14 @@ const RESTRICTED: &[(&str, &[&str])] = &[
     ("egui-winit", &["ui"]),
     (
         "axum",
-        &["lane-http", "hq-http", "office", "office-lane", "office-hq"],
+        &[
+            "openapi",
+            "lane-http",
+            "hq-http",
+            "office",
+            "office-lane",
+            "office-hq",
+        ],
     ),
     (
         "reqwest",
@@ -182,6 +189,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "sync",
             "hq",
             "backup",
+            "openapi",
             "hq-postgres",
         ],
     ),
