@@ -311,13 +311,6 @@ impl Tables for RemoteTables<'_> {
         Ok(value.map(ByteBuf::into_vec))
     }
 
-    fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
-        Err(TableError {
-            action: "written",
-            reason: "it belongs to the lane".to_owned(),
-        })
-    }
-
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
         let mut rows: Vec<Row> = Vec::new();
         while rows.len() < limit {

@@ -79,7 +79,7 @@ pub use state::records::{
 };
 pub use state::store::StoreView;
 pub use state::tables::{
-    HASHES_KEPT, HashedTables, MemoryTables, Row, StateHash, Table, TableError, Tables,
+    HASHES_KEPT, HashedTables, MemoryTables, Row, Rows, StateHash, Table, TableError, Tables,
     compute_hash, hash_at, recent_hashes, stored_hash,
 };
 pub use state::tentative::{Journals, TentativeState, TentativeTables};

@@ -248,10 +248,7 @@ impl ReadOnly {
     }
 
     fn table_error(&self, error: &rusqlite::Error) -> TableError {
-        TableError {
-            action: "read",
-            reason: self.classify_error(error).to_string(),
-        }
+        TableError::unreadable(self.classify_error(error))
     }
 }
 
@@ -273,10 +270,6 @@ impl Tables for ReadOnly {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
         state::get(&self.connection, NeighborCheck::BothSides, table as u8, key)
             .map_err(|error| self.table_error(&error))
-    }
-
-    fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
-        Err(state::read_only_error())
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {

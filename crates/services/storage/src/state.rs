@@ -318,10 +318,6 @@ impl Tables for View<'_> {
         .map_err(|error| self.read_error(&error))
     }
 
-    fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
-        Err(read_only_error())
-    }
-
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
         scan(
             self.connection,
@@ -472,14 +468,6 @@ fn out_of_order_error(table: u8) -> rusqlite::Error {
 fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String>> {
     let visit = |_: u8, _: &[u8], _: &[u8]| Ok(ControlFlow::Continue(()));
     for_each_row(connection, 0, &[], visit).map(|()| None)
-}
-
-/// Returns the error for a write to read-only tables.
-pub(crate) fn read_only_error() -> TableError {
-    TableError {
-        action: "written",
-        reason: "it is opened for reading only".to_owned(),
-    }
 }
 
 /// Reads the applied index, which is 0 if nothing has been applied. The inner error describes a malformed

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use catalog::ItemId;
 use ledger::{
-    Entry, Epoch, ExceptionKind, LaneId, LaneRecord, ReservationTotals, StateHash, StoreView,
+    Entry, Epoch, ExceptionKind, LaneId, LaneRecord, ReservationTotals, Rows, StateHash, StoreView,
     Table, TableError, Tables, compute_hash, recent_hashes, stored_hash,
 };
 
@@ -15,7 +15,6 @@ use super::audit::{Audit, STATE_REMEDY, format_entry_range};
 use super::books::mismatched_balances;
 use super::chain::{Chain, ChainFault};
 use super::findings::AuditCheck;
-use super::rows::Rows;
 use super::sealed::SealedSources;
 use super::tally::{EntryTally, TallyEffect, mismatched_totals};
 

@@ -1,52 +1,8 @@
-//! Iterates over the rows of a state table, and finds the tables in which two states differ.
+//! Finds the tables in which two states differ.
 
 use std::cmp::Ordering;
 
-use ledger::{Row, Table, TableError, Tables, stored_hash};
-
-/// The number of rows to read at a time.
-const PAGE_ROWS: usize = 1_000;
-
-/// The rows of a table in key order.
-pub struct Rows<'a> {
-    tables: &'a dyn Tables,
-    table: Table,
-    page: std::vec::IntoIter<Row>,
-    /// The key at which the next page starts, or `None` after the last page.
-    from: Option<Vec<u8>>,
-}
-
-impl<'a> Rows<'a> {
-    pub fn new(tables: &'a dyn Tables, table: Table) -> Rows<'a> {
-        Rows {
-            tables,
-            table,
-            page: Vec::new().into_iter(),
-            from: Some(Vec::new()),
-        }
-    }
-}
-
-impl Iterator for Rows<'_> {
-    type Item = Result<Row, TableError>;
-
-    fn next(&mut self) -> Option<Self::Item> {
-        if let Some(row) = self.page.next() {
-            return Some(Ok(row));
-        }
-        let from = self.from.take()?;
-        match self.tables.scan(self.table, &from, PAGE_ROWS) {
-            Ok(rows) => {
-                if let (Some((key, _)), PAGE_ROWS) = (rows.last(), rows.len()) {
-                    self.from = Some([key.as_slice(), &[0]].concat());
-                }
-                self.page = rows.into_iter();
-                self.page.next().map(Ok)
-            }
-            Err(error) => Some(Err(error)),
-        }
-    }
-}
+use ledger::{Rows, Table, TableError, Tables, stored_hash};
 
 /// Compares two states and counts the rows that differ in each table. Rows that store state hashes are
 /// ignored.

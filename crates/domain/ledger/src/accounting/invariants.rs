@@ -6,10 +6,7 @@ use model::{Account, AccountClass, AccountUnit, PostingSums};
 use serde::de::DeserializeOwned;
 
 use crate::state::store::decode;
-use crate::{StoreView, SuspendedRecord, Table, TableError};
-
-/// The number of rows read per scan.
-const PAGE_ROWS: usize = 1000;
+use crate::{Rows, StoreView, SuspendedRecord, Table, TableError};
 
 /// The classes whose accounts each have a row.
 const ITEMIZED: [AccountClass; 5] = [
@@ -106,17 +103,10 @@ impl StoreView<'_> {
         table: Table,
         mut visit: impl FnMut(&str, T) -> Result<(), TableError>,
     ) -> Result<(), TableError> {
-        let mut from = Vec::new();
-        loop {
-            let page = self.tables.scan(table, &from, PAGE_ROWS)?;
-            for (key, value) in &page {
-                visit(&String::from_utf8_lossy(key), decode(value)?)?;
-            }
-
-            match page.last() {
-                Some((last, _)) if page.len() == PAGE_ROWS => from = [last, &[0][..]].concat(),
-                _ => return Ok(()),
-            }
+        for found in Rows::new(self.tables, table) {
+            let (key, value) = found?;
+            visit(&String::from_utf8_lossy(&key), decode(&value)?)?;
         }
+        Ok(())
     }
 }

@@ -19,6 +19,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::customers::resolve_merged;
 use crate::state::store::{decode, encode, row};
+use crate::state::tables::key_after;
 use crate::{Edit, StoreId, StoreView, Table, TableError};
 
 /// The maximum size of an encoded record.
@@ -307,9 +308,8 @@ impl StoreView<'_> {
         after: Option<&CustomerId>,
         limit: usize,
     ) -> Result<Vec<CustomerRecord>, TableError> {
-        let from = after.map_or(Vec::new(), |id| [id.0.as_bytes(), &[0]].concat());
-        let rows = self.tables.scan(Table::Customer, &from, limit)?;
-        rows.iter().map(|(_, value)| decode(value)).collect()
+        let from = after.map_or(Vec::new(), |id| key_after(&id.0));
+        self.values_from(Table::Customer, &from, limit)
     }
 
     fn record_or_new(&self, id: &CustomerId, own: StoreId) -> Result<CustomerRecord, TableError> {

@@ -22,7 +22,9 @@ use crate::customers::purchases::{SealedPurchases, customer_prefix};
 use crate::log::apply::Rules;
 use crate::reservations::limits::redemption_key;
 use crate::state::store::{decode, encode, row};
-use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, StoreView, Table, TableError, Tables};
+use crate::{
+    Entry, ExceptionKind, Hlc, RedemptionRecord, Rows, StoreView, Table, TableError, Tables,
+};
 
 /// The state of a customer number according to the journals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -250,21 +252,14 @@ impl Customers<'_> {
         id: &CustomerId,
     ) -> Result<BTreeMap<Vec<u8>, T>, TableError> {
         let prefix = customer_prefix(id);
+        let rows: Result<Vec<_>, _> = Rows::with_prefix(self.0, table, &prefix).collect();
+
         let mut taken = BTreeMap::new();
-        loop {
-            let page = self.0.scan(table, &prefix, PAGE_SIZE)?;
-            let of_this = page.into_iter().filter(|(key, _)| key.starts_with(&prefix));
-            let of_this: Vec<_> = of_this.collect();
-
-            for (key, value) in &of_this {
-                self.0.set(table, key, None)?;
-                taken.insert(key[prefix.len()..].to_vec(), decode(value)?);
-            }
-
-            if of_this.len() < PAGE_SIZE {
-                return Ok(taken);
-            }
+        for (key, value) in rows? {
+            self.0.set(table, &key, None)?;
+            taken.insert(key[prefix.len()..].to_vec(), decode(&value)?);
         }
+        Ok(taken)
     }
 
     fn add_history(&mut self, id: &CustomerId, more: CustomerActivity) -> Result<(), TableError> {
@@ -335,9 +330,6 @@ pub(crate) fn put_history(
 
 /// The key of the last position in [`Table::HistoryPosition`]. Unlike a customer's, it does not end in zero.
 const LAST_POSITION_KEY: &[u8] = b"last";
-
-/// The number of rows read per scan.
-const PAGE_SIZE: usize = 1000;
 
 /// A customer's purchase history.
 struct CustomerActivity {
@@ -421,7 +413,6 @@ impl StoreView<'_> {
         limit: usize,
     ) -> Result<Vec<(u64, CustomerId)>, TableError> {
         let from = position.saturating_add(1).to_be_bytes();
-        let rows = self.tables.scan(Table::HistoryChange, &from, limit)?;
-        rows.iter().map(|(_, value)| decode(value)).collect()
+        self.values_from(Table::HistoryChange, &from, limit)
     }
 }

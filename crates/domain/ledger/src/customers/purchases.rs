@@ -11,7 +11,8 @@ use model::{Receipt, ReceiptId};
 use crate::history::sealed_receipts::receipt_id;
 use crate::log::apply::Rules;
 use crate::state::store::{decode, row};
-use crate::{StoreView, Table, TableError};
+use crate::state::tables::key_after;
+use crate::{Rows, StoreView, Table, TableError};
 
 /// The time that one row of [`Table::SealedPurchases`] covers.
 const SEALED_ROW_MS: u64 = 183 * 24 * 60 * 60 * 1000;
@@ -118,17 +119,13 @@ impl StoreView<'_> {
     ) -> Result<Vec<ReceiptPosition>, TableError> {
         let prefix = customer_prefix(customer);
         let mut positions = Vec::new();
-        let mut from = prefix.clone();
-        while let Some((key, value)) = self.tables.scan(Table::SealedPurchases, &from, 1)?.pop()
-            && key.starts_with(&prefix)
-        {
-            for (ms, lane, number) in decode::<SealedPurchases>(&value)? {
+        for found in Rows::with_prefix(self.tables, Table::SealedPurchases, &prefix) {
+            for (ms, lane, number) in decode::<SealedPurchases>(&found?.1)? {
                 positions.push(ReceiptPosition {
                     unix_ms: Reverse(ms),
                     id: receipt_id((lane, number)),
                 });
             }
-            from = [key, vec![0]].concat();
         }
         Ok(positions)
     }
@@ -143,7 +140,7 @@ impl StoreView<'_> {
     ) -> Result<Vec<(ReceiptPosition, u64)>, TableError> {
         let prefix = customer_prefix(customer);
         let from = match after {
-            Some(position) => [position.key(customer).as_slice(), &[0]].concat(),
+            Some(position) => key_after(position.key(customer)),
             None => prefix.clone(),
         };
 
@@ -153,11 +150,8 @@ impl StoreView<'_> {
             .map_while(|(key, value)| Some((key.strip_prefix(prefix.as_slice())?, value)));
         theirs
             .map(|(rest, value)| {
-                let position =
-                    ReceiptPosition::from_key_suffix(rest).ok_or_else(|| TableError {
-                        action: "read",
-                        reason: "a receipt position is malformed".to_owned(),
-                    })?;
+                let position = ReceiptPosition::from_key_suffix(rest)
+                    .ok_or_else(|| TableError::unreadable("a receipt position is malformed"))?;
                 Ok((position, decode(value)?))
             })
             .collect()

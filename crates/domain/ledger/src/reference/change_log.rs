@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::Rules;
 use crate::state::store::{LISTING_ROWS_MAX, decode, row};
 use crate::{
-    ChangeSet, CredentialHolder, Decision, DepartureReason, Proposal, RecordChange, StoreView,
-    Table, TableError,
+    ChangeSet, CredentialHolder, Decision, DepartureReason, Proposal, RecordChange, Rows,
+    StoreView, Table, TableError,
 };
 
 const ACCESS_CHANGES_KEY: &[u8] = b"access-changes";
@@ -164,11 +164,10 @@ impl StoreView<'_> {
 
     /// Returns the committed change sets and decisions of a lane, newest first.
     pub fn change_sets_of(&self, lane: LaneId) -> Result<Vec<LoggedChangeSet>, TableError> {
-        let rows = self
-            .tables
-            .scan(Table::ChangeLog, &lane.0, LISTING_ROWS_MAX)?;
-        let rows = rows.iter().take_while(|(key, _)| key.starts_with(&lane.0));
-        rows.map(|(_, value)| decode(value)).collect()
+        let rows = Rows::with_prefix(self.tables, Table::ChangeLog, &lane.0);
+        rows.take(LISTING_ROWS_MAX)
+            .map(|found| decode(&found?.1))
+            .collect()
     }
 
     fn access_state(&self) -> Result<AccessState, TableError> {

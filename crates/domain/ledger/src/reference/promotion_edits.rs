@@ -11,13 +11,12 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::state::store::{decode, row};
-use crate::{RecordChange, Revision, StoreView, Table, TableError};
+use crate::{RecordChange, Revision, Rows, StoreView, Table, TableError};
 
 /// The start of the keys in [`Table::RecordHistory`]. The promotion's id follows.
 const PREFIX: [u8; 2] = [Table::Promotions as u8, b'/'];
 /// The number of versions to keep for each promotion, for the carts that pin them.
 const VERSIONS_KEPT: usize = 8;
-const ROWS_PER_SCAN: usize = 32;
 
 #[derive(PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 struct PromotionVersion {
@@ -43,24 +42,13 @@ impl StoreView<'_> {
         ignored: &BTreeSet<Revision>,
     ) -> Result<Option<String>, TableError> {
         let mut edits = Vec::new();
-        let mut from = PREFIX.to_vec();
-        loop {
-            let mut rows = self
-                .tables
-                .scan(Table::RecordHistory, &from, ROWS_PER_SCAN)?;
-            rows.retain(|(key, _)| key.starts_with(&PREFIX));
-            for (key, value) in &rows {
-                let versions: BTreeSet<PromotionVersion> = decode(value)?;
-                let last = versions.into_iter().rfind(|it| !ignored.contains(&it.set));
-                let later = last.filter(|it| *write_key(it.revision, it.set) > *file_key);
-                let id = String::from_utf8_lossy(&key[PREFIX.len()..]);
-                edits.extend(later.map(|it| (id.into_owned(), it.text)));
-                from = [key.as_slice(), &[0]].concat();
-            }
-
-            if rows.len() < ROWS_PER_SCAN {
-                break;
-            }
+        for found in Rows::with_prefix(self.tables, Table::RecordHistory, &PREFIX) {
+            let (key, value) = found?;
+            let versions: BTreeSet<PromotionVersion> = decode(&value)?;
+            let last = versions.into_iter().rfind(|it| !ignored.contains(&it.set));
+            let later = last.filter(|it| *write_key(it.revision, it.set) > *file_key);
+            let id = String::from_utf8_lossy(&key[PREFIX.len()..]);
+            edits.extend(later.map(|it| (id.into_owned(), it.text)));
         }
 
         if !edits.is_empty()

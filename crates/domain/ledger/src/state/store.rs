@@ -13,10 +13,11 @@ use serde::de::DeserializeOwned;
 
 use crate::reservations::limits::redemption_key;
 use crate::sales::returns::bought_key;
+use crate::state::tables::key_after;
 use crate::{
     DayTotal, Entry, EntryHash, ExceptionRecord, InvitationId, InvitationRecord, LaneDayRecord,
-    LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, StoreRecord,
-    SuspendedRecord, Table, TableError, Tables,
+    LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, Rows,
+    StoreRecord, SuspendedRecord, Table, TableError, Tables,
 };
 
 pub(crate) const STORE_KEY: &[u8] = b"store";
@@ -29,10 +30,7 @@ pub(crate) const SETTINGS_KEY: &[u8] = b"settings";
 const ROW_BYTES_TYPICAL: usize = 256;
 
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError> {
-    cbor4ii::serde::from_slice(bytes).map_err(|error| TableError {
-        action: "read",
-        reason: error.to_string(),
-    })
+    cbor4ii::serde::from_slice(bytes).map_err(TableError::unreadable)
 }
 
 pub(crate) fn encode<T: Serialize>(value: &T) -> Vec<u8> {
@@ -90,14 +88,6 @@ pub(crate) fn salvaged_key(hash: EntryHash) -> Vec<u8> {
     key
 }
 
-/// Returns the smallest key that sorts after `item`.
-fn key_after(item: Option<&ItemId>) -> Vec<u8> {
-    match item {
-        Some(item) => [item.0.as_bytes(), &[0]].concat(),
-        None => Vec::new(),
-    }
-}
-
 /// A read-only view of the store's state as applied on this lane.
 pub struct StoreView<'a> {
     pub(crate) tables: &'a dyn Tables,
@@ -108,8 +98,6 @@ pub struct StoreView<'a> {
     version: OnceCell<BookVersion>,
 }
 
-/// The number of rows read per scan.
-const PAGE_SIZE: usize = 1000;
 /// The maximum number of lanes whose tallies are read for one business day.
 const LANES_PER_DAY_MAX: usize = 256;
 /// The maximum number of rows in one listing.
@@ -162,7 +150,17 @@ impl<'a> StoreView<'a> {
         &self,
         table: Table,
     ) -> Result<Vec<T>, TableError> {
-        let rows = self.tables.scan(table, &[], LISTING_ROWS_MAX)?;
+        self.values_from(table, &[], LISTING_ROWS_MAX)
+    }
+
+    /// Decodes up to `limit` values whose keys are at least `from`.
+    pub(crate) fn values_from<T: DeserializeOwned>(
+        &self,
+        table: Table,
+        from: &[u8],
+        limit: usize,
+    ) -> Result<Vec<T>, TableError> {
+        let rows = self.tables.scan(table, from, limit)?;
         rows.iter().map(|(_, value)| decode(value)).collect()
     }
 
@@ -236,10 +234,8 @@ impl<'a> StoreView<'a> {
         rows.into_iter()
             .map(|(key, value)| {
                 let global = key.try_into().map(u64::from_be_bytes);
-                let global = global.map_err(|_| TableError {
-                    action: "read",
-                    reason: "an entry's key is not a number".to_owned(),
-                })?;
+                let global =
+                    global.map_err(|_| TableError::unreadable("an entry's key is not a number"))?;
                 Ok((global, decode(&value)?))
             })
             .collect()
@@ -268,27 +264,21 @@ impl<'a> StoreView<'a> {
         after: Option<&str>,
         limit: usize,
     ) -> Result<Vec<(String, Cart)>, TableError> {
-        let mut from = after.map_or(Vec::new(), |ticket| [ticket.as_bytes(), &[0]].concat());
+        let from = after.map_or(Vec::new(), key_after);
         let mut found = Vec::new();
-        loop {
-            let rows = self.tables.scan(Table::Suspended, &from, PAGE_SIZE)?;
-            let is_last = rows.len() < PAGE_SIZE;
-            for (key, value) in rows {
-                let record: SuspendedRecord = decode(&value)?;
-                if let Some(cart) = record.open {
-                    let ticket = String::from_utf8_lossy(&key).into_owned();
-                    found.push((ticket, cart));
-                }
-                from = [key.as_slice(), &[0]].concat();
-                if found.len() >= limit {
-                    return Ok(found);
-                }
+        for stored in Rows::new(self.tables, Table::Suspended).starting_at(from) {
+            let (key, value) = stored?;
+            let record: SuspendedRecord = decode(&value)?;
+            if let Some(cart) = record.open {
+                let ticket = String::from_utf8_lossy(&key).into_owned();
+                found.push((ticket, cart));
             }
 
-            if is_last {
-                return Ok(found);
+            if found.len() >= limit {
+                break;
             }
         }
+        Ok(found)
     }
 
     pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>, TableError> {
@@ -366,8 +356,8 @@ impl<'a> StoreView<'a> {
         after: Option<&ItemId>,
         limit: usize,
     ) -> Result<Vec<Item>, TableError> {
-        let rows = self.tables.scan(Table::Item, &key_after(after), limit)?;
-        rows.iter().map(|(_, value)| decode(value)).collect()
+        let from = after.map_or(Vec::new(), |item| key_after(&item.0));
+        self.values_from(Table::Item, &from, limit)
     }
 }
 

@@ -18,6 +18,15 @@ pub struct TableError {
     pub reason: String,
 }
 
+impl TableError {
+    pub fn unreadable(reason: impl ToString) -> TableError {
+        TableError {
+            action: "read",
+            reason: reason.to_string(),
+        }
+    }
+}
+
 /// The tables of the replicated state. The discriminants are part of the snapshot format and must never be
 /// reused.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, VariantArray)]
@@ -216,10 +225,81 @@ pub type Row = (Vec<u8>, Vec<u8>);
 /// A set of ordered key-value tables.
 pub trait Tables {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError>;
-    /// Writes a value, or removes the key if `value` is `None`.
-    fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError>;
+    /// Writes a value, or removes the key if `value` is `None`. Read-only tables keep this default, which fails.
+    fn set(&mut self, _table: Table, _key: &[u8], _value: Option<&[u8]>) -> Result<(), TableError> {
+        Err(TableError {
+            action: "written",
+            reason: "it is opened for reading only".to_owned(),
+        })
+    }
     /// Returns up to `limit` rows whose keys are at least `from`, in key order.
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError>;
+}
+
+/// The sizes of the first and the largest page that [`Rows`] reads. Pages double, so a short range costs little.
+const FIRST_PAGE_ROWS: usize = 8;
+const PAGE_ROWS_MAX: usize = 1024;
+
+/// The rows of a table in key order.
+pub struct Rows<'a> {
+    tables: &'a dyn Tables,
+    table: Table,
+    prefix: &'a [u8],
+    page: std::vec::IntoIter<Row>,
+    page_rows: usize,
+    /// The key at which the next page starts, or `None` after the last page.
+    from: Option<Vec<u8>>,
+}
+
+impl<'a> Rows<'a> {
+    pub fn new(tables: &'a dyn Tables, table: Table) -> Self {
+        Rows::with_prefix(tables, table, &[])
+    }
+
+    /// Returns the rows whose keys start with `prefix`.
+    pub fn with_prefix(tables: &'a dyn Tables, table: Table, prefix: &'a [u8]) -> Self {
+        Rows {
+            tables,
+            table,
+            prefix,
+            page: Default::default(),
+            page_rows: FIRST_PAGE_ROWS,
+            from: Some(prefix.to_vec()),
+        }
+    }
+
+    /// Skips the rows before `key`.
+    pub(crate) fn starting_at(mut self, key: Vec<u8>) -> Self {
+        self.from = Some(key);
+        self
+    }
+}
+
+impl Iterator for Rows<'_> {
+    type Item = Result<Row, TableError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        if let Some(row) = self.page.next() {
+            return Some(Ok(row));
+        }
+
+        let from = self.from.take()?;
+        let mut rows = match self.tables.scan(self.table, &from, self.page_rows) {
+            Ok(rows) => rows,
+            Err(error) => return Some(Err(error)),
+        };
+        rows.retain(|(key, _)| key.starts_with(self.prefix));
+
+        self.from = rows.get(self.page_rows - 1).map(|(key, _)| key_after(key));
+        self.page_rows = PAGE_ROWS_MAX.min(2 * self.page_rows);
+        self.page = rows.into_iter();
+        self.page.next().map(Ok)
+    }
+}
+
+/// Returns the smallest key that sorts after `key`.
+pub(crate) fn key_after(key: impl AsRef<[u8]>) -> Vec<u8> {
+    [key.as_ref(), &[0]].concat()
 }
 
 /// Tables in memory, for tests and tools.
@@ -438,22 +518,12 @@ pub fn recent_hashes(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, Ta
 
 /// Recomputes the state hash from all rows, for verification.
 pub fn compute_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
-    const PAGE_ROWS: usize = 4096;
     let mut hash = StateHash::default();
     for table in Table::ALL {
-        let mut from = Vec::new();
-        loop {
-            let rows = tables.scan(table, &from, PAGE_ROWS)?;
-            for (key, value) in rows.iter().filter(|(key, _)| is_hashed(table, key)) {
-                hash.add_row(table, key, value);
-            }
-
-            match rows.last() {
-                Some((key, _)) if rows.len() == PAGE_ROWS => {
-                    from = key.clone();
-                    from.push(0);
-                }
-                _ => break,
+        for row in Rows::new(tables, table) {
+            let (key, value) = row?;
+            if is_hashed(table, &key) {
+                hash.add_row(table, &key, &value);
             }
         }
     }

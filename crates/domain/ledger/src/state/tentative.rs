@@ -231,13 +231,6 @@ impl Tables for TentativeTables<'_> {
         self.state.rows.get(self.applied, table, key)
     }
 
-    fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
-        Err(TableError {
-            action: "written",
-            reason: "the tentative state is read-only".to_owned(),
-        })
-    }
-
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
         if table != Table::Entry {
             return self.state.rows.scan(self.applied, table, from, limit);

@@ -26,7 +26,7 @@ use crate::log::apply::Rules;
 use crate::state::store::{decode, row};
 use crate::{
     ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, Hlc, RecordChange, Revision,
-    Revisions, Seq, StoreView, Subject, Table, TableError,
+    Revisions, Rows, Seq, StoreView, Subject, Table, TableError,
 };
 use counts::Count;
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
@@ -37,9 +37,6 @@ use value::{Books, Cause};
 pub use worksheets::{
     StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
 };
-
-/// The number of lot rows read at once.
-const LOT_PAGE_ROWS: usize = 1000;
 
 /// The moment at which the stock in a change set counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,27 +89,20 @@ impl StoreView<'_> {
     pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>, TableError> {
         let prefix = Place::new(item, Some("")).key();
         let mut lots = BTreeMap::new();
-        let mut from = prefix.clone();
-
-        loop {
-            let rows = self.tables.scan(Table::Lot, &from, LOT_PAGE_ROWS)?;
-            for (key, value) in &rows {
-                if !key.starts_with(&prefix) || lots.len() == limit {
-                    return Ok(lots);
-                }
-                let milli = decode::<position::Position>(value)?.milli();
-                if milli != 0
-                    && let Some(lot) = Place::parse(key).1
-                {
-                    lots.insert(lot, milli);
-                }
+        for found in Rows::with_prefix(self.tables, Table::Lot, &prefix) {
+            if lots.len() == limit {
+                break;
             }
 
-            match rows.get(LOT_PAGE_ROWS - 1) {
-                Some((key, _)) => from = [key.as_slice(), &[0]].concat(),
-                None => return Ok(lots),
+            let (key, value) = found?;
+            let milli = decode::<position::Position>(&value)?.milli();
+            if milli != 0
+                && let Some(lot) = Place::parse(&key).1
+            {
+                lots.insert(lot, milli);
             }
         }
+        Ok(lots)
     }
 
     /// Returns the stock of one lot in thousandths, or `None` if the lot is unknown.

@@ -13,9 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::position::{Stamp, lane_tag};
 use crate::log::apply::Rules;
 use crate::state::store::{decode, row};
-use crate::{Entry, Hlc, Seq, StoreView, Table, TableError};
-
-const PAGE_ROWS: usize = 500;
+use crate::{Entry, Hlc, Rows, Seq, StoreView, Table, TableError};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -155,20 +153,9 @@ pub struct StockTaskLine {
 
 impl StoreView<'_> {
     fn worksheet_rows<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>, TableError> {
-        let mut found = Vec::new();
-        let mut from = prefix.as_bytes().to_vec();
-        loop {
-            let mut rows = self.tables.scan(Table::Worksheet, &from, PAGE_ROWS)?;
-            rows.retain(|(key, _)| key.starts_with(prefix.as_bytes()));
-            for (_, value) in &rows {
-                found.push(decode::<(Stamp, T)>(value)?.1);
-            }
-
-            match rows.get(PAGE_ROWS - 1) {
-                Some((key, _)) => from = [key.as_slice(), &[0]].concat(),
-                None => return Ok(found),
-            }
-        }
+        let rows = Rows::with_prefix(self.tables, Table::Worksheet, prefix.as_bytes());
+        rows.map(|found| Ok(decode::<(Stamp, T)>(&found?.1)?.1))
+            .collect()
     }
 
     pub fn worksheets(&self) -> Result<Vec<Worksheet>, TableError> {

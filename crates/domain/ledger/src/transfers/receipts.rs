@@ -76,8 +76,7 @@ impl StoreView<'_> {
     /// receipts that a sale has reserved or is returning items from are left out.
     pub fn receipts_to_send_back(&self, limit: usize) -> Result<Vec<ReceiptId>, TableError> {
         let mut idle = Vec::new();
-        for (_, value) in self.tables.scan(Table::Borrowed, &[], limit)? {
-            let receipt: ReceiptId = crate::state::store::decode(&value)?;
+        for receipt in self.values_from::<ReceiptId>(Table::Borrowed, &[], limit)? {
             let escrow = self.escrow(&LimitedResource::Refund(receipt.clone()))?;
             if escrow.holdings.is_empty() {
                 idle.push(receipt);

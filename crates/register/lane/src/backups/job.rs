@@ -13,7 +13,9 @@ use backup::{
 };
 use catalog::Reference;
 use futures::future::BoxFuture;
-use ledger::{Entry, Head, LaneId, LaneSigner, Seq, StoreEnrollment, StoreView, Table, Tables};
+use ledger::{
+    Entry, Head, LaneId, LaneSigner, Rows, Seq, StoreEnrollment, StoreView, Table, Tables,
+};
 use providers::SharedDisk;
 use storage::{CustomerDb, Segment, SegmentId, StorageError};
 
@@ -91,16 +93,9 @@ impl CapturedState {
         let mut all = Table::ALL.to_vec();
         all.sort();
         for table in all {
-            let mut from = Vec::new();
-            loop {
-                let page = tables
-                    .scan(table, &from, PAGE_RECORDS)
-                    .map_err(BackupError::failed)?;
-                let Some((last, _)) = page.last() else { break };
-                from = [&last[..], &[0]].concat();
-                for (key, value) in &page {
-                    rows.push(key, &BackupRow(table as u8, key, value))?;
-                }
+            for row in Rows::new(tables, table) {
+                let (key, value) = row.map_err(BackupError::failed)?;
+                rows.push(&key, &BackupRow(table as u8, &key, &value))?;
             }
         }
         let mut segments = Vec::new();
