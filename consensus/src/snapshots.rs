@@ -26,19 +26,10 @@ pub const MEMBERSHIP_KEY: &str = "membership";
 /// together with the first leader's first entry. The value is empty afterward.
 pub const EPOCH_PROPOSAL_KEY: &str = "epoch-proposal";
 
-type Reply<T> = oneshot::Sender<Result<T, StorageError>>;
-
 /// The chunk that the receiver needs next, or `None` if it has the whole snapshot.
 pub type TransferProgress = Option<ChunkRequest>;
 
-enum Job {
-    Build(Reply<SnapshotFile>),
-    BuildEpoch(u64, Vec<(&'static str, Vec<u8>)>, Reply<SnapshotFile>),
-    Chunk(SnapshotFile, ChunkRequest, Reply<Vec<u8>>),
-    Begin(SnapshotSeal, Reply<TransferProgress>),
-    Receive(SnapshotSeal, ChunkRequest, Vec<u8>, Reply<TransferProgress>),
-    Finish(SnapshotSeal, Reply<SnapshotFile>),
-}
+type Job = Box<dyn FnOnce(&mut Worker) + Send>;
 
 /// A handle to the worker; clones share it.
 #[derive(Clone)]
@@ -55,7 +46,7 @@ impl SnapshotActor {
         state: StateReader,
         free_space: WriteRetry,
     ) -> SnapshotActor {
-        let (jobs, mut queue) = mpsc::channel(QUEUE_MAX);
+        let (jobs, mut queue) = mpsc::channel::<Job>(QUEUE_MAX);
         let mut worker = Worker {
             snapshots: snapshots.clone(),
             state,
@@ -66,7 +57,7 @@ impl SnapshotActor {
             "snapshots",
             Box::pin(async move {
                 while let Some(job) = queue.recv().await {
-                    worker.run(job);
+                    job(&mut worker);
                 }
             }),
         );
@@ -93,13 +84,17 @@ impl SnapshotActor {
         membership: &StoredMembership,
         proposal: Vec<u8>,
     ) -> Result<SnapshotFile, StorageError> {
-        let values = vec![
+        let values = [
             (APPLIED_KEY, encode(&id)),
             (MEMBERSHIP_KEY, encode(membership)),
             (EPOCH_PROPOSAL_KEY, proposal),
         ];
-        self.request(|reply| Job::BuildEpoch(id.index(), values, reply))
-            .await
+        self.request(move |worker| {
+            worker
+                .snapshots
+                .build_relabeled(&worker.state, id.index(), &values)
+        })
+        .await
     }
 
     /// Reads the chunk of `file` that a receiver has requested.
@@ -108,7 +103,7 @@ impl SnapshotActor {
         file: SnapshotFile,
         request: ChunkRequest,
     ) -> Result<Vec<u8>, StorageError> {
-        self.request(|reply| Job::Chunk(file, request, reply)).await
+        self.request(move |_| file.read_chunk(&request)).await
     }
 
     /// Starts or resumes receiving the snapshot that `seal` describes.
@@ -116,7 +111,7 @@ impl SnapshotActor {
         &self,
         seal: SnapshotSeal,
     ) -> Result<TransferProgress, StorageError> {
-        self.request(|reply| Job::Begin(seal, reply)).await
+        self.request(move |worker| worker.begin(seal)).await
     }
 
     /// Stores the chunk that was sent in response to `request`.
@@ -126,21 +121,26 @@ impl SnapshotActor {
         request: ChunkRequest,
         chunk: Vec<u8>,
     ) -> Result<TransferProgress, StorageError> {
-        self.request(|reply| Job::Receive(seal, request, chunk, reply))
+        self.request(move |worker| worker.receive(seal, request, &chunk))
             .await
     }
 
     /// Verifies the fully received snapshot, makes it durable and returns it.
     pub async fn finish_transfer(&self, seal: SnapshotSeal) -> Result<SnapshotFile, StorageError> {
-        self.request(|reply| Job::Finish(seal, reply)).await
+        self.request(move |worker| worker.finish(seal)).await
     }
 
-    async fn request<T>(&self, job: impl FnOnce(Reply<T>) -> Job) -> Result<T, StorageError> {
+    async fn request<T: Send + 'static>(
+        &self,
+        work: impl FnOnce(&mut Worker) -> Result<T, StorageError> + Send + 'static,
+    ) -> Result<T, StorageError> {
         let closed = || StorageError::Closed {
             file: "the snapshots".to_owned(),
         };
         let (reply, answer) = oneshot::channel();
-        self.jobs.send(job(reply)).await.map_err(|_| closed())?;
+        // The caller may be gone. The worker keeps its progress in case the request is repeated.
+        let job: Job = Box::new(move |worker: &mut Worker| drop(reply.send(work(worker))));
+        self.jobs.send(job).await.map_err(|_| closed())?;
         answer.await.map_err(|_| closed())?
     }
 }
@@ -152,26 +152,6 @@ struct Worker {
 }
 
 impl Worker {
-    fn run(&mut self, job: Job) {
-        // Send errors are ignored because the caller may be gone. The worker keeps its progress in case the
-        // request is repeated.
-        match job {
-            Job::Build(reply) => drop(reply.send(self.snapshots.build(&self.state))),
-            Job::BuildEpoch(index, values, reply) => {
-                let built = self.snapshots.build_relabeled(&self.state, index, &values);
-                drop(reply.send(built));
-            }
-            Job::Chunk(file, request, reply) => {
-                drop(reply.send(file.read_chunk(&request)));
-            }
-            Job::Begin(seal, reply) => drop(reply.send(self.begin(seal))),
-            Job::Receive(seal, request, chunk, reply) => {
-                drop(reply.send(self.receive(seal, request, &chunk)));
-            }
-            Job::Finish(seal, reply) => drop(reply.send(self.finish(seal))),
-        }
-    }
-
     fn begin(&mut self, seal: SnapshotSeal) -> Result<TransferProgress, StorageError> {
         let current = self.snapshots.current();
         if current.is_some_and(|current| current.seal() == seal) {
@@ -221,22 +201,31 @@ impl Worker {
     }
 }
 
-/// Reads openraft's snapshot metadata from the snapshot file.
-pub fn read_meta(file: &SnapshotFile) -> io::Result<SnapshotMeta> {
-    let private = |name| file.read_private(name).map_err(io::Error::other);
-    let applied: Option<LogId> = private(APPLIED_KEY)?
+/// Reads the last applied log id and the membership from the private values of a state or a snapshot.
+pub fn read_position(
+    read: impl Fn(&str) -> Result<Option<Vec<u8>>, StorageError>,
+) -> io::Result<(Option<LogId>, StoredMembership)> {
+    let private = |name| read(name).map_err(io::Error::other);
+    let applied = private(APPLIED_KEY)?
         .map(|bytes| decode(&bytes))
         .transpose()?;
+    let membership = private(MEMBERSHIP_KEY)?
+        .map(|bytes| decode(&bytes))
+        .transpose()?
+        .unwrap_or_default();
+    Ok((applied, membership))
+}
+
+/// Reads openraft's snapshot metadata from the snapshot file.
+pub fn read_meta(file: &SnapshotFile) -> io::Result<SnapshotMeta> {
+    let (applied, last_membership) = read_position(|name| file.read_private(name))?;
     Ok(SnapshotMeta {
         last_log_id: failpoints::instead(
             "snapshot-lacks-its-last-entries",
             applied.map(|id| LogId::new(*id.committed_leader_id(), id.index() + 2)),
             applied,
         ),
-        last_membership: private(MEMBERSHIP_KEY)?
-            .map(|bytes| decode(&bytes))
-            .transpose()?
-            .unwrap_or_default(),
+        last_membership,
     })
 }
 
@@ -256,7 +245,8 @@ impl RaftSnapshotBuilder<Types> for SnapshotActor {
         &mut self,
     ) -> Result<openraft::type_config::alias::SnapshotOf<Types, SnapshotFile>, io::Error> {
         loop {
-            match self.request(Job::Build).await {
+            let build = self.request(|worker| worker.snapshots.build(&worker.state));
+            match build.await {
                 Err(error) if self.free_space.wait_to_retry(&error).await => {}
                 built => return to_openraft_snapshot(built.map_err(io::Error::other)?),
             }

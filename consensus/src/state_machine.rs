@@ -17,9 +17,10 @@ use providers::SharedDisk;
 use storage::{SnapshotFile, Snapshots, StateTransaction, StateWriter, StorageError, WriteRetry};
 use tokio::sync::{mpsc, oneshot, watch};
 
-use crate::codec::{decode, encode};
+use crate::codec::encode;
 use crate::snapshots::{
-    APPLIED_KEY, EPOCH_PROPOSAL_KEY, MEMBERSHIP_KEY, SnapshotActor, to_openraft_snapshot,
+    APPLIED_KEY, EPOCH_PROPOSAL_KEY, MEMBERSHIP_KEY, SnapshotActor, read_position,
+    to_openraft_snapshot,
 };
 use crate::types::{ApplyResult, LogEntry, LogId, SnapshotMeta, StoredMembership, Types};
 
@@ -131,15 +132,7 @@ impl Worker {
     }
 
     fn state(&self) -> io::Result<(Option<LogId>, StoredMembership)> {
-        let private = |name| self.writer.read_private(name).map_err(io::Error::other);
-        let applied = private(APPLIED_KEY)?
-            .map(|bytes| decode(&bytes))
-            .transpose()?;
-        let membership = private(MEMBERSHIP_KEY)?
-            .map(|bytes| decode(&bytes))
-            .transpose()?
-            .unwrap_or_default();
-        Ok((applied, membership))
+        read_position(|name| self.writer.read_private(name))
     }
 
     async fn apply(&mut self, batch: Vec<EntryResponder<Types>>) -> io::Result<()> {
