@@ -37,7 +37,13 @@ pub enum ClientError {
     #[error("it was not imported: {0}")]
     Import(String),
     #[error("the lane's answer was not understood: {0}")]
-    BadResponse(String),
+    BadResponse(#[from] serde_json::Error),
+}
+
+impl From<reqwest::Error> for ClientError {
+    fn from(error: reqwest::Error) -> ClientError {
+        ClientError::Unreachable(error.to_string())
+    }
 }
 
 /// A request that is sent when it is awaited. The future is boxed because an `async fn` would be recompiled
@@ -77,8 +83,7 @@ impl LaneClient {
             .tls_certs_only([])
             .tcp_nodelay(true)
             .connect_timeout(CONNECT_TIMEOUT)
-            .build()
-            .map_err(|error| ClientError::Unreachable(error.to_string()))?;
+            .build()?;
         Ok(LaneClient {
             http,
             authorization: Authorization::None,
@@ -108,13 +113,17 @@ impl LaneClient {
         }
     }
 
+    fn post_request(&self, path: &str, body: &impl Serialize) -> RequestBuilder {
+        self.request(Method::POST, path).json(body)
+    }
+
     /// Posts JSON to a path and returns the response.
     pub fn post(
         &self,
         path: &str,
         body: &serde_json::Value,
     ) -> Pending<'static, serde_json::Value> {
-        fetch(self.request(Method::POST, path).json(body))
+        fetch(self.post_request(path, body))
     }
 
     fn get<T: DeserializeOwned + 'static>(&self, path: &str) -> Pending<'static, T> {
@@ -149,8 +158,7 @@ impl LaneClient {
         &self,
         request: &api::BackOfficeRequest,
     ) -> Pending<'static, api::BackOfficeReply> {
-        let post = self.request(Method::POST, "/v1/office/access");
-        fetch(post.json(request))
+        fetch(self.post_request("/v1/office/access", request))
     }
 
     /// Pairs the browser that shows this code, or approves its change. Requires a manager.
@@ -173,11 +181,7 @@ impl LaneClient {
         let request = self.request(Method::GET, path);
         Box::pin(async move {
             let response = send(request).await?;
-            if !response.status().is_success() {
-                return Err(error_from_response(response).await);
-            }
-            let text = response.text().await;
-            text.map_err(|error| ClientError::Unreachable(error.to_string()))
+            Ok(response.text().await?)
         })
     }
 
@@ -186,7 +190,7 @@ impl LaneClient {
         let code: String = code.bytes().map(|byte| format!("%{byte:02X}")).collect();
         let request = self.request(Method::GET, &format!("/v1/prices/{code}"));
         Box::pin(async move {
-            let response = send(request).await?;
+            let response = request.send().await?;
             match response.status() {
                 StatusCode::OK => Ok(Ok(body(response).await?)),
                 StatusCode::CONFLICT => Ok(Err(body(response).await?)),
@@ -235,9 +239,9 @@ impl LaneClient {
         path: &str,
         payload: &impl Serialize,
     ) -> Pending<'static, Result<T, LaneProblem>> {
-        let request = self.request(Method::POST, path).json(payload);
+        let request = self.post_request(path, payload);
         Box::pin(async move {
-            let response = send(request).await?;
+            let response = request.send().await?;
             match response.status() {
                 StatusCode::OK => Ok(Ok(body(response).await?)),
                 StatusCode::CONFLICT | StatusCode::SERVICE_UNAVAILABLE => {
@@ -251,7 +255,7 @@ impl LaneClient {
     /// Waits up to ten seconds for the lane's journal to be committed through `seq`, and returns the last
     /// committed sequence number.
     pub fn wait_until_committed(&self, seq: u64) -> Pending<'static, u64> {
-        fetch_number(
+        fetch_field(
             self.request(Method::GET, &format!("/v1/committed?seq={seq}")),
             "applied_seq",
         )
@@ -259,8 +263,7 @@ impl LaneClient {
 
     /// Enrolls the store with a code, or moves head office to a new URL. Returns head office's URL.
     pub fn enroll(&self, code: &str) -> Pending<'static, String> {
-        let request = self.request(Method::POST, "/v1/enrollment");
-        fetch(request.json(&serde_json::json!({ "code": code })))
+        fetch(self.post_request("/v1/enrollment", &serde_json::json!({ "code": code })))
     }
 
     pub fn backup_status(&self) -> Pending<'static, api::BackupStatus> {
@@ -276,10 +279,7 @@ impl LaneClient {
         &self,
         request: &api::BackupRequest,
     ) -> Pending<'static, api::BackupReply> {
-        fetch(
-            self.request(Method::POST, "/v1/backups/settings")
-                .json(request),
-        )
+        fetch(self.post_request("/v1/backups/settings", request))
     }
 
     /// Creates an invitation for a new lane to join the store.
@@ -294,25 +294,15 @@ impl LaneClient {
         manager: &str,
         pin: &str,
     ) -> Pending<'static, Vec<ledger::LoggedChangeSet>> {
-        #[derive(serde::Deserialize)]
-        struct Retired {
-            changes: Vec<ledger::LoggedChangeSet>,
-        }
         let path = format!("/v1/lanes/{lane}/retire");
         let body = serde_json::json!({ "manager": manager, "pin": pin });
-        let response = fetch::<Retired>(self.request(Method::POST, &path).json(&body));
-        Box::pin(async move { Ok(response.await?.changes) })
+        fetch_field(self.post_request(&path, &body), "changes")
     }
 
     /// Continues the store without the lanes that it is waiting for, and returns their numbers.
     pub fn continue_without_lanes(&self, manager: &str, pin: &str) -> Pending<'static, Vec<u32>> {
-        #[derive(serde::Deserialize)]
-        struct Continued {
-            without: Vec<u32>,
-        }
         let body = serde_json::json!({ "manager": manager, "pin": pin });
-        let response = fetch::<Continued>(self.request(Method::POST, "/v1/continue").json(&body));
-        Box::pin(async move { Ok(response.await?.without) })
+        fetch_field(self.post_request("/v1/continue", &body), "without")
     }
 
     /// Changes an employee's PIN.
@@ -354,29 +344,20 @@ impl LaneClient {
 
     /// Posts a request whose response has no content.
     fn post_no_content(&self, path: &str, body: &serde_json::Value) -> Pending<'static, ()> {
-        let request = self.request(Method::POST, path).json(body);
-        Box::pin(async move {
-            let response = send(request).await?;
-            if response.status().is_success() {
-                Ok(())
-            } else {
-                Err(error_from_response(response).await)
-            }
-        })
+        let request = self.post_request(path, body);
+        Box::pin(async move { send(request).await.map(drop) })
     }
 
     /// Queues a document for printing and returns the job number. See the OpenAPI description for the request
     /// format.
     pub fn print(&self, document: &serde_json::Value) -> Pending<'static, u64> {
-        let request = self.request(Method::POST, "/v1/printer/jobs");
-        fetch_number(request.json(document), "number")
+        fetch_field(self.post_request("/v1/printer/jobs", document), "number")
     }
 
     /// Redirects the queued print jobs to another lane and returns which lane accepted them.
     pub fn redirect_print_jobs(&self, lane: Option<u32>) -> Pending<'static, RedirectedJobs> {
-        let request = self.request(Method::POST, "/v1/printer/jobs/redirect");
         let body = serde_json::json!({ "lane": lane });
-        fetch(request.json(&body))
+        fetch(self.post_request("/v1/printer/jobs/redirect", &body))
     }
 
     /// Cancels a queued print job.
@@ -416,17 +397,13 @@ impl LaneClient {
         let request = self.request(Method::POST, &path).body(bytes);
         Box::pin(async move {
             let response = send(request).await?;
-            if !response.status().is_success() {
-                return Err(error_from_response(response).await);
-            }
             let mut stream = response.bytes_stream();
             let mut rest = Vec::new();
             while let Some(chunk) = stream.next().await {
                 rest.extend(chunk.map_err(|_| ClientError::Unreachable(INTERRUPTED.to_owned()))?);
                 while let Some(end) = rest.iter().position(|byte| *byte == b'\n') {
                     let line: Vec<u8> = rest.drain(..=end).collect();
-                    let line: ImportLine<serde_json::Value> = serde_json::from_slice(&line)
-                        .map_err(|error| ClientError::BadResponse(error.to_string()))?;
+                    let line: ImportLine<serde_json::Value> = serde_json::from_slice(&line)?;
                     match line {
                         ImportLine::Progress(done) => progress(done),
                         ImportLine::Report(report) => return Ok(report),
@@ -462,39 +439,37 @@ pub struct Invitation {
     pub addresses: Vec<String>,
 }
 
+/// Sends a request, and converts an error response to an error.
 async fn send(request: RequestBuilder) -> Result<Response, ClientError> {
-    request
-        .send()
-        .await
-        .map_err(|error| ClientError::Unreachable(error.to_string()))
+    let response = request.send().await?;
+    if response.status().is_success() {
+        Ok(response)
+    } else {
+        Err(error_from_response(response).await)
+    }
 }
 
 fn fetch<T: DeserializeOwned + 'static>(request: RequestBuilder) -> Pending<'static, T> {
     Box::pin(async move {
         let response = send(request).await?;
-        if response.status().is_success() {
-            body(response).await
-        } else {
-            Err(error_from_response(response).await)
-        }
+        body(response).await
     })
 }
 
-/// Sends a request and returns one numeric field of the response.
-fn fetch_number(request: RequestBuilder, field: &'static str) -> Pending<'static, u64> {
+/// Sends a request and returns one field of the response.
+fn fetch_field<T: DeserializeOwned + 'static>(
+    request: RequestBuilder,
+    field: &'static str,
+) -> Pending<'static, T> {
     Box::pin(async move {
         let response: serde_json::Value = fetch(request).await?;
-        let number = response[field].as_u64();
-        number.ok_or_else(|| ClientError::BadResponse(response.to_string()))
+        Ok(T::deserialize(&response[field])?)
     })
 }
 
 async fn body<T: DeserializeOwned>(response: Response) -> Result<T, ClientError> {
-    let bytes = response
-        .bytes()
-        .await
-        .map_err(|error| ClientError::Unreachable(error.to_string()))?;
-    serde_json::from_slice(&bytes).map_err(|error| ClientError::BadResponse(error.to_string()))
+    let bytes = response.bytes().await?;
+    Ok(serde_json::from_slice(&bytes)?)
 }
 
 async fn error_from_response(response: Response) -> ClientError {

@@ -114,8 +114,7 @@ pub fn user(command: &HqUserCommand) -> anyhow::Result<Report> {
             add_user(&account, password_file.as_deref(), office)
         }
         HqUserCommand::List(office) => {
-            let users: Vec<OperatorAccount> =
-                office.run(async |client| Ok(client.list("/v1/users").await?))?;
+            let users: Vec<OperatorAccount> = office.list("/v1/users")?;
             let line = |user: &OperatorAccount| {
                 format!(
                     "{}: {} for {}",
@@ -152,7 +151,7 @@ fn add_user(
         );
     }
     let body = json!({ "account": account, "password": password });
-    let added: Value = office.run(async |client| Ok(client.post("/v1/users", &body).await?))?;
+    let added: Value = office.post("/v1/users", &body)?;
     let text = format!(
         "Added {}. Enter this secret in an authenticator app now, because it is not shown again:\n{}",
         account.name,
@@ -176,14 +175,12 @@ pub fn token(command: &HqTokenCommand) -> anyhow::Result<Report> {
                 region: region.clone(),
                 days: *days,
             };
-            let issued: IssuedHqToken =
-                office.run(async |client| Ok(client.post("/v1/tokens", &request).await?))?;
+            let issued: IssuedHqToken = office.post("/v1/tokens", &request)?;
             // Only the secret is printed, so that it can be redirected to a file.
             Ok(Report::success(&issued.secret, json!(issued)))
         }
         HqTokenCommand::List(office) => {
-            let tokens: Vec<HqToken> =
-                office.run(async |client| Ok(client.list("/v1/tokens").await?))?;
+            let tokens: Vec<HqToken> = office.list("/v1/tokens")?;
             let text = lines(tokens.iter().map(describe_token), "There are no tokens.");
             Ok(Report::success(text, json!({ "tokens": tokens })))
         }

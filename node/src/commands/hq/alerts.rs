@@ -124,9 +124,7 @@ pub fn run(args: &HqAlertsArgs) -> anyhow::Result<Report> {
 
 fn list(args: &HqAlertsArgs) -> anyhow::Result<Report> {
     let path = format!("/v1/alerts?all={}", args.all);
-    let alerts: Vec<ChainAlert> = args
-        .office
-        .run(async |client| Ok(client.list(&path).await?))?;
+    let alerts: Vec<ChainAlert> = args.office.list(&path)?;
     let mut lines = Vec::new();
     for alert in &alerts {
         let state = match (alert.ended_ms, alert.stores.len() - alert.remaining.len()) {
@@ -185,8 +183,7 @@ fn save(args: &DestinationArgs, channel: Value, password: Option<&str>) -> anyho
 }
 
 fn destinations(office: &HqConnection) -> anyhow::Result<Report> {
-    let all: Vec<DestinationSummary> =
-        office.run(async |client| Ok(client.list("/v1/alert-destinations").await?))?;
+    let all: Vec<DestinationSummary> = office.list("/v1/alert-destinations")?;
     let mut lines = Vec::new();
     for it in &all {
         let target = match &it.destination.channel {

@@ -6,6 +6,7 @@ use anyhow::{Context, bail};
 use clap::Args;
 use hq_http::{HqAddress, OperatorClient};
 use providers::Disk;
+use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use storage::FileDisk;
 
@@ -50,6 +51,18 @@ impl HqConnection {
             );
         }
         session.client()
+    }
+
+    pub fn list<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<Vec<T>> {
+        self.run(async |client| Ok(client.list(path).await?))
+    }
+
+    pub fn post<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: &impl Serialize,
+    ) -> anyhow::Result<T> {
+        self.run(async |client| Ok(client.post(path, body).await?))
     }
 
     /// Runs `requests` with a client for head office.

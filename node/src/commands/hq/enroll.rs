@@ -60,9 +60,7 @@ pub fn enroll(args: &HqEnrollArgs) -> anyhow::Result<Report> {
         url: args.url.clone(),
         no_pin: args.no_pin,
     };
-    let issued: IssuedEnrollmentCode = args
-        .office
-        .run(async |client| Ok(client.post("/v1/enrollment-codes", &request).await?))?;
+    let issued: IssuedEnrollmentCode = args.office.post("/v1/enrollment-codes", &request)?;
     let code: EnrollmentCode = issued.code.parse()?;
     eprintln!(
         "This code enrolls one store within 24 hours. At the store, run `lanemesh enroll LANE_DIR \
@@ -79,9 +77,7 @@ pub fn enroll(args: &HqEnrollArgs) -> anyhow::Result<Report> {
 
 pub fn keys(args: &HqKeysArgs) -> anyhow::Result<Report> {
     let path = format!("/v1/keys?store={}", args.store);
-    let keys: Vec<LaneKeySummary> = args
-        .office
-        .run(async |client| Ok(client.list(&path).await?))?;
+    let keys: Vec<LaneKeySummary> = args.office.list(&path)?;
     let lines = keys.iter().map(|key| {
         let origin = match key.endorsed_by {
             Some(endorser) => format!("endorsed by {}", endorser.short()),
@@ -101,6 +97,6 @@ pub fn revoke(args: &HqRevokeArgs) -> anyhow::Result<Report> {
         all_lanes: args.all_lanes,
     };
     let office = &args.keys.office;
-    office.run(async |client| Ok(client.post::<()>("/v1/revocations", &request).await?))?;
+    office.post::<()>("/v1/revocations", &request)?;
     keys(&args.keys)
 }

@@ -120,9 +120,7 @@ pub fn days(args: &HqDaysArgs) -> anyhow::Result<Report> {
     ];
     let query = Vec::from_iter(filters.into_iter().flatten()).join("&");
     let path = format!("/v1/days?{query}");
-    let days: Vec<DayVerdict> = args
-        .office
-        .run(async |client| Ok(client.list(&path).await?))?;
+    let days: Vec<DayVerdict> = args.office.list(&path)?;
     let mut lines = Vec::new();
     for it in &days {
         let day = it.day;

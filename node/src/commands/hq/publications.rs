@@ -83,8 +83,7 @@ fn store_line(store: &PublicationProgress) -> String {
 
 pub fn withdraw(args: &HqWithdrawArgs) -> anyhow::Result<Report> {
     let path = format!("/v1/publications/{}/withdrawal", args.number);
-    let outcome: WithdrawalOutcome =
-        (args.office).run(async |client| Ok(client.post(&path, &()).await?))?;
+    let outcome: WithdrawalOutcome = args.office.post(&path, &())?;
     let mut text = match outcome.number {
         Some(number) => format!("Withdrawn. Publication {number} restores the previous values."),
         None => "Withdrawn before it started.".to_owned(),
@@ -103,7 +102,8 @@ pub fn withdraw(args: &HqWithdrawArgs) -> anyhow::Result<Report> {
 pub fn region(args: &HqRegionArgs) -> anyhow::Result<Report> {
     let path = format!("/v1/stores/{}/region", args.store);
     let region = args.region.clone();
-    let RegionResponse { number } = (args.office)
+    let RegionResponse { number } = args
+        .office
         .run(async |client| Ok(client.put(&path, &RegionRequest { region }).await?))?;
     let text = match number {
         Some(number) => format!("Moved. Publication {number} sends the store its new values."),

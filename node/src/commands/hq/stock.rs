@@ -49,9 +49,7 @@ pub struct HqAllocateArgs {
 pub fn stock(args: &HqStockArgs) -> anyhow::Result<Report> {
     let item = String::from_iter(args.item.bytes().map(|byte| format!("%{byte:02X}")));
     let path = format!("/v1/stock/{item}");
-    let stores: Vec<StockInStore> = args
-        .office
-        .run(async |client| Ok(client.list(&path).await?))?;
+    let stores: Vec<StockInStore> = args.office.list(&path)?;
     let lines = stores.iter().map(|store| {
         let age = match store.age_s {
             0..120 => format!("{} s", store.age_s),
@@ -126,9 +124,7 @@ fn report(transfers: &[StockTransfer], when_empty: &str, footer: Option<&str>) -
 
 pub fn transfers(args: &HqTransfersArgs) -> anyhow::Result<Report> {
     let path = format!("/v1/stock-transfers?all={}", args.all);
-    let transfers: Vec<StockTransfer> = args
-        .office
-        .run(async |client| Ok(client.list(&path).await?))?;
+    let transfers: Vec<StockTransfer> = args.office.list(&path)?;
     let when_empty = if args.all {
         "No transfers."
     } else {
@@ -145,9 +141,7 @@ pub fn allocate(args: &HqAllocateArgs) -> anyhow::Result<Report> {
         items: args.item.iter().cloned().map(ItemId).collect(),
         dry_run: args.dry_run,
     };
-    let transfers: Vec<StockTransfer> = args
-        .office
-        .run(async |client| Ok(client.post("/v1/allocations", &request).await?))?;
+    let transfers: Vec<StockTransfer> = args.office.post("/v1/allocations", &request)?;
     let footer = if args.dry_run {
         "Nothing was created. Run this without --dry-run to request these transfers."
     } else {
