@@ -206,11 +206,9 @@ impl CustomerDb {
         params: impl Params,
     ) -> Result<Vec<(u64, CustomerRecord)>, StorageError> {
         let rows = self.query(sql, params, |row| {
-            Ok((row.get::<_, i64>(0)?, row.get(1)?, row.get(2)?))
+            Ok((row.get(0)?, row.get(1)?, row.get(2)?))
         })?;
-        let decode = |(number, bytes, digest): (i64, _, _)| {
-            Ok((number.cast_unsigned(), self.decode(bytes, digest)?))
-        };
+        let decode = |(number, bytes, digest)| Ok((number, self.decode(bytes, digest)?));
         rows.into_iter().map(decode).collect()
     }
 

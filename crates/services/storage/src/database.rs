@@ -292,18 +292,11 @@ impl Database {
             return Ok(None);
         };
 
-        let verdict = connection.query_row("PRAGMA integrity_check(1)", [], |row| {
-            row.get::<_, String>(0)
+        let damage = find_damage(connection, "integrity_check").and_then(|verdict| match verdict {
+            None => (self.kind.verify)(connection),
+            // The first line only names the database.
+            Some(verdict) => Ok(verdict.lines().last().map(str::to_owned)),
         });
-        let damage = verdict.and_then(|verdict| {
-            if verdict == "ok" {
-                (self.kind.verify)(connection)
-            } else {
-                // The first line only names the database.
-                Ok(verdict.lines().last().map(str::to_owned))
-            }
-        });
-
         match damage {
             Ok(None) => {
                 tracing::warn!(
@@ -485,11 +478,9 @@ impl Database {
     /// Runs SQLite's `quick_check` on a new connection, so that every page is read again.
     pub fn check_pages(&self) -> Result<(), StorageError> {
         let connection = self.connect_reader()?;
-        let verdict =
-            connection.query_row("PRAGMA quick_check(1)", [], |row| row.get::<_, String>(0));
-        match verdict {
-            Ok(verdict) if verdict == "ok" => Ok(()),
-            Ok(damage) => Err(self.record_damage(damage)),
+        match find_damage(&connection, "quick_check") {
+            Ok(None) => Ok(()),
+            Ok(Some(damage)) => Err(self.record_damage(damage)),
             Err(error) => Err(self.classify_error("check", &error)),
         }
     }
@@ -504,6 +495,17 @@ impl Database {
             return self.commit_error(error);
         }
         self.io_error(action, describe(&self.location, error))
+    }
+
+    /// Runs statements on the writer in one transaction.
+    pub(crate) fn write<T>(
+        &self,
+        writer: &Connection,
+        write: impl FnOnce(&Connection) -> rusqlite::Result<T>,
+    ) -> Result<T, StorageError> {
+        transact(self, writer, |connection| {
+            write(connection).map_err(|error| self.commit_error(&error))
+        })
     }
 
     /// Returns the error to report when the caller ignored a failure and SQLite has rolled back the
@@ -661,6 +663,16 @@ fn configure(connection: Connection) -> rusqlite::Result<Connection> {
     // On macOS, a plain fsync leaves commits and checkpoints in the drive's cache. Other systems ignore this.
     connection.pragma_update(None, "fullfsync", true)?;
     Ok(connection)
+}
+
+/// Runs one of SQLite's checks, and describes the first damage that it finds.
+pub(crate) fn find_damage(
+    connection: &Connection,
+    check: &str,
+) -> rusqlite::Result<Option<String>> {
+    let verdict: String =
+        connection.query_row(&format!("PRAGMA {check}(1)"), [], |row| row.get(0))?;
+    Ok((verdict != "ok").then_some(verdict))
 }
 
 pub(crate) fn is_damage(error: &rusqlite::Error) -> bool {

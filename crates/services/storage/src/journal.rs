@@ -535,18 +535,13 @@ impl Writer {
         // `Shared::is_missing`.
         *lock(&self.shared.heads) = heads.clone();
 
-        let database = &self.shared.database;
-        let forgotten = database::transact(database, &self.connection, |connection| {
-            connection
-                .execute(
-                    "DELETE FROM entry WHERE lane = ?1 AND seq >= ?2",
-                    params![&lane.0[..], keep.next_seq],
-                )
-                .and_then(|_| {
-                    let unlist = "DELETE FROM segment WHERE lane = ?1 AND next_seq > ?2";
-                    connection.execute(unlist, params![lane.0, keep.next_seq])
-                })
-                .map_err(|error| database.commit_error(&error))
+        let forgotten = self.shared.database.write(&self.connection, |connection| {
+            let position = params![lane.0, keep.next_seq];
+            connection.execute("DELETE FROM entry WHERE lane = ?1 AND seq >= ?2", position)?;
+            connection.execute(
+                "DELETE FROM segment WHERE lane = ?1 AND next_seq > ?2",
+                position,
+            )
         });
         if let Err(error) = forgotten {
             *lock(&self.shared.heads) = self.heads.clone();
@@ -560,8 +555,7 @@ impl Writer {
     }
 
     fn write(&self, entries: &[Entry]) -> Result<(), StorageError> {
-        let database = &self.shared.database;
-        let insert = |connection: &Connection| -> rusqlite::Result<()> {
+        self.shared.database.write(&self.connection, |connection| {
             let mut insert = connection.prepare_cached(
                 "INSERT INTO entry (lane, seq, bytes, signature) VALUES (?1, ?2, ?3, ?4)",
             )?;
@@ -570,10 +564,6 @@ impl Writer {
                 let row = params![&entry.lane.0[..], entry.seq, &entry.bytes, signature];
                 insert.execute(row).map(|_| ())
             })
-        };
-
-        database::transact(database, &self.connection, |connection| {
-            insert(connection).map_err(|error| database.commit_error(&error))
         })
     }
 }
@@ -670,14 +660,13 @@ pub fn sign_stored_journal(
         from = next;
 
         sign_entries(store, lane, signer, &mut page);
-        database::transact(&database, &connection, |connection| {
+        database.write(&connection, |connection| {
             let update = "UPDATE entry SET signature = ?3 WHERE lane = ?1 AND seq = ?2";
             for entry in page.iter().filter(|entry| entry.signature.is_some()) {
                 let row = params![&lane.0[..], entry.seq, entry.signature.map(with_checksum)];
-                let updated = connection.execute(update, row);
-                updated.map_err(|error| database.commit_error(&error))?;
+                connection.execute(update, row)?;
             }
-            Ok::<_, StorageError>(())
+            Ok(())
         })?;
     }
 }

@@ -12,7 +12,7 @@ use model::LaneId;
 use providers::SqliteLocation;
 use rusqlite::{Connection, OpenFlags};
 
-use crate::database::{DatabaseKind, is_damage};
+use crate::database::{DatabaseKind, find_damage, is_damage};
 use crate::journal::sealed::{self, PageLimits, PageSource, SegmentCache};
 use crate::journal::{self, JOURNAL};
 use crate::raft_log::RAFT_LOG;
@@ -30,7 +30,7 @@ pub fn check_databases(dir: &Path) -> Vec<(&'static str, Result<(), StorageError
                 if kind.file == JOURNAL.file {
                     Ok(())
                 } else {
-                    database.verify(kind)
+                    database.check(kind.verify)
                 }
             });
             (kind.file, checked)
@@ -216,19 +216,14 @@ impl ReadOnly {
 
     /// Checks every page and the order of every table.
     pub fn check_integrity(&self) -> Result<(), StorageError> {
-        let verdict: Result<String, _> =
-            self.connection
-                .query_row("PRAGMA integrity_check(1)", [], |row| row.get(0));
-        match verdict {
-            Ok(verdict) if verdict == "ok" => Ok(()),
-            Ok(verdict) => Err(self.damage_error(&verdict)),
-            Err(error) => Err(self.classify_error(&error)),
-        }
+        self.check(|connection| find_damage(connection, "integrity_check"))
     }
 
-    /// Checks for damage that SQLite cannot detect.
-    fn verify(&self, kind: &DatabaseKind) -> Result<(), StorageError> {
-        match (kind.verify)(&self.connection) {
+    fn check(
+        &self,
+        find: fn(&Connection) -> rusqlite::Result<Option<String>>,
+    ) -> Result<(), StorageError> {
+        match find(&self.connection) {
             Ok(None) => Ok(()),
             Ok(Some(damage)) => Err(self.damage_error(&damage)),
             Err(error) => Err(self.classify_error(&error)),

@@ -345,13 +345,11 @@ impl Writer {
             "a write after a failure would leave a hole in the log"
         );
 
-        let database = &self.database;
-        let lazy = &self.lazy;
-        database::transact(database, &self.connection, |connection| {
-            lazy.iter()
-                .try_for_each(|(name, bytes)| set_value(connection, name, bytes))
-                .and_then(|()| writes.iter().try_for_each(|write| apply(connection, write)))
-                .map_err(|error| database.commit_error(&error))
+        self.database.write(&self.connection, |connection| {
+            for (name, bytes) in &self.lazy {
+                set_value(connection, name, bytes)?;
+            }
+            writes.iter().try_for_each(|write| apply(connection, write))
         })?;
 
         self.lazy.clear();
@@ -364,11 +362,7 @@ impl Writer {
     /// Deletes purged entries in batches for as long as `idle` returns true.
     fn purge_while(&mut self, idle: impl Fn() -> bool) {
         while self.purging && self.failed.is_none() && idle() {
-            let database = &self.database;
-            let removed = database::transact(database, &self.connection, |connection| {
-                remove_some_purged(connection).map_err(|error| database.commit_error(&error))
-            });
-            match removed {
+            match self.database.write(&self.connection, remove_some_purged) {
                 Ok(removed) => self.purging = removed > 0,
                 Err(error) => {
                     // The deletion is retried after the next purge. Until then, the leftover entries only

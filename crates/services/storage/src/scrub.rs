@@ -7,7 +7,7 @@ use providers::Disk;
 use rusqlite::{Connection, OpenFlags};
 
 use crate::StorageError;
-use crate::database::{connect, is_damage};
+use crate::database::{connect, find_damage, is_damage};
 
 /// The number of pages that one step reads.
 const STEP_PAGES: u32 = 64;
@@ -79,9 +79,7 @@ impl PageScrub {
                     break;
                 }
                 PageCondition::Damaged if !self.is_confirmed => {
-                    let verdict: String =
-                        connection.query_row("PRAGMA quick_check(1)", [], |row| row.get(0))?;
-                    if verdict != "ok" {
+                    if find_damage(&connection, "quick_check")?.is_some() {
                         return Ok(Some(format!("page {} fails its checksum", index + 1)));
                     }
                     self.is_confirmed = true;

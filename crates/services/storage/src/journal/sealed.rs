@@ -17,7 +17,7 @@ use rusqlite::{Connection, OptionalExtension, Row, params};
 use tokio::sync::Notify;
 
 use super::{Journal, Writer, lock};
-use crate::{Segment, SegmentId, Segments, StorageError, database};
+use crate::{Segment, SegmentId, Segments, StorageError};
 
 /// The number of decompressed segments that are kept for sequential reads.
 const CACHED_SEGMENTS_MAX: usize = 4;
@@ -429,9 +429,7 @@ impl Writer {
         write: &dyn Fn(&Connection) -> rusqlite::Result<()>,
     ) -> Result<(), StorageError> {
         let database = &self.shared.database;
-        database::transact(database, &self.connection, |connection| {
-            write(connection).map_err(|error| database.commit_error(&error))
-        })?;
+        database.write(&self.connection, write)?;
         self.checkpointer
             .record_commit(bytes, database, &self.connection);
         Ok(())
