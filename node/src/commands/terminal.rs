@@ -2,12 +2,13 @@
 //! responses.
 
 use std::io::{BufRead, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context;
 use clap::Args;
 use devices::nexo::{PaymentBehavior, PaymentScript, Simulator};
+use parking_lot::Mutex;
 use serde_json::{Value, json};
 
 use crate::report::Report;
@@ -93,7 +94,7 @@ fn start(args: &TerminalArgs, script: PaymentScript) -> anyhow::Result<Simulator
 pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
     let behavior = Arc::new(Mutex::new(PaymentBehavior::Approve));
     let script = behavior.clone();
-    let script = move |_| *script.lock().unwrap_or_else(PoisonError::into_inner);
+    let script = move |_| *script.lock();
     let simulator = start(args, Box::new(script))?;
     let simulator = Arc::new(simulator);
     let printer = EventPrinter { json };
@@ -110,7 +111,7 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
                     controlled.set_offline(mode == TerminalMode::Unresponsive);
                     controlled.set_unreachable(mode == TerminalMode::Unreachable);
                     if let TerminalMode::Payments(mode) = mode {
-                        *behavior.lock().unwrap_or_else(PoisonError::into_inner) = mode;
+                        *behavior.lock() = mode;
                     }
                     printer.print_line(
                         json!({ "mode": line.trim() }),

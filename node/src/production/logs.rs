@@ -1,8 +1,8 @@
 //! Writes logs to daily files in the lane's data directory, which keeps the terminal readable.
 
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 
+use parking_lot::Mutex;
 use tracing_appender::non_blocking::WorkerGuard;
 use tracing_appender::rolling::{Builder, Rotation};
 use tracing_subscriber::filter::{LevelFilter, Targets};
@@ -29,7 +29,7 @@ impl Drop for LogGuard {
 
 /// Writes all buffered lines and closes the log.
 pub fn flush() {
-    drop(WRITER.lock().unwrap_or_else(PoisonError::into_inner).take());
+    drop(WRITER.lock().take());
 }
 
 /// Sends this process's log to `<dir>/logs/<name>.<date>.log`. The guard flushes the log when dropped. If the
@@ -66,6 +66,6 @@ pub fn to_files(dir: &Path, name: &str) -> Option<LogGuard> {
     if tracing::subscriber::set_global_default(subscriber).is_err() {
         eprintln!("logging is already initialized");
     }
-    *WRITER.lock().unwrap_or_else(PoisonError::into_inner) = Some(guard);
+    *WRITER.lock() = Some(guard);
     Some(LogGuard(()))
 }

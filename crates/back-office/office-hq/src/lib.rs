@@ -21,7 +21,7 @@ mod stock;
 mod stores;
 mod today;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use axum::extract::Request;
 use hq::{HeadOffice, HqError};
@@ -115,10 +115,6 @@ fn random_bytes<const N: usize>() -> OfficeResult<[u8; N]> {
     let mut bytes = [0; N];
     getrandom::fill(&mut bytes).map_err(OfficeError::unavailable)?;
     Ok(bytes)
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Returns the rows that belong on the current page of a table.

@@ -4,14 +4,15 @@
 //! store's own data, replayed from its journals, plus the publications that are still on their way to it.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use catalog::{ItemId, ItemPhoto, Merger, Record, Reference, RowPatch, Settings};
 use hq::{ChangePosition, PublishScope};
 use ledger::{MemoryTables, StoreId, StoreView, TableError};
 use office::{Cx, OfficeResult, SiteRecords, UpcomingChange};
+use parking_lot::Mutex;
 
-use crate::{ChainOffice, lock, publish_scope};
+use crate::{ChainOffice, publish_scope};
 
 /// The number of scopes whose records stay in memory.
 const SCOPES_KEPT: usize = 4;
@@ -40,7 +41,7 @@ pub(crate) struct RecordCache(Mutex<VecDeque<(PublishScope, Arc<Mutex<Cached>>)>
 
 impl RecordCache {
     fn slot(&self, scope: &PublishScope) -> Arc<Mutex<Cached>> {
-        let mut slots = lock(&self.0);
+        let mut slots = self.0.lock();
         let place = slots.iter().position(|(known, _)| known == scope);
         let slot = place
             .and_then(|place| slots.remove(place))
@@ -176,7 +177,7 @@ impl ChainOffice {
 
     pub(crate) fn records_of(&self, cx: &Cx, scope: PublishScope) -> OfficeResult<ScopeRecords> {
         let slot = self.records.slot(&scope);
-        let mut cached = lock(&slot);
+        let mut cached = slot.lock();
         let version = Some((
             self.wait(self.hq.publishing_version())?,
             cx.site.settings.clone(),

@@ -4,7 +4,7 @@
 //! result of a background check, which starts when it is first needed and then runs every minute.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hq::{
@@ -14,10 +14,11 @@ use hq_http::HqServices;
 use ledger::StoreId;
 use model::BusinessDay;
 use office::{Cx, OfficeResult, t};
+use parking_lot::Mutex;
 use tokio::sync::Notify;
 
 use crate::attention::is_incomplete;
-use crate::{ChainOffice, lock, now_ms};
+use crate::{ChainOffice, now_ms};
 
 /// The number of days in a completeness grid.
 pub(crate) const GRID_DAYS: usize = 14;
@@ -71,7 +72,7 @@ impl StandingCache {
                 async { check(hq, &hq.stores_in(PublishScope::Chain).await?, None).await }.await;
             let checked =
                 checked.inspect_err(|error| tracing::warn!("cannot check the stores: {error}"));
-            *lock(&self.latest) = checked.unwrap_or_default();
+            *self.latest.lock() = checked.unwrap_or_default();
             tokio::time::sleep(REFRESH_INTERVAL).await;
         }
     }
@@ -84,7 +85,7 @@ impl ChainOffice {
             return self.wait(check(&self.hq, stores, None));
         }
         self.standings.needed.notify_one();
-        let latest = lock(&self.standings.latest);
+        let latest = self.standings.latest.lock();
         let known = |store: &ScopeStore| Some((store.store, latest.get(&store.store)?.clone()));
         Ok(stores.iter().filter_map(known).collect())
     }

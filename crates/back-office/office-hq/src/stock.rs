@@ -1,15 +1,16 @@
 //! The stock that the scope's stores have reported.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::StockList;
 use model::{BusinessDay, StockDayTotals};
 use office::pages::stock::{ItemStock, SiteStock, StockHost};
 use office::{Cx, OfficeResult};
+use parking_lot::Mutex;
 use reports::ReportScope;
 
-use crate::{ChainOffice, lock};
+use crate::ChainOffice;
 
 const SCOPES_KEPT: usize = 16;
 /// A sum is kept this many times as long as it took, which limits the load that a large chain causes.
@@ -45,7 +46,10 @@ impl StockHost for ChainOffice {
     fn stock(&self, cx: &Cx) -> OfficeResult<Arc<SiteStock>> {
         let scope = &cx.site.scope;
         let started = Instant::now();
-        if let Some((.., stock)) = lock(&self.stock.0)
+        if let Some((.., stock)) = self
+            .stock
+            .0
+            .lock()
             .iter()
             .find(|it| it.0 == *scope && it.1 > started)
         {
@@ -53,7 +57,7 @@ impl StockHost for ChainOffice {
         }
         let stock = Arc::new(self.load_stock(cx)?);
         let expires = started + (started.elapsed() * LIFETIME_FACTOR).max(LIFETIME_MIN);
-        let mut cache = lock(&self.stock.0);
+        let mut cache = self.stock.0.lock();
         cache.retain(|it| it.0 != *scope && it.1 > started);
         if cache.len() == SCOPES_KEPT {
             cache.remove(0);

@@ -16,14 +16,16 @@ pub(crate) use certificates::StoreCertificates;
 pub(crate) use listeners::serve;
 pub(crate) use pages::routes;
 
-use crate::{LaneOffice, lock};
+use crate::LaneOffice;
 
 fn ask(office: &LaneOffice, call: AccessCall) -> OfficeResult<AccessReply> {
     office.call_as("", "", OfficeRequest::Access(call))
 }
 
 pub(crate) fn has_name(office: &LaneOffice, name: &str) -> bool {
-    lock(&office.certificates)
+    office
+        .certificates
+        .lock()
         .as_ref()
         .is_some_and(|all| all.name == name)
 }

@@ -6,16 +6,16 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use api::LaneView;
 use ledger::{Entry, Head, LaneId, LaneRecord, Seq, StoreView};
 use office::{Cx, OfficeResult, t};
+use parking_lot::Mutex;
 use reports::{ReportCursor, ReportFile};
 
 use crate::link::{Message, StateKind};
-use crate::{LaneOffice, from_fault, internal, lock};
+use crate::{LaneOffice, from_fault, internal};
 
 const REPORTS_FILE: &str = "reports.db";
 const BATCH_ENTRIES: usize = 2000;
@@ -145,7 +145,7 @@ impl LaneOffice {
 
     /// Adds the latest entries to the reports, unless a large backlog is being worked off.
     pub(crate) fn refresh_reports(&self) {
-        let backlog = *lock(&self.follower.backlog);
+        let backlog = *self.follower.backlog.lock();
         if matches!(backlog, Backlog::Empty) {
             self.advance();
         }
@@ -153,7 +153,7 @@ impl LaneOffice {
 
     pub(crate) fn report_backlog(&self, cx: &Cx) -> Option<String> {
         self.refresh_reports();
-        match *lock(&self.follower.backlog) {
+        match *self.follower.backlog.lock() {
             Backlog::Empty => None,
             Backlog::Working { percent } | Backlog::Waiting { percent } => {
                 Some(t!(cx, "lanes-rebuilding", percent = percent))
@@ -163,12 +163,12 @@ impl LaneOffice {
     }
 
     fn advance(&self) -> Backlog {
-        let mut walk = lock(&self.follower.walk);
+        let mut walk = self.follower.walk.lock();
         let backlog = self.apply_batch(&mut walk).unwrap_or_else(|error| {
             tracing::warn!(?error, "failed to update the reports");
             Backlog::Failed
         });
-        *lock(&self.follower.backlog) = backlog;
+        *self.follower.backlog.lock() = backlog;
         backlog
     }
 
@@ -185,7 +185,7 @@ impl LaneOffice {
         };
         let lacking = self.follower.lacking(&lanes)?;
         if lacking > BATCH_ENTRIES as u64 {
-            *lock(&self.follower.backlog) = working(lacking);
+            *self.follower.backlog.lock() = working(lacking);
         }
         if lacking > 0
             && let Some((lane, from)) = self

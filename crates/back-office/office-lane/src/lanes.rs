@@ -13,8 +13,8 @@ use office::widgets::{Tint, card, facts, notice};
 use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, form, t};
 use wire::{LaneFault, LaneVitals};
 
+use crate::LaneOffice;
 use crate::changes::author_name;
-use crate::{LaneOffice, lock};
 
 /// The latest join code. Only the session that asked for it sees it.
 pub(crate) struct IssuedCode {
@@ -249,7 +249,10 @@ fn retire(cx: &Cx) -> PageResult {
 }
 
 fn add_page(cx: &Cx) -> PageResult {
-    let issued = lock(&cx.host_as::<LaneOffice>().join_code)
+    let issued = cx
+        .host_as::<LaneOffice>()
+        .join_code
+        .lock()
         .as_ref()
         .and_then(|issued| {
             let is_shown =
@@ -278,7 +281,7 @@ fn add(cx: &Cx) -> PageResult {
         return add_page(cx);
     };
     if let Some(code) = code {
-        *lock(&cx.host_as::<LaneOffice>().join_code) = Some(IssuedCode {
+        *cx.host_as::<LaneOffice>().join_code.lock() = Some(IssuedCode {
             token: cx.viewer.token.clone(),
             code,
             expires_ms: cx.site.now.unix_ms + u64::from(lane::INVITATION_MINUTES) * 60_000,

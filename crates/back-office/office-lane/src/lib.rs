@@ -20,7 +20,7 @@ mod timeline;
 
 use std::io;
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use api::LaneView;
 use catalog::Reference;
@@ -31,6 +31,7 @@ use office::{
     Cx, OfficeChange, OfficeError, OfficeHost, OfficeResult, PageRoute, SavedChange, Site,
     SiteRecords, Viewer,
 };
+use parking_lot::Mutex;
 use reports::{ReportDb, ReportScope};
 use serde::de::DeserializeOwned;
 
@@ -67,11 +68,6 @@ pub async fn run(dir: &Path, key: OfficeLinkKey) -> io::Result<()> {
         served = access::serve(office, dir) => served,
         followed = tokio::task::spawn_blocking(move || following.follow()) => Ok(followed?),
     }
-}
-
-/// Locks a mutex, ignoring poisoning, so that one failed page does not break the others.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn internal(error: impl ToString) -> OfficeError {

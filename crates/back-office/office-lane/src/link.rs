@@ -7,20 +7,19 @@
 use std::cell::RefCell;
 use std::io::{self, BufReader, Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use lane::Lane;
 use lane::office::OfficeFault;
 use ledger::{LaneId, Row, Seq, Table, TableError, Tables};
+use parking_lot::Mutex;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::runtime::Handle;
 use tokio::sync::Semaphore;
-
-use crate::lock;
 
 const FRAME_BYTES_MAX: usize = 256 << 20;
 const PAGE_ROWS: usize = 256;
@@ -231,7 +230,7 @@ impl Link {
     }
 
     fn take(&self) -> io::Result<Connection> {
-        if let Some(connection) = lock(&self.idle).pop() {
+        if let Some(connection) = self.idle.lock().pop() {
             return Ok(connection);
         }
         let mut stream = TcpStream::connect((Ipv4Addr::LOCALHOST, self.key.port))?;
@@ -247,7 +246,7 @@ impl Link {
     }
 
     fn put_back(&self, connection: Connection) {
-        let mut idle = lock(&self.idle);
+        let mut idle = self.idle.lock();
         if idle.len() < IDLE_CONNECTIONS_MAX {
             idle.push(connection);
         }

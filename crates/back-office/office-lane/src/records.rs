@@ -1,14 +1,15 @@
 //! Keeps a copy of the store's reference data. After a small change, only the changed items are read again.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use catalog::{BookVersion, Item, ItemId, Record, Reference};
 use ledger::{Entry, Fact, Revision, StoreView, TableError};
 use office::{OfficeResult, SiteRecords, UpcomingChange};
+use parking_lot::Mutex;
 
+use crate::LaneOffice;
 use crate::changes::{author_name, format_id};
-use crate::{LaneOffice, lock};
 
 const PAGE_ITEMS: usize = 1024;
 const CHANGE_SETS_KEPT: usize = 1000;
@@ -40,7 +41,7 @@ impl RecordCache {
                         Record::Item(item) => Some(item.id),
                         _ => None,
                     });
-                let mut changed = lock(&self.changed);
+                let mut changed = self.changed.lock();
                 changed.insert(set.id, items.collect());
                 if changed.len() > CHANGE_SETS_KEPT {
                     changed.pop_first();
@@ -56,7 +57,7 @@ impl RecordCache {
         if sets.iter().fold(version, ledger::with_change_set) != store.version() {
             return None;
         }
-        let changed = lock(&self.changed);
+        let changed = self.changed.lock();
         let items: Option<Vec<_>> = sets.iter().map(|id| changed.get(id).cloned()).collect();
         Some(items?.concat())
     }
@@ -177,7 +178,7 @@ fn insert_item(store: &StoreView<'_>, records: &mut SiteRecords, item: Item) {
 
 impl LaneOffice {
     pub(crate) fn current_records(&self) -> OfficeResult<Arc<SiteRecords>> {
-        let mut cached = lock(&self.records.cached);
+        let mut cached = self.records.cached.lock();
         let (version, scheduled) =
             self.read(|store| Ok((store.version(), store.scheduled_change_sets()?)))?;
         match &*cached {

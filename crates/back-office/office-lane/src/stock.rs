@@ -1,7 +1,7 @@
 //! Keeps a copy of the store's stock levels. After a sale, only the items that it moved are read again.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::StockList;
@@ -12,9 +12,10 @@ use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StockTask, StoreView};
 use model::{BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent};
 use office::pages::stock::{PerformedTask, SiteStock, StockHost};
 use office::{Cx, OfficeError, OfficeResult, t};
+use parking_lot::Mutex;
 use reports::ReportScope;
 
-use crate::{LaneOffice, lock};
+use crate::LaneOffice;
 
 const PAGE_ROWS: usize = 1024;
 const TRANSFERS_MAX: usize = 500;
@@ -142,7 +143,7 @@ impl LaneOffice {
     }
 
     fn current_stock(&self, now: LocalTime, may_reload: bool) -> OfficeResult<Arc<SiteStock>> {
-        let mut slot = lock(&self.stock.0);
+        let mut slot = self.stock.0.lock();
         // The heads are read first, so that the levels are at least as new.
         let lanes = self.read(|store| store.lanes())?;
         let heads = Heads::from_iter(lanes.iter().map(|it| (it.lane, it.head.next_seq)));
@@ -182,7 +183,7 @@ impl LaneOffice {
 
     /// Keeps the copy current once a page has used it, so that later pages have little to catch up on.
     pub(crate) fn refresh_stock(&self) {
-        let is_used = lock(&self.stock.0).is_some();
+        let is_used = self.stock.0.lock().is_some();
         if is_used
             && let Err(error) = self
                 .view()

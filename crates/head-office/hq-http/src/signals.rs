@@ -1,11 +1,12 @@
 //! Wakes this process's long polls when any head office process raises a signal.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use hq::{HeadOffice, RaisedSignals, SeenSignals};
 use ledger::StoreId;
+use parking_lot::Mutex;
 use tokio::sync::watch;
 
 /// How often the database is polled while a request is waiting.
@@ -23,15 +24,11 @@ struct Waiting {
 pub(crate) struct Signals(Arc<Mutex<Waiting>>);
 
 impl Signals {
-    fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Subscribes to a store's signals. Subscribe before checking the database, or a signal may be missed.
     ///
     /// The receiver may wake without a reason. It fails once head office is shutting down.
     pub(crate) fn subscribe(&self, store: StoreId) -> watch::Receiver<()> {
-        let mut waiting = self.waiting();
+        let mut waiting = self.0.lock();
         if waiting.is_closed {
             return watch::channel(()).1;
         }
@@ -40,7 +37,7 @@ impl Signals {
 
     /// Ends all current and future long polls, and stops [`Signals::run`].
     pub(crate) fn close(&self) {
-        let mut waiting = self.waiting();
+        let mut waiting = self.0.lock();
         waiting.is_closed = true;
         waiting.stores.clear();
     }
@@ -48,7 +45,7 @@ impl Signals {
     /// Polls the database until [`Signals::close`] is called.
     pub(crate) async fn run(self, hq: HeadOffice) {
         let mut seen = SeenSignals::default();
-        while !self.waiting().is_closed {
+        while !self.0.lock().is_closed {
             let mut pause = POLL_INTERVAL;
             if self.has_subscribers() {
                 match hq.poll_signals(&mut seen).await {
@@ -64,13 +61,13 @@ impl Signals {
     }
 
     fn has_subscribers(&self) -> bool {
-        let stores = &mut self.waiting().stores;
+        let stores = &mut self.0.lock().stores;
         stores.retain(|_, sender| !sender.is_closed());
         !stores.is_empty()
     }
 
     fn wake(&self, raised: &RaisedSignals) {
-        let waiting = self.waiting();
+        let waiting = self.0.lock();
         let wake = |sender: &watch::Sender<()>| sender.send_replace(());
         match raised {
             RaisedSignals::All => waiting.stores.values().for_each(wake),

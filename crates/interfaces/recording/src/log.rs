@@ -10,7 +10,9 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::RangeInclusive;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::{FlightEvent, FlightRecord, LaneRecording};
 
@@ -41,7 +43,7 @@ pub struct MemoryFlightFiles(Mutex<BTreeMap<String, Vec<u8>>>);
 
 impl MemoryFlightFiles {
     pub(crate) fn lock(&self) -> MutexGuard<'_, BTreeMap<String, Vec<u8>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -1,7 +1,8 @@
 //! The interface to a backup's destination, and an implementation in memory for tests and simulations.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::{Mutex, MutexGuard};
 
 use crate::BackupError;
 
@@ -21,7 +22,7 @@ pub struct MemoryBlobs(Mutex<BTreeMap<String, Vec<u8>>>);
 
 impl MemoryBlobs {
     pub fn contents(&self) -> MutexGuard<'_, BTreeMap<String, Vec<u8>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 }
 

@@ -5,7 +5,7 @@
 //! increases upward.
 
 use std::collections::BTreeMap;
-use std::sync::{LazyLock, Mutex, MutexGuard, PoisonError};
+use std::sync::LazyLock;
 
 use fontique::{
     Collection, CollectionOptions, FallbackKey, FamilyId, GenericFamily, QueryFamily, QueryFont,
@@ -14,6 +14,7 @@ use fontique::{
 use harfrust::font::Blob;
 use harfrust::font::glyph::outline::{DrawMemory, DrawOptions, PathElement};
 use harfrust::{Buffer, Direction, Font, GlyphId, Script, ShapeOptions, ShaperFont};
+use parking_lot::{Mutex, MutexGuard};
 use unicode_bidi::ParagraphBidiInfo;
 use unicode_width::UnicodeWidthChar as _;
 
@@ -25,7 +26,7 @@ use crate::{Align, Block, Document};
 static FONTS: LazyLock<Mutex<Fonts>> = LazyLock::new(|| Mutex::new(Fonts::new(true)));
 
 fn fonts() -> MutexGuard<'static, Fonts> {
-    FONTS.lock().unwrap_or_else(PoisonError::into_inner)
+    FONTS.lock()
 }
 
 /// Returns the characters in `text` that cannot be printed because neither the code page nor any system font

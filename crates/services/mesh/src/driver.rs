@@ -8,7 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::error::Error;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt;
@@ -16,6 +16,7 @@ use libp2p::core::ConnectedPoint;
 use libp2p::swarm::dial_opts::{DialOpts, PeerCondition};
 use libp2p::swarm::{ConnectionId, DialError, NetworkBehaviour, SwarmEvent};
 use libp2p::{Multiaddr, PeerId, Swarm, ping};
+use parking_lot::Mutex;
 use providers::StreamClass;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until};
@@ -48,11 +49,6 @@ pub(crate) struct SharedState {
 }
 
 pub(crate) type SharedStateHandle = Arc<Mutex<SharedState>>;
-
-pub(crate) fn lock(view: &SharedStateHandle) -> MutexGuard<'_, SharedState> {
-    // Nothing panics while holding the lock, and the state would still be consistent if it did.
-    view.lock().unwrap_or_else(PoisonError::into_inner)
-}
 
 /// A command from the handle to the driver.
 pub(crate) enum Command {
@@ -195,7 +191,7 @@ impl Driver {
             Event::Tick => self.on_tick(Instant::now()),
         }
         let connected = self.swarm.behaviour().gate.connected_members();
-        lock(&self.view).connected = connected;
+        self.view.lock().connected = connected;
         let is_valid =
             |dial: &Dial| dial.waiting.len() <= WAITING_REQUESTS_MAX && !dial.is_exhausted();
         debug_assert!(self.dials.values().all(is_valid));
@@ -265,7 +261,7 @@ impl Driver {
     }
 
     fn publish_addresses(&self) {
-        lock(&self.view).addresses =
+        self.view.lock().addresses =
             advertised_addresses(self.swarm.listeners(), self.loopback_wanted);
     }
 
@@ -298,7 +294,7 @@ impl Driver {
     }
 
     fn begin_dial(&mut self, peer: PeerId, request: OpenRequest) {
-        let known = lock(&self.view).book.endpoints(&peer);
+        let known = self.view.lock().book.endpoints(&peer);
         let usable = known
             .into_iter()
             .filter(|endpoint| self.transports.contains(&endpoint.transport));
@@ -373,7 +369,7 @@ impl Driver {
         if let ConnectedPoint::Dialer { address, .. } = endpoint
             && let Some(endpoint) = Endpoint::from_address(address)
         {
-            lock(&self.view).book.record_success(peer, endpoint);
+            self.view.lock().book.record_success(peer, endpoint);
         }
         // The dial's other attempts keep running. Each one either fails or creates an additional connection.
         let waiting = self.dials.remove(&peer).map(|dial| dial.waiting);
@@ -386,7 +382,7 @@ impl Driver {
         if let DialError::WrongPeerId { address, .. } = error
             && let Some(endpoint) = Endpoint::from_address(address)
         {
-            lock(&self.view).book.forget(peer, endpoint);
+            self.view.lock().book.forget(peer, endpoint);
         }
         if let Some(dial) = self.dials.get_mut(&peer)
             && dial.attempts.remove(&id)

@@ -14,7 +14,7 @@
 use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::task::{Context, Poll, Waker, ready};
 use std::time::{Duration, Instant};
 
@@ -22,6 +22,7 @@ use async_trait::async_trait;
 use bytes::{Buf, BufMut, Bytes, BytesMut};
 use futures::{AsyncRead, AsyncWrite};
 use libp2p::Stream;
+use parking_lot::Mutex;
 use providers::{FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, NetworkError};
 
 use crate::activity::LastActivity;
@@ -152,7 +153,7 @@ impl SharedStream {
     /// Ends the stream immediately in both directions. All later reads and writes fail with `reason`.
     pub fn end(&self, reason: &str) {
         let (stream, wakers) = {
-            let mut state = self.lock();
+            let mut state = self.state.lock();
             if state.stream.is_some() {
                 state.close_reason = reason.to_owned();
             }
@@ -164,11 +165,6 @@ impl SharedStream {
         wakers.into_iter().flatten().for_each(Waker::wake);
     }
 
-    fn lock(&self) -> MutexGuard<'_, StreamState> {
-        // Nothing panics while holding the lock, and the state would still be consistent if it did.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Appends up to `wanted` bytes to `arrived` and returns the count, which is 0 at the end of the stream.
     fn poll_read(
         &self,
@@ -176,7 +172,7 @@ impl SharedStream {
         arrived: &mut BytesMut,
         wanted: usize,
     ) -> Poll<Result<usize, NetworkError>> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let StreamState { stream, reader, .. } = &mut *state;
         let Some(stream) = stream else {
             return Poll::Ready(Err(NetworkError::Closed(state.close_reason.clone())));
@@ -202,7 +198,7 @@ impl SharedStream {
         context: &mut Context<'_>,
         work: impl FnOnce(Pin<&mut Stream>, &mut Context<'_>) -> Poll<std::io::Result<T>>,
     ) -> Poll<Result<T, NetworkError>> {
-        let mut state = self.lock();
+        let mut state = self.state.lock();
         let StreamState { stream, writer, .. } = &mut *state;
         let Some(stream) = stream else {
             return Poll::Ready(Err(NetworkError::Closed(state.close_reason.clone())));

@@ -15,11 +15,12 @@
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use mdns_sd::{DaemonEvent, Receiver, ResolvedService, ServiceDaemon, ServiceEvent, ServiceInfo};
+use parking_lot::{Mutex, MutexGuard};
 use providers::{Announcement, DiscoveredLane, Discovery, PeerId};
 use tokio::sync::{Mutex as AsyncMutex, mpsc, watch};
 use tokio::time::{Instant, MissedTickBehavior, interval};
@@ -57,7 +58,7 @@ struct SharedFault(Arc<Mutex<Option<String>>>);
 
 impl SharedFault {
     fn lock(&self) -> MutexGuard<'_, Option<String>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     fn set(&self, reason: Option<String>) {

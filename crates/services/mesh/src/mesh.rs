@@ -1,7 +1,7 @@
 //! The handle to the mesh, which implements `providers::Network` on libp2p.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -9,15 +9,14 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use libp2p::swarm::{self, SwarmEvent};
 use libp2p::{Multiaddr, PeerId as Key, Swarm, ping};
+use parking_lot::Mutex;
 use providers::{FrameStream, Incoming, Network, NetworkError, PeerId, StreamClass};
 use tokio::sync::{Mutex as AsyncMutex, mpsc, oneshot, watch};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::address::{AddressBook, Endpoint};
-use crate::driver::{
-    Behaviour, Command, Driver, DriverChannels, SharedState, SharedStateHandle, lock,
-};
+use crate::driver::{Behaviour, Command, Driver, DriverChannels, SharedState, SharedStateHandle};
 use crate::frame::{SharedStream, into_frame_stream};
 use crate::gate::{Gate, IncomingStream, OpenError, Policy};
 use crate::{LaneKey, MeshConfig, MeshError, listen};
@@ -247,7 +246,7 @@ impl Network for Mesh {
     }
 
     fn local_addresses(&self) -> Vec<String> {
-        lock(&self.view).addresses.clone()
+        self.view.lock().addresses.clone()
     }
 
     fn set_members(&self, members: BTreeSet<PeerId>) {
@@ -261,7 +260,7 @@ impl Network for Mesh {
 
     fn add_address(&self, peer: &PeerId, address: &str) {
         match (parse_key(peer), Endpoint::parse(address)) {
-            (Some(key), Some(endpoint)) => lock(&self.view).book.add(key, endpoint),
+            (Some(key), Some(endpoint)) => self.view.lock().book.add(key, endpoint),
             _ => tracing::debug!(%peer, address, "not an address this mesh can dial"),
         }
     }
@@ -311,7 +310,7 @@ impl Network for Mesh {
     }
 
     fn connected_peers(&self) -> BTreeSet<PeerId> {
-        let connected = &lock(&self.view).connected;
+        let connected = &self.view.lock().connected;
         connected
             .iter()
             .map(|key| PeerId(key.to_string()))

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, PoisonError, RwLock};
 
 use ledger::{CLUSTER_VERSION, Entry, EntryHash};
 use model::{LaneId, StoreId};
+use parking_lot::{Mutex, RwLock};
 use rusqlite::{Connection, ErrorCode};
 
 use crate::db::{Result, insert};
@@ -45,10 +45,6 @@ impl ReportDb for Transaction<'_> {
     fn run(&self, sql: &str, params: Vec<Vec<SqlValue>>) -> Result<Vec<Vec<SqlValue>>> {
         self.0.check(sqlite::query_each(self.1, sql, &params))
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 impl ReportFile {
@@ -104,13 +100,13 @@ impl ReportFile {
 
     /// After a failure, the connection is dropped, which rolls back.
     fn transact<T>(&self, begin: &str, body: impl FnOnce(&dyn ReportDb) -> Result<T>) -> Result<T> {
-        let _shared = self.in_use.read().unwrap_or_else(PoisonError::into_inner);
-        let idle = lock(&self.idle).pop();
+        let _shared = self.in_use.read();
+        let idle = self.idle.lock().pop();
         let connection = idle.map_or_else(|| self.connect(), Ok)?;
         self.check(connection.execute_batch(begin))?;
         let value = body(&Transaction(self, &connection))?;
         self.check(connection.execute_batch("COMMIT"))?;
-        let mut idle = lock(&self.idle);
+        let mut idle = self.idle.lock();
         if idle.len() < IDLE_CONNECTIONS_MAX {
             idle.push(connection);
         }
@@ -119,9 +115,9 @@ impl ReportFile {
 
     /// Replaces the file with an empty one.
     pub fn clear(&self) -> Result<()> {
-        let _exclusive = self.in_use.write().unwrap_or_else(PoisonError::into_inner);
+        let _exclusive = self.in_use.write();
         self.is_damaged.store(true, Ordering::Relaxed);
-        lock(&self.idle).clear();
+        self.idle.lock().clear();
         for suffix in ["", "-wal", "-shm", checksums::BROKEN_LOG_SUFFIX] {
             let mut path = self.path.clone().into_os_string();
             path.push(suffix);
@@ -161,7 +157,7 @@ impl ReportFile {
     /// See [`ReportBatch::apply`]. Any order of journals works, but timestamp order is the fastest.
     pub fn apply(&self, entries: &[Entry]) -> Result<()> {
         let batch = ReportBatch::new(self.store, entries.to_vec());
-        let _writing = lock(&self.writing);
+        let _writing = self.writing.lock();
         self.transact("BEGIN IMMEDIATE", |db| {
             let before = pruning::first_kept_day(db, self.store)?;
             batch.apply(db)?;

@@ -5,9 +5,9 @@
 //! has no copy is accepted as it is, and a file that was deleted stays deleted.
 
 use std::path::Path;
-use std::sync::{PoisonError, RwLock};
 
 use ::checksums::{from_pages, to_pages};
+use parking_lot::RwLock;
 use providers::{Disk, DiskError};
 
 use crate::scrub::note_repair;
@@ -70,7 +70,7 @@ fn compare(file: &str, found: &[u8], copy: Option<&[u8]>) -> Comparison {
 
 /// Like [`Disk::write`]. A write that fails may still take effect.
 pub fn write_checked(disk: &dyn Disk, file: &str, bytes: &[u8]) -> Result<(), DiskError> {
-    let _shared = WRITING.read().unwrap_or_else(PoisonError::into_inner);
+    let _shared = WRITING.read();
     let before = disk.read(file).ok().flatten();
     write_copy(disk, file, before.as_deref().unwrap_or(bytes), bytes)?;
     disk.write(file, bytes)
@@ -88,7 +88,7 @@ pub fn read_checked(disk: &dyn Disk, file: &str) -> Result<Option<Vec<u8>>, Disk
         let (repaired, bytes) = match compare(file, &found, copy.as_deref()) {
             Comparison::Same => return Ok(Some(found)),
             _ if exclusive.is_none() => {
-                exclusive = Some(WRITING.write().unwrap_or_else(PoisonError::into_inner));
+                exclusive = Some(WRITING.write());
                 continue;
             }
             Comparison::Edited => (write_copy(disk, file, &found, &found), found),
@@ -127,7 +127,7 @@ pub fn read_checked_offline(dir: &Path, file: &str) -> std::io::Result<Vec<u8>> 
 
 /// Removes a file and its copy.
 pub fn remove_checked(disk: &dyn Disk, file: &str) -> Result<(), DiskError> {
-    let _shared = WRITING.read().unwrap_or_else(PoisonError::into_inner);
+    let _shared = WRITING.read();
     disk.remove(&copy_name(file))?;
     disk.remove(file)
 }

@@ -5,15 +5,15 @@
 //! - Numbers that were merged belong to one person, so erasing any of them erases all of them.
 //! - After an erasure and a [`CustomerDb::scrub`], no page of the file or its log holds the details.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use ::checksums::SalvagedValue::{Bytes, Unsigned};
 use ledger::{CustomerRecord, Row, short_digest};
+use parking_lot::Mutex;
 use providers::SharedDisk;
 use rusqlite::{Connection, OptionalExtension, Params, params};
 use tokio::sync::watch;
 
-use crate::journal::lock;
 use crate::{
     Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, QuarantinedFile,
     StorageError, open_database, transact,
@@ -175,7 +175,7 @@ impl CustomerDb {
         params: impl Params,
         map: impl FnMut(&rusqlite::Row<'_>) -> rusqlite::Result<T>,
     ) -> Result<Vec<T>, StorageError> {
-        let reader = lock(&self.0.reader);
+        let reader = self.0.reader.lock();
         let read = || {
             reader
                 .prepare_cached(sql)?
@@ -310,7 +310,7 @@ impl CustomerDb {
 
     /// Saves a value that describes these records, such as a cursor, so that it is lost together with them.
     pub fn set_note(&self, name: &str, value: &[u8]) -> Result<(), StorageError> {
-        transact(&self.0.database, &lock(&self.0.writer), |connection| {
+        transact(&self.0.database, &self.0.writer.lock(), |connection| {
             self.execute(connection, SET_NOTE, params![name, value])
         })
     }
@@ -345,7 +345,7 @@ impl CustomerDb {
         mut records: Vec<CustomerRecord>,
         note: Option<(&str, &[u8])>,
     ) -> Result<(), StorageError> {
-        let writer = lock(&self.0.writer);
+        let writer = self.0.writer.lock();
         let mut changes = Vec::new();
 
         transact(&self.0.database, &writer, |connection| {
@@ -467,7 +467,7 @@ impl CustomerDb {
     /// copies of rows behind when it moves them between pages.
     pub fn scrub(&self) -> Result<(), StorageError> {
         let database = &self.0.database;
-        let writer = lock(&self.0.writer);
+        let writer = self.0.writer.lock();
         let rewritten = writer.execute_batch("VACUUM");
         rewritten.map_err(|error| self.write_error(&error))?;
         database.empty_log(&writer)?;

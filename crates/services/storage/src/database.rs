@@ -8,17 +8,17 @@
 
 use std::ops::Deref;
 use std::path::Path;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use ::checksums::BROKEN_LOG_SUFFIX;
+use parking_lot::Mutex;
 use providers::{Disk, DiskError, SharedDisk, SqliteLocation};
 use rusqlite::config::DbConfig;
 use rusqlite::{Connection, ErrorCode, OpenFlags, ffi};
 use tokio::sync::mpsc;
 
-use crate::journal::lock;
 use crate::{QuarantinedFile, StorageError};
 
 /// How long a connection waits for another one's lock. Locks are held for milliseconds.
@@ -111,7 +111,7 @@ impl Deref for DatabaseConnection {
 
 impl Drop for DatabaseConnection {
     fn drop(&mut self) {
-        let _turn = lock(&self.closing);
+        let _turn = self.closing.lock();
         self.connection = None;
     }
 }
@@ -123,7 +123,7 @@ pub struct DamageRecord(Arc<Mutex<Option<StorageError>>>);
 
 impl DamageRecord {
     pub fn first_error(&self) -> Option<StorageError> {
-        lock(&self.0).clone()
+        self.0.lock().clone()
     }
 }
 
@@ -536,7 +536,7 @@ impl Database {
             file: self.file().to_owned(),
             reason,
         };
-        lock(&self.damage.0).get_or_insert(error.clone());
+        self.damage.0.lock().get_or_insert(error.clone());
         error
     }
 

@@ -17,12 +17,13 @@ pub(crate) mod salvage;
 pub(crate) mod sealed;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use ledger::{
     ENTRY_BYTES_MAX, Entry, EntryError, Head, LaneSignature, LaneSigner, Seq, sign_entries,
 };
 use model::{LaneId, StoreId};
+use parking_lot::Mutex;
 use providers::SharedDisk;
 use rusqlite::types::Type;
 use rusqlite::{Connection, OptionalExtension, Row, params};
@@ -173,12 +174,12 @@ impl Journal {
 
     /// Returns the durable head of every chain.
     pub fn heads(&self) -> BTreeMap<LaneId, Head> {
-        lock(&self.shared.heads).clone()
+        self.shared.heads.lock().clone()
     }
 
     /// Returns the durable head of one lane's chain.
     pub fn head(&self, lane: LaneId) -> Head {
-        let heads = lock(&self.shared.heads);
+        let heads = self.shared.heads.lock();
         heads.get(&lane).copied().unwrap_or_default()
     }
 
@@ -212,7 +213,7 @@ impl Journal {
         bytes_max: usize,
     ) -> Result<Vec<Entry>, StorageError> {
         let head = self.head(lane);
-        if let Some(tail) = lock(&self.shared.tails).get(lane, from, head) {
+        if let Some(tail) = self.shared.tails.lock().get(lane, from, head) {
             let mut bytes = 0;
             let fitting = tail.take(entries_max).take_while(|entry| {
                 bytes += entry.bytes.len();
@@ -234,12 +235,12 @@ impl Journal {
     /// The set starts with every lane in the journal when it is opened. A lane is added when one of its
     /// replicas breaks the hash chain, and removed by [`Journal::mark_verified`].
     pub fn unverified_lanes(&self) -> BTreeSet<LaneId> {
-        lock(&self.shared.unverified).clone()
+        self.shared.unverified.lock().clone()
     }
 
     /// Records that a lane's replica matches the store's version.
     pub fn mark_verified(&self, lane: LaneId) {
-        lock(&self.shared.unverified).remove(&lane);
+        self.shared.unverified.lock().remove(&lane);
     }
 
     /// Deletes another lane's entries after `keep`, provided that the lane's head is still `end`. Waits until
@@ -269,17 +270,11 @@ impl Journal {
     }
 }
 
-/// Locks a mutex, ignoring poisoning. This is safe because every value behind these locks is replaced in a
-/// single step.
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Shared {
     /// Returns whether the entry `seq` is missing from the file even though the lane's head is past it.
     fn is_missing(&self, reader: &Connection, lane: LaneId, seq: Seq) -> rusqlite::Result<bool> {
         let once = || {
-            let end = lock(&self.heads).get(&lane).copied().unwrap_or_default();
+            let end = self.heads.lock().get(&lane).copied().unwrap_or_default();
             if seq >= end.next_seq {
                 return Ok(false);
             }
@@ -312,7 +307,7 @@ impl Shared {
         }
 
         // The last entry is verified against its successor, or against the lane's head if it has none.
-        let end = lock(&self.heads).get(&last.lane).copied();
+        let end = self.heads.lock().get(&last.lane).copied();
         let end = end.filter(|end| end.next_seq == last.seq + 1);
         let next = match end {
             Some(_) => None,
@@ -453,8 +448,8 @@ impl Writer {
         self.shared.database.wait_for_flush().await;
 
         let bytes = entries.iter().map(|entry| entry.bytes.len()).sum();
-        lock(&self.shared.tails).extend(&before, entries, &heads);
-        *lock(&self.shared.heads) = heads;
+        self.shared.tails.lock().extend(&before, entries, &heads);
+        *self.shared.heads.lock() = heads;
         self.shared.commits.send_modify(|commits| *commits += 1);
 
         let shared = &self.shared;
@@ -504,7 +499,7 @@ impl Writer {
                     }
                     Err(error) => {
                         tracing::warn!("skipping a replica: {error}");
-                        lock(&self.shared.unverified).insert(lane);
+                        self.shared.unverified.lock().insert(lane);
                     }
                 }
             }
@@ -533,7 +528,7 @@ impl Writer {
         };
         // Update the heads first, so that they never refer to entries missing from the file. See
         // `Shared::is_missing`.
-        *lock(&self.shared.heads) = heads.clone();
+        *self.shared.heads.lock() = heads.clone();
 
         let forgotten = self.shared.database.write(&self.connection, |connection| {
             let position = params![lane.0, keep.next_seq];
@@ -544,7 +539,7 @@ impl Writer {
             )
         });
         if let Err(error) = forgotten {
-            *lock(&self.shared.heads) = self.heads.clone();
+            *self.shared.heads.lock() = self.heads.clone();
             return Err(error);
         }
 

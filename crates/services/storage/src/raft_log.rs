@@ -8,8 +8,9 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use providers::SharedDisk;
 use rusqlite::{Connection, OptionalExtension, Row, params};
 use tokio::sync::mpsc;
@@ -19,7 +20,6 @@ use crate::database::{
     self, Checkpointer, DamageRecord, Database, DatabaseConnection, DatabaseKind, DatabaseLimits,
     Durability,
 };
-use crate::journal::lock;
 use crate::{QuarantinedFile, StorageError, WriteRetry};
 
 /// The capacity of the write queue. When it is full, callers wait.
@@ -213,7 +213,7 @@ impl RaftLogDb {
         &self,
         query: impl FnOnce(&Connection) -> rusqlite::Result<T>,
     ) -> Result<T, StorageError> {
-        query(&lock(&self.shared.reader))
+        query(&self.shared.reader.lock())
             .map_err(|error| self.shared.database.classify_error("read", &error))
     }
 }

@@ -7,11 +7,9 @@
 use std::fs::File;
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::Path;
-use std::sync::Mutex;
 
+use parking_lot::Mutex;
 use platform::files::private_file;
-
-use crate::journal::lock;
 
 const RESERVE_FILE: &str = "reserved-space";
 const RESERVE_BYTES: u64 = 1024 * 1024;
@@ -25,7 +23,7 @@ static CHANGING: Mutex<()> = Mutex::new(());
 
 /// Creates or refills the reserve in a data directory. If that fails, the reserve keeps the space that it got.
 pub fn fill_reserve(dir: &Path) -> io::Result<()> {
-    let _changing = lock(&CHANGING);
+    let _changing = CHANGING.lock();
     fill(&open(dir, true)?)
 }
 
@@ -43,7 +41,7 @@ pub fn borrow_reserve<T, E>(dir: &Path, mut write: impl FnMut() -> Result<T, E>)
 
 /// Runs `write` with `bytes` of the reserve. Returns `None` if there is no reserve, or if it is already lent.
 pub(crate) fn lend<T>(dir: &Path, bytes: u64, write: impl FnOnce() -> T) -> Option<T> {
-    let _changing = CHANGING.try_lock().ok()?;
+    let _changing = CHANGING.try_lock()?;
     let file = open(dir, false).ok()?;
     let kept = file.metadata().ok()?.len().saturating_sub(bytes);
     file.set_len(kept).ok()?;

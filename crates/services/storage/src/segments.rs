@@ -162,7 +162,7 @@ pub struct Segments {
     disk: SharedDisk,
     store: StoreId,
     /// Keeps two threads from replacing a file at once, or from quarantining one that was just replaced.
-    turn: Arc<std::sync::Mutex<()>>,
+    turn: Arc<parking_lot::Mutex<()>>,
 }
 
 impl Segments {
@@ -177,7 +177,7 @@ impl Segments {
     /// Stores a segment durably, and reads it back.
     pub fn put(&self, segment: &Segment) -> Result<(), StorageError> {
         let file = segment.id.file();
-        let _turn = crate::journal::lock(&self.turn);
+        let _turn = self.turn.lock();
         let bytes = to_pages(&[&self.store.0, segment.bytes()].concat());
         self.disk.write(&file, &bytes)?;
         if self.disk.read(&file)? != Some(bytes) {
@@ -208,7 +208,7 @@ impl Segments {
             }
             Err(error) => {
                 tracing::error!("{error}");
-                let _turn = crate::journal::lock(&self.turn);
+                let _turn = self.turn.lock();
                 if self.disk.read(&file)? == Some(bytes) {
                     let name = self.disk.quarantine(&file)?;
                     note(format!(

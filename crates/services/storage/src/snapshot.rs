@@ -11,13 +11,13 @@ pub mod transfer;
 use std::ops::ControlFlow;
 #[cfg(test)]
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
+use parking_lot::Mutex;
 use providers::{SharedDisk, SqliteLocation};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 
 use crate::database::{Database, connect, is_damage, not_durable_error};
-use crate::journal::lock;
 use crate::state::{self, NeighborCheck, PRIVATE_TABLE, STATE};
 use crate::{StateReader, StorageError};
 use transfer::IncomingSnapshot;
@@ -116,7 +116,7 @@ impl Snapshots {
 
     /// Returns the newest adopted snapshot.
     pub fn current(&self) -> Option<SnapshotFile> {
-        lock(&self.0.current).clone()
+        self.0.current.lock().clone()
     }
 
     /// Copies the current state into a new snapshot and makes it the current one. Blocks until the snapshot
@@ -220,7 +220,7 @@ impl Snapshots {
         };
         write().map_err(|error| file.slot.write_error(&error))?;
 
-        let mut current = lock(&self.0.current);
+        let mut current = self.0.current.lock();
         let newest = current.as_ref().map(|kept| kept.seal.applied_index);
         if newest <= Some(file.seal.applied_index) {
             *current = Some(file.clone());
@@ -258,7 +258,7 @@ impl Snapshots {
             Ok(seal) if seal == file.seal => Ok(()),
             Err(error) if !is_damage(&error) => Err(file.slot.bad_snapshot_error(error)),
             _ => {
-                *lock(&self.0.current) = None;
+                *self.0.current.lock() = None;
                 self.quarantine(&file)
             }
         }
@@ -278,7 +278,7 @@ impl Snapshots {
     fn take_slot(&self) -> Result<Arc<Slot>, StorageError> {
         let free = {
             // Check and claim under the lock, so that two callers cannot get the same slot.
-            let _current = lock(&self.0.current);
+            let _current = self.0.current.lock();
             let mut slots = self.0.slots.iter();
             slots.find(|slot| Arc::strong_count(slot) == 1).cloned()
         };

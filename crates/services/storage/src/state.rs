@@ -9,9 +9,10 @@
 
 use std::cell::RefCell;
 use std::ops::ControlFlow;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 use ledger::{Row, Table, TableError, Tables};
+use parking_lot::Mutex;
 use providers::SharedDisk;
 use rusqlite::{Connection, params};
 
@@ -20,7 +21,6 @@ use crate::database::{
     self, Database, DatabaseConnection, DatabaseKind, DatabaseLimits, Durability, run_cached,
 };
 use crate::gaps::Gaps;
-use crate::journal::lock;
 use crate::snapshot::{RowKey, RowRange};
 use crate::{QuarantinedFile, SnapshotFile, StorageError};
 
@@ -554,7 +554,7 @@ impl StateReader {
     /// The body of [`StateReader::with_view`]. This method is not generic, so it is compiled only once.
     fn with_view_dyn(&self, read: &mut dyn FnMut(&View<'_>)) -> Result<(), StorageError> {
         let database = &self.0.database;
-        let idle = lock(&self.0.idle).pop();
+        let idle = self.0.idle.lock().pop();
         let connection = match idle {
             Some(connection) => connection,
             None => database.connect_reader()?,
@@ -572,7 +572,7 @@ impl StateReader {
         }
         run_cached(&connection, "COMMIT").map_err(failed)?;
 
-        let mut idle = lock(&self.0.idle);
+        let mut idle = self.0.idle.lock();
         if idle.len() < IDLE_READERS_MAX {
             idle.push(connection);
         }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::io;
 use std::net::IpAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -19,13 +19,12 @@ use hyper::{Method, Request, Uri};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
 use office::ClientInfo;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::{AbortHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout};
 use tokio_rustls::TlsAcceptor;
-
-use crate::lock;
 
 const CONNECTIONS_MAX: usize = 128;
 /// The time allowed for a handshake, and for the headers of each request.
@@ -87,7 +86,7 @@ pub(super) async fn accept(listener: TcpListener, router: Router, tls: Option<Tl
 impl Server {
     /// Takes a turn, or returns how long the address must wait for one.
     fn take_turn(&self, address: IpAddr) -> Result<(), Duration> {
-        let mut paced = lock(&self.paced);
+        let mut paced = self.paced.lock();
         let now = Instant::now();
         paced.retain(|_, until| *until > now);
         let until = paced.get(&address).copied().unwrap_or(now);

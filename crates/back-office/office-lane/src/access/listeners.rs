@@ -15,7 +15,7 @@ use tokio_rustls::TlsAcceptor;
 
 use super::certificates::{StoreCertificates, host_name};
 use super::{ask, connections};
-use crate::{LaneOffice, lock};
+use crate::LaneOffice;
 
 /// The file in the lane's directory that holds the loopback address.
 const ADDRESS_FILE: &str = "office-address";
@@ -81,7 +81,7 @@ async fn serve_phones(office: Arc<LaneOffice>, router: Router, local_url: String
                 identity,
                 is_responder,
             }) => {
-                *lock(&office.certificates) = Some(identity.0.clone());
+                *office.certificates.lock() = Some(identity.0.clone());
                 network.update(&router, identity, is_responder).await
             }
             other => {

@@ -11,7 +11,7 @@ use office::{
 
 use super::listeners::STORE_PORT;
 use super::{StoreCertificates, explain};
-use crate::{LaneOffice, lock};
+use crate::LaneOffice;
 
 const SESSION_SECONDS: u64 = OFFICE_SESSION_MS / 1000;
 const PAIRING_COOKIE_SECONDS: u64 = 300;
@@ -34,7 +34,7 @@ fn ask(cx: &Cx, call: AccessCall) -> OfficeResult<AccessReply> {
 }
 
 fn certificates(cx: &Cx) -> OfficeResult<StoreCertificates> {
-    let held = lock(&cx.host_as::<LaneOffice>().certificates).clone();
+    let held = cx.host_as::<LaneOffice>().certificates.lock().clone();
     held.ok_or(OfficeError::NotFound)
 }
 

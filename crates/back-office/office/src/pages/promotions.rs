@@ -5,11 +5,12 @@ mod editor;
 mod estimate;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use catalog::{Item, fold_text};
 use maud::html;
 use money::{Currency, Money};
+use parking_lot::Mutex;
 use promotions::{
     BenefitKind, CompiledBook, Day, Instant, Promotion, PromotionFile, PromotionFileProblem,
 };
@@ -82,7 +83,7 @@ fn shelf_selector(promotion: &Promotion) -> Option<&promotions::Selector> {
 
 fn parsed(records: &SiteRecords) -> Arc<Offers> {
     static LAST: Mutex<Option<Arc<Offers>>> = Mutex::new(None);
-    let mut last = LAST.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut last = LAST.lock();
     if let Some(offers) = last.as_ref().filter(|it| it.text == records.promotions) {
         return offers.clone();
     }

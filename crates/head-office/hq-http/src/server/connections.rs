@@ -6,7 +6,7 @@
 //! are never given to working connections, so that there is one to evict.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
@@ -15,6 +15,7 @@ use hyper::server::conn::http1;
 use hyper::service::{Service, service_fn};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use hyper_util::service::TowerToHyperService;
+use parking_lot::Mutex;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::{Notify, Semaphore};
@@ -117,13 +118,9 @@ pub(super) struct Connection {
     table: Arc<Mutex<Table>>,
 }
 
-fn lock(table: &Mutex<Table>) -> MutexGuard<'_, Table> {
-    table.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Connection {
     fn open(table: &Arc<Mutex<Table>>, evicted: Arc<Notify>) -> Connection {
-        let mut locked = lock(table);
+        let mut locked = table.lock();
         locked.counter += 1;
         let id = locked.counter;
         let slot = Slot {
@@ -139,7 +136,7 @@ impl Connection {
 
     /// Protects the connection from eviction. Returns false if too many connections are working already.
     pub(super) fn try_work(&self) -> bool {
-        let mut table = lock(&self.table);
+        let mut table = self.table.lock();
         let has_room = table.working() + table.reserve() < table.capacity;
         if has_room {
             table.dequeue(self.id);
@@ -149,11 +146,11 @@ impl Connection {
 
     /// Makes the connection the last in the queue for eviction.
     pub(super) fn wait(&self) {
-        lock(&self.table).enqueue(self.id);
+        self.table.lock().enqueue(self.id);
     }
 
     pub(super) fn mark_known(&self) {
-        if let Some(slot) = lock(&self.table).slots.get_mut(&self.id) {
+        if let Some(slot) = self.table.lock().slots.get_mut(&self.id) {
             slot.is_known = true;
         }
     }
@@ -164,7 +161,7 @@ struct OpenConnection(Connection, AppState);
 
 impl Drop for OpenConnection {
     fn drop(&mut self) {
-        lock(&self.0.table).remove(self.0.id);
+        self.0.table.lock().remove(self.0.id);
         self.1.metrics.connections.dec();
     }
 }
@@ -205,7 +202,7 @@ impl Acceptor {
                 }
             };
             while tasks.try_join_next().is_some() {}
-            if sockets.available_permits() == 0 && lock(&table).evict() {
+            if sockets.available_permits() == 0 && table.lock().evict() {
                 self.state.metrics.evictions.inc();
             }
             // The permit is released only after the evicted socket has been closed.

@@ -5,7 +5,7 @@
 //! cannot take the whole budget.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::Extension;
@@ -17,6 +17,7 @@ use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use futures::StreamExt;
 use ledger::StoreId;
+use parking_lot::Mutex;
 use tokio::time::{Instant, timeout, timeout_at};
 use wire::MESSAGE_BYTES_MAX;
 
@@ -57,7 +58,7 @@ impl Admission {
             return Ok(());
         }
         let budget = &self.state.body_budget.0;
-        let mut shares = budget.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shares = budget.lock();
         let share = shares.get(&self.store).unwrap_or(&0) + self.bytes;
         if share > SHARE_BYTES_MAX || shares.values().sum::<usize>() + self.bytes > BODY_BYTES_MAX {
             return Err(Problem::busy());
@@ -75,7 +76,7 @@ impl Drop for Admission {
             return;
         }
         let budget = &self.state.body_budget.0;
-        let mut shares = budget.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut shares = budget.lock();
         let share = shares.remove(&self.store).unwrap_or(0);
         if share > self.bytes {
             shares.insert(self.store, share - self.bytes);

@@ -5,11 +5,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::net::{SocketAddr, TcpStream};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use money::{Currency, Money};
+use parking_lot::Mutex;
 use serde_json::{Number, Value, json};
 
 use super::frame;
@@ -111,10 +112,6 @@ pub struct Simulator {
     server: LoopbackServer,
 }
 
-fn lock(state: &Mutex<TerminalState>) -> MutexGuard<'_, TerminalState> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Simulator {
     /// Listens on loopback. Port 0 picks any free port.
     pub fn start(port: u16, script: PaymentScript) -> io::Result<Simulator> {
@@ -181,7 +178,7 @@ impl Simulator {
 
     /// Sets the function that decides which responses are dropped.
     pub fn set_response_loss(&self, response_loss: ResponseLossScript) {
-        lock(&self.state).response_loss = response_loss;
+        self.state.lock().response_loss = response_loss;
     }
 
     /// Takes the terminal offline or brings it back online.
@@ -191,17 +188,17 @@ impl Simulator {
 
     /// Sets whether all acquirers are unreachable. If `true`, this overrides the script.
     pub fn set_unreachable(&self, unreachable: bool) {
-        lock(&self.state).unreachable = unreachable;
+        self.state.lock().unreachable = unreachable;
     }
 
     /// Returns all charges, oldest first.
     pub fn charges(&self) -> Vec<Charge> {
-        lock(&self.state).charges.clone()
+        self.state.lock().charges.clone()
     }
 
     /// Returns all texts shown on the display, oldest first.
     pub fn displayed_texts(&self) -> Vec<String> {
-        lock(&self.state).displayed.clone()
+        self.state.lock().displayed.clone()
     }
 }
 
@@ -243,7 +240,7 @@ fn send_prompt(stream: &mut TcpStream, payment: &Header) -> io::Result<()> {
 /// Returns the response to a request, unless it is dropped.
 fn reply(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<TerminalMessage> {
     let response = handle_request(request, state)?;
-    let is_lost = request.payment_request.is_none() && (lock(state).response_loss)();
+    let is_lost = request.payment_request.is_none() && (state.lock().response_loss)();
     (!is_lost).then(|| TerminalMessage::Response(Box::new(response)))
 }
 
@@ -278,7 +275,7 @@ fn handle_request(
             response.transaction_status_response = Some(status(request, state)?);
         }
         Category::Diagnosis => {
-            let is_reachable_flag = Some(!lock(state).unreachable);
+            let is_reachable_flag = Some(!state.lock().unreachable);
             response.diagnosis_response = Some(DiagnosisResponse {
                 response: Response::success(),
                 host_status: vec![HostStatus { is_reachable_flag }],
@@ -291,7 +288,8 @@ fn handle_request(
             let texts = outputs
                 .iter()
                 .flat_map(|output| &output.output_content.output_text);
-            lock(state)
+            state
+                .lock()
                 .displayed
                 .extend(texts.map(|text| text.text.clone()));
             return request
@@ -313,7 +311,7 @@ fn pay(
         sale_id: request.message_header.sale_id.clone(),
         service_id: request.message_header.service_id.clone()?,
     };
-    let mut guard = lock(state);
+    let mut guard = state.lock();
     // A repeated payment number refers to the same payment.
     if let Some(known) = guard.responses.get(&reference) {
         return Some(known.clone());
@@ -502,7 +500,7 @@ fn slip(document_qualifier: &str, text: &str, required_signature_flag: bool) -> 
 
 fn reverse(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<SimpleResponse> {
     let original = &request.reversal_request.as_ref()?.original_poi_transaction;
-    let mut guard = lock(state);
+    let mut guard = state.lock();
     let response = match guard.find_charge(original) {
         Some(charge) => {
             charge.reversed = true;
@@ -518,7 +516,7 @@ fn status(request: &TerminalRequest, state: &Mutex<TerminalState>) -> Option<Sta
         .transaction_status_request
         .as_ref()?
         .message_reference;
-    let found = lock(state).responses.get(reference).cloned();
+    let found = state.lock().responses.get(reference).cloned();
     Some(match found {
         None => StatusResponse {
             response: failure("NotFound"),

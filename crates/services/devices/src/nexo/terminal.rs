@@ -7,7 +7,7 @@
 //! All calls block, so make them on a thread that is allowed to block.
 
 use std::net::{SocketAddr, TcpStream};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use std::{fmt, io};
 
@@ -15,6 +15,7 @@ use catalog::Language;
 use i18n::{Text, terminal};
 use model::CardTransaction;
 use money::{Currency, Money};
+use parking_lot::Mutex;
 use serde_json::Value;
 
 use super::frame;
@@ -240,11 +241,11 @@ impl Terminal {
     /// Returns the message that the terminal currently has for the cashier, if any. It concerns the request
     /// in progress.
     pub fn prompt(&self) -> Option<String> {
-        self.prompt.lock().ok()?.clone()
+        self.prompt.lock().clone()
     }
 
     fn set_prompt(&self, prompt: Option<String>) {
-        *self.prompt.lock().unwrap_or_else(PoisonError::into_inner) = prompt;
+        *self.prompt.lock() = prompt;
     }
 
     /// Returns the language of messages to staff.

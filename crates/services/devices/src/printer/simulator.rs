@@ -5,8 +5,10 @@
 use std::collections::VecDeque;
 use std::io::{self, ErrorKind, Read, Write};
 use std::net::{SocketAddr, TcpStream};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
+
+use parking_lot::Mutex;
 
 use crate::code_page::decode_byte;
 use crate::escpos::{DLE, EOT, ESC, FS, GS, LF};
@@ -81,10 +83,6 @@ pub struct PrinterSimulator {
     server: LoopbackServer,
 }
 
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl PrinterSimulator {
     /// Listens on loopback. Port 0 picks any free port.
     pub fn start(port: u16) -> io::Result<PrinterSimulator> {
@@ -103,48 +101,48 @@ impl PrinterSimulator {
 
     /// Returns the completed printouts as text.
     pub fn printouts(&self) -> Vec<String> {
-        lock(&self.state).printouts.clone()
+        self.state.lock().printouts.clone()
     }
 
     /// Returns the rows that have been printed but not cut off yet.
     pub fn uncut_output(&self) -> String {
-        lock(&self.state).uncut_output.clone()
+        self.state.lock().uncut_output.clone()
     }
 
     /// Returns how many times the drawer was opened.
     pub fn drawer_pulse_count(&self) -> usize {
-        lock(&self.state).drawer_pulses
+        self.state.lock().drawer_pulses
     }
 
     /// Loads a roll with this many rows, or an endless roll if `None`.
     pub fn set_rows_left(&self, rows: Option<usize>) {
-        lock(&self.state).rows_left = rows;
+        self.state.lock().rows_left = rows;
     }
 
     pub fn set_cover_open(&self, is_open: bool) {
-        lock(&self.state).is_cover_open = is_open;
+        self.state.lock().is_cover_open = is_open;
     }
 
     /// Sets whether the printer ignores status requests, as basic printers do.
     pub fn set_ignores_status_requests(&self, is_silent: bool) {
-        lock(&self.state).is_silent = is_silent;
+        self.state.lock().is_silent = is_silent;
     }
 
     /// Enables or disables automatic status messages (ASB).
     pub fn set_automatic_status(&self, sends_status: bool) {
-        lock(&self.state).sends_status = sends_status;
+        self.state.lock().sends_status = sends_status;
     }
 
     /// Drops the connection after this many more rows, discarding any uncut output.
     pub fn disconnect_after(&self, rows: usize) {
-        lock(&self.state).disconnect_after_rows = Some(rows);
+        self.state.lock().disconnect_after_rows = Some(rows);
     }
 }
 
 /// Processes incoming bytes until the connection closes.
 fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -> io::Result<()> {
     stream.set_read_timeout(Some(POLL_INTERVAL))?;
-    lock(state).last_status = None;
+    state.lock().last_status = None;
     let mut buffer = VecDeque::new();
     let mut bytes = [0; 512];
     let mut has_ended = false;
@@ -160,7 +158,7 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -
         if shutdown.is_set() {
             return Ok(());
         }
-        let mut state = lock(state);
+        let mut state = state.lock();
         run_real_time_commands(&mut buffer, &mut state, &mut stream)?;
         while !state.is_offline() && print_next(&mut buffer, &mut state, &mut stream)? {
             if state.disconnect_after_rows == Some(0) {

@@ -3,10 +3,11 @@
 use std::io::{self, Read, Write};
 use std::net::{SocketAddr, TcpStream};
 use std::str::FromStr;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use money::{Quantity, Unit};
+use parking_lot::Mutex;
 
 use super::{CR, REQUEST_WEIGHT, STX};
 use crate::loopback_server::{LoopbackServer, ShutdownFlag};
@@ -70,10 +71,6 @@ pub struct ScaleSimulator {
     server: LoopbackServer,
 }
 
-fn lock(state: &Mutex<State>) -> MutexGuard<'_, State> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl ScaleSimulator {
     /// Listens on loopback. Port 0 picks any free port.
     pub fn start(port: u16) -> io::Result<ScaleSimulator> {
@@ -90,12 +87,12 @@ impl ScaleSimulator {
     }
 
     pub fn set_load(&self, load: ScaleLoad) {
-        lock(&self.state).load = load;
+        self.state.lock().load = load;
     }
 
     /// Returns how many weight requests the scale has received.
     pub fn request_count(&self) -> usize {
-        lock(&self.state).request_count
+        self.state.lock().request_count
     }
 }
 
@@ -107,7 +104,7 @@ fn serve(mut stream: TcpStream, state: &Mutex<State>, shutdown: &ShutdownFlag) -
             Ok(0) => break,
             Ok(_) if request == [REQUEST_WEIGHT] => {
                 let response = {
-                    let mut state = lock(state);
+                    let mut state = state.lock();
                     state.request_count += 1;
                     state.load.response()
                 };

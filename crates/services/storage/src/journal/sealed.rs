@@ -9,14 +9,14 @@
 //! - The list does not depend on the store's state, which a new epoch can replace with an older one.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::Mutex;
 
 use ledger::{Entry, EntryHash, Head, Seq};
 use model::{LaneId, StoreId};
+use parking_lot::Mutex;
 use rusqlite::{Connection, OptionalExtension, Row, params};
 use tokio::sync::Notify;
 
-use super::{Journal, Writer, lock};
+use super::{Journal, Writer};
 use crate::{Segment, SegmentId, Segments, StorageError};
 
 /// The number of decompressed segments that are kept for sequential reads.
@@ -44,13 +44,13 @@ impl SegmentCache {
         id: &SegmentId,
         load: impl FnOnce() -> Result<Segment, StorageError>,
     ) -> Result<Segment, StorageError> {
-        if let Some(cached) = lock(&self.0).iter().find(|cached| cached.id() == *id) {
+        if let Some(cached) = self.0.lock().iter().find(|cached| cached.id() == *id) {
             return Ok(cached.clone());
         }
 
         let segment = load()?;
         debug_assert_eq!(segment.id(), *id, "a segment matches its address");
-        let mut cache = lock(&self.0);
+        let mut cache = self.0.lock();
         cache.retain(|cached| cached.id().lane != id.lane);
         cache.truncate(CACHED_SEGMENTS_MAX - 1);
         cache.push_front(segment.clone());
@@ -78,7 +78,7 @@ impl SealedFiles {
     /// Reads a segment's file. If there is none, asks for it to be fetched.
     fn load(&self, id: &SegmentId) -> Result<Segment, StorageError> {
         self.files.get(id)?.ok_or_else(|| {
-            let mut wanted = lock(&self.wanted);
+            let mut wanted = self.wanted.lock();
             if wanted.len() < WANTED_SEGMENTS_MAX && !wanted.contains(id) {
                 wanted.push_back(*id);
                 self.has_wanted.notify_one();
@@ -163,7 +163,7 @@ impl Journal {
         &self,
         query: impl FnOnce(&Connection) -> rusqlite::Result<T>,
     ) -> Result<T, StorageError> {
-        query(&lock(&self.shared.reader))
+        query(&self.shared.reader.lock())
             .map_err(|error| self.shared.database.classify_error("read", &error))
     }
 
@@ -316,7 +316,7 @@ impl Journal {
     /// Waits until a read has failed for lack of a segment, and returns that segment.
     pub async fn next_wanted_segment(&self) -> SegmentId {
         loop {
-            if let Some(id) = lock(&self.shared.sealed.wanted).pop_front() {
+            if let Some(id) = self.shared.sealed.wanted.lock().pop_front() {
                 return id;
             }
             self.shared.sealed.has_wanted.notified().await;
@@ -325,7 +325,7 @@ impl Journal {
 
     /// Frees the memory of the segments that were read recently.
     pub fn clear_segment_cache(&self) {
-        lock(&self.shared.sealed.cache.0).clear();
+        self.shared.sealed.cache.0.lock().clear();
     }
 
     /// Stores a segment, and deletes its rows except those from `keep_from` on. The segment must be listed
@@ -363,7 +363,7 @@ impl Journal {
             ),
         };
         if !is_same_branch {
-            lock(&self.shared.unverified).insert(id.lane);
+            self.shared.unverified.lock().insert(id.lane);
             return Err(id.unusable("this lane holds another branch of its journal"));
         }
 
@@ -483,7 +483,7 @@ impl Writer {
 
         self.shared.database.wait_for_flush().await;
         if is_extended {
-            lock(&self.shared.heads).insert(lane, end);
+            self.shared.heads.lock().insert(lane, end);
             self.shared.commits.send_modify(|commits| *commits += 1);
         }
         Ok(())

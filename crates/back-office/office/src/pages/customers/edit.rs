@@ -1,11 +1,11 @@
 //! Creates, edits, merges and erases customers.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use catalog::{Customer, CustomerField, CustomerId, Tier};
 use maud::{Markup, Render, html};
 use model::Reason;
+use parking_lot::{Mutex, MutexGuard};
 
 use super::{FIELDS, contact, requested, search, tier_name, view_url};
 use crate::form::{self, field, hidden};
@@ -25,7 +25,7 @@ struct PastEdit {
 
 fn past_edits() -> MutexGuard<'static, VecDeque<PastEdit>> {
     static EDITS: Mutex<VecDeque<PastEdit>> = Mutex::new(VecDeque::new());
-    EDITS.lock().unwrap_or_else(PoisonError::into_inner)
+    EDITS.lock()
 }
 
 fn is_flag(field: CustomerField) -> bool {

@@ -1,7 +1,7 @@
 //! Finds items by a scanned code, or by parts of their names and codes.
 
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 
 use catalog::{
     BookVersion, CodeRules, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId,
@@ -9,6 +9,7 @@ use catalog::{
     fold_text,
 };
 use maud::{Markup, html};
+use parking_lot::Mutex;
 
 use crate::{Cx, PageReply, PageResult, SiteRecords, form};
 
@@ -56,7 +57,7 @@ type SearchIndex = Arc<[IndexedItem]>;
 /// Returns all items in order of id. After an edit, only the changed items are prepared again.
 pub(super) fn index(records: &Arc<SiteRecords>) -> SearchIndex {
     static INDEXES: Mutex<Vec<(Weak<SiteRecords>, SearchIndex)>> = Mutex::new(Vec::new());
-    let mut indexes = INDEXES.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut indexes = INDEXES.lock();
     let source = Arc::downgrade(records);
     if let Some((_, index)) = indexes.iter().find(|(known, _)| known.ptr_eq(&source)) {
         return index.clone();

@@ -1,9 +1,10 @@
 //! Creates, edits, ends and deletes one promotion at a time, leaving the rest of the file as it is.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use catalog::{PromotionText, Record};
 use maud::{Markup, html};
+use parking_lot::Mutex;
 use promotions::PromotionFile;
 
 use super::draft::{Draft, KINDS, Kind, NAME_CHARS_MAX, WEEKDAYS};
@@ -339,7 +340,7 @@ fn submit(cx: &Cx, file: String, message: &str, phase: Phase) -> PageResult {
 }
 
 pub(super) fn save(cx: &Cx) -> PageResult {
-    let turn = EDITING.lock().unwrap_or_else(PoisonError::into_inner);
+    let turn = EDITING.lock();
     let records = base(cx)?;
     let (id, text) = match chosen_kind(cx) {
         Some(kind) => read_form(cx, &records, kind)?,
@@ -368,7 +369,7 @@ pub(super) fn save(cx: &Cx) -> PageResult {
 
 /// Ends a promotion at once, by making yesterday its last day.
 pub(super) fn end(cx: &Cx) -> PageResult {
-    let _turn = EDITING.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = EDITING.lock();
     let records = base(cx)?;
     let id = cx.param("id");
     let text = section(cx, &records, id)?.ok_or(OfficeError::NotFound)?;
@@ -393,7 +394,7 @@ pub(super) fn end(cx: &Cx) -> PageResult {
 }
 
 pub(super) fn delete(cx: &Cx) -> PageResult {
-    let _turn = EDITING.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = EDITING.lock();
     let file = replaced(cx, &*base(cx)?, cx.param("id"), None)?;
     compile(&file, cx.currency()).map_err(|problems| OfficeError::invalid(&problems[0]))?;
     submit(cx, file, &t!(cx, "promotions-deleted"), Phase::Running)
@@ -401,7 +402,7 @@ pub(super) fn delete(cx: &Cx) -> PageResult {
 
 /// Edits the whole file, including its groups and the limits on manual discounts.
 pub(super) fn whole_file(cx: &Cx) -> PageResult {
-    let _turn = EDITING.lock().unwrap_or_else(PoisonError::into_inner);
+    let _turn = EDITING.lock();
     let records = base(cx)?;
     let version = blake3::hash(records.promotions.as_bytes()).to_hex();
     let text = cx.posted("text").unwrap_or_default().replace("\r\n", "\n");
