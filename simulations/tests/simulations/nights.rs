@@ -32,7 +32,7 @@ format!("[[fault]]\nkind = 'restart'\nlane = {lane}\nat = '{at_s}s'\nduration = 
     );
 
     let mut run = workspace.command("run --scenario mine.toml --seed 1 --verbose");
-    let output = run.env("RUST_LOG", "lane::cluster=info").output().unwrap();
+    let output = run.env("RUST_LOG", "replica=info").output().unwrap();
 
     let log = String::from_utf8(output.stdout).unwrap();
     assert!(output.status.success(), "{log}");

@@ -41,8 +41,8 @@ impl Lane {
             let mut changes = store.access_changes()?;
             changes.retain(|change| change.is_new_to(&manager, self.identity().lane));
             let notices = changes.iter().rev().map(|change| {
-                let at = crate::store_time::StoreTime::default()
-                    .local_time(change.at_ms, &settings.time_zone);
+                let at =
+                    replica::StoreTime::default().local_time(change.at_ms, &settings.time_zone);
                 let time = settings.locale().format_date_time(at);
                 let lane = store.lane(change.lane)?;
                 let lane = lane.map_or_else(|| change.lane.short(), |lane| lane.name);

@@ -18,13 +18,14 @@ use api::{
 };
 use backup::{BackupError, BlobStore, MemoryBlobs, RecoveryKey};
 use catalog::Role;
+use futures::future::BoxFuture;
 use ledger::{StoreEnrollment, StoreView};
 use providers::SharedDisk;
+use replica::{RestoreDeps, RestoreError};
 use tokio::sync::oneshot;
 
 use crate::replies::unavailable;
 use crate::{Core, Lane};
-pub use job::SECRET_FILES;
 pub use records::{BackupRecords, add_backup_destination, create_recovery_key};
 pub(crate) use schedule::{BackupService, finish, start};
 pub use stopped::back_up_stopped_lane;
@@ -62,6 +63,13 @@ impl BackupMedia for Arc<MemoryBlobs> {
     ) -> Result<Arc<dyn BlobStore>, BackupError> {
         Ok(self.clone())
     }
+}
+
+/// Restores a store and leaves the directory ready for [`Lane::start`]. See [`replica::restore_store`].
+pub fn restore_store(
+    deps: RestoreDeps,
+) -> BoxFuture<'static, Result<api::RestoreSummary, RestoreError>> {
+    replica::restore_store(deps, add_backup_destination)
 }
 
 async fn on_worker<T: Send + 'static>(
@@ -115,7 +123,7 @@ pub(crate) fn warning(core: &Core) -> Option<String> {
     core.backups.media.as_ref()?;
     let records = core.backups.records();
 
-    let lanes = core.lanes().ok()?;
+    let lanes = core.replica.lanes().ok()?;
     let retired = lanes.iter().filter(|lane| !lane.is_member());
     if records.has_lost_destinations(&retired.map(|lane| lane.lane).collect()) {
         return Some(i18n::backup::RETIRED.localize(core.locale()).to_owned());

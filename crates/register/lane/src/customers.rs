@@ -12,6 +12,7 @@ use std::time::Duration;
 use futures::channel::oneshot;
 use ledger::{CustomerRecord, Epoch, Incarnation, StoreView};
 use providers::{PeerId, SharedDisk, timeout};
+use replica::Tasks;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use storage::{CustomerDb, StorageError};
@@ -19,7 +20,6 @@ use tokio::sync::{Notify, watch};
 
 use crate::Core;
 use crate::register::RegisterHandle;
-use crate::start::Tasks;
 
 /// The number of records in one write. A customer command waits for at most one such write.
 const RECORDS_PER_WRITE: usize = 1000;
@@ -46,21 +46,18 @@ pub struct Directory {
 }
 
 impl Directory {
-    pub fn open(disk: &SharedDisk) -> Result<Arc<Directory>, StorageError> {
-        let (db, quarantined) = CustomerDb::open(disk)?;
-        let was_damaged = quarantined.is_some();
-        quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
-        Ok(Arc::new(Directory {
-            db,
+    pub fn new(disk: &SharedDisk, opened: &replica::OpenedReplica) -> Arc<Directory> {
+        Arc::new(Directory {
+            db: opened.customers.clone(),
             disk: disk.clone(),
             news: Notify::new(),
             scrub_turn: Default::default(),
-            was_damaged,
+            was_damaged: opened.were_customers_damaged,
             offerers: Default::default(),
             restarted: Default::default(),
             matched: Default::default(),
             shared: watch::Sender::new(None),
-        }))
+        })
     }
 
     fn mark_matched(&self, peer: &PeerId) {

@@ -31,10 +31,41 @@ pub enum DecisionError {
 }
 
 impl Lane {
+    /// Continues the store without the lanes that it is waiting for (see [`api::LaneStatus::waiting_for`]),
+    /// on behalf of an authorized manager. Returns their numbers once the store works again.
+    ///
+    /// Those lanes may have spent balances that this lane does not know about. Until they return, everything
+    /// that the store grants counts toward each lane's daily risk limit.
+    pub async fn continue_without_absent_lanes(
+        &self,
+        manager: &str,
+    ) -> Result<Vec<u32>, LaneProblem> {
+        let core = &self.shared.core;
+        if let Some(fault) = &*self.shared.fault.borrow() {
+            return Err(LaneProblem::unavailable(fault.localize(self.locale())));
+        }
+        let numbers = core.replica.watch_custody().borrow().waiting_for.clone();
+        if numbers.is_empty()
+            || !core
+                .replica
+                .force_epoch(manager)
+                .await
+                .map_err(unavailable)?
+        {
+            return Err(self.localized_problem(i18n::membership::NOT_WAITING));
+        }
+        let mut view = self.view();
+        let works = view.wait_for(|view| view.status.mode == api::Mode::Connected);
+        match timeout(core.clock.as_ref(), MANAGER_TIMEOUT, works).await {
+            Some(Ok(_)) => Ok(numbers),
+            _ => Err(self.localized_problem(i18n::membership::CATCHING_UP)),
+        }
+    }
+
     /// Permanently removes a lane from the store on behalf of an authorized manager. Fails as soon as the
     /// store is known to be waiting for absent lanes.
     pub async fn retire_lane(&self, lane: LaneId, manager: &str) -> Result<Outcome, DecisionError> {
-        let mut custody = self.shared.core.custody.status.subscribe();
+        let mut custody = self.shared.core.replica.watch_custody();
         let is_waiting = async {
             let waiting = custody.wait_for(|status| !status.waiting_for.is_empty());
             drop(waiting.await);
@@ -214,7 +245,7 @@ impl Lane {
         find: impl Fn(&StoreView<'_>) -> Result<Option<T>, TableError>,
     ) -> Result<Option<T>, LaneError> {
         let core = &self.shared.core;
-        let mut applied = core.consensus.watch_applied_index();
+        let mut applied = core.replica.watch_applied_index();
         let search = async {
             loop {
                 applied.mark_unchanged();

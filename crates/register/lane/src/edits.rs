@@ -122,7 +122,7 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
             let wall_ms = core.clock.wall_ms();
             let is_ahead = !is_scheduled && import.at.unix_ms > wall_ms + ledger::Hlc::AHEAD_MS_MAX;
             let unix_ms = if is_ahead { wall_ms } else { import.at.unix_ms };
-            let mut time = crate::store_time::StoreTime::default();
+            let mut time = replica::StoreTime::default();
             import.at = time.local_time(unix_ms, &store.settings().time_zone);
         }
         let changes = audit_trail::change_set_changes(&set, &customers, &store)?;
@@ -167,7 +167,7 @@ fn applied_next(core: &Core) -> Option<Seq> {
 /// Waits until the store has applied this lane's entries through `seq`. Returns `false` immediately without a
 /// quorum, or after [`APPLY_TIMEOUT`].
 pub(crate) async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
-    let mut status = core.consensus.watch_status();
+    let mut status = core.replica.watch_status();
     let applied = async {
         while status.borrow_and_update().has_quorum {
             if applied_next(core).is_some_and(|next| next > seq) {
@@ -187,7 +187,7 @@ pub(crate) async fn wait_until_applied(core: &Core, seq: Seq) -> bool {
 pub async fn start_scheduled(register: RegisterHandle) {
     let core = &register.sources.core;
     let mut changes = core.tentative.watch_changes();
-    let raft = core.consensus.watch_status();
+    let raft = core.replica.watch_status();
     let mut next = None;
     let mut read_at = None;
     let mut reported = None;

@@ -28,29 +28,32 @@ impl LaneQueries<'_> {
 
     fn read_freshness(&self) -> Result<Freshness, TableError> {
         let core = &self.sources.core;
-        let raft = core.consensus.watch_status().borrow().clone();
+        let raft = core.replica.watch_status().borrow().clone();
         let store = StoreView::new(self.tables.committed());
         let lanes = store.lanes()?;
         let is_peer = |lane: &LaneRecord| lane.is_member() && lane.lane != core.identity.lane;
         let is_only_lane = !lanes.is_empty() && !lanes.iter().any(is_peer);
 
-        if self.is_behind() || core.is_downloading() || store.replay_in_progress()?.is_some() {
+        if self.is_behind()
+            || core.replica.is_downloading()
+            || store.replay_in_progress()?.is_some()
+        {
             return Ok(Freshness::CatchingUp);
         }
         if is_only_lane {
             return Ok(Freshness::Current);
         }
-        if core.is_offline(&raft) {
+        if core.replica.is_offline(&raft) {
             return Ok(Freshness::Partial);
         }
 
-        let lacks_epoch = raft.applied <= core.consensus.newest_epoch().base();
+        let lacks_epoch = raft.applied <= core.replica.newest_epoch().base();
         if !raft.has_quorum || raft.is_behind || lacks_epoch {
             return Ok(Freshness::CatchingUp);
         }
 
         let may_be_selling_unseen =
-            |lane: &LaneRecord| is_peer(lane) && !lane.closed && !core.can_reach(lane);
+            |lane: &LaneRecord| is_peer(lane) && !lane.closed && !core.replica.can_reach(lane);
         if lanes.iter().any(may_be_selling_unseen) || !store.missing_lanes()?.is_empty() {
             return Ok(Freshness::Partial);
         }

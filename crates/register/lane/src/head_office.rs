@@ -13,14 +13,12 @@ pub mod validation;
 use std::sync::Arc;
 use std::time::Duration;
 
+use replica::{HqSync, HqTarget, MembershipFault, Tasks, Witness};
 use sync::{Downloader, DownloaderDeps, HqLink, Uploader, UploaderDeps};
 use tokio::sync::watch;
 
 use crate::Core;
-use crate::clock::Witness;
-use crate::cluster::heartbeat::MembershipFault;
-use crate::start::{LaneDeps, Tasks};
-pub use upload::HqSync;
+use crate::start::LaneDeps;
 
 /// Syncs with head office from the moment that the store is enrolled, and starts over whenever head office's
 /// address changes. The returned channel holds `None` until then.
@@ -32,7 +30,7 @@ pub fn start(
     tasks: &mut Tasks,
 ) -> watch::Receiver<Option<HqSync>> {
     let (current, receiver) = watch::channel(None::<HqSync>);
-    let mut applied = core.consensus.watch_applied_index();
+    let mut applied = core.replica.watch_applied_index();
     let clock = core.clock.clone();
     let core = core.clone();
     let register = register.clone();
@@ -44,10 +42,10 @@ pub fn start(
     let mut session = tasks.subgroup();
     let mut follow = move || {
         let running = current.borrow().as_ref().map(|hq| hq.enrollment.clone());
-        let target = core.refresh_head_office();
+        let target = core.replica.refresh_head_office();
         if let Some(target) = target.filter(|new| Some(&new.enrollment) != running.as_ref()) {
             session.abort_all();
-            core.remember_enrollment(&target.enrollment);
+            core.replica.remember_enrollment(&target.enrollment);
             let started = start_tasks(
                 &core,
                 &parts,
@@ -75,7 +73,7 @@ fn start_tasks(
     parts: &LaneDeps,
     register: &crate::register::RegisterHandle,
     fault: watch::Receiver<Option<MembershipFault>>,
-    enrollment::HqTarget { enrollment, link }: enrollment::HqTarget,
+    HqTarget { enrollment, link }: HqTarget,
     tasks: &mut Tasks,
 ) -> HqSync {
     tasks.spawn(enrollment::report_lanes(core.clone(), link.clone()));
@@ -125,11 +123,7 @@ fn start_tasks(
         is_syncing: handle.is_syncing.clone(),
     });
     tasks.spawn(downloader.run());
-    HqSync {
-        core: core.clone(),
-        uploader: handle,
-        enrollment,
-    }
+    core.replica.hq_sync(handle, enrollment)
 }
 
 /// Periodically fetches the time from head office, so that the lane can check the machine's clock against it.

@@ -10,10 +10,10 @@ use std::time::Duration;
 use catalog::Reference;
 use ledger::StoreView;
 use model::LockReason;
+use replica::Tasks;
 
 use crate::register::RegisterHandle;
 use crate::register::inputs::Input;
-use crate::start::Tasks;
 
 /// How often the idle time is checked. The register locks up to this much later than its setting says.
 const CHECK_INTERVAL: Duration = Duration::from_secs(5);

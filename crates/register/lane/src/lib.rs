@@ -7,9 +7,6 @@ mod access;
 mod access_changes;
 mod audit_trail;
 mod backups;
-mod clock;
-mod close;
-mod cluster;
 mod customers;
 mod decisions;
 mod edits;
@@ -18,38 +15,30 @@ mod flight;
 mod freshness;
 mod guesses;
 mod head_office;
-mod history;
-mod identity;
 mod idle_lock;
 mod item_edits;
-#[cfg(test)]
-mod manual_clock;
 pub mod messages;
 mod metrics;
 pub mod office;
 mod opening_balances;
 mod outages;
 mod payment_types;
+mod peer_requests;
 mod peripherals;
 mod queries;
 mod receipt_search;
 mod register;
-mod repair;
-mod replication;
 mod replies;
 mod report_queries;
 mod reports;
-mod restore;
 mod sample_data;
+mod shutdown;
 mod start;
 mod status;
 mod stock;
 mod store_day;
 mod store_details;
-mod store_time;
-mod tentative;
 mod tiles;
-mod timeouts;
 mod warnings;
 
 use std::sync::Arc;
@@ -57,30 +46,28 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
-use catalog::{BookVersion, Customer, Locale, Reference};
-use consensus::{Consensus, ConsensusError, RaftStatus};
+use catalog::{BookVersion, Customer, Locale};
+use consensus::RaftStatus;
 use futures::future::BoxFuture;
 use ledger::{Edit, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
 use model::Refusal;
-use providers::{DiskError, Providers, Random, SharedClock, SharedDisk, SharedNetwork, timeout};
-use storage::{Journal, StateReader, StorageError};
+use providers::{Providers, SharedClock, SharedDisk, SharedNetwork, timeout};
+use replica::{
+    FlushSignal, HqSlot, HqSync, HybridClock, LaneClock, MANAGER_TIMEOUT, Replica, RpcClient,
+    Tasks, TentativeReader,
+};
+use storage::{Journal, StateReader};
 use tokio::sync::{broadcast, watch};
 
 pub use access::Authorization;
 pub use backups::{
     BackupMedia, BackupRecords, add_backup_destination, back_up_stopped_lane, create_recovery_key,
-    prepare_backup_destination,
+    prepare_backup_destination, restore_store,
 };
-pub use cluster::heartbeat::MembershipFault;
-pub use cluster::invitation::{InvitationCode, VALID_FOR_MINUTES as INVITATION_MINUTES};
-pub use cluster::join::{JoinDeps, JoinError, join, reset_for_rejoin};
-pub use cluster::propose::ProposeFailure;
 pub use consensus::LogLimits;
 pub use decisions::DecisionError;
 pub use edits::EditError;
-pub use head_office::enrollment::{EnrollAttempt, EnrollError, HqConnector};
 pub use head_office::validation;
-pub use identity::{Identity, IdentityError, LANE_FILE};
 pub use opening_balances::OpenedBalances;
 pub use peripherals::cards::{CardTerminal, DeliveryState};
 pub use peripherals::mail::{Email, MailError, Mailer};
@@ -91,78 +78,25 @@ pub use peripherals::print::{
 pub use queries::LaneQueries;
 pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
-pub use register::{LaneEvent, PinCheck, PinHash, RegisterError};
-pub use repair::is_repair_pending;
-pub use replication::signed_entries::sign_before_rejoin;
+pub use register::{LaneEvent, PinCheck, PinHash};
+pub use replica::{
+    EnrollAttempt, EnrollError, HqConnector, INVITATION_MINUTES, Identity, IdentityError,
+    InvitationCode, JoinDeps, JoinError, LANE_FILE, LaneError, LaneTimeouts, MembershipFault,
+    ProposeFailure, RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore,
+    is_repair_pending, join, mark_copied, mark_new_hardware, reset_for_rejoin, sign_before_rejoin,
+};
 pub use replies::LookupError;
 pub use reports::XReport;
-pub use restore::{
-    RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore, mark_copied,
-    mark_new_hardware, restore_store,
-};
 pub use start::LaneDeps;
 pub use store_day::{LaneDayData, StoreDay};
 pub use store_details::validate_new_store;
-pub use timeouts::LaneTimeouts;
 
-use cluster::address_book::AddressBook;
-use cluster::incarnations::IncarnationRegistry;
-use cluster::invitation;
-use cluster::propose::Proposer;
-use cluster::rpc_client::RpcClient;
 use peripherals::Peripherals;
 use register::approvals::Approvals;
 use register::{RegisterHandle, prices, search};
-use replication::flush_signal::FlushSignal;
-use replication::hybrid_clock::HybridClock;
-use replication::journal_mirror::JournalMirror;
-use start::Tasks;
-use tentative::TentativeReader;
 
-/// How long a manager's command may wait to be committed.
-const MANAGER_TIMEOUT: Duration = Duration::from_secs(15);
 /// How long a response waits for the view to catch up with the register.
 const VIEW_TIMEOUT: Duration = Duration::from_secs(2);
-
-#[derive(Debug, thiserror::Error)]
-pub enum LaneError {
-    #[error(transparent)]
-    Identity(#[from] IdentityError),
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    #[error(transparent)]
-    Storage(#[from] StorageError),
-    #[error(transparent)]
-    Consensus(#[from] ConsensusError),
-    #[error(transparent)]
-    Register(#[from] RegisterError),
-    #[error(transparent)]
-    Table(#[from] TableError),
-    #[error(
-        "this lane cannot continue under its old identity: {reason}. Everything it had \
-         replicated is safe on the other lanes. Let it join again as a new lane: run \
-         `lanemesh invite` on another lane and `lanemesh join DIR --again --code CODE` here; \
-         the entries still in its journal will then be replicated too"
-    )]
-    Damaged { reason: String },
-    #[error(
-        "journal.db is incomplete, and the missing entries may be on a lane that cannot be reached. \
-         Switch on the other registers: this lane keeps trying. If they are lost, run \
-         `lanemesh join DIR --again --code CODE` here, or restore the store from a backup"
-    )]
-    AwaitingJournal,
-    #[error(
-        "store.db and its snapshot are both damaged, and the store has no other lane. Its sales are \
-         kept, and `lanemesh export` can read them. Run `lanemesh restore` with a new directory"
-    )]
-    StateLost,
-    #[error(
-        "this lane runs an older release than its store: it supports version {supports}, \
-         but the store uses version {store}. Nothing was changed. Install the same release \
-         as on the other lanes and start it again; its sales are kept"
-    )]
-    Outdated { supports: u16, store: u16 },
-}
 
 /// A running lane. Cloning returns another handle to the same lane.
 #[derive(Clone)]
@@ -173,19 +107,15 @@ pub struct Lane {
 /// The services shared by all modules of a lane. Clones refer to the same services.
 #[derive(Clone)]
 struct Core {
+    replica: Replica,
     identity: Arc<Identity>,
-    /// Identifies this process. A process started from a clone of the disk has a different incarnation.
-    incarnation: Incarnation,
     clock: SharedClock,
     /// The same clock as `clock`, with methods to correct it and to check whether it can be trusted.
-    time: Arc<clock::LaneClock>,
+    time: Arc<LaneClock>,
     network: SharedNetwork,
     disk: SharedDisk,
     journal: Journal,
     key: Arc<dyn ledger::LaneSigner>,
-    peer_orders: Arc<cluster::peer_order::PeerOrders>,
-    known_peers: Arc<replication::signed_entries::KnownPeers>,
-    downloads: Arc<replication::backfill::Downloads>,
     /// The committed state, as far as this lane has applied it.
     state: StateReader,
     /// The committed state plus the local journal entries that are not yet committed.
@@ -193,15 +123,8 @@ struct Core {
     customers: Arc<customers::Directory>,
     hybrid_clock: Arc<HybridClock>,
     rpc: Arc<RpcClient>,
-    router: Arc<cluster::relay::Router>,
-    repairs: Arc<repair::RepairLog>,
-    custody: Arc<cluster::custody::Custody>,
-    hq: Arc<head_office::enrollment::HqSlot>,
+    hq: Arc<HqSlot>,
     hq_connector: Arc<dyn HqConnector>,
-    address_book: Arc<AddressBook>,
-    incarnations: Arc<IncarnationRegistry>,
-    consensus: Consensus,
-    proposer: Proposer,
     timeouts: Arc<LaneTimeouts>,
     /// What the peers have reported about syncing with head office.
     hq_reports: watch::Sender<sync::PeerSyncReports>,
@@ -213,12 +136,8 @@ struct Core {
 }
 
 impl Core {
-    /// Returns the store's locale, or the default if the state cannot be read.
     fn locale(&self) -> Locale {
-        let locale = self
-            .tentative
-            .read(|tables| StoreView::new(tables).settings().locale());
-        locale.unwrap_or_default()
+        self.replica.locale()
     }
 }
 
@@ -240,13 +159,12 @@ struct Shared {
     view: watch::Receiver<Arc<LaneView>>,
     guesses: guesses::GuessLimit,
     outages: outages::OutageLog,
-    mirror: Arc<JournalMirror>,
     flush_signal: FlushSignal,
     committed_seq: watch::Receiver<Seq>,
     /// Holds `None` until the store is enrolled.
-    hq_sync: watch::Receiver<Option<head_office::HqSync>>,
+    hq_sync: watch::Receiver<Option<HqSync>>,
     closing: watch::Sender<bool>,
-    fault: watch::Sender<Option<MembershipFault>>,
+    fault: watch::Receiver<Option<MembershipFault>>,
     tasks: Tasks,
 }
 
@@ -258,7 +176,7 @@ impl Lane {
     /// Returns the id by which peers know this process. A process started from a clone of the disk has a
     /// different id.
     pub fn incarnation(&self) -> Incarnation {
-        self.shared.core.incarnation
+        self.shared.core.replica.incarnation()
     }
 
     pub fn providers(&self) -> &Providers {
@@ -487,29 +405,20 @@ impl Lane {
     pub async fn propose(&self, command: &Proposal) -> Result<Outcome, ProposeFailure> {
         self.shared
             .core
-            .proposer
+            .replica
             .propose(command, MANAGER_TIMEOUT)
             .await
     }
 
     /// Opens an invitation that lets one new lane join the store.
     pub async fn invite(&self) -> Result<InvitationCode, ProposeFailure> {
-        let code = InvitationCode::new(self.shared.providers.random.as_ref());
-        let now_ms = self.shared.providers.clock.wall_ms();
-        let command = Proposal::Invite {
-            invitation: code.id(),
-            code_hash: code.derive_key(),
-            expires_ms: now_ms + invitation::VALID_FOR_MS,
-            by: self.shared.core.identity.lane,
-        };
-        self.propose(&command).await?;
-        self.shared.providers.network.set_joining_allowed(true);
-        Ok(code)
+        let random = self.shared.providers.random.as_ref();
+        self.shared.core.replica.invite(random).await
     }
 
     /// Returns this lane's current Raft status.
     pub fn raft_status(&self) -> RaftStatus {
-        self.shared.core.consensus.watch_status().borrow().clone()
+        self.shared.core.replica.watch_status().borrow().clone()
     }
 
     /// Returns this lane's journal, for use in reports.
@@ -526,7 +435,7 @@ impl Lane {
             .flush_signal
             .flush(seq.min(shared.core.journal.head(lane).next_seq - 1));
         let mut agreed = shared.committed_seq.clone();
-        let mut applied = shared.core.consensus.watch_applied_index();
+        let mut applied = shared.core.replica.watch_applied_index();
         let reached = async {
             loop {
                 let reported = *agreed.borrow_and_update();
@@ -562,14 +471,6 @@ impl Lane {
         let applied = self.read_committed(|tables| StoreView::new(tables).lane(lane))?;
         Ok(agreed.max(applied.map_or(0, |record| record.head.next_seq - 1)))
     }
-}
-
-/// Generates a random id for this process. The id distinguishes this process from one started from a clone of
-/// its disk.
-fn new_incarnation(random: &dyn Random) -> Incarnation {
-    let mut bytes = [0; 8];
-    random.fill(&mut bytes);
-    Incarnation(u64::from_be_bytes(bytes))
 }
 
 /// Awaits the future, or never completes if there is none.

@@ -113,7 +113,7 @@ impl Lane {
         };
         let (new, outcome) = read()?;
         let refusal = self.read_tentative(|tables| chain_refusal(&StoreView::new(tables)));
-        let is_in_chain = self.shared.core.refresh_head_office().is_some();
+        let is_in_chain = self.shared.core.replica.refresh_head_office().is_some();
         if let Some(reason) = refusal.map_err(failed)?
             && is_in_chain
             && !new.is_empty()

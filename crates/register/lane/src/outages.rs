@@ -15,10 +15,10 @@ use catalog::Reference;
 use futures::future::BoxFuture;
 use ledger::{Entry, Fact, LaneId, StoreView};
 use model::{LaneCondition, ModeKind, PeerLink, Refusal, StatusChange};
+use replica::StoreTime;
 use tokio::sync::watch;
 
 use crate::register::RegisterHandle;
-use crate::store_time::StoreTime;
 use crate::{Core, Lane, LaneError, await_optional};
 use recorder::Recorder;
 

@@ -12,10 +12,10 @@ use std::sync::Arc;
 
 use crate::Core;
 use crate::register::RegisterHandle;
-use crate::replication::journal_mirror::JournalMirror;
-use crate::start::{LaneDeps, Tasks};
+use crate::start::LaneDeps;
 use mail::MailQueue;
 use print::{PrintHandle, PrintRedirector, PrintSpooler, SpoolerDeps};
+use replica::Tasks;
 use reprint_log::ReprintLog;
 
 /// Handles to the lane's devices.
@@ -30,7 +30,6 @@ pub fn start(
     core: &Core,
     parts: &LaneDeps,
     register: &RegisterHandle,
-    mirror: &JournalMirror,
     tasks: &mut Tasks,
 ) -> Peripherals {
     let reprint_log = Arc::new({
@@ -45,7 +44,7 @@ pub fn start(
         core: core.clone(),
         register: register.clone(),
         reprint_log: reprint_log.clone(),
-        replicas: mirror.replica_watch(),
+        replicas: core.replica.replica_watch(),
     });
     tasks.spawn(actor.run());
     let redirector = PrintRedirector {
@@ -60,7 +59,7 @@ pub fn start(
     tasks.spawn(cards::run(
         core.clone(),
         register.clone(),
-        mirror.replica_watch(),
+        core.replica.replica_watch(),
     ));
     let mail = parts.mailer.clone().and_then(|mailer| {
         let queue = MailQueue::open(core.clone())

@@ -12,11 +12,11 @@ use model::{
     SoldReceipt,
 };
 use providers::PeerId;
+use replica::LaneTables;
 use sale::StoreQueries;
 
 use crate::head_office::chain_reservations::is_single_use;
 use crate::register::needs::NeedSources;
-use crate::tentative::LaneTables;
 
 /// Answers store-wide queries. Read errors are reported afterwards by [`StoreView::check_read_errors`] on `store`.
 pub struct LaneQueries<'a> {

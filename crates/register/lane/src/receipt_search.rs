@@ -26,7 +26,7 @@ impl Lane {
         let locale = self.locale();
         let core = &self.shared.core;
         let after = match &search.after {
-            Some(id) => core.any_receipt(id).await.map_err(unavailable)?,
+            Some(id) => core.replica.any_receipt(id).await.map_err(unavailable)?,
             None => None,
         };
         let limit = if search.text.trim().is_empty() {
@@ -35,6 +35,7 @@ impl Lane {
             EXAMINED_MAX
         };
         let receipts = core
+            .replica
             .list_receipts(search.day, after.as_ref(), limit)
             .await
             .map_err(unavailable)?;

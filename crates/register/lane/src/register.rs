@@ -28,26 +28,22 @@ use std::time::Duration;
 use api::{CommandOutput, CommandResult, LaneProblem};
 use catalog::Employee;
 use consensus::RaftStatus;
-use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Seq, StoreId, StoreView, TableError};
+use ledger::{CLUSTER_VERSION, Entry, EntryBody, Fact, Head, Seq, StoreId, StoreView};
 use model::{
     CardEvent, CardResponse, CartEvent, Event, Pin, Register, SaleEvent, SessionEvent, Totals,
     UnavailablePromotion,
 };
 use money::Money;
 use promotions::Hint;
-use providers::DiskError;
+use replica::{FlushSignal, MembershipFault, ReplicaWatch, StoreTime, is_deferrable};
 use sale::evolve;
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
-use crate::Core;
-use crate::cluster::heartbeat::MembershipFault;
 use crate::outages::OutageLog;
 use crate::register::books::BookCache;
 use crate::register::needs::NeedSources;
-use crate::replication::flush_signal::{FlushSignal, is_deferrable};
-use crate::replication::journal_mirror::ReplicaWatch;
-use crate::store_time::StoreTime;
+use crate::{Core, LaneError};
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
 use handle::{FactWrite, RegisterRequest, Reply, Request};
 pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
@@ -75,18 +71,6 @@ struct CartPricing {
     hints: Vec<Hint>,
     used_up: Vec<UnavailablePromotion>,
     newest_total: Option<Money>,
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum RegisterError {
-    #[error(transparent)]
-    Storage(#[from] StorageError),
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    #[error("the journal of this lane cannot be read: {0}")]
-    Entry(#[from] ledger::EntryError),
-    #[error(transparent)]
-    Table(#[from] TableError),
 }
 
 /// The register's dependencies.
@@ -127,7 +111,7 @@ pub async fn start(
     parts: RegisterDeps,
     release: &str,
     supports: u16,
-) -> Result<StartedRegister, RegisterError> {
+) -> Result<StartedRegister, LaneError> {
     let lane = parts.core.identity.lane;
     let applied = parts
         .core
@@ -405,7 +389,7 @@ impl RegisterTask {
         Ok(self.current.head.next_seq - 1)
     }
 
-    async fn change_customers(&mut self, facts: Vec<Fact>) -> Result<Seq, crate::LaneError> {
+    async fn change_customers(&mut self, facts: Vec<Fact>) -> Result<Seq, LaneError> {
         let core = &self.parts.core;
         let outbox = &mut self.outbox;
         (core.tentative).read(|tables| outbox.save(core, &StoreView::new(tables), facts))??;

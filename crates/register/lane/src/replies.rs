@@ -269,7 +269,7 @@ impl Lane {
             let at = OpenSaleLocation {
                 lane: lane.number,
                 cart: open.cart.id,
-                is_reachable: core.can_reach(&lane),
+                is_reachable: core.replica.can_reach(&lane),
                 lane_name: lane.name,
                 items: open
                     .cart
@@ -302,7 +302,7 @@ impl Lane {
         let page = page.ok_or_else(|| self.missing_customer(customer))?;
         let mut purchases = Vec::new();
         for id in page {
-            let receipt = self.shared.core.any_receipt(&id).await;
+            let receipt = self.shared.core.replica.any_receipt(&id).await;
             purchases.extend(receipt.map_err(unavailable)?.map(PurchaseSummary::from));
         }
         Ok(purchases)

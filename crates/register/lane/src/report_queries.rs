@@ -123,7 +123,7 @@ impl Lane {
     async fn best_sellers(&self, day: BusinessDay) -> Result<Vec<ItemSales>, LaneError> {
         let mut best = Vec::<ItemSales>::new();
         let mut after = None::<String>;
-        let mut sealed = self.shared.core.sealed_item_sales(day).await?;
+        let mut sealed = self.shared.core.replica.sealed_item_sales(day).await?;
         let mut rank = |more: Vec<ItemSales>| {
             best.extend(more.into_iter().filter(|sales| sales.milli > 0));
             best.sort_by_key(|sales| Reverse(sales.net_minor));

@@ -1,28 +1,22 @@
 //! Lane startup: opens the data directory and starts all of the lane's tasks.
-//!
-//! If running with this data or this release would produce wrong totals or entries, startup fails with an
-//! error that explains what to do. Each module starts its own tasks: [`crate::cluster`], [`crate::register`],
-//! [`crate::peripherals`], [`crate::replication`], [`crate::head_office`].
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use api::LaneView;
 use consensus::LogLimits;
 use futures::future::BoxFuture;
-use ledger::StoreView;
-use providers::{AbortHandle, Discovery, Providers};
-use storage::{Journal, StateDb, StateReader};
+use providers::{Discovery, Providers};
+use replica::{Host, HqSync, MembershipFault, OpenedReplica, Replica, ReplicaDeps, Tasks};
 use tokio::sync::watch;
 
-use crate::clock::{LaneClock, last_event_time_ms};
-use crate::cluster::heartbeat::MembershipFault;
-use crate::cluster::{self, ClusterDeps, Participant};
+use crate::backups::{BackupService, peers::BackedUpSegments};
 use crate::head_office::{
     self, chain_reservations::ChainReservations, hq_receipts::HqReceiptCache,
     status::HqStatusBuilder,
 };
 use crate::idle_lock::IdleLock;
 use crate::outages::OutageLog;
+use crate::peer_requests::PeerRequests;
 use crate::peripherals::attached::AttachedDevices;
 use crate::peripherals::cards::CardTerminal;
 use crate::peripherals::print::ReceiptPrinter;
@@ -33,14 +27,9 @@ use crate::register::prices::PriceQueries;
 use crate::register::reservations::ReservationClient;
 use crate::register::search::ItemSearch;
 use crate::register::{self, PinCheck, RegisterDeps};
-use crate::replication::backfill::Backfill;
-use crate::replication::flush_signal::FlushSignal;
-use crate::replication::journal_mirror::JournalMirror;
-use crate::replication::{self, fork_rescue};
-use crate::restore::catch_up;
 use crate::status::{self, StatusDeps};
 use crate::warnings;
-use crate::{Core, Identity, Lane, LaneError, LaneTimeouts, Shared};
+use crate::{Core, Lane, LaneError, LaneTimeouts, Shared};
 
 /// The dependencies needed to start a lane.
 #[derive(Clone)]
@@ -70,70 +59,6 @@ pub struct LaneDeps {
     pub recording: Option<Arc<dyn recording::FlightFiles>>,
 }
 
-/// The background tasks that run until the lane closes. Clones share the list.
-#[derive(Clone, Default)]
-pub struct Tasks {
-    handles: Arc<Mutex<Vec<AbortHandle>>>,
-    parent: Option<Box<Tasks>>,
-}
-
-impl Tasks {
-    pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
-        let handle = providers::spawn(Box::pin(task)).abort_handle();
-        if let Some(parent) = &self.parent {
-            parent.handles().push(handle.clone());
-        }
-        self.handles().push(handle);
-    }
-
-    /// Returns a group whose tasks can be aborted separately, and are also aborted with this group's.
-    pub fn subgroup(&self) -> Tasks {
-        Tasks {
-            handles: Arc::default(),
-            parent: Some(Box::new(self.clone())),
-        }
-    }
-
-    pub fn abort_all(&self) {
-        self.handles().iter().for_each(AbortHandle::abort);
-    }
-
-    fn handles(&self) -> MutexGuard<'_, Vec<AbortHandle>> {
-        self.handles.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
-
-/// A lane's opened and validated data directory.
-pub struct DataDir {
-    pub identity: Identity,
-    pub journal: Journal,
-    pub state: StateDb,
-    pub time: Arc<LaneClock>,
-}
-
-impl DataDir {
-    pub async fn open(parts: &LaneDeps) -> Result<DataDir, LaneError> {
-        let disk = &parts.providers.disk;
-        let identity = Identity::read(disk)?;
-        let (journal, _) = Journal::open(disk.clone(), identity.store)?;
-        let (state, state_damaged) = StateDb::open(disk.clone())?;
-        state_damaged.inspect(|quarantined| quarantined.leave_note(&**disk));
-        let reader = state.reader();
-        refuse_older_release(parts.supports, &reader)?;
-        let mut dir = DataDir {
-            time: LaneClock::new(parts.providers.clock.clone(), Default::default()),
-            identity,
-            journal,
-            state,
-        };
-        Box::pin(crate::repair::journal::rebuild_if_needed(parts, &mut dir)).await?;
-        refuse_lost_journal(&dir.identity, &dir.journal, &reader)?;
-        let last_ms = last_event_time_ms(&dir.journal, dir.identity.lane)?;
-        dir.time = LaneClock::new(parts.providers.clock.clone(), last_ms);
-        Ok(dir)
-    }
-}
-
 impl Lane {
     /// Starts a lane from the data directory that the disk provider points to.
     pub fn start(parts: LaneDeps) -> BoxFuture<'static, Result<Lane, LaneError>> {
@@ -141,58 +66,52 @@ impl Lane {
     }
 
     async fn open_and_spawn(mut parts: LaneDeps) -> Result<Lane, LaneError> {
-        let (dir, fault) = Box::pin(catch_up::open_directory(&parts)).await?;
-        parts.providers.clock = dir.time.clone();
-        let participant = cluster::connect(&parts, dir).await?;
-        let core = participant.core.clone();
-        let flush_signal = FlushSignal::new(core.clock.clone());
-        let mirror = JournalMirror::new(&core, flush_signal.clone());
+        let backups = BackupService::open(&parts);
+        let opened = Replica::open(replica_deps(&parts, &backups)).await?;
+        parts.providers.clock = opened.time.clone();
+        let core = new_core(&parts, &opened, backups);
+
+        let flush_signal = core.replica.replica_watch().flush_signal;
         let closing = watch::Sender::new(false);
-        let fault = watch::Sender::new(fault);
+        let fault = core.replica.watch_fault();
         let outages = OutageLog::new(&core);
         let register_parts = RegisterDeps {
             outages: outages.clone(),
-            raft: core.consensus.watch_status(),
+            raft: core.replica.watch_status(),
             core: core.clone(),
             pin_check: parts.pin_check.clone(),
             hash_key: blake3::hash(&parts.providers.random.next_id()).into(),
             closing: closing.subscribe(),
             flush_signal: flush_signal.clone(),
-            fault: fault.subscribe(),
-            replicas: mirror.replica_watch(),
+            fault: fault.clone(),
+            replicas: core.replica.replica_watch(),
             sources: sources(&core, &parts),
         };
         let started = register::start(register_parts, &parts.release, parts.supports).await?;
         let register = started.handle.clone();
         let mut tasks = Tasks::default();
-        catch_up::report(&core, &register).await;
         let approvals = start_register_tasks(&core, &register, &mut tasks);
-        let peripherals = peripherals::start(&core, &parts, &register, &mirror, &mut tasks);
-        let cluster_deps = ClusterDeps {
-            register: register.clone(),
-            approvals: approvals.clone(),
-            mirror: mirror.clone(),
-            print: peripherals.print.clone(),
-            fault: fault.clone(),
-        };
-        start_cluster(participant, &parts, &started, cluster_deps, &mut tasks);
-        let committed_seq = replication::start(&core, &mirror, &register, &mut tasks);
-        let hq_sync = head_office::start(&core, &parts, &register, fault.subscribe(), &mut tasks);
-        let backfill = Backfill {
-            core: core.clone(),
+        let peripherals = peripherals::start(&core, &parts, &register, &mut tasks);
+        let hq_sync = head_office::start(&core, &parts, &register, fault.clone(), &mut tasks);
+
+        let host = Host {
+            journal: Arc::new(register.clone()),
+            started: started.head.clone(),
+            application: Arc::new(PeerRequests {
+                core: core.clone(),
+                approvals: approvals.clone(),
+                print: peripherals.print.clone(),
+            }),
             hq_sync: hq_sync.clone(),
         };
-        tasks.spawn(backfill.run());
-        tasks.spawn(crate::close::hand_over_at_end_of_day(
-            core.clone(),
-            hq_sync.clone(),
-        ));
+        let committed_seq = opened.start(host, &mut tasks).await;
+
         crate::backups::start(&core, &fault, &mut tasks);
         let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);
-        crate::clock::wait_for_witnesses(&core).await;
+        core.replica.wait_for_witnesses().await;
         let idle_lock = IdleLock::start(register.clone(), started.last_event_ms, &mut tasks).await;
-        let reports = (hq_sync.clone(), warnings, fault.subscribe());
-        let view = start_view(&core, started, &mirror, &approvals, &peripherals, reports);
+        let reports = (hq_sync.clone(), warnings, fault.clone());
+        let view = start_view(&core, started, &approvals, &peripherals, reports);
         tasks.spawn((outages.clone()).run(core.clone(), register.clone(), view.clone()));
         let shared = Arc::new(Shared {
             core,
@@ -210,7 +129,6 @@ impl Lane {
             view,
             guesses: Default::default(),
             outages,
-            mirror,
             flush_signal,
             committed_seq,
             hq_sync,
@@ -228,7 +146,52 @@ impl Lane {
     }
 }
 
-/// Starts the tasks that submit inputs to the register, and those that repair its files.
+fn replica_deps(parts: &LaneDeps, backups: &Arc<BackupService>) -> ReplicaDeps {
+    ReplicaDeps {
+        providers: parts.providers.clone(),
+        discovery: parts.discovery.clone(),
+        hq: parts.hq.clone(),
+        key: parts.key.clone(),
+        log_limits: parts.log_limits,
+        timeouts: parts.timeouts.clone(),
+        supports: parts.supports,
+        backups: Arc::new(BackedUpSegments {
+            backups: backups.clone(),
+            clock: parts.providers.clock.clone(),
+            disk: parts.providers.disk.clone(),
+        }),
+    }
+}
+
+fn new_core(parts: &LaneDeps, opened: &OpenedReplica, backups: Arc<BackupService>) -> Core {
+    let disk = &parts.providers.disk;
+    Core {
+        replica: opened.replica.clone(),
+        identity: opened.identity.clone(),
+        time: opened.time.clone(),
+        journal: opened.journal.clone(),
+        state: opened.state.clone(),
+        tentative: opened.tentative.clone(),
+        hybrid_clock: opened.hybrid_clock.clone(),
+        rpc: opened.rpc.clone(),
+        hq: opened.hq.clone(),
+        clock: parts.providers.clock.clone(),
+        network: parts.providers.network.clone(),
+        disk: disk.clone(),
+        key: parts.key.clone(),
+        customers: crate::customers::Directory::new(disk, opened),
+        hq_connector: parts.hq.clone(),
+        timeouts: Arc::new(parts.timeouts.clone()),
+        stock_lookups: crate::stock::StockLookups::default(),
+        hq_reports: watch::Sender::default(),
+        health: Arc::default(),
+        backups,
+        flight: crate::flight::FlightRecorder::open(parts),
+        office_access: Arc::default(),
+    }
+}
+
+/// Starts the tasks that submit inputs to the register.
 fn start_register_tasks(
     core: &Core,
     register: &register::RegisterHandle,
@@ -239,40 +202,14 @@ fn start_register_tasks(
     let reservations = &register.sources.reservations;
     tasks.spawn(reservations.clone().run(register.clone()));
     tasks.spawn(reservations.clone().void_duplicates(register.clone()));
-    tasks.spawn(crate::clock::report(core.clone(), register.clone()));
     tasks.spawn(crate::edits::start_scheduled(register.clone()));
     crate::customers::start(core, register, tasks);
-    crate::repair::start(core, tasks);
     approvals
-}
-
-/// Starts talking to peers as soon as this process's startup is journaled. Peers tell processes apart by that
-/// entry, so a lane that starts with a full disk stays out of the mesh until it has space.
-fn start_cluster(
-    participant: Participant,
-    parts: &LaneDeps,
-    register: &register::StartedRegister,
-    deps: ClusterDeps,
-    tasks: &mut Tasks,
-) {
-    let mut started = register.head.clone();
-    let head = *started.borrow();
-    if let Some(head) = head {
-        return cluster::start(participant, parts, head, deps, tasks);
-    }
-    let parts = parts.clone();
-    let mut later = tasks.clone();
-    tasks.spawn(async move {
-        let head = started.wait_for(Option::is_some).await.map(|head| *head);
-        if let Ok(Some(head)) = head {
-            cluster::start(participant, &parts, head, deps, &mut later);
-        }
-    });
 }
 
 /// Status channels for the head office upload, the warnings and the membership fault.
 type StatusChannels = (
-    watch::Receiver<Option<head_office::HqSync>>,
+    watch::Receiver<Option<HqSync>>,
     watch::Receiver<Vec<String>>,
     watch::Receiver<Option<MembershipFault>>,
 );
@@ -281,22 +218,21 @@ type StatusChannels = (
 fn start_view(
     core: &Core,
     started_register: register::StartedRegister,
-    mirror: &JournalMirror,
     approvals: &Approvals,
     peripherals: &Peripherals,
     (hq_sync, warnings, fault): StatusChannels,
 ) -> watch::Receiver<Arc<LaneView>> {
     status::start(StatusDeps {
         identity: core.identity.clone(),
-        router: core.router.clone(),
-        custody: core.custody.status.subscribe(),
+        replica: core.replica.clone(),
+        custody: core.replica.watch_custody(),
         tentative: core.tentative.clone(),
         changes: core.tentative.watch_changes(),
         network: core.network.clone(),
         clock: core.clock.clone(),
         register: started_register.handle.state,
-        raft: core.consensus.watch_status(),
-        mirror_progress: mirror.progress(),
+        raft: core.replica.watch_status(),
+        mirror_progress: core.replica.replica_watch().progress,
         due: started_register.handle.flush_signal.watch_due(),
         hq: HqStatusBuilder::new(hq_sync, core.journal.clone()),
         receipts: started_register.receipts,
@@ -307,49 +243,6 @@ fn start_view(
         approvals: approvals.open_requests(),
         fault,
     })
-}
-
-/// Refuses to start if the journal lacks entries that the store already has. The lane would otherwise reuse
-/// their sequence numbers.
-fn refuse_lost_journal(
-    identity: &Identity,
-    journal: &Journal,
-
-    state: &StateReader,
-) -> Result<(), LaneError> {
-    let applied = state.read(|tables| StoreView::new(tables).lane(identity.lane))??;
-    let applied_next = applied.as_ref().map_or(1, |record| record.head.next_seq);
-    let held_next = journal.head(identity.lane).next_seq;
-    if held_next < applied_next {
-        let reason = format!(
-            "its journal ends at entry {}, but the store has its entries up to {}",
-            held_next - 1,
-            applied_next - 1
-        );
-        return Err(LaneError::Damaged { reason });
-    }
-    if let Some(applied) = applied
-        && fork_rescue::has_foreign_entries(journal, identity.lane, applied.head)?
-    {
-        let reason = format!(
-            "the store's entry {} for this lane differs from its journal: another machine \
-             worked with a copy of this disk",
-            applied.head.next_seq - 1
-        );
-        return Err(LaneError::Damaged { reason });
-    }
-    Ok(())
-}
-
-/// Refuses to start if this release is older than the store's cluster version. An older release cannot read
-/// newer entries, so its totals would differ from the other lanes'.
-fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneError> {
-    let store = state.read(|tables| StoreView::new(tables).cluster_version())??;
-    if supports < store {
-        Err(LaneError::Outdated { supports, store })
-    } else {
-        Ok(())
-    }
 }
 
 fn sources(core: &Core, parts: &LaneDeps) -> Arc<NeedSources> {

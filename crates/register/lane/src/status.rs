@@ -10,16 +10,14 @@ use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::LocalTime;
 use providers::{PeerId, SharedClock, SharedNetwork};
+use replica::{
+    MembershipFault, PendingChanges, StoreTime, TentativeReader, has_majority_of_copies,
+};
 use tokio::sync::{mpsc, watch};
 
 use crate::Identity;
-use crate::cluster::heartbeat::MembershipFault;
 use crate::head_office::status::HqStatusBuilder;
 use crate::register::{ReceiptMark, RegisterState};
-use crate::replication::journal_mirror::has_majority_of_copies;
-use crate::store_time::StoreTime;
-use crate::tentative::TentativeReader;
-use crate::tentative::pending_changes::PendingChanges;
 
 /// How often to poll for connection changes. The view is rebuilt only when something has changed, so an idle
 /// lane uses almost no CPU time.
@@ -31,8 +29,8 @@ const MINUTE_MS: u64 = 60_000;
 
 pub struct StatusDeps {
     pub identity: Arc<Identity>,
-    pub router: Arc<crate::cluster::relay::Router>,
-    pub custody: watch::Receiver<crate::cluster::custody::CustodyStatus>,
+    pub replica: replica::Replica,
+    pub custody: watch::Receiver<replica::CustodyStatus>,
     pub tentative: TentativeReader,
     pub changes: watch::Receiver<Arc<PendingChanges>>,
     pub network: SharedNetwork,
@@ -393,7 +391,7 @@ impl ViewBuilder {
         let lanes = self.applied.iter().flat_map(|applied| &applied.lanes);
         let peers = lanes.map(|lane| PeerId(lane.peer.clone()));
         let mut reachable = self.parts.network.connected_peers();
-        reachable.extend(peers.filter(|peer| self.parts.router.is_relayed(peer)));
+        reachable.extend(peers.filter(|peer| self.parts.replica.is_relayed(peer)));
         reachable
     }
 
@@ -531,7 +529,7 @@ fn is_connected(raft: &RaftStatus, applied: &AppliedState) -> bool {
 
 /// Says which registers the store is missing, and what that means for the cashier.
 fn absence_warnings(
-    custody: &crate::cluster::custody::CustodyStatus,
+    custody: &replica::CustodyStatus,
     applied: &AppliedState,
     lanes: &[PeerStatus],
     mode: &Mode,

@@ -6,12 +6,13 @@ use std::time::Duration;
 use catalog::Reference;
 use ledger::StoreView;
 use providers::Discovery;
+use replica::Tasks;
 use tokio::sync::watch;
 
 use crate::Core;
 use crate::peripherals::Peripherals;
 use crate::peripherals::mail::MailQueue;
-use crate::start::{LaneDeps, Tasks};
+use crate::start::LaneDeps;
 
 struct WarningSources {
     discovery: Arc<dyn Discovery>,
@@ -21,18 +22,21 @@ struct WarningSources {
 
 impl WarningSources {
     fn damage(&self) -> Option<String> {
-        let reason = self.core.unrepaired_damage()?.to_string();
+        let reason = self.core.replica.unrepaired_damage()?.to_string();
         Some(i18n::register::DiskProblem { reason }.localize(self.core.locale()))
     }
 
     fn repairs(&self) -> Option<String> {
-        let reason = self.core.repairs.recent(self.core.clock.wall_ms())?;
+        let reason = self
+            .core
+            .replica
+            .recent_repairs(self.core.clock.wall_ms())?;
         Some(i18n::register::DiskRepaired { reason }.localize(self.core.locale()))
     }
 
     /// Returns a warning if this lane has stopped applying the store's log.
     fn stuck(&self) -> Option<String> {
-        let reason = self.core.consensus.fatal_error()?;
+        let reason = self.core.replica.fatal_error()?;
         Some(i18n::register::Stuck { reason }.localize(self.core.locale()))
     }
 
@@ -51,7 +55,7 @@ impl WarningSources {
             return false;
         }
 
-        let lanes = core.lanes().unwrap_or_default();
+        let lanes = core.replica.lanes().unwrap_or_default();
         lanes
             .iter()
             .any(|lane| lane.is_member() && lane.lane != core.identity.lane)
@@ -74,11 +78,7 @@ impl WarningSources {
     /// member that it knows has listed them.
     fn unknown_peers(&self) -> Option<String> {
         let core = &self.core;
-        let is_stranded = !core.address_book.unknown_peers().is_empty()
-            && (core.consensus.lineage().is_provisional()
-                || !core.custody.status.borrow().waiting_for.is_empty())
-            && !(core.address_book.members().iter()).any(|peer| core.custody.has_answered(peer));
-        is_stranded.then(|| {
+        core.replica.is_among_strangers().then(|| {
             let rejoin = i18n::membership::REJOIN.localize(core.locale());
             i18n::membership::UnknownPeers { rejoin }.localize(core.locale())
         })

@@ -17,18 +17,12 @@ use ledger::{
     Entry, Head, LaneId, LaneSigner, Rows, Seq, StoreEnrollment, StoreView, Table, Tables,
 };
 use providers::SharedDisk;
+use replica::{SECRET_FILES, StoreTime};
 use storage::{CustomerDb, Segment, SegmentId, StorageError};
 
 use super::BackupMedia;
-use crate::store_time::StoreTime;
 use crate::{Core, Identity};
 
-/// The store's secrets. A lane's own keys are left out, because a restored store gets a new lane.
-pub const SECRET_FILES: [&str; 3] = [
-    super::records::KEYS_FILE,
-    "office-certificates",
-    "mail-login.json",
-];
 /// The number of records that are read at once. It is small, because the register shares the connections.
 pub(super) const PAGE_RECORDS: usize = 128;
 pub(super) const PAGE_BYTES: usize = 256 * 1024;
@@ -67,7 +61,7 @@ impl Source for Core {
     fn fetch(&self, id: SegmentId) -> BoxFuture<'static, Option<Segment>> {
         // A worker must not wait on a socket.
         let core = self.clone();
-        let task = providers::spawn(async move { core.obtain_segment(id).await.ok() });
+        let task = providers::spawn(async move { core.replica.obtain_segment(id).await.ok() });
         Box::pin(async move { task.await.ok()? })
     }
 }

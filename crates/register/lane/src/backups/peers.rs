@@ -1,18 +1,21 @@
 //! Shares the backup records between lanes, and reads segments from any lane's backups.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 use backup::Vault;
-use ledger::LaneId;
-use providers::{PeerId, StreamClass, timeout};
+use ledger::{LaneId, LaneRecord, StoreEnrollment};
+use providers::{PeerId, SharedClock, SharedDisk, StreamClass, timeout};
+use replica::{RpcClient, SegmentBackups};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use storage::SegmentId;
 use wire::{LaneRequest, LaneResponse, WireError};
 
-use super::{BackupRecords, on_worker, update};
+use super::{BackupRecords, BackupService, on_worker, update};
 use crate::Core;
 
 const EXCHANGE_INTERVAL: Duration = Duration::from_secs(2);
@@ -39,18 +42,26 @@ pub(crate) async fn answer(
             let saved = update(core, |records| records.merge(own, from, theirs)).await;
             wire::encode(&saved.ok().map(|()| (own, core.backups.records())))
         }
-        Call::Segment(address) => wire::encode(&read_own(core, address).await.map(ByteBuf::from)),
+        Call::Segment(address) => {
+            let segments = BackedUpSegments {
+                backups: core.backups.clone(),
+                clock: core.clock.clone(),
+                disk: core.disk.clone(),
+            };
+            let bytes = segments.read_own(address, core.hq.enrollment()).await;
+            wire::encode(&bytes.map(ByteBuf::from))
+        }
     };
     Ok(LaneResponse::Backups(reply?.into()))
 }
 
-async fn ask<T: DeserializeOwned>(core: &Core, peer: &PeerId, call: Call) -> Option<T> {
+async fn ask<T: DeserializeOwned>(rpc: &RpcClient, peer: &PeerId, call: Call) -> Option<T> {
     let (class, limit) = match call {
         Call::Exchange(_) => (StreamClass::Replication, EXCHANGE_TIMEOUT),
         Call::Segment(_) => (StreamClass::Snapshot, SEGMENT_TIMEOUT),
     };
     let request = LaneRequest::Backups(wire::encode(&call).ok()?.into());
-    match core.rpc.call(peer, class, request, limit).await.ok()? {
+    match rpc.call(peer, class, request, limit).await.ok()? {
         LaneResponse::Backups(reply) => wire::decode(&reply).ok()?,
         _ => None,
     }
@@ -61,10 +72,10 @@ pub(super) async fn exchange(core: Core) {
     let mut changes = core.backups.records.subscribe();
     let mut informed = BTreeSet::new();
     loop {
-        let peers = &core.network.connected_peers() & &core.address_book.members();
+        let peers = &core.network.connected_peers() & &core.replica.members();
         for peer in &peers - &informed {
             if let Some((from, theirs)) =
-                ask(&core, &peer, Call::Exchange(core.backups.records())).await
+                ask(&core.rpc, &peer, Call::Exchange(core.backups.records())).await
                 && update(&core, |records| {
                     records.merge(core.identity.lane, from, theirs)
                 })
@@ -83,44 +94,57 @@ pub(super) async fn exchange(core: Core) {
     }
 }
 
-/// Reads a segment from this lane's destinations.
-async fn read_own(core: &Core, address: [u8; 32]) -> Option<Vec<u8>> {
-    let records = core.backups.records();
-    let hq = core.hq.enrollment();
-    if records.targets().is_empty() {
-        return None;
-    }
-
-    let media = core.backups.media.clone()?;
-    let work = async move {
-        Ok(records.keys().find_map(|key| {
-            records.targets().iter().find_map(|target| {
-                let blobs = media.open(&target.destination, key, hq.as_ref()).ok()?;
-                Vault::new(blobs, key).segment(&address).ok()?
-            })
-        }))
-    };
-    timeout(
-        core.clock.as_ref(),
-        SEGMENT_TIMEOUT,
-        on_worker(&core.disk, work),
-    )
-    .await?
-    .ok()?
+pub struct BackedUpSegments {
+    pub backups: Arc<BackupService>,
+    pub clock: SharedClock,
+    pub disk: SharedDisk,
 }
 
-impl Core {
-    /// Reads a segment from the backups of this lane or of a reachable peer. The caller must verify it.
-    pub(crate) async fn segment_from_backup(&self, id: SegmentId) -> Option<Vec<u8>> {
+impl BackedUpSegments {
+    /// Reads a segment from this lane's destinations.
+    async fn read_own(&self, address: [u8; 32], hq: Option<StoreEnrollment>) -> Option<Vec<u8>> {
+        let records = self.backups.records();
+        if records.targets().is_empty() {
+            return None;
+        }
+
+        let media = self.backups.media.clone()?;
+        let work = async move {
+            Ok(records.keys().find_map(|key| {
+                records.targets().iter().find_map(|target| {
+                    let blobs = media.open(&target.destination, key, hq.as_ref()).ok()?;
+                    Vault::new(blobs, key).segment(&address).ok()?
+                })
+            }))
+        };
+        timeout(
+            self.clock.as_ref(),
+            SEGMENT_TIMEOUT,
+            on_worker(&self.disk, work),
+        )
+        .await?
+        .ok()?
+    }
+}
+
+#[async_trait]
+impl SegmentBackups for BackedUpSegments {
+    async fn read(
+        &self,
+        id: SegmentId,
+        hq: Option<StoreEnrollment>,
+        rpc: &RpcClient,
+        peers: Vec<LaneRecord>,
+    ) -> Option<Vec<u8>> {
         let address = backup::segment_address(id.first_seq, id.end);
-        if let Some(bytes) = read_own(self, address).await {
+        if let Some(bytes) = self.read_own(address, hq).await {
             return Some(bytes);
         }
+
         let holders = self.backups.records().peers_with_backups();
-        for lane in self.lanes().ok()? {
+        for lane in peers {
             if holders.contains(&lane.lane)
-                && self.can_reach(&lane)
-                && let Some(bytes) = ask(self, &PeerId(lane.peer), Call::Segment(address)).await
+                && let Some(bytes) = ask(rpc, &PeerId(lane.peer), Call::Segment(address)).await
             {
                 return Some(ByteBuf::into_vec(bytes));
             }

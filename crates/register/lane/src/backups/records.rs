@@ -7,10 +7,10 @@ use backup::{BackupError, RecoveryKey, WrittenBackup};
 use catalog::{Locale, Reference};
 use ledger::{LaneId, StoreView, TableError};
 use providers::{Random, SharedDisk};
+use replica::StoreTime;
 use serde::{Deserialize, Serialize};
 
 use crate::Identity;
-use crate::store_time::StoreTime;
 
 pub(super) const KEYS_FILE: &str = "backup.key";
 const LOG_FILE: &str = "backups.json";

@@ -10,12 +10,13 @@ use api::BackupDestination;
 use backup::{BackupError, WrittenBackup};
 use ledger::StoreView;
 use providers::timeout;
+use replica::Tasks;
 use tokio::sync::{Mutex, watch};
 
 use super::job::Job;
 use super::records::{Occasion, Trouble};
 use super::{BackupMedia, BackupRecords, on_worker, peers, update};
-use crate::start::{LaneDeps, Tasks};
+use crate::start::LaneDeps;
 use crate::{Core, MembershipFault};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -80,12 +81,12 @@ impl BackupService {
 
 pub(crate) fn start(
     core: &Core,
-    fault: &watch::Sender<Option<MembershipFault>>,
+    fault: &watch::Receiver<Option<MembershipFault>>,
     tasks: &mut Tasks,
 ) {
     if let Some(media) = core.backups.media.clone() {
         let core = core.clone();
-        let fault = fault.subscribe();
+        let fault = fault.clone();
         tasks.spawn(peers::exchange(core.clone()));
         tasks.spawn(
             Scheduler {

@@ -41,7 +41,7 @@ pub async fn run(core: Core) {
     loop {
         let summary = directory.db.summary();
         let now = core.clock.monotonic_time();
-        let peers = &core.network.connected_peers() & &core.address_book.members();
+        let peers = &core.network.connected_peers() & &core.replica.members();
         offered.retain(|peer, (_, at)| peers.contains(peer) && now < *at + REPEAT_INTERVAL);
         for peer in directory.restarted.send_replace(BTreeSet::new()) {
             offered.remove(&peer);
@@ -170,11 +170,11 @@ async fn send_wanted(
 fn compare(core: &Core, peer: &PeerId, lane: LaneId, summary: u64) -> CustomerOfferReply {
     let directory = &core.customers;
     let mut has_restarted = false;
-    if let Some(live) = core.incarnations.live_incarnation(lane) {
+    if let Some(live) = core.replica.live_incarnation(lane) {
         directory.offerers.send_modify(|all| {
-            let before = all.insert(peer.clone(), live.incarnation);
+            let before = all.insert(peer.clone(), live);
             // An earlier process may have died before its first offer.
-            has_restarted = before != Some(live.incarnation);
+            has_restarted = before != Some(live);
         });
     }
     if summary == directory.db.summary() {

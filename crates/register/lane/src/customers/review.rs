@@ -9,11 +9,11 @@ use std::time::Duration;
 use catalog::{CustomerField, EmployeeId, Reference};
 use ledger::{CustomerRecord, Fact, StoreView};
 use model::{CustomerConcern, CustomerEvent, Event, LocalTime};
+use replica::StoreTime;
 use serde::{Deserialize, Serialize};
 
 use super::HistoryPosition;
 use crate::register::RegisterHandle;
-use crate::store_time::StoreTime;
 use crate::{Core, LaneError};
 
 /// A change is reviewed one to two intervals after it arrives, when its own journal entry has arrived too.
@@ -35,7 +35,7 @@ struct Position {
 }
 
 pub async fn run(core: Core, register: RegisterHandle) {
-    let raft = core.consensus.watch_status();
+    let raft = core.replica.watch_status();
     let mut position: Position = core.customers.load_position(POSITION_NOTE);
     let mut settled = 0;
     loop {

@@ -13,12 +13,12 @@ use catalog::Reference as _;
 use ledger::{Outcome, Proposal, StoreView, TableError};
 use model::{BusinessDay, LimitedResource};
 use providers::timeout;
+use replica::StoreTime;
 use tokio::sync::watch;
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::Core;
 use crate::register::reservations::ReservationClient;
-use crate::store_time::StoreTime;
 
 /// How long to wait for head office when the command can proceed without a response.
 const OPTIONAL_FETCH_TIMEOUT: Duration = Duration::from_millis(30);
@@ -202,7 +202,7 @@ impl ChainReservations {
 
     /// Sends borrowed receipts back to the stores that issued them, while this lane is syncing.
     pub async fn run_send_back(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
-        let mut applied = self.core.consensus.watch_applied_index();
+        let mut applied = self.core.replica.watch_applied_index();
         let clock = &self.core.clock;
         // The time of the next attempt, by balance and by whether this store holds it.
         let mut due: BTreeMap<(String, bool), Duration> = BTreeMap::new();
@@ -259,7 +259,7 @@ impl ChainReservations {
     /// Transfers balances to and from head office while this lane is syncing and has a quorum. If a transfer
     /// fails, head office requests it again.
     pub async fn run_exchange(self: Arc<Self>, mut is_syncing: watch::Receiver<bool>) {
-        let raft = self.core.consensus.watch_status();
+        let raft = self.core.replica.watch_status();
         let clock = &self.core.clock;
         let mut done = (Vec::new(), Vec::new());
         while is_syncing.wait_for(|is_syncing| *is_syncing).await.is_ok() {
@@ -286,7 +286,7 @@ impl ChainReservations {
                         outgoing,
                     };
                     if let Ok(Outcome::Transferred(sent)) =
-                        self.core.proposer.propose(&transfer, RETRY_DELAY).await
+                        self.core.replica.propose(&transfer, RETRY_DELAY).await
                     {
                         done = (sent, incoming);
                         continue;

@@ -1,26 +1,23 @@
 //! Enrolls the store with head office, follows changes of head office's address, and reports the store's lanes
 //! so that head office knows whose keys to accept.
-//!
-//! A lane uses the greatest enrollment that it has seen in its committed state or in its identity file. It
-//! copies each new one to that file, so that it can still upload its sales if it loses its state.
 
 use core::net::IpAddr;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::LaneProblem;
-use async_trait::async_trait;
 use catalog::Reference;
 use i18n::enroll;
 use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment, StoreView};
 use providers::timeout;
-use sync::{HqLink, HqLinkError};
+use replica::EnrollAttempt;
+use sync::HqLink;
 use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile, LaneContact};
 
 use crate::head_office::upload::lane_records;
 use crate::replies::unavailable;
-use crate::{Core, Identity, Lane, ProposeFailure};
+use crate::{Core, Lane, ProposeFailure};
 
 /// The minimum interval between two reads of the committed state.
 pub(super) const THROTTLE_INTERVAL: Duration = Duration::from_millis(250);
@@ -29,117 +26,6 @@ const REPORT_TIMEOUT: Duration = Duration::from_secs(10);
 const RETRY_DELAY: Duration = Duration::from_secs(2);
 /// How often an unchanged report is repeated, in case head office was restored from a backup.
 const REPEAT_INTERVAL: Duration = Duration::from_secs(30);
-
-/// Creates links to head office that sign with this lane's key.
-#[async_trait]
-pub trait HqConnector: Send + Sync + 'static {
-    /// Returns a link to the head office at `address`, without contacting it.
-    fn connect(&self, address: &str) -> Result<Arc<dyn HqLink>, HqLinkError>;
-
-    /// Redeems an enrollment code or confirms a new address, and returns the address to replicate. It is safe
-    /// to repeat this after an error.
-    async fn enroll(&self, attempt: EnrollAttempt<'_>) -> Result<String, EnrollError>;
-}
-
-pub struct EnrollAttempt<'a> {
-    /// An enrollment code, or the new URL of the head office that the store is enrolled with.
-    pub code: &'a str,
-    /// The address that the store uses now.
-    pub current: Option<&'a str>,
-    pub profile: HqStoreProfile,
-    /// Whether some lanes run on other machines, and therefore could not reach a loopback address.
-    pub has_remote_lanes: bool,
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum EnrollError {
-    #[error("{0}")]
-    Invalid(String),
-    #[error("head office's address is on loopback, so lanes on other machines cannot reach it")]
-    Loopback,
-    #[error(transparent)]
-    Link(#[from] HqLinkError),
-}
-
-impl EnrollError {
-    fn localize(&self, locale: catalog::Locale) -> String {
-        match self {
-            EnrollError::Invalid(reason) => enroll::Invalid { reason }.localize(locale),
-            EnrollError::Loopback => enroll::LOOPBACK.localize(locale).to_owned(),
-            EnrollError::Link(HqLinkError::Unreachable(reason)) => {
-                enroll::Unreachable { reason }.localize(locale)
-            }
-            EnrollError::Link(HqLinkError::Refused(reason)) => {
-                enroll::Refused { reason }.localize(locale)
-            }
-        }
-    }
-}
-
-/// An enrollment, and the link to its address.
-#[derive(Clone)]
-pub struct HqTarget {
-    pub enrollment: StoreEnrollment,
-    pub link: Arc<dyn HqLink>,
-}
-
-/// Holds the link to head office, which appears when the store enrolls and changes with its address.
-#[derive(Default)]
-pub struct HqSlot(Mutex<Option<HqTarget>>);
-
-impl HqSlot {
-    fn lock(&self) -> MutexGuard<'_, Option<HqTarget>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    pub fn target(&self) -> Option<HqTarget> {
-        self.lock().clone()
-    }
-
-    /// Returns `None` if the store is not enrolled.
-    pub fn link(&self) -> Option<Arc<dyn HqLink>> {
-        self.lock().as_ref().map(|target| target.link.clone())
-    }
-
-    pub fn enrollment(&self) -> Option<StoreEnrollment> {
-        self.target().map(|target| target.enrollment)
-    }
-}
-
-impl Core {
-    /// Switches to the latest enrollment that this lane knows of, and returns it.
-    pub(crate) fn refresh_head_office(&self) -> Option<HqTarget> {
-        let committed = self
-            .state
-            .read(|tables| StoreView::new(tables).enrollment());
-        let committed = committed.ok().and_then(Result::ok).flatten();
-        let latest = committed.max(self.identity.hq.clone())?;
-        let mut slot = self.hq.lock();
-        if slot.as_ref().is_none_or(|known| known.enrollment < latest) {
-            match self.hq_connector.connect(&latest.address) {
-                Ok(link) => {
-                    let enrollment = latest;
-                    *slot = Some(HqTarget { enrollment, link });
-                }
-                Err(error) => tracing::error!(%error, "cannot use head office's address"),
-            }
-        }
-        slot.clone()
-    }
-
-    /// Copies an enrollment to the identity file.
-    pub(super) fn remember_enrollment(&self, enrollment: &StoreEnrollment) {
-        let identity = Identity {
-            hq: Some(enrollment.clone()),
-            ..Identity::clone(&self.identity)
-        };
-        if identity != *self.identity
-            && let Err(error) = identity.write(&self.disk)
-        {
-            tracing::warn!(%error, "failed to save head office's address");
-        }
-    }
-}
 
 fn lane_keys(lanes: Vec<LaneRecord>) -> HqLaneKeys {
     let mut keys = HqLaneKeys::default();
@@ -187,7 +73,7 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>) {
 
 /// Waits until the committed lanes differ from `known`. Returns `None` once consensus has stopped.
 async fn wait_for_other_lanes(core: &Core, known: &HqLaneKeys) -> Option<HqLaneKeys> {
-    let mut applied = core.consensus.watch_applied_index();
+    let mut applied = core.replica.watch_applied_index();
     loop {
         applied.mark_unchanged();
         let keys = lane_keys(lane_records(core));
@@ -219,10 +105,13 @@ impl Lane {
         self.refuse_program(author)?;
         let core = &self.shared.core;
         // Do not spend the code if its result cannot be committed.
-        if !core.custody.status.borrow().waiting_for.is_empty() {
+        if !core.replica.watch_custody().borrow().waiting_for.is_empty() {
             return Err(unavailable(ProposeFailure::NoQuorum));
         }
-        let current = core.refresh_head_office().map(|target| target.enrollment);
+        let current = core
+            .replica
+            .refresh_head_office()
+            .map(|target| target.enrollment);
         let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
         let settings = settings.map_err(unavailable)?;
         let attempt = EnrollAttempt {
@@ -232,9 +121,9 @@ impl Lane {
                 store: core.identity.store,
                 currency: settings.currency.to_string(),
                 time_zone: settings.time_zone.clone(),
-                lanes: lane_keys(core.lanes().map_err(unavailable)?),
+                lanes: lane_keys(core.replica.lanes().map_err(unavailable)?),
             },
-            has_remote_lanes: has_remote_lanes(&core.address_book.contacts()),
+            has_remote_lanes: has_remote_lanes(&core.replica.contacts()),
         };
         let address = core.hq_connector.enroll(attempt).await;
         let address =

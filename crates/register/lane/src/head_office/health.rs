@@ -9,10 +9,10 @@ use std::time::Duration;
 use api::{LaneView, Mode};
 use catalog::Reference;
 use ledger::{LaneId, StoreView};
+use replica::MembershipFault;
 use tokio::sync::watch;
 use wire::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 
-use crate::cluster::heartbeat::MembershipFault;
 use crate::{Core, Shared};
 
 /// How long a peer's vitals stay valid. Peers are asked at least every five seconds.
@@ -48,7 +48,7 @@ pub fn connect(shared: &Shared, release: String) {
     shared.core.health.sources.get_or_init(|| VitalsSources {
         release,
         view: shared.view.clone(),
-        membership_fault: shared.fault.subscribe(),
+        membership_fault: shared.fault.clone(),
     });
 }
 
@@ -59,8 +59,8 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
     let is_stopped = matches!(view.status.mode, Mode::Stopped { .. });
     // A member stops selling only if it cannot write to its journal.
     let is_disk_failing = (is_stopped && sources.membership_fault.borrow().is_none())
-        || core.repairs.recent(core.clock.wall_ms()).is_some()
-        || core.unrepaired_damage().is_some();
+        || core.replica.recent_repairs(core.clock.wall_ms()).is_some()
+        || core.replica.unrepaired_damage().is_some();
     let printer = view.status.printer.as_ref();
     let faults = [
         (LaneFault::Stopped, is_stopped),

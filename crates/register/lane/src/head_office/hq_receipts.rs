@@ -53,7 +53,7 @@ struct CacheState {
 /// A cache of head office's most recent responses.
 pub struct HqReceiptCache {
     store: StoreId,
-    hq: Arc<super::enrollment::HqSlot>,
+    hq: Arc<replica::HqSlot>,
     clock: SharedClock,
     state: Mutex<CacheState>,
 }
@@ -61,7 +61,7 @@ pub struct HqReceiptCache {
 impl HqReceiptCache {
     pub fn new(
         store: StoreId,
-        hq: Arc<super::enrollment::HqSlot>,
+        hq: Arc<replica::HqSlot>,
         clock: SharedClock,
     ) -> Arc<HqReceiptCache> {
         Arc::new(HqReceiptCache {
@@ -216,13 +216,28 @@ impl Lane {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::manual_clock::ManualClock;
+
+    struct StoppedClock;
+
+    impl providers::Clock for StoppedClock {
+        fn wall_ms(&self) -> u64 {
+            0
+        }
+
+        fn monotonic_time(&self) -> Duration {
+            Duration::ZERO
+        }
+
+        fn sleep(&self, _: Duration) -> futures::future::BoxFuture<'static, ()> {
+            Box::pin(std::future::pending())
+        }
+    }
 
     /// A store whose receipt codes end in `K7QF`.
     const STORE: StoreId = StoreId([0x99, 0xee, 0xf0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0]);
 
     fn cache() -> Arc<HqReceiptCache> {
-        HqReceiptCache::new(STORE, Arc::default(), ManualClock::at(0))
+        HqReceiptCache::new(STORE, Arc::default(), Arc::new(StoppedClock))
     }
 
     #[test]

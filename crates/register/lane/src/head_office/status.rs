@@ -6,11 +6,11 @@ use api::HqStatus;
 use i18n::{Language, hq};
 use ledger::{LaneId, LaneRecord, Seq};
 use model::LocalTime;
+use replica::HqSync;
 use storage::Journal;
 use sync::{HqLinkError, SyncProblem, UploadStatus};
 use tokio::sync::watch;
 
-use crate::head_office::HqSync;
 use crate::register::ReceiptMark;
 
 /// Combines the uploader's status with the entries that are too new for it, so that a sale shows as missing

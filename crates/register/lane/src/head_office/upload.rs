@@ -4,64 +4,20 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use ledger::{Entry, Head, LaneId, LaneRecord, Seq, StoreView};
-use providers::{StreamClass, timeout};
-use sync::{CommittedStateError, SyncRole, UploadSource, UploadStatus, UploaderHandle};
+use providers::StreamClass;
+use replica::MembershipFault;
+use sync::{CommittedStateError, SyncRole, UploadSource};
 use tokio::sync::watch;
 use wire::{
     Heads, HqHeartbeat, HqJournals, HqLane, HqRoster, HqSyncReport, LaneRequest, LaneResponse,
 };
 
 use crate::Core;
-use crate::cluster::heartbeat::MembershipFault;
 use crate::head_office::health;
-use crate::replication::backfill;
 
 /// The file that holds head office's last known heads. It affects only the status, and can be deleted.
 const HEADS_FILE: &str = "hq-heads";
 const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
-
-/// A handle to this lane's synchronization with head office.
-#[derive(Clone)]
-pub struct HqSync {
-    pub(super) core: Core,
-    pub(super) uploader: UploaderHandle,
-    pub(super) enrollment: ledger::StoreEnrollment,
-}
-
-impl HqSync {
-    pub fn status(&self) -> watch::Receiver<UploadStatus> {
-        self.uploader.status.clone()
-    }
-
-    /// Makes this lane upload now, whatever its role. Returns `true` once head office holds everything that
-    /// this lane holds or has applied. Returns `false` if `limit` passes, head office is unreachable, or a
-    /// journal is forked or stuck.
-    ///
-    /// This does not need Raft, but it must be called before the lane's tasks are aborted.
-    pub async fn flush(&self, limit: Duration) -> bool {
-        let core = &self.core;
-        let flushed = async {
-            // Upload what this lane holds even if it cannot copy the rest, for example on a full disk.
-            let is_copied = backfill::copy_applied(core).await;
-            let lanes = lane_records(core);
-            if !self.uploader.flush().await || lanes.is_empty() {
-                return false;
-            }
-            let has_all = || {
-                let status = self.uploader.status.borrow();
-                let mut lanes = lanes.iter();
-                lanes.all(|lane| status.missing_entries(lane.lane, lane.head.next_seq) == 0)
-            };
-            // More entries may have been applied while the others were being copied.
-            is_copied.is_ok()
-                && (has_all()
-                    || (backfill::copy_applied(core).await.is_ok()
-                        && self.uploader.flush().await
-                        && has_all()))
-        };
-        timeout(core.clock.as_ref(), limit, Box::pin(flushed)).await == Some(true)
-    }
-}
 
 /// Returns the lanes in the committed state, or none if it cannot be read.
 pub fn lane_records(core: &Core) -> Vec<LaneRecord> {
@@ -107,7 +63,7 @@ impl UploadSource for LocalJournals {
     }
 
     fn sign(&self, entries: &mut [Entry]) {
-        self.core.sign_own_entries(entries);
+        self.core.replica.sign_own_entries(entries);
     }
 
     fn committed_head(&self, lane: LaneId) -> Option<(ledger::Epoch, Head)> {
@@ -136,7 +92,7 @@ impl UploadSource for LocalJournals {
     }
 
     fn role(&self) -> SyncRole {
-        let raft = self.core.consensus.watch_status();
+        let raft = self.core.replica.watch_status();
         let raft = raft.borrow();
         if self
             .fault
@@ -166,7 +122,7 @@ pub async fn send_reports(core: Core, mut reports: watch::Receiver<HqSyncReport>
     while reports.changed().await.is_ok() {
         let report = Box::new(reports.borrow_and_update().clone());
         let connected = core.network.connected_peers();
-        let members = core.address_book.members();
+        let members = core.replica.members();
         let requests = connected.intersection(&members).map(|peer| {
             let request = LaneRequest::HqSync(report.clone());
             core.rpc

@@ -6,10 +6,10 @@ use std::collections::BTreeMap;
 use catalog::{Customer, CustomerField, CustomerId, Permission, Reference, Role};
 use ledger::{AuditAction, Fact, StoreView};
 use model::{CustomerEvent, Event, LocalTime, Reason, Refusal};
+use replica::StoreTime;
 use serde::{Deserialize, Serialize};
 
 use super::{OfficeCaller, OfficeFault, OfficeReply, reply};
-use crate::store_time::StoreTime;
 use crate::{Lane, LookupError};
 
 /// The reason that is journaled for a merge or an erasure. Free text could hold personal details.

@@ -25,10 +25,9 @@ use model::{
     OfflineCardPayment, PendingCardRequest, Refusal, Register,
 };
 use providers::SharedClock;
+use replica::{ReplicaWatch, TentativeReader};
 
 use crate::register::RegisterHandle;
-use crate::replication::journal_mirror::ReplicaWatch;
-use crate::tentative::TentativeReader;
 use crate::{Core, await_optional};
 use display::CustomerDisplay;
 use offline_payments::OfflinePaymentQueue;

@@ -19,6 +19,7 @@ use i18n::{printer, unsent};
 use ledger::{Fact, LaneId, Seq, StoreView};
 use model::{Event, MaskCodes, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
 use providers::SharedClock;
+use replica::ReplicaWatch;
 use sale::StoreQueries as _;
 use storage::Journal;
 use tokio::sync::broadcast::error::RecvError;
@@ -27,12 +28,11 @@ use wire::ForwardedPrintJob;
 
 use crate::peripherals::reprint_log::ReprintLog;
 use crate::register::{LaneEvent, RegisterHandle, RegisterState};
-use crate::replication::journal_mirror::ReplicaWatch;
 use crate::{Core, Lane, LaneError, await_optional};
 use documents::{Layout, attachment_document, receipt_style};
 pub use documents::{receipt_document, report_names, z_report_document};
+pub use queue::PrintJobInfo;
 use queue::{JobOrigin, PrintQueue, QueueFull};
-pub use queue::{PrintJobInfo, QUEUE_FILE};
 
 pub use redirect::{PrintRedirector, RedirectError, RedirectedJobs};
 
@@ -715,7 +715,7 @@ impl Lane {
         text: &str,
     ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
         let sealed = &self.shared.register.sources.sealed_receipts;
-        sealed.load(&self.shared.core, text).await?;
+        self.shared.core.replica.cache_receipt(sealed, text).await?;
         self.find_receipt_now(text)
     }
 

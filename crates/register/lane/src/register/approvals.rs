@@ -276,7 +276,7 @@ impl Approvals {
 
     /// Sends this lane's current request to every reachable peer.
     async fn broadcast(&self, asked: Option<ApprovalRequest>) {
-        let members = self.core.address_book.members();
+        let members = self.core.replica.members();
         let connected = self.core.network.connected_peers();
         let calls = connected.intersection(&members).map(|peer| {
             let request = LaneRequest::RequestApproval(asked.clone().map(Box::new));

@@ -8,6 +8,7 @@ use ledger::{StoreView, TableError, contain_panic};
 use model::{
     CardEvent, CartEvent, Event, LimitedResource, LocalTime, Refusal, SaleEvent, SessionEvent,
 };
+use replica::LaneTables;
 use sale::{Context, DecideError, Need, price_cart};
 
 use super::handle::CATCH_UP_INTERVAL;
@@ -15,7 +16,6 @@ use super::{CartPricing, RegisterRequest, RegisterTask};
 use crate::CardTerminal;
 use crate::freshness::Freshness;
 use crate::queries::LaneQueries;
-use crate::tentative::LaneTables;
 
 /// The store's state, settings and current time, captured once for a group of commands.
 pub struct StoreSnapshot<'a> {
@@ -34,7 +34,7 @@ pub fn unreadable_problem(error: &dyn std::fmt::Display) -> LaneProblem {
 fn doubt_counts(events: &mut [Event], core: &crate::Core) {
     for event in events {
         if let Event::Stock(model::StockEvent::StockCounted { count, .. }) = event {
-            count.is_clock_in_doubt |= core.is_time_unconfirmed();
+            count.is_clock_in_doubt |= core.replica.is_time_unconfirmed();
         }
     }
 }
@@ -245,7 +245,10 @@ impl RegisterTask {
             cart,
             &book,
             at,
-            self.parts.core.is_offline(&self.parts.raft.borrow()),
+            self.parts
+                .core
+                .replica
+                .is_offline(&self.parts.raft.borrow()),
         );
         let totals = price_cart(cart, &book, at, snapshot.settings.currency);
         let hints = sale::promotion_hints(cart, &book, at, &totals);

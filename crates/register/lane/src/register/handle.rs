@@ -4,12 +4,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
-use ledger::{AuditAction, Entry, Fact, Seq};
+use ledger::{AuditAction, Fact, Seq};
 use model::{
     CardResponse, Event, LocalTime, OfflineCardPayment, Register, Totals, UnavailablePromotion,
 };
 use money::Money;
 use promotions::Hint;
+use replica::FlushSignal;
 use sale::{Lookups, Need};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -18,7 +19,6 @@ use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
 use crate::register::inputs::Input;
 use crate::register::needs::{NeedSources, SCAN_WAIT_MAX, TENDER_WAIT_MAX};
-use crate::replication::flush_signal::FlushSignal;
 
 /// How often a command is decided again while this lane catches up. A scan cannot wait this long.
 pub(super) const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
@@ -158,13 +158,6 @@ impl RegisterHandle {
         }
     }
 
-    /// Copies entries from another journal into this lane's (see [`ledger::Fact::Salvaged`]) and returns once
-    /// they are durable. Returns `None` if the lane closes first.
-    pub async fn salvage_entries(&self, entries: Vec<Entry>) -> Option<Result<(), StorageError>> {
-        let facts = entries.into_iter().map(|entry| Fact::Salvaged { entry });
-        Some(self.write_facts(facts.collect()).await?.map(drop))
-    }
-
     /// Appends to the audit trail and returns the last entry's sequence number once it is durable.
     pub async fn append_audit(&self, by: &str, action: AuditAction) -> Result<Seq, String> {
         self.append_facts(audit_facts(by, action)).await
@@ -225,6 +218,26 @@ impl RegisterHandle {
 
     pub fn events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
         self.events.subscribe()
+    }
+}
+
+#[async_trait::async_trait]
+impl replica::OwnJournal for RegisterHandle {
+    async fn write_facts(&self, facts: Vec<Fact>) -> Option<Result<Seq, StorageError>> {
+        RegisterHandle::write_facts(self, facts).await
+    }
+
+    async fn append_facts(&self, facts: Vec<Fact>) -> Result<Seq, String> {
+        RegisterHandle::append_facts(self, facts).await
+    }
+
+    fn is_stopped(&self) -> bool {
+        self.state.borrow().stopped.is_some()
+    }
+
+    async fn finished(&self) {
+        let mut state = self.state.clone();
+        while state.changed().await.is_ok() {}
     }
 }
 

@@ -9,15 +9,14 @@ use std::time::Duration;
 
 use futures::future::{BoxFuture, join_all, join5};
 use money::Quantity;
+use replica::SealedReceiptCache;
 use sale::{Lookups, Need};
 
 use crate::Core;
 use crate::head_office::chain_reservations::ChainReservations;
 use crate::head_office::hq_receipts::HqReceiptCache;
-use crate::history::receipts::SealedReceiptCache;
 use crate::peripherals::attached::AttachedDevices;
 use crate::register::reservations::ReservationClient;
-use crate::replication::absent_lanes;
 
 /// A lane's scale.
 pub trait Scale: Send + Sync {
@@ -57,7 +56,7 @@ impl NeedSources {
                     is_awaited,
                 } => chain_fetches.push(self.chain.fetch(resource.clone(), *is_awaited)),
                 Need::Journal(lane) => {
-                    if let Err(error) = absent_lanes::collect_entries(&self.core, *lane).await {
+                    if let Err(error) = self.core.replica.collect_entries(*lane).await {
                         tracing::warn!(%error, "failed to collect a lane's last entries");
                     }
                 }
@@ -89,7 +88,7 @@ impl NeedSources {
     async fn load_sealed(&self, code: String) {
         let core = self.core.clone();
         let cache = self.sealed_receipts.clone();
-        let load = providers::spawn(async move { cache.load(&core, &code).await });
+        let load = providers::spawn(async move { core.replica.cache_receipt(&cache, &code).await });
         providers::timeout(self.core.clock.as_ref(), EXTERNAL_WAIT_MAX, load).await;
     }
 

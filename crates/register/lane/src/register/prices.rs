@@ -7,11 +7,11 @@ use catalog::Reference;
 use ledger::StoreView;
 use model::{BearerCode, PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key};
 use money::Money;
+use replica::StoreTime;
 use sale::{Context, Reservations, explain_promotions, price_check};
 
 use crate::register::books::BookCache;
 use crate::replies::unavailable;
-use crate::store_time::StoreTime;
 use crate::{Lane, LaneError};
 
 /// The caches used by price checks. The register has separate caches, so price checks never block it.
@@ -49,7 +49,8 @@ impl Lane {
             let shares = shared.register.sources.reservations.shares();
             let reservations = if shared
                 .core
-                .is_offline(&shared.core.consensus.watch_status().borrow())
+                .replica
+                .is_offline(&shared.core.replica.watch_status().borrow())
             {
                 Reservations::from_shares(&shares, true)
             } else {

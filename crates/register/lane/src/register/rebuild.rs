@@ -2,14 +2,15 @@
 
 use ledger::{Entry, EntryError, Fact, Head, Hlc, Seq};
 use model::{Event, Register, SaleEvent};
+use replica::StoreTime;
 use sale::{evolve, skip_quarantined};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{broadcast, mpsc};
 
 use super::response_cache::{CACHED_RESPONSES_MAX, ResponseCache};
-use super::{ReceiptMark, RegisterDeps, RegisterError, RegisterTask, WorkingState};
+use super::{ReceiptMark, RegisterDeps, RegisterTask, WorkingState};
+use crate::LaneError;
 use crate::register::books::BookCache;
-use crate::store_time::StoreTime;
 
 /// The number of entries read at once during a rebuild.
 const REPLAY_PAGE_ENTRIES: usize = 2000;
@@ -32,7 +33,7 @@ impl RegisterTask {
     pub(super) async fn rebuild(
         parts: RegisterDeps,
         receipts: mpsc::UnboundedSender<ReceiptMark>,
-    ) -> Result<(RegisterTask, u64), RegisterError> {
+    ) -> Result<(RegisterTask, u64), LaneError> {
         let mut task = RegisterTask {
             current: WorkingState {
                 register: Register::default(),
@@ -115,7 +116,7 @@ impl RegisterTask {
         &mut self,
         mut from: Seq,
         mut each: impl FnMut(&mut RegisterTask, &Entry, Option<Fact>),
-    ) -> Result<(), RegisterError> {
+    ) -> Result<(), LaneError> {
         let lane = self.parts.core.identity.lane;
         loop {
             let core = &self.parts.core;
@@ -126,7 +127,7 @@ impl RegisterTask {
                 // Only a replay without a checkpoint reaches this far back.
                 Err(missing @ storage::StorageError::SegmentMissing(id)) => {
                     tracing::info!("fetching {id} to rebuild the register");
-                    let segment = Box::pin(core.obtain_segment(id))
+                    let segment = Box::pin(core.replica.obtain_segment(id))
                         .await
                         .map_err(|_| missing)?;
                     Vec::from_iter(
@@ -158,7 +159,7 @@ impl RegisterTask {
     }
 
     /// Returns the checkpoint, if one exists and belongs to this journal.
-    fn read_checkpoint(&self) -> Result<Option<Checkpoint>, RegisterError> {
+    fn read_checkpoint(&self) -> Result<Option<Checkpoint>, LaneError> {
         let Some(bytes) = storage::read_checked(self.parts.core.disk.as_ref(), CHECKPOINT_FILE)?
         else {
             return Ok(None);
@@ -176,10 +177,7 @@ impl RegisterTask {
         Ok((checkpoint.format == 1 && fits).then_some(checkpoint))
     }
 
-    pub(super) async fn receipts_from(
-        &mut self,
-        from: Seq,
-    ) -> Result<Vec<ReceiptMark>, RegisterError> {
+    pub(super) async fn receipts_from(&mut self, from: Seq) -> Result<Vec<ReceiptMark>, LaneError> {
         // Sealed entries were applied, even if this lane's state has yet to catch up with them.
         let core = &self.parts.core;
         let from = from.max(core.journal.base(core.identity.lane)?.next_seq);

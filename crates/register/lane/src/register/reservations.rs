@@ -44,11 +44,6 @@ fn is_sole_leader(raft: &RaftStatus) -> bool {
 }
 
 impl Core {
-    /// Whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.
-    pub(crate) fn is_offline(&self, raft: &RaftStatus) -> bool {
-        !raft.has_quorum && !self.can_lead_alone(raft) && !self.custody.status.borrow().is_opening
-    }
-
     /// Returns what a command may spend, given this lane's `shares`.
     pub(crate) fn reservations<'a>(
         &self,
@@ -58,13 +53,13 @@ impl Core {
     ) -> sale::Reservations<'a> {
         let missing = store.defer_error(store.missing_lanes());
         // Until its first snapshot arrives, a lane does not know why the epoch was started.
-        let newest = self.consensus.newest_epoch();
+        let newest = self.replica.newest_epoch();
         let is_unknown = newest != ledger::Epoch::FIRST && raft.applied <= newest.base();
         let is_in_doubt = is_unknown || missing.is_some_and(|lanes| !lanes.is_empty());
 
-        sale::Reservations::from_shares(shares, self.is_offline(raft))
+        sale::Reservations::from_shares(shares, self.replica.is_offline(raft))
             .at_accepted_risk(is_in_doubt && !failpoints::is("missing-lane-risk-not-capped"))
-            .provisional(self.consensus.lineage().is_provisional())
+            .provisional(self.replica.lineage().is_provisional())
     }
 }
 
@@ -88,7 +83,7 @@ impl ReservationClient {
 
     pub fn wallet(&self) -> MutexGuard<'_, Wallet> {
         let mut wallet = self.wallet.lock().unwrap_or_else(PoisonError::into_inner);
-        wallet.enter_epoch(self.core.consensus.newest_epoch());
+        wallet.enter_epoch(self.core.replica.newest_epoch());
         wallet
     }
 
@@ -150,7 +145,7 @@ impl ReservationClient {
         let mut is_retry = false;
 
         loop {
-            let epoch = core.consensus.newest_epoch();
+            let epoch = core.replica.newest_epoch();
             let start = |reservation| self.wallet().start_request(reservation, self.now_ms());
             let requests = Vec::from_iter(wanted.iter().cloned().map(start));
             let answer = providers::spawn(self.clone().claim(requests))
@@ -159,7 +154,7 @@ impl ReservationClient {
                 .flatten();
 
             if let Some((index, grants)) = answer
-                && core.consensus.newest_epoch() == epoch
+                && core.replica.newest_epoch() == epoch
             {
                 let mut is_short = false;
                 for (mut reservation, grant) in std::mem::take(&mut wanted).into_iter().zip(grants)
@@ -180,7 +175,7 @@ impl ReservationClient {
 
                 // Once this lane has applied the claim, the register can tell the cashier what is left.
                 if is_short {
-                    let mut applied = core.consensus.watch_applied_index();
+                    let mut applied = core.replica.watch_applied_index();
                     drop(applied.wait_for(|applied| *applied >= index).await);
                 }
             }
@@ -195,11 +190,11 @@ impl ReservationClient {
 
     /// Completes when this lane has gone offline, and is still offline after the time that an election takes.
     async fn wait_until_cut_off(&self) {
-        let raft = self.core.consensus.watch_status();
+        let raft = self.core.replica.watch_status();
         let mut offline_for = Duration::ZERO;
         while offline_for < ELECTION_WAIT_MAX {
             self.core.clock.sleep(CLAIM_RETRY_DELAY).await;
-            if self.core.is_offline(&raft.borrow()) {
+            if self.core.replica.is_offline(&raft.borrow()) {
                 offline_for += CLAIM_RETRY_DELAY;
             } else {
                 offline_for = Duration::ZERO;
@@ -213,16 +208,16 @@ impl ReservationClient {
     /// not for one that rejects writes.
     async fn wait_until_overdue(&self, limit: Duration) {
         let clock = self.core.clock.as_ref();
-        let consensus = &self.core.consensus;
+        let replica = &self.core.replica;
         clock.sleep(limit).await;
 
         // A leader that has put its vote aside, or has heard of a newer epoch, is not waiting for its disk.
-        if consensus.is_frozen() || !self.core.can_lead_alone(&self.core.raft_status()) {
+        if !replica.is_leading_alone() {
             return;
         }
 
-        let mut raft = consensus.watch_status();
-        let mut rejected_writes = consensus.watch_rejected_writes();
+        let mut raft = replica.watch_status();
+        let mut rejected_writes = replica.watch_rejected_writes();
         tokio::select! {
             biased;
             _ = raft.wait_for(|raft| !is_sole_leader(raft)) => {}
@@ -251,7 +246,7 @@ impl ReservationClient {
             entries,
             requests: share_requests.clone(),
         };
-        let granted = match self.core.proposer.propose(&claim, CLAIM_TIMEOUT).await {
+        let granted = match self.core.replica.propose(&claim, CLAIM_TIMEOUT).await {
             Ok(Outcome::Granted { index, grants }) => Some((index, grants)),
             _ => None,
         };
@@ -268,7 +263,9 @@ impl ReservationClient {
             .state
             .read(|tables| StoreView::new(tables).lane(lane))??;
         let from = record.map_or(1, |record| record.head.next_seq);
-        Ok((self.core).read_signed(lane, from, ENTRIES_MAX, ENTRIES_BYTES_MAX)?)
+        Ok((self.core)
+            .replica
+            .read_signed(lane, from, ENTRIES_MAX, ENTRIES_BYTES_MAX)?)
     }
 
     /// Waits up to `limit` for this lane to apply everything the store has committed so far.
@@ -278,7 +275,7 @@ impl ReservationClient {
                 if let Some((index, _)) = self.clone().claim(Vec::new()).await {
                     return drop(
                         self.core
-                            .consensus
+                            .replica
                             .watch_applied_index()
                             .wait_for(|applied| *applied >= index)
                             .await,
@@ -296,7 +293,7 @@ impl ReservationClient {
     /// - Gives up the open sale if another lane has taken it over.
     /// - Reverses any card charge made for that sale after the takeover.
     pub async fn run(self, register: RegisterHandle) {
-        let mut raft = self.core.consensus.watch_status();
+        let mut raft = self.core.replica.watch_status();
         loop {
             // An offline lane keeps its shares.
             if raft.borrow_and_update().has_quorum
@@ -318,7 +315,7 @@ impl ReservationClient {
             let before = register.state.borrow().seq;
             self.core.clock.sleep(IDLE_THRESHOLD).await;
             if register.state.borrow().seq != before
-                || !self.core.consensus.watch_status().borrow().has_quorum
+                || !self.core.replica.watch_status().borrow().has_quorum
             {
                 continue;
             }

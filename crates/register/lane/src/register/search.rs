@@ -8,11 +8,11 @@ use std::sync::Arc;
 use api::{ItemMatch, format_unit_price};
 use catalog::{Customer, CustomerId, Item, ItemCode, ItemId, Reference};
 use ledger::StoreView;
+use replica::TentativeReader;
 use tokio::sync::Mutex;
 
 use crate::LaneError;
 use crate::register::item_index::ItemIndex;
-use crate::tentative::TentativeReader;
 
 /// The number of items read at a time, so that searching a large catalog does not block other tasks for long.
 pub const PAGE_SIZE: usize = 1000;

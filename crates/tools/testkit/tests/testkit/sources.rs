@@ -119,6 +119,7 @@ fn deterministic_crates_use_no_clocks_or_production_types() {
         "platform::",
     ];
     let mut files = read("crates/register/lane/src", &[]);
+    files.extend(read("crates/register/replica/src", &[]));
     files.extend(read(
         "consensus/src",
         &["tests", "tests.rs", "runtime", "runtime.rs"],

@@ -103,7 +103,7 @@ impl StockDesk<'_> {
                     .take(COUNT_LANES_MAX),
             ),
             is_clock_in_doubt: context.queries.is_date_uncertain()
-                || self.lane.shared.core.is_time_unconfirmed(),
+                || self.lane.shared.core.replica.is_time_unconfirmed(),
             taken: Some((context.lane, self.now.unix_ms)),
             ..ShelfCount::default()
         })?;
@@ -143,7 +143,7 @@ impl StockDesk<'_> {
             let taken = Some((self.lane.identity().lane, self.now.unix_ms));
             new.lot = lot;
             new.count = ShelfCount { taken, ..count };
-            new.count.is_clock_in_doubt |= self.lane.shared.core.is_time_unconfirmed();
+            new.count.is_clock_in_doubt |= self.lane.shared.core.replica.is_time_unconfirmed();
         }
         let mut facts = Vec::new();
         if replaces {

@@ -8,10 +8,10 @@ use catalog::Reference;
 use futures::future::BoxFuture;
 use ledger::StoreView;
 use providers::SharedClock;
+use replica::TentativeReader;
 
 use super::CardTerminal;
 use crate::register::RegisterState;
-use crate::tentative::TentativeReader;
 
 /// The delay before trying again after the terminal failed to show text. Many terminals have no customer
 /// display.

@@ -12,10 +12,10 @@ use i18n::printout;
 use ledger::{StoreView, TableError};
 use model::{DrawerEvent, Event, LocalTime, Receipt, SaleEvent, Tally, TrainingEvent};
 use promotions::PromotionFile;
+use replica::TentativeReader;
 
 use super::ReprintLog;
 use crate::StoreDay;
-use crate::tentative::TentativeReader;
 
 /// Lays out the documents that are printed automatically.
 pub struct Layout {

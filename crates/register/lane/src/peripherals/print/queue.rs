@@ -5,11 +5,11 @@ use std::collections::VecDeque;
 use devices::{Bitmap, Document};
 use ledger::{LaneId, Seq};
 use providers::SharedDisk;
+use replica::PRINT_QUEUE_FILE;
 use serde::{Deserialize, Serialize};
 
 use super::PrintProgress;
 
-pub const QUEUE_FILE: &str = "print-queue.json";
 const QUEUE_FORMAT: u32 = 1;
 /// The maximum number of queued jobs.
 pub const JOBS_MAX: usize = 200;
@@ -269,7 +269,7 @@ impl PrintQueue {
     /// Saves the queue. A failure is only logged, because losing a print job loses no money.
     pub fn save(&self) {
         let bytes = serde_json::to_vec(&self.state).expect("plain data always encodes");
-        if let Err(error) = storage::write_checked(self.disk.as_ref(), QUEUE_FILE, &bytes) {
+        if let Err(error) = storage::write_checked(self.disk.as_ref(), PRINT_QUEUE_FILE, &bytes) {
             tracing::warn!(%error, "failed to save the print queue; a restart would lose its jobs");
         }
     }
@@ -277,7 +277,7 @@ impl PrintQueue {
 
 /// Reads the queue file. A corrupt file, or one written by a newer release, is quarantined.
 fn read(disk: &SharedDisk) -> Option<QueueState> {
-    let bytes = match storage::read_checked(disk.as_ref(), QUEUE_FILE) {
+    let bytes = match storage::read_checked(disk.as_ref(), PRINT_QUEUE_FILE) {
         Ok(bytes) => bytes?,
         Err(error) => {
             tracing::warn!(%error, "failed to read the print queue");
@@ -288,7 +288,7 @@ fn read(disk: &SharedDisk) -> Option<QueueState> {
         Ok(state) if state.format == QUEUE_FORMAT => Some(state),
         other => {
             let reason = other.err().map(|error| error.to_string());
-            let aside = disk.quarantine(QUEUE_FILE);
+            let aside = disk.quarantine(PRINT_QUEUE_FILE);
             tracing::warn!(?reason, ?aside, "failed to read the print queue");
             None
         }

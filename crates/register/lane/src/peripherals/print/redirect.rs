@@ -13,6 +13,7 @@ use devices::Document;
 use i18n::{Text, unsent};
 use ledger::{LaneRecord, StoreView};
 use providers::{NetworkError, PeerId, StreamClass};
+use replica::RpcError;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -21,7 +22,6 @@ use wire::{ForwardedPrintJob, LaneRequest, LaneResponse};
 
 use super::{PrintHandle, PrintJobInfo, ReceiptPrinter, RedirectBatch, RedirectOutcome};
 use crate::Core;
-use crate::cluster::rpc_client::RpcError;
 
 /// How long a lane may take to accept a job.
 const ACCEPT_TIMEOUT: Duration = Duration::from_secs(3);

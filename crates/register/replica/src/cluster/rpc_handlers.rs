@@ -5,10 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use bytes::Bytes;
-use catalog::Reference as _;
 use consensus::{ProposeError, VoteRelease};
-use ledger::{Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView, TableError};
-use model::Approver;
+use ledger::{Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView};
 use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
 use storage::StateReader;
@@ -24,9 +22,7 @@ use crate::cluster::invitation::{Side, compute_proof, proof_matches};
 use crate::cluster::peer_order::read_order;
 use crate::cluster::relay::is_relayable;
 use crate::cluster::rpc_server::RequestHandler;
-use crate::customers::gossip;
-use crate::peripherals::print::PrintHandle;
-use crate::register::approvals::Approvals;
+use crate::host::Application;
 use crate::repair::divergence::read_digest;
 use crate::replication::download::{PAGE_BYTES_MAX, Source};
 
@@ -46,10 +42,9 @@ const OLDER_RELEASE_MESSAGE: &str = "This machine runs an older release than the
 
 pub struct RpcHandlers {
     pub core: Core,
-    pub approvals: Arc<Approvals>,
+    pub application: Arc<dyn Application>,
     /// The journal head just after this process recorded its startup in the journal.
     pub started: Head,
-    pub print: PrintHandle,
     pub records: LaneRecordCache,
 }
 
@@ -260,9 +255,6 @@ impl RpcHandlers {
                 let answer = self.core.consensus.handle_request(class, request).await;
                 LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
             }
-            LaneRequest::Vitals => {
-                LaneResponse::HqSyncNoted(crate::head_office::health::vitals(&self.core))
-            }
             LaneRequest::AppliedOrder { from } => {
                 read_order(&self.core.state, &from).unwrap_or_else(refused)
             }
@@ -280,13 +272,6 @@ impl RpcHandlers {
                 };
                 Box::pin(self.core.serve_segment(id)).await
             }
-            LaneRequest::HqSync(report) => {
-                let report = (self.core.clock.monotonic_time(), *report);
-                self.core
-                    .hq_reports
-                    .send_modify(|all| drop(all.insert(lane, report)));
-                LaneResponse::HqSyncNoted(crate::head_office::health::vitals(&self.core))
-            }
             LaneRequest::Replicate { entries } => self.store_replicas(entries).await,
             LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
             LaneRequest::Contacts { known } => {
@@ -295,46 +280,9 @@ impl RpcHandlers {
                     known: self.core.address_book.contacts(),
                 }
             }
-            LaneRequest::RequestApproval(approval) => {
-                self.approvals
-                    .receive_request(lane, peer, approval.map(|approval| *approval));
-                LaneResponse::ApprovalShown
-            }
-            LaneRequest::Approve { id, by } => Box::pin(self.approve(lane, &id, by)).await,
-            LaneRequest::Decline { id, by } => LaneResponse::Approved {
-                refused: Box::pin(self.approvals.apply_remote_decline(&id, by)).await,
-            },
-            LaneRequest::Print(job) => match Box::pin(self.print.receive_job(job)).await {
-                Ok(()) => LaneResponse::PrintJobQueued,
-                Err(reason) => refused(reason),
-            },
-            LaneRequest::Customers(offer) => {
-                let received = Box::pin(gossip::receive(&self.core, &peer, lane, offer));
-                received.await.map_or_else(refused, LaneResponse::Customers)
-            }
-            LaneRequest::OfficeAccess(call) => {
-                crate::office::access::answer_peer(&self.core, &call).unwrap_or_else(refused)
-            }
-            LaneRequest::Backups(call) => Box::pin(self.backups(lane, &call)).await,
-            LaneRequest::Recording(day) => Box::pin(self.recording(&day)).await,
             LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
-            LaneRequest::Join(_)
-            | LaneRequest::Hello(_)
-            | LaneRequest::Relay(_)
-            | LaneRequest::WhichIncarnation { .. } => {
-                refused("this request is not allowed on this stream")
-            }
+            other => self.application.answer(peer, lane, other).await,
         }
-    }
-
-    async fn backups(&self, from: LaneId, call: &[u8]) -> LaneResponse {
-        let answer = crate::backups::peers::answer(&self.core, from, call);
-        answer.await.unwrap_or_else(refused)
-    }
-
-    async fn recording(&self, day: &[u8]) -> LaneResponse {
-        let answer = crate::flight::answer(&self.core, day).await;
-        answer.unwrap_or_else(|| refused("the recording cannot be read"))
     }
 
     /// Forwards a relayed request, or handles it if this lane is its recipient.
@@ -375,27 +323,6 @@ impl RpcHandlers {
         };
         let release = self.core.consensus.release_vote(record.node).await;
         LaneResponse::Agreed(release == VoteRelease::Released)
-    }
-
-    /// Executes this lane's pending command after it was approved at another lane.
-    async fn approve(&self, lane: LaneId, id: &str, by: Approver) -> LaneResponse {
-        let found = self.core.state.read(|tables| {
-            let store = StoreView::new(tables);
-            Ok::<_, TableError>((store.lane(lane)?, store.settings().language))
-        });
-        match found {
-            Ok(Ok((Some(record), language))) if record.is_member() => {
-                let approved =
-                    self.approvals
-                        .apply_remote_approval(id, by, record.number, language);
-                LaneResponse::Approved {
-                    refused: approved.await,
-                }
-            }
-            Ok(Ok(_)) => refused("your lane is not known here yet"),
-            Ok(Err(error)) => refused(error),
-            Err(error) => refused(error),
-        }
     }
 
     /// Proposes a log entry that keeps one of a lane's two incarnations and fences the other.

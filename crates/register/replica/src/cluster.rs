@@ -27,15 +27,14 @@ use storage::StateDb;
 use tokio::sync::{mpsc, watch};
 use wire::Hello;
 
-use crate::peripherals::print::PrintHandle;
-use crate::register::RegisterHandle;
-use crate::register::approvals::Approvals;
+use crate::host::Application;
+use crate::host::JournalWriter;
 use crate::repair::divergence;
 use crate::repair::raft_log::found_again_if_needed;
 use crate::replication::fork_rescue;
 use crate::replication::hybrid_clock::HybridClock;
 use crate::replication::journal_mirror::JournalMirror;
-use crate::start::{DataDir, LaneDeps, Tasks};
+use crate::start::{DataDir, ReplicaDeps, Tasks};
 use crate::tentative::TentativeReader;
 use crate::{Core, Identity, LaneError, new_incarnation};
 use address_book::AddressBook;
@@ -53,6 +52,7 @@ use transport::RaftTransport;
 /// A lane whose Raft node is running but is not talking to peers yet.
 pub struct Participant {
     pub core: Core,
+    pub were_customers_damaged: bool,
     /// Publishes the journal head once this process has journaled its start. No peer is contacted before
     /// then.
     started: watch::Sender<Option<Head>>,
@@ -62,7 +62,7 @@ pub struct Participant {
 }
 
 /// Sets up RPC and starts the Raft node. For a new store, this also writes the first log entries.
-pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, LaneError> {
+pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant, LaneError> {
     let providers = &parts.providers;
     let clock = &providers.clock;
     let network = &providers.network;
@@ -93,8 +93,10 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
     let proposer = Proposer::new(consensus.clone(), router.clone(), parts, &identity);
     found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
     finish_setup(&mut identity, parts, &consensus, &proposer).await?;
-    let customers = crate::customers::Directory::open(disk)?;
-    let sources = (journal.clone(), state.clone(), customers.db.clone());
+    let (customers, quarantined) = storage::CustomerDb::open(disk)?;
+    let were_customers_damaged = quarantined.is_some();
+    quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
+    let sources = (journal.clone(), state.clone(), customers.clone());
     let own = identity.initial_record(&parts.providers.network.local_peer());
     let tentative = TentativeReader::start(own, sources, clock.clone(), disk)?;
     let core = Core {
@@ -124,17 +126,13 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
         consensus,
         proposer,
         timeouts: Arc::new(parts.timeouts.clone()),
-        stock_lookups: crate::stock::StockLookups::default(),
-        hq_reports: watch::Sender::default(),
-        health: Arc::default(),
-        backups: crate::backups::BackupService::open(parts),
-        flight: crate::flight::FlightRecorder::open(parts),
-        office_access: Arc::default(),
+        backups: parts.backups.clone(),
     };
     core.refresh_head_office();
     opening::note_start(&core)?;
     Ok(Participant {
         core,
+        were_customers_damaged,
         started,
         fencing_checks,
         admissions,
@@ -143,7 +141,7 @@ pub async fn connect(parts: &LaneDeps, folder: DataDir) -> Result<Participant, L
 }
 
 fn track_incarnations(
-    parts: &LaneDeps,
+    parts: &ReplicaDeps,
     own: ledger::Incarnation,
     journal: &storage::Journal,
     state: &storage::StateReader,
@@ -171,7 +169,7 @@ fn first_hello(
 /// Creates the store, if `identity` shows that this step is still pending.
 async fn finish_setup(
     identity: &mut Identity,
-    parts: &LaneDeps,
+    parts: &ReplicaDeps,
     consensus: &Consensus,
     proposer: &Proposer,
 ) -> Result<(), LaneError> {
@@ -187,7 +185,7 @@ async fn finish_setup(
 
 /// Starts this lane's Raft node.
 async fn start_consensus(
-    parts: &LaneDeps,
+    parts: &ReplicaDeps,
     mut config: ConsensusConfig,
     state: StateDb,
     router: &Arc<Router>,
@@ -230,10 +228,9 @@ fn consensus_config(
 
 /// The parts of the lane that the cluster tasks need in order to serve peers and report membership faults.
 pub struct ClusterDeps {
-    pub approvals: Arc<Approvals>,
+    pub application: Arc<dyn Application>,
     pub mirror: Arc<JournalMirror>,
-    pub print: PrintHandle,
-    pub register: RegisterHandle,
+    pub register: JournalWriter,
     pub fault: watch::Sender<Option<MembershipFault>>,
 }
 
@@ -241,25 +238,23 @@ pub struct ClusterDeps {
 /// process journaled its start.
 pub fn start(
     participant: Participant,
-    parts: &LaneDeps,
+    parts: &ReplicaDeps,
     started: Head,
     deps: ClusterDeps,
     tasks: &mut Tasks,
 ) {
     let core = participant.core;
     let ClusterDeps {
-        approvals,
+        application,
         mirror,
-        print,
         register,
         fault,
     } = deps;
     participant.started.send_replace(Some(started));
     let handlers = RpcHandlers {
         core: core.clone(),
-        approvals,
+        application,
         started,
-        print,
         records: LaneRecordCache::new(core.state.clone(), core.consensus.watch_applied_index()),
     };
     tasks.spawn(rpc_server::serve(core.network.clone(), Arc::new(handlers)));
@@ -307,7 +302,7 @@ pub fn start(
 /// Starts the tasks that keep the store working while its voters are switched off.
 fn start_custody(
     core: &Core,
-    register: RegisterHandle,
+    register: JournalWriter,
     fault: watch::Receiver<Option<MembershipFault>>,
     tasks: &mut Tasks,
 ) {

@@ -14,7 +14,7 @@ use ledger::Seq;
 use tokio::sync::watch;
 
 use crate::Core;
-use crate::register::RegisterHandle;
+use crate::host::JournalWriter;
 use crate::start::Tasks;
 use fork_rescue::ForkRescue;
 use ingestor::Ingestor;
@@ -26,13 +26,13 @@ use journal_mirror::JournalMirror;
 pub fn start(
     core: &Core,
     mirror: &JournalMirror,
-    register: &RegisterHandle,
+    register: &JournalWriter,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Seq> {
     let (committed_seq, committed_seen) = watch::channel(0);
     let offers = || Ingestor {
         core: core.clone(),
-        flush_signal: register.flush_signal.clone(),
+        flush_signal: mirror.replica_watch().flush_signal,
         replicas: mirror.progress(),
         committed_seq: committed_seq.clone(),
     };

@@ -23,9 +23,9 @@ use super::founding::{self, Founder};
 use crate::cluster::address_book::AddressBook;
 use crate::cluster::custody::Custody;
 use crate::cluster::rpc_client::RpcClient;
-use crate::register::RegisterHandle;
+use crate::host::JournalWriter;
 use crate::replication::download::{Downloader, Sink, Source};
-use crate::start::{DataDir, LaneDeps};
+use crate::start::{DataDir, ReplicaDeps};
 use crate::{Core, Identity, LaneError, MembershipFault};
 
 /// Marks a directory that was copied and has not been checked since.
@@ -68,7 +68,7 @@ enum Verdict {
 }
 
 struct JournalCheck<'a> {
-    parts: &'a LaneDeps,
+    parts: &'a ReplicaDeps,
     identity: &'a Identity,
     journal: &'a Journal,
 }
@@ -87,7 +87,7 @@ impl Sink for JournalCheck<'_> {
 
 /// Opens the data directory and brings it up to date. Also returns a fault if this process must not sell.
 pub async fn open_directory(
-    parts: &LaneDeps,
+    parts: &ReplicaDeps,
 ) -> Result<(DataDir, Option<MembershipFault>), LaneError> {
     let providers = &parts.providers;
     let disk = &providers.disk;
@@ -139,7 +139,10 @@ pub async fn open_directory(
 }
 
 /// Appends the entries of this lane that its peers and head office hold. Returns whether all of them answered.
-pub async fn download_own_journal(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
+pub async fn download_own_journal(
+    parts: &ReplicaDeps,
+    dir: &mut DataDir,
+) -> Result<bool, LaneError> {
     let sources = sources(parts, dir)?;
     let mut check = JournalCheck {
         parts,
@@ -150,7 +153,7 @@ pub async fn download_own_journal(parts: &LaneDeps, dir: &mut DataDir) -> Result
 }
 
 /// Makes this start continue under a new lane number. Returns `false` unless this is the store's only lane.
-pub fn continue_as_new_lane(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
+pub fn continue_as_new_lane(parts: &ReplicaDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
     let has_peers = sources(parts, dir)?
         .iter()
         .any(|source| matches!(source, Source::Peer(..)));
@@ -161,7 +164,7 @@ pub fn continue_as_new_lane(parts: &LaneDeps, dir: &mut DataDir) -> Result<bool,
     Ok(successor(parts, dir)?.is_some())
 }
 
-fn sources(parts: &LaneDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
+fn sources(parts: &ReplicaDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
     let network = &parts.providers.network;
     let state = &dir.state.reader;
     let mut peers = AddressBook::open(parts.providers.disk.clone(), network.clone()).members();
@@ -181,7 +184,7 @@ fn sources(parts: &LaneDeps, dir: &DataDir) -> Result<Vec<Source>, LaneError> {
 
 /// Replaces the store's only lane with a new one that has the same key, which head office therefore accepts.
 fn appoint_successor(
-    parts: &LaneDeps,
+    parts: &ReplicaDeps,
     dir: &mut DataDir,
     number_offset: u32,
 ) -> Result<(), LaneError> {
@@ -210,7 +213,7 @@ fn appoint_successor(
 }
 
 /// Returns the lane that was appointed to succeed this directory's lane, perhaps just before a crash.
-fn successor(parts: &LaneDeps, dir: &DataDir) -> Result<Option<Identity>, LaneError> {
+fn successor(parts: &ReplicaDeps, dir: &DataDir) -> Result<Option<Identity>, LaneError> {
     let cause = dir
         .state
         .reader
@@ -244,7 +247,7 @@ impl JournalCheck<'_> {
         mark_copied(disk)?;
         consensus::distrust_log(disk)?;
         // The old queue would print every recovered receipt again.
-        remove_checked(disk.as_ref(), crate::peripherals::print::QUEUE_FILE)?;
+        remove_checked(disk.as_ref(), crate::PRINT_QUEUE_FILE)?;
         Custody::open(disk.clone(), 0)?.promise(|promises| promises.deposited.take().is_some());
         if disk.read(BEHIND_FILE)?.is_none() {
             write_checked(disk.as_ref(), BEHIND_FILE, &from.to_be_bytes())?;
@@ -381,9 +384,9 @@ impl JournalCheck<'_> {
 }
 
 /// Journals a recovery that has not been reported yet, so that the store raises an exception.
-pub async fn report(core: &Core, register: &RegisterHandle) {
+pub async fn report(core: &Core, register: &JournalWriter) {
     // A register that is fenced or cannot write would not answer, so leave this to the next start.
-    if register.state.borrow().stopped.is_some() {
+    if register.is_stopped() {
         return;
     }
     let reported = async {

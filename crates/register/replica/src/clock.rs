@@ -367,7 +367,7 @@ pub(crate) async fn wait_for_witnesses(core: &crate::Core) {
 }
 
 /// Journals this process's first clock correction, so that the store flags the machine's clock for review.
-pub(crate) async fn report(core: crate::Core, register: crate::register::RegisterHandle) {
+pub(crate) async fn report(core: crate::Core, register: crate::host::JournalWriter) {
     loop {
         core.clock.sleep(CORRECTION_POLL_INTERVAL).await;
         if let Some(fact) = core.time.correction()

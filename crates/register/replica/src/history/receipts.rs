@@ -84,7 +84,7 @@ impl SealedReceiptCache {
     }
 
     /// Caches the receipt with this number or barcode if it is sealed, fetching its segment if necessary.
-    pub async fn load(&self, core: &Core, code: &str) -> Result<(), LaneError> {
+    pub(crate) async fn load(&self, core: &Core, code: &str) -> Result<(), LaneError> {
         let id = ReceiptCode::to_local_id(code, core.identity.store);
         if self.get(&id).is_none()
             && let Some((_, receipt)) = Box::pin(core.sealed_receipt(&id)).await?

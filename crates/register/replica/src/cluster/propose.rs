@@ -11,7 +11,7 @@ use wire::{LaneRequest, LaneResponse};
 
 use crate::Identity;
 use crate::cluster::relay::Router;
-use crate::start::LaneDeps;
+use crate::start::ReplicaDeps;
 
 /// How long one attempt may take before the leader is looked up again.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -48,7 +48,7 @@ impl Proposer {
     pub fn new(
         consensus: Consensus,
         router: Arc<Router>,
-        parts: &LaneDeps,
+        parts: &ReplicaDeps,
         identity: &Identity,
     ) -> Proposer {
         Proposer {

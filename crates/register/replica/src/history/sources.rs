@@ -149,8 +149,13 @@ impl Core {
     }
 
     pub(super) async fn backed_up_segment(&self, id: SegmentId) -> Option<Segment> {
-        self.verify_segment(id, self.segment_from_backup(id).await?)
-            .await
+        let mut peers = self.lanes().unwrap_or_default();
+        peers.retain(|lane| self.can_reach(lane));
+
+        let bytes = self
+            .backups
+            .read(id, self.hq.enrollment(), &self.rpc, peers);
+        self.verify_segment(id, bytes.await?).await
     }
 
     /// Verifies a copy of a segment, including its signatures, which the address does not cover.

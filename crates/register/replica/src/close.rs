@@ -5,14 +5,13 @@
 use std::time::Duration;
 
 use consensus::{RaftStatus, VoteRelease};
-use futures::future::BoxFuture;
 use ledger::{LaneRecord, StoreView};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
 use crate::head_office::HqSync;
-use crate::{Core, Lane};
+use crate::{Core, FlushSignal, MembershipFault, OwnJournal};
 
 /// How long a closing lane waits for its register to finish.
 const FINISH_TIMEOUT: Duration = Duration::from_secs(2);
@@ -44,93 +43,79 @@ enum Exit {
     Unconfirmed,
 }
 
-impl Lane {
-    /// Shuts down cleanly. This takes a fraction of a second if the store and head office are reachable.
-    pub fn close(&self) -> BoxFuture<'_, ()> {
-        Box::pin(async move {
-            let shared = &self.shared;
-            let core = &self.shared.core;
-            shared.closing.send_replace(true);
-            if let Some(recorder) = &core.flight {
-                recorder.record(recording::FlightEvent::Closed);
-            }
-            // A vote that was left at End of day stays at head office, unless this lane can take it back now.
-            if core.consensus.is_frozen() {
-                core.reclaim_vote().await;
-            }
-            // No vote is claimed from now on, and a claim in progress is completed first.
-            let claim = core.custody.transfer.write();
-            if let Some(mut is_closing) = timeout(core.clock.as_ref(), CLAIM_TIMEOUT, claim).await {
-                *is_closing = true;
-            }
-            let is_member = shared.fault.borrow().is_none();
-            let exit = if is_member {
-                Some(self.give_up_vote().await)
-            } else {
-                None
-            };
-            core.consensus.shutdown().await;
-            if let Some(exit) = exit {
-                core.address_book.save();
-                self.hand_over_to_head_office(exit).await;
-            }
-            crate::backups::finish(core).await;
-            if let Some(recorder) = &core.flight {
-                recorder.finish().await;
-            }
-            shared.tasks.abort_all();
-            shared.mirror.close();
-            if shared.register.state.has_changed().is_err() {
-                crate::repair::journal::record_end(core);
-            }
-        })
+/// Gives up this lane's vote and stops its Raft node. The register must have been told to close.
+pub async fn leave(
+    core: &Core,
+    register: &dyn OwnJournal,
+    flush_signal: &FlushSignal,
+    fault: &watch::Sender<Option<MembershipFault>>,
+    hq_sync: &watch::Receiver<Option<HqSync>>,
+) {
+    // A vote that was left at End of day stays at head office, unless this lane can take it back now.
+    if core.consensus.is_frozen() {
+        core.reclaim_vote().await;
     }
-
-    async fn give_up_vote(&self) -> Exit {
-        let shared = &self.shared;
-        let core = &self.shared.core;
-        let mut register = shared.register.state.clone();
-        let finished = async { while register.changed().await.is_ok() {} };
-        timeout(core.clock.as_ref(), FINISH_TIMEOUT, finished).await;
-        // Without a working disk or its vote, the lane cannot announce that it has closed.
-        if register.borrow().stopped.is_some() || core.consensus.is_frozen() {
-            return Exit::Unconfirmed;
-        }
-        let last = core.journal.head(core.identity.lane).next_seq - 1;
-        shared.flush_signal.flush(last);
-        let released = timeout(core.clock.as_ref(), RELEASE_TIMEOUT, wait_for_release(core));
-        if let Some(exit) = released.await {
-            return exit;
-        }
-        // The closing record covers whatever is unfinished, so the only voter can still leave its vote.
-        if !core.can_lead_alone(&core.raft_status()) {
-            return Exit::Unconfirmed;
-        }
-        let frozen = core.consensus.freeze_as_only_voter();
-        match timeout(core.clock.as_ref(), QUORUM_TIMEOUT, frozen).await {
-            Some(true) => Exit::Last,
-            _ => Exit::Unconfirmed,
-        }
+    // No vote is claimed from now on, and a claim in progress is completed first.
+    let claim = core.custody.transfer.write();
+    if let Some(mut is_closing) = timeout(core.clock.as_ref(), CLAIM_TIMEOUT, claim).await {
+        *is_closing = true;
     }
+    let is_member = fault.borrow().is_none();
+    let exit = if is_member {
+        Some(give_up_vote(core, register, flush_signal).await)
+    } else {
+        None
+    };
+    core.consensus.shutdown().await;
+    if let Some(exit) = exit {
+        core.address_book.save();
+        hand_over_to_head_office(core, hq_sync, exit).await;
+    }
+}
 
-    async fn hand_over_to_head_office(&self, exit: Exit) {
-        let core = &self.shared.core;
-        let hq_sync = self.shared.hq_sync.borrow().clone();
-        let is_uploaded = match hq_sync {
-            Some(hq_sync) if exit != Exit::Released => hq_sync.flush(UPLOAD_TIMEOUT).await,
-            _ => false,
-        };
-        if exit != Exit::Last || core.raft_status().members.len() < 2 {
-            return;
-        }
-        *core.custody.transfer.write().await = true;
-        if is_uploaded && matches!(core.deposit_vote().await, Ok(true)) {
-            tracing::info!("left the store's vote at head office: any register can open next");
-        } else {
-            tracing::info!(
-                "this register keeps the store's vote: until it opens, the others work at a capped risk"
-            );
-        }
+async fn give_up_vote(core: &Core, register: &dyn OwnJournal, flush_signal: &FlushSignal) -> Exit {
+    timeout(core.clock.as_ref(), FINISH_TIMEOUT, register.finished()).await;
+    // Without a working disk or its vote, the lane cannot announce that it has closed.
+    if register.is_stopped() || core.consensus.is_frozen() {
+        return Exit::Unconfirmed;
+    }
+    let last = core.journal.head(core.identity.lane).next_seq - 1;
+    flush_signal.flush(last);
+    let released = timeout(core.clock.as_ref(), RELEASE_TIMEOUT, wait_for_release(core));
+    if let Some(exit) = released.await {
+        return exit;
+    }
+    // The closing record covers whatever is unfinished, so the only voter can still leave its vote.
+    if !core.can_lead_alone(&core.raft_status()) {
+        return Exit::Unconfirmed;
+    }
+    let frozen = core.consensus.freeze_as_only_voter();
+    match timeout(core.clock.as_ref(), QUORUM_TIMEOUT, frozen).await {
+        Some(true) => Exit::Last,
+        _ => Exit::Unconfirmed,
+    }
+}
+
+async fn hand_over_to_head_office(
+    core: &Core,
+    hq_sync: &watch::Receiver<Option<HqSync>>,
+    exit: Exit,
+) {
+    let hq_sync = hq_sync.borrow().clone();
+    let is_uploaded = match hq_sync {
+        Some(hq_sync) if exit != Exit::Released => hq_sync.flush(UPLOAD_TIMEOUT).await,
+        _ => false,
+    };
+    if exit != Exit::Last || core.raft_status().members.len() < 2 {
+        return;
+    }
+    *core.custody.transfer.write().await = true;
+    if is_uploaded && matches!(core.deposit_vote().await, Ok(true)) {
+        tracing::info!("left the store's vote at head office: any register can open next");
+    } else {
+        tracing::info!(
+            "this register keeps the store's vote: until it opens, the others work at a capped risk"
+        );
     }
 }
 

@@ -41,6 +41,9 @@ const HQ_TIMEOUT: Duration = Duration::from_secs(60);
 const PAGE_SEGMENTS: usize = 256;
 const PAGE_ENTRIES: usize = 2_000;
 
+/// Makes the lane in a stopped directory back up to a destination.
+type AddDestination = fn(&SharedDisk, BackupDestination) -> Result<(), BackupError>;
+
 pub struct RestoreDeps {
     pub disk: SharedDisk,
     pub clock: SharedClock,
@@ -88,10 +91,11 @@ pub enum RestoreError {
     Lane(#[from] LaneError),
 }
 
-/// Restores a store and leaves the directory ready for [`crate::Lane::start`]. After an error or a crash, it can be
+/// Restores a store and leaves the directory ready for [`crate::Replica::open`]. After an error or a crash, it can be
 /// called again. The future blocks while it reads the vault.
 pub fn restore_store(
     deps: RestoreDeps,
+    add_destination: AddDestination,
 ) -> BoxFuture<'static, Result<RestoreSummary, RestoreError>> {
     Box::pin(async move {
         check_restorable(&deps.disk)?;
@@ -108,7 +112,7 @@ pub fn restore_store(
                 }
                 Err(error) => return Err(error.into()),
                 Ok(()) => {
-                    let mut attempt = Attempt::begin(&deps, manifest)?;
+                    let mut attempt = Attempt::begin(&deps, manifest, add_destination)?;
                     let missing = attempt.load().await?;
                     return attempt.finish(&listing.generations, damaged, missing).await;
                 }
@@ -153,7 +157,7 @@ pub fn discard_unfinished_restore(disk: &SharedDisk) -> Result<(), DiskError> {
     }
     if disk.read(LANE_FILE)?.is_none() {
         remove_files(disk, &DATABASES)?;
-        remove_files(disk, &crate::backups::SECRET_FILES)?;
+        remove_files(disk, &crate::SECRET_FILES)?;
     }
     disk.remove(RESTORING_FILE)
 }
@@ -172,6 +176,7 @@ fn is_receipt(fact: &Fact) -> bool {
 struct Attempt<'a> {
     deps: &'a RestoreDeps,
     manifest: &'a BackupManifest,
+    add_destination: AddDestination,
     lane: LaneId,
     journal: Journal,
     state: StateDb,
@@ -221,6 +226,7 @@ impl<'a> Attempt<'a> {
     fn begin(
         deps: &'a RestoreDeps,
         manifest: &'a BackupManifest,
+        add_destination: AddDestination,
     ) -> Result<Attempt<'a>, RestoreError> {
         let disk = &deps.disk;
         let earlier = disk.read(RESTORING_FILE)?.and_then(|id| id.try_into().ok());
@@ -230,6 +236,7 @@ impl<'a> Attempt<'a> {
         Ok(Attempt {
             deps,
             manifest,
+            add_destination,
             lane,
             journal: Journal::open(disk.clone(), manifest.header.store)?.0,
             state: StateDb::open(disk.clone())?.0,
@@ -459,12 +466,12 @@ impl<'a> Attempt<'a> {
     /// Restores the secrets, and makes the new lane back up to where its backup came from.
     fn write_settings(&self) -> Result<(), RestoreError> {
         let deps = self.deps;
-        for file in crate::backups::SECRET_FILES {
+        for file in crate::SECRET_FILES {
             if let Some(bytes) = self.manifest.files.get(file) {
                 storage::write_checked(deps.disk.as_ref(), file, bytes)?;
             }
         }
-        crate::add_backup_destination(&deps.disk, deps.source.clone())?;
+        (self.add_destination)(&deps.disk, deps.source.clone())?;
         Ok(())
     }
 

@@ -11,22 +11,19 @@ mod scrub;
 use std::sync::Mutex;
 use std::time::Duration;
 
-use futures::future::BoxFuture;
-use providers::{SharedDisk, timeout};
+use providers::SharedDisk;
 use serde::{Deserialize, Serialize};
 use storage::{StorageError, read_checked, write_checked};
 
 use crate::lock;
 use crate::start::Tasks;
-use crate::{Core, Lane, LaneError};
+use crate::{Core, LaneError};
 
 const REPAIRS_FILE: &str = "repairs.json";
 const REPAIRS_KEPT: usize = 20;
 /// How long a repair is shown as a warning.
 const SHOWN_FOR_MS: u64 = 12 * 60 * 60 * 1000;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
-/// How long a restart waits for the current sale to end. The cart survives it either way.
-const SALE_TIMEOUT: Duration = Duration::from_secs(10);
 /// The most restarts in one window. If restarting does not help, the lane sells as well as it can in between.
 const RESTARTS_MAX: usize = 5;
 const RESTART_WINDOW_MS: u64 = 10 * 60 * 1000;
@@ -100,7 +97,7 @@ impl Core {
     pub(crate) fn unrepaired_damage(&self) -> Option<StorageError> {
         (self.journal.first_damage())
             .or_else(|| self.state.first_damage())
-            .or_else(|| self.customers.db.first_damage())
+            .or_else(|| self.customers.first_damage())
             .or_else(|| self.consensus.first_corruption())
             .or_else(|| lock(&self.repairs.found).clone())
     }
@@ -124,22 +121,14 @@ pub fn is_repair_pending(disk: &SharedDisk, error: &LaneError) -> bool {
     }
 }
 
-impl Lane {
-    /// Completes with the reason once the lane has to be closed and started again to repair a database.
-    pub fn restart_needed(&self) -> BoxFuture<'_, String> {
-        Box::pin(async move {
-            let core = &self.shared.core;
-            loop {
-                core.clock.sleep(POLL_INTERVAL).await;
-                if let Some(damage) = core.unrepaired_damage()
-                    && core.repairs.claim_restart(core.clock.wall_ms())
-                {
-                    let mut register = self.shared.register.state.clone();
-                    let is_idle = register.wait_for(|state| state.register.cart.is_none());
-                    drop(timeout(core.clock.as_ref(), SALE_TIMEOUT, is_idle).await);
-                    return damage.to_string();
-                }
-            }
-        })
+/// Completes with the reason once the lane has to be closed and started again to repair a database.
+pub async fn restart_needed(core: &Core) -> String {
+    loop {
+        core.clock.sleep(POLL_INTERVAL).await;
+        if let Some(damage) = core.unrepaired_damage()
+            && core.repairs.claim_restart(core.clock.wall_ms())
+        {
+            return damage.to_string();
+        }
     }
 }

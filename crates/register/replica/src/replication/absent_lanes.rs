@@ -14,7 +14,7 @@ use providers::PeerId;
 
 use super::backfill::Replicas;
 use super::download::{Downloader, Source};
-use crate::register::RegisterHandle;
+use crate::host::JournalWriter;
 use crate::{Core, LaneError};
 
 /// How long a lane must be offline before it is reported. This is longer than a restart takes.
@@ -70,7 +70,7 @@ pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> 
     Ok(())
 }
 
-pub async fn report(core: Core, register: RegisterHandle) {
+pub async fn report(core: Core, register: JournalWriter) {
     let mut away = BTreeMap::new();
     let mut written = 0;
     loop {

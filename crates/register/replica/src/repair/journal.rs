@@ -14,7 +14,7 @@ use storage::{
 };
 
 use crate::restore::catch_up;
-use crate::start::{DataDir, LaneDeps};
+use crate::start::{DataDir, ReplicaDeps};
 use crate::{Core, LaneError};
 
 /// Holds the lane's next sequence number from a clean shutdown until the next start.
@@ -35,7 +35,7 @@ fn recorded_end(disk: &dyn Disk) -> Result<Option<Seq>, LaneError> {
 }
 
 /// Rebuilds the journal if it was quarantined, or if it has lost its end.
-pub async fn rebuild_if_needed(parts: &LaneDeps, dir: &mut DataDir) -> Result<(), LaneError> {
+pub async fn rebuild_if_needed(parts: &ReplicaDeps, dir: &mut DataDir) -> Result<(), LaneError> {
     let disk = &*parts.providers.disk;
     let me = dir.identity.lane;
     let applied = dir
@@ -80,7 +80,7 @@ pub async fn rebuild_if_needed(parts: &LaneDeps, dir: &mut DataDir) -> Result<()
 }
 
 async fn rebuild(
-    parts: &LaneDeps,
+    parts: &ReplicaDeps,
     dir: &mut DataDir,
     pieces: Pieces,
     end: Option<Seq>,

@@ -7,8 +7,6 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use api::LaneProblem;
-use i18n::membership;
 use ledger::{
     ClosingRecord, Decision, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord,
     Outcome, Proposal, ReplayOrder, Seq, StoreView, TableError,
@@ -16,11 +14,10 @@ use ledger::{
 use providers::timeout;
 
 use crate::cluster::peer_order::collect_orders;
-use crate::register::RegisterHandle;
+use crate::host::JournalWriter;
 use crate::replication::backfill::fetch_journal;
 use crate::replication::fork_rescue::has_diverged;
-use crate::replies::unavailable;
-use crate::{Core, Lane, LaneError, MANAGER_TIMEOUT};
+use crate::{Core, LaneError};
 
 const BATCH_ENTRIES_MAX: usize = 500;
 const BATCH_BYTES_MAX: usize = 256 * 1024;
@@ -278,7 +275,7 @@ impl ReviewState {
 }
 
 /// Performs this lane's duties whenever the state changes. Runs until the lane closes.
-pub async fn run(core: Core, register: RegisterHandle) {
+pub async fn run(core: Core, register: JournalWriter) {
     let mut applied = core.consensus.watch_applied_index();
     let mut state = ReviewState::default();
     loop {
@@ -307,7 +304,7 @@ pub async fn run(core: Core, register: RegisterHandle) {
 /// Returns whether there is nothing left to do for the current state.
 async fn review(
     core: &Core,
-    register: &RegisterHandle,
+    register: &JournalWriter,
     state: &mut ReviewState,
 ) -> Result<bool, LaneError> {
     let me = core.identity.lane;
@@ -392,31 +389,4 @@ pub async fn force_epoch_if(
     };
     let epoch = core.next_epoch();
     begin_epoch(core, epoch, cause).await.map(|()| true)
-}
-
-impl Lane {
-    /// Continues the store without the lanes that it is waiting for (see [`api::LaneStatus::waiting_for`]),
-    /// on behalf of an authorized manager. Returns their numbers once the store works again.
-    ///
-    /// Those lanes may have spent balances that this lane does not know about. Until they return, everything
-    /// that the store grants counts toward each lane's daily risk limit.
-    pub async fn continue_without_absent_lanes(
-        &self,
-        manager: &str,
-    ) -> Result<Vec<u32>, LaneProblem> {
-        let core = &self.shared.core;
-        if let Some(fault) = &*self.shared.fault.borrow() {
-            return Err(LaneProblem::unavailable(fault.localize(self.locale())));
-        }
-        let numbers = core.custody.status.borrow().waiting_for.clone();
-        if numbers.is_empty() || !force_epoch(core, manager).await.map_err(unavailable)? {
-            return Err(self.localized_problem(membership::NOT_WAITING));
-        }
-        let mut view = self.view();
-        let works = view.wait_for(|view| view.status.mode == api::Mode::Connected);
-        match timeout(core.clock.as_ref(), MANAGER_TIMEOUT, works).await {
-            Some(Ok(_)) => Ok(numbers),
-            _ => Err(self.localized_problem(membership::CATCHING_UP)),
-        }
-    }
 }

@@ -18,7 +18,7 @@ use std::time::Duration;
 use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, StoreView, TableError};
 use storage::{Journal, StateReader, StorageError};
 
-use crate::register::RegisterHandle;
+use crate::host::JournalWriter;
 use crate::{Core, LaneError};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -56,7 +56,7 @@ enum ReplicaStatus {
 
 pub struct ForkRescue {
     pub core: Core,
-    pub register: RegisterHandle,
+    pub register: JournalWriter,
 }
 
 /// Returns whether `journal` and the store have different entries for `lane`. Entries are compared up to
@@ -317,7 +317,10 @@ impl ForkRescue {
             let new = page.into_iter().zip(salvaged).filter(|(_, known)| !known);
             let new: Vec<Entry> = new.map(|(entry, _)| entry).collect();
             if !new.is_empty() {
-                let salvaged = self.register.salvage_entries(new).await;
+                let facts = new
+                    .into_iter()
+                    .map(|entry| ledger::Fact::Salvaged { entry });
+                let salvaged = self.register.write_facts(facts.collect()).await;
                 salvaged.ok_or(BranchError::Closing)??;
             }
         }

@@ -1,0 +1,48 @@
+//! Closes a lane, and tells its host when it needs a restart.
+
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use providers::timeout;
+
+use crate::Lane;
+
+/// How long a restart waits for the current sale to end. The cart survives it either way.
+const SALE_TIMEOUT: Duration = Duration::from_secs(10);
+
+impl Lane {
+    /// Shuts down cleanly. This takes a fraction of a second if the store and head office are reachable.
+    pub fn close(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let shared = &self.shared;
+            let core = &self.shared.core;
+            shared.closing.send_replace(true);
+            if let Some(recorder) = &core.flight {
+                recorder.record(recording::FlightEvent::Closed);
+            }
+
+            core.replica.leave(&shared.register, &shared.hq_sync).await;
+            crate::backups::finish(core).await;
+            if let Some(recorder) = &core.flight {
+                recorder.finish().await;
+            }
+
+            shared.tasks.abort_all();
+            let has_register_finished = shared.register.state.has_changed().is_err();
+            core.replica.close(has_register_finished);
+        })
+    }
+
+    /// Completes with the reason once the lane has to be closed and started again to repair a database.
+    pub fn restart_needed(&self) -> BoxFuture<'_, String> {
+        Box::pin(async move {
+            let core = &self.shared.core;
+            let reason = core.replica.restart_needed().await;
+
+            let mut register = self.shared.register.state.clone();
+            let is_idle = register.wait_for(|state| state.register.cart.is_none());
+            drop(timeout(core.clock.as_ref(), SALE_TIMEOUT, is_idle).await);
+            reason
+        })
+    }
+}

@@ -1,0 +1,403 @@
+//! The interface through which the rest of a lane uses its replica.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use consensus::RaftStatus;
+use futures::future::BoxFuture;
+use ledger::{
+    Entry, Epoch, Head, Incarnation, LaneId, LaneRecord, Outcome, Proposal, Seq, StoreEnrollment,
+};
+use model::{BusinessDay, ItemSales, Receipt};
+use providers::{PeerId, Random};
+use storage::{CustomerDb, Journal, Segment, SegmentId, StateReader, StorageError};
+use tokio::sync::watch;
+
+use crate::cluster::{self, ClusterDeps, Participant, invitation, replay};
+use crate::replication::backfill::Backfill;
+use crate::replication::journal_mirror::JournalMirror;
+use crate::replication::{self, absent_lanes};
+use crate::restore::catch_up;
+use crate::{
+    Application, Core, CustodyStatus, FlushSignal, HqSlot, HqSync, HqTarget, HybridClock, Identity,
+    InvitationCode, LaneClock, LaneError, MANAGER_TIMEOUT, MembershipFault, OwnJournal,
+    ProposeFailure, ReplicaDeps, ReplicaWatch, RpcClient, SealedReceiptCache, Tasks,
+    TentativeReader, clock, close, repair,
+};
+
+/// A lane's replica of its store. Cloning returns another handle to the same replica.
+#[derive(Clone)]
+pub struct Replica {
+    core: Arc<Core>,
+    mirror: Arc<JournalMirror>,
+    fault: watch::Sender<Option<MembershipFault>>,
+}
+
+/// A replica that does not talk to its peers yet, and the services that it shares with its lane.
+pub struct OpenedReplica {
+    pub replica: Replica,
+    pub identity: Arc<Identity>,
+    pub time: Arc<LaneClock>,
+    pub hybrid_clock: Arc<HybridClock>,
+    pub journal: Journal,
+    pub state: StateReader,
+    pub tentative: TentativeReader,
+    pub customers: CustomerDb,
+    pub were_customers_damaged: bool,
+    pub rpc: Arc<RpcClient>,
+    pub hq: Arc<HqSlot>,
+    participant: Participant,
+    parts: ReplicaDeps,
+}
+
+/// The running parts of the lane that the replica's tasks use.
+pub struct Host {
+    pub journal: Arc<dyn OwnJournal>,
+    /// The journal head right after this process journaled its start.
+    pub started: watch::Receiver<Option<Head>>,
+    pub application: Arc<dyn Application>,
+    /// Holds `None` until the store is enrolled.
+    pub hq_sync: watch::Receiver<Option<HqSync>>,
+}
+
+impl OpenedReplica {
+    /// Starts the replica's tasks. Returns a channel that reports this lane's last committed sequence number.
+    pub async fn start(self, host: Host, tasks: &mut Tasks) -> watch::Receiver<Seq> {
+        let core = self.participant.core.clone();
+        let Replica { mirror, fault, .. } = self.replica;
+        let register = host.journal;
+
+        catch_up::report(&core, &register).await;
+        tasks.spawn(clock::report(core.clone(), register.clone()));
+        repair::start(&core, tasks);
+
+        let deps = ClusterDeps {
+            register: register.clone(),
+            application: host.application,
+            mirror: mirror.clone(),
+            fault,
+        };
+        start_cluster(self.participant, self.parts, host.started, deps, tasks);
+
+        let committed_seq = replication::start(&core, &mirror, &register, tasks);
+        let backfill = Backfill {
+            core: core.clone(),
+            hq_sync: host.hq_sync.clone(),
+        };
+        tasks.spawn(backfill.run());
+        tasks.spawn(close::hand_over_at_end_of_day(core, host.hq_sync));
+        committed_seq
+    }
+}
+
+/// Starts talking to peers as soon as this process's startup is journaled. Peers tell processes apart by that
+/// entry, so a lane that starts with a full disk stays out of the mesh until it has space.
+fn start_cluster(
+    participant: Participant,
+    parts: ReplicaDeps,
+    mut started: watch::Receiver<Option<Head>>,
+    deps: ClusterDeps,
+    tasks: &mut Tasks,
+) {
+    let head = *started.borrow();
+    if let Some(head) = head {
+        return cluster::start(participant, &parts, head, deps, tasks);
+    }
+
+    let mut later = tasks.clone();
+    tasks.spawn(async move {
+        let head = started.wait_for(Option::is_some).await.map(|head| *head);
+        if let Ok(Some(head)) = head {
+            cluster::start(participant, &parts, head, deps, &mut later);
+        }
+    });
+}
+
+/// Opening, repair and closing.
+impl Replica {
+    /// Opens the data directory, repairs it if necessary, and starts the Raft node.
+    pub fn open(mut parts: ReplicaDeps) -> BoxFuture<'static, Result<OpenedReplica, LaneError>> {
+        Box::pin(async move {
+            let (dir, fault) = Box::pin(catch_up::open_directory(&parts)).await?;
+            parts.providers.clock = dir.time.clone();
+            let participant = cluster::connect(&parts, dir).await?;
+
+            let core = participant.core.clone();
+            let replica = Replica {
+                core: Arc::new(core.clone()),
+                mirror: JournalMirror::new(&core, FlushSignal::new(core.clock.clone())),
+                fault: watch::Sender::new(fault),
+            };
+            Ok(OpenedReplica {
+                replica,
+                identity: core.identity,
+                time: core.time,
+                hybrid_clock: core.hybrid_clock,
+                journal: core.journal,
+                state: core.state,
+                tentative: core.tentative,
+                customers: core.customers,
+                rpc: core.rpc,
+                hq: core.hq,
+                were_customers_damaged: participant.were_customers_damaged,
+                participant,
+                parts,
+            })
+        })
+    }
+
+    /// Waits briefly until two clocks agree on the time.
+    pub fn wait_for_witnesses(&self) -> BoxFuture<'_, ()> {
+        Box::pin(clock::wait_for_witnesses(&self.core))
+    }
+
+    pub fn is_time_unconfirmed(&self) -> bool {
+        self.core.is_time_unconfirmed()
+    }
+
+    pub fn locale(&self) -> catalog::Locale {
+        self.core.locale()
+    }
+
+    /// Returns damage that only a restart can repair.
+    pub fn unrepaired_damage(&self) -> Option<StorageError> {
+        self.core.unrepaired_damage()
+    }
+
+    pub fn recent_repairs(&self, now_ms: u64) -> Option<String> {
+        self.core.repairs.recent(now_ms)
+    }
+
+    /// Completes with the reason once the lane has to be closed and started again.
+    pub fn restart_needed(&self) -> BoxFuture<'_, String> {
+        Box::pin(repair::restart_needed(&self.core))
+    }
+
+    /// Gives up this lane's vote and stops its Raft node. The register must have been told to close.
+    pub fn leave<'a>(
+        &'a self,
+        register: &'a dyn OwnJournal,
+        hq_sync: &'a watch::Receiver<Option<HqSync>>,
+    ) -> BoxFuture<'a, ()> {
+        Box::pin(async move {
+            let flush_signal = self.replica_watch().flush_signal;
+            close::leave(&self.core, register, &flush_signal, &self.fault, hq_sync).await;
+        })
+    }
+
+    /// Stops replicating, after the lane's tasks have been aborted.
+    pub fn close(&self, has_register_finished: bool) {
+        self.mirror.close();
+        if has_register_finished {
+            repair::journal::record_end(&self.core);
+        }
+    }
+}
+
+/// Membership.
+impl Replica {
+    pub fn incarnation(&self) -> Incarnation {
+        self.core.incarnation
+    }
+
+    pub fn watch_fault(&self) -> watch::Receiver<Option<MembershipFault>> {
+        self.fault.subscribe()
+    }
+
+    /// Returns the lanes in the committed state, including those that have left.
+    pub fn lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {
+        self.core.lanes()
+    }
+
+    pub fn members(&self) -> BTreeSet<PeerId> {
+        self.core.address_book.members()
+    }
+
+    pub fn contacts(&self) -> Vec<wire::LaneContact> {
+        self.core.address_book.contacts()
+    }
+
+    /// Whether a peer was heard from in the last few seconds, directly or through another lane.
+    pub fn can_reach(&self, lane: &LaneRecord) -> bool {
+        self.core.can_reach(lane)
+    }
+
+    pub fn is_relayed(&self, peer: &PeerId) -> bool {
+        self.core.router.is_relayed(peer)
+    }
+
+    pub fn live_incarnation(&self, lane: LaneId) -> Option<Incarnation> {
+        Some(self.core.incarnations.live_incarnation(lane)?.incarnation)
+    }
+
+    /// Whether the only lanes nearby joined while this one was away.
+    pub fn is_among_strangers(&self) -> bool {
+        let core = &self.core;
+        !core.address_book.unknown_peers().is_empty()
+            && (core.consensus.lineage().is_provisional()
+                || !core.custody.status.borrow().waiting_for.is_empty())
+            && !(core.address_book.members().iter()).any(|peer| core.custody.has_answered(peer))
+    }
+
+    /// Opens an invitation that lets one new lane join the store.
+    pub async fn invite(&self, random: &dyn Random) -> Result<InvitationCode, ProposeFailure> {
+        let code = InvitationCode::new(random);
+        let now_ms = self.core.clock.wall_ms();
+        let command = Proposal::Invite {
+            invitation: code.id(),
+            code_hash: code.derive_key(),
+            expires_ms: now_ms + invitation::VALID_FOR_MS,
+            by: self.core.identity.lane,
+        };
+        self.propose(&command, MANAGER_TIMEOUT).await?;
+        self.core.network.set_joining_allowed(true);
+        Ok(code)
+    }
+}
+
+/// Consensus and epochs.
+impl Replica {
+    /// Commits a command through Raft.
+    pub fn propose<'a>(
+        &'a self,
+        command: &'a Proposal,
+        limit: Duration,
+    ) -> BoxFuture<'a, Result<Outcome, ProposeFailure>> {
+        Box::pin(self.core.proposer.propose(command, limit))
+    }
+
+    pub fn raft_status(&self) -> RaftStatus {
+        self.core.raft_status()
+    }
+
+    pub fn watch_status(&self) -> watch::Receiver<RaftStatus> {
+        self.core.consensus.watch_status()
+    }
+
+    pub fn watch_applied_index(&self) -> watch::Receiver<u64> {
+        self.core.consensus.watch_applied_index()
+    }
+
+    pub fn watch_custody(&self) -> watch::Receiver<CustodyStatus> {
+        self.core.custody.status.subscribe()
+    }
+
+    pub fn watch_rejected_writes(&self) -> watch::Receiver<usize> {
+        self.core.consensus.watch_rejected_writes()
+    }
+
+    pub fn fatal_error(&self) -> Option<String> {
+        self.core.consensus.fatal_error()
+    }
+
+    pub fn newest_epoch(&self) -> Epoch {
+        self.core.consensus.newest_epoch()
+    }
+
+    pub fn lineage(&self) -> ledger::Lineage {
+        self.core.consensus.lineage()
+    }
+
+    /// Whether this lane is the only voter, and has not put its vote aside.
+    pub fn is_leading_alone(&self) -> bool {
+        !self.core.consensus.is_frozen() && self.core.can_lead_alone(&self.raft_status())
+    }
+
+    /// Whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.
+    pub fn is_offline(&self, raft: &RaftStatus) -> bool {
+        !raft.has_quorum
+            && !self.core.can_lead_alone(raft)
+            && !self.core.custody.status.borrow().is_opening
+    }
+
+    /// Starts an epoch without the store's vote. Returns `false` if the store works again.
+    pub fn force_epoch<'a>(&'a self, by: &'a str) -> BoxFuture<'a, Result<bool, LaneError>> {
+        Box::pin(replay::force_epoch(&self.core, by))
+    }
+}
+
+/// Replication to peers and head office.
+impl Replica {
+    pub fn replica_watch(&self) -> ReplicaWatch {
+        self.mirror.replica_watch()
+    }
+
+    pub fn is_downloading(&self) -> bool {
+        self.core.is_downloading()
+    }
+
+    /// Briefly asks the peers for the last entries of the lane with this number.
+    pub fn collect_entries(&self, number: u32) -> BoxFuture<'_, Result<(), LaneError>> {
+        Box::pin(absent_lanes::collect_entries(&self.core, number))
+    }
+
+    /// Reads durable entries for sending. The last one is signed.
+    pub fn read_signed(
+        &self,
+        lane: LaneId,
+        from: Seq,
+        entries_max: usize,
+        bytes_max: usize,
+    ) -> Result<Vec<Entry>, StorageError> {
+        self.core.read_signed(lane, from, entries_max, bytes_max)
+    }
+
+    pub fn sign_own_entries(&self, entries: &mut [Entry]) {
+        self.core.sign_own_entries(entries);
+    }
+
+    pub fn refresh_head_office(&self) -> Option<HqTarget> {
+        self.core.refresh_head_office()
+    }
+
+    pub fn remember_enrollment(&self, enrollment: &StoreEnrollment) {
+        self.core.remember_enrollment(enrollment);
+    }
+
+    pub fn hq_sync(&self, uploader: sync::UploaderHandle, enrollment: StoreEnrollment) -> HqSync {
+        HqSync {
+            core: Core::clone(&self.core),
+            uploader,
+            enrollment,
+        }
+    }
+}
+
+/// History. These methods fetch any sealed segment that this lane lacks.
+impl Replica {
+    pub fn obtain_segment(&self, id: SegmentId) -> BoxFuture<'_, Result<Segment, LaneError>> {
+        Box::pin(self.core.obtain_segment(id))
+    }
+
+    pub fn any_receipt<'a>(
+        &'a self,
+        id: &'a str,
+    ) -> BoxFuture<'a, Result<Option<Receipt>, LaneError>> {
+        Box::pin(self.core.any_receipt(id))
+    }
+
+    pub fn cache_receipt<'a>(
+        &'a self,
+        cache: &'a SealedReceiptCache,
+        code: &'a str,
+    ) -> BoxFuture<'a, Result<(), LaneError>> {
+        Box::pin(cache.load(&self.core, code))
+    }
+
+    pub fn list_receipts<'a>(
+        &'a self,
+        day: Option<BusinessDay>,
+        after: Option<&'a Receipt>,
+        limit: usize,
+    ) -> BoxFuture<'a, Result<Vec<Receipt>, LaneError>> {
+        Box::pin(self.core.list_receipts(day, after, limit))
+    }
+
+    pub fn sealed_item_sales(
+        &self,
+        day: BusinessDay,
+    ) -> BoxFuture<'_, Result<BTreeMap<String, ItemSales>, LaneError>> {
+        Box::pin(self.core.sealed_item_sales(day))
+    }
+}
