@@ -4,7 +4,10 @@
 //! creates no node if an entry cannot be applied. A lane must start and sell in both cases, so the replay
 //! happens here first, where it is allowed to fail.
 
+use std::io;
+
 use openraft::StorageHelper;
+use openraft::storage::RaftLogStorage;
 use storage::WriteRetry;
 
 use crate::NodeId;
@@ -22,13 +25,28 @@ pub async fn replay_committed(
     free_space: &WriteRetry,
 ) -> bool {
     free_space.give_up();
-    let mut helper = StorageHelper::new(log, machine).with_id(me);
-    let initial = Box::pin(helper.get_initial_state()).await;
+    let is_only_voter = Box::pin(replay(me, log, machine)).await;
     free_space.resume();
 
-    if let Err(error) = &initial {
+    is_only_voter.unwrap_or_else(|error| {
         tracing::error!(%error, "starting with a state that is behind the committed log");
         log.forget_committed();
+        false
+    })
+}
+
+async fn replay(me: NodeId, log: &mut LogStore, machine: &mut StateMachine) -> io::Result<bool> {
+    loop {
+        let mut helper = StorageHelper::new(&mut *log, &mut *machine).with_id(me);
+        let state = helper.get_initial_state().await.map_err(io::Error::other)?;
+        let is_only_voter = state.membership_state.effective().voter_ids().eq([me]);
+
+        // A power cut can lose the commit index, but the only voter has committed whatever it wrote as the leader.
+        let last = log.get_log_state().await?.last_log_id;
+        let is_own = last.is_some_and(|last| last.leader_id.node_id == me);
+        if !is_only_voter || !is_own || log.read_committed().await? >= last {
+            return Ok(is_only_voter);
+        }
+        log.save_committed(last).await?;
     }
-    initial.is_ok_and(|state| state.membership_state.effective().voter_ids().eq([me]))
 }

@@ -332,6 +332,28 @@ async fn lagging_and_new_lanes_catch_up_from_a_snapshot() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_only_voter_applies_its_whole_log_after_a_power_cut() {
+    let (store, mut nodes) = start_group(1, fast_timing).await;
+    commit(&nodes, "milk=129").await;
+
+    // The log of an idle node has its last entry, but not that entry's commit index.
+    let folder = store.data_dir(1);
+    let image = ["raft.db", "raft.db-wal", "raft.db.status"]
+        .map(|name| (name, fs::read(folder.join(name)).unwrap()));
+    take(&mut nodes, 1).stop().await;
+
+    let store = Store::new(fast_timing);
+    let folder = store.data_dir(1);
+    fs::create_dir_all(&folder).unwrap();
+    for (name, bytes) in image {
+        fs::write(folder.join(name), bytes).unwrap();
+    }
+
+    let node = store.start(1).await.unwrap();
+    assert_eq!(node.value("milk").as_deref(), Some("129"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
     let (store, mut nodes) = start_group(1, frequent_snapshots).await;
     for i in 0..170 {

@@ -134,9 +134,15 @@ impl TwoStores {
         // Send a cash payment first, to complete any sale that an earlier process left open.
         for command in [&sign_in, &CASH].into_iter().chain(commands) {
             let requested_at = Instant::now();
+            let waits = process.lane.reservation_wait_stats();
             let response = process.execute_command(command.clone()).await;
             if response.is_some() {
-                self.stores[0].check_latency(slot, command, requested_at);
+                self.stores[0].check_latency(
+                    slot,
+                    command,
+                    requested_at,
+                    process.lane.reservation_wait_stats() != waits,
+                );
             }
             let printed = match response {
                 Some(Ok(done)) => done.events.into_iter().find_map(|event| match event {

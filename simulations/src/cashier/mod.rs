@@ -293,8 +293,33 @@ impl SimCashier {
         sleep(Duration::from_millis((normal_ms / speed) as u64)).await;
     }
 
+    /// Checks that a lane that is still receiving the store does not call a correct PIN wrong.
+    async fn try_signing_in_early(&mut self) {
+        let process = self.slot.process();
+        if process.is_none_or(|it| it.lane.view().borrow().status.book_version > 0) {
+            return;
+        }
+
+        let sign_in = Command::Session(SessionCommand::SignIn {
+            employee: EmployeeId::from(fixtures::CASHIER_IDS[0]),
+            pin: Pin(fixtures::PIN.to_owned()),
+        });
+        match self.send_command(sign_in.clone()).await {
+            Ok(_) => drop(
+                self.send_command(Command::Session(SessionCommand::SignOut))
+                    .await,
+            ),
+            Err(Refusal::NotReady) => self
+                .store
+                .timeline
+                .record_event(&self.slot.name, "is not ready for a sign-in"),
+            Err(refusal) => self.report_refusal(&sign_in, &refusal),
+        }
+    }
+
     /// Waits until the lane has received the catalog, which takes a moment after joining.
     async fn wait_for_catalog(&mut self) {
+        self.try_signing_in_early().await;
         while !*self.closing.borrow() {
             let process = self.slot.process();
             if process.is_some_and(|p| p.lane.view().borrow().status.book_version > 0) {

@@ -244,6 +244,7 @@ impl SimCashier {
         let running = self.process.wait_for(Option::is_some).await.ok()?.clone();
         let SimProcess { lane, run, .. } = running?;
         let sent_at = Instant::now();
+        let waits = lane.reservation_wait_stats();
         let response = tokio::select! {
             biased;
             _ = self.process.changed() => return None,
@@ -253,7 +254,9 @@ impl SimCashier {
             return None;
         }
         tracing::trace!("{} {:?} -> {response:?}", self.slot.name, request.command);
-        (self.store).check_latency(&self.slot, &request.command, sent_at);
+        let has_reserved = lane.reservation_wait_stats() != waits;
+        self.store
+            .check_latency(&self.slot, &request.command, sent_at, has_reserved);
         if response.is_ok() {
             (self.store.work).record_command(&request.command, self.store.timeline.elapsed_ms());
         }

@@ -4,6 +4,9 @@
 //! is the *evening*. Every lane that has caught up with it is compared with it, once per process and epoch, and again
 //! when it closes. Until the store has applied new business, every figure must be equal. After that, the evening's
 //! exceptions, settlements and closed books must remain, and a day with no new receipt must keep its cost of sales.
+//!
+//! A day that ended with a lane missing is compared too, by every lane that has applied its entries. That lane's history
+//! may come first in a later epoch, so costs and exceptions may then differ, but receipts, tallies and balances may not.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
@@ -41,16 +44,19 @@ struct DayReports {
 struct Figures {
     index: u64,
     entries: u64,
+    /// The next sequence number of each journal.
+    ends: BTreeMap<LaneId, u64>,
+    misses_a_lane: bool,
     days: BTreeMap<BusinessDay, DayReports>,
     balances: BTreeMap<String, i64>,
     exceptions: Vec<ExceptionRecord>,
 }
 
 impl Figures {
-    /// Returns `None` if the state is provisional, or is still being replayed.
+    /// Returns `None` if the state is still being replayed.
     fn read(tables: &dyn Tables, index: u64) -> Result<Option<Figures>, TableError> {
         let view = StoreView::new(tables);
-        if view.replay_in_progress()?.is_some() || !view.missing_lanes()?.is_empty() {
+        if view.replay_in_progress()?.is_some() {
             return Ok(None);
         }
 
@@ -71,6 +77,12 @@ impl Figures {
         Ok(Some(Figures {
             index,
             entries: view.entry_count()?,
+            ends: view
+                .lanes()?
+                .iter()
+                .map(|it| (it.lane, it.head.next_seq))
+                .collect(),
+            misses_a_lane: !view.missing_lanes()?.is_empty(),
             days,
             balances: credits(tables)?,
             exceptions: view.exception_list()?,
@@ -115,6 +127,37 @@ impl Figures {
             }
         }
         None
+    }
+
+    fn covers(&self, evening: &Figures) -> bool {
+        evening
+            .ends
+            .iter()
+            .all(|(lane, end)| self.ends.get(lane) >= Some(end))
+    }
+
+    /// Returns whether `lane`, whose figures these are, has applied no business beyond the evening's entries.
+    fn has_same_business(&self, evening: &Figures, lane: &Lane) -> bool {
+        self.ends.iter().all(|(id, end)| {
+            let from = evening.ends.get(id).copied().unwrap_or(1);
+            let count = (end - from) as usize;
+            let later = lane
+                .journal()
+                .read(*id, from, count.min(IDLE_ENTRIES_MAX), usize::MAX);
+            count == 0
+                || later.is_ok_and(|later| later.len() == count && !later.iter().any(is_business))
+        })
+    }
+
+    /// Returns whether another order of the evening's entries could have led to these figures.
+    fn is_reordering_of(&self, evening: &Figures, is_idle: bool) -> bool {
+        let keeps_days = evening.days.iter().all(|(day, before)| {
+            self.days.get(day).is_some_and(|after| {
+                after.books.receipts >= before.books.receipts
+                    && (!is_idle || after.tallies == before.tallies)
+            })
+        });
+        keeps_days && (!is_idle || self.balances == evening.balances)
     }
 }
 
@@ -161,19 +204,20 @@ struct Inner {
     count: u64,
     morning_at: Option<Instant>,
     /// The newest figures of a lane that was switched off. They become the evening's when the night has passed.
-    newest: Figures,
-    evening: Option<Figures>,
-    /// The lane names, process numbers and epochs that have been compared with the evening.
-    compared: BTreeSet<(String, u32, Epoch)>,
+    /// Both are keyed by whether a lane was missing.
+    newest: BTreeMap<bool, Figures>,
+    evenings: BTreeMap<bool, Figures>,
+    /// The lane names, process numbers and epochs that have been compared, and whether a lane was missing.
+    compared: BTreeSet<(String, u32, Epoch, bool)>,
 }
 
 impl Inner {
-    /// Compares a lane with the evening and returns its figures, unless they are not final or cannot be read.
+    /// Compares a lane with the evenings and returns its figures, unless it is behind or cannot be read.
     fn compare(&self, store: &Store, slot: &LaneSlot, lane: &Lane) -> Option<Figures> {
         let index = lane.raft_status().applied;
         let is_behind = self
-            .evening
-            .as_ref()
+            .evenings
+            .get(&false)
             .is_some_and(|evening| index < evening.index);
         // The first entries of an epoch precede the one that starts its replay.
         if is_behind || Epoch::offset_of(index) <= 1 {
@@ -183,11 +227,24 @@ impl Inner {
         let figures = lane
             .read_committed(|tables| Figures::read(tables, index))
             .ok()??;
-        if let Some(evening) = &self.evening {
-            let change = figures.change_since(evening, is_idle_since(lane, evening.entries));
+        for evening in self.evenings.values() {
+            let is_idle =
+                if evening.misses_a_lane && figures.covers(evening) && index >= evening.index {
+                    figures.has_same_business(evening, lane)
+                } else if !evening.misses_a_lane && !figures.misses_a_lane {
+                    is_idle_since(lane, evening.entries)
+                } else {
+                    continue;
+                };
+
             // After a manager or a repair has forced an epoch, only one side's order can survive.
             let is_forced = !store.missing_lanes().is_empty();
-            if change.is_some() && is_forced {
+            let is_reordered = evening.misses_a_lane
+                && Epoch::of(index) != Epoch::of(evening.index)
+                && figures.is_reordering_of(evening, is_idle);
+
+            let change = figures.change_since(evening, is_idle);
+            if change.is_some() && (is_forced || is_reordered) {
                 store.timeline.excuse(Excuse::TwoEpochs);
             } else {
                 store
@@ -213,15 +270,13 @@ impl Nights {
         let Some(process) = slot.process() else {
             return;
         };
-        store
-            .timeline
-            .excuse_if(Excuse::TwoEpochs, super::misses_a_lane(&process.lane));
 
         let mut inner = self.lock();
-        if let Some(figures) = inner.compare(store, slot, &process.lane)
-            && figures.index >= inner.newest.index
-        {
-            inner.newest = figures;
+        if let Some(figures) = inner.compare(store, slot, &process.lane) {
+            let newest = inner.newest.entry(figures.misses_a_lane).or_default();
+            if figures.index >= newest.index {
+                *newest = figures;
+            }
         }
     }
 
@@ -229,19 +284,24 @@ impl Nights {
         let mut inner = self.lock();
         inner.count += 1;
         inner.morning_at = Some(Instant::now());
-        inner.evening = Some(inner.newest.clone());
+        inner.evenings = inner.newest.clone();
         inner.compared.clear();
     }
 
     pub(super) fn poll(&self, store: &Store) {
         let mut inner = self.lock();
-        if inner.evening.is_none() {
+        if inner.evenings.is_empty() {
             return;
         }
 
         for (slot, process) in store.running_lanes() {
             let epoch = Epoch::of(process.lane.raft_status().applied);
-            let key = (slot.name.clone(), process.run, epoch);
+            let key = (
+                slot.name.clone(),
+                process.run,
+                epoch,
+                super::misses_a_lane(&process.lane),
+            );
             if !inner.compared.contains(&key)
                 && inner.compare(store, &slot, &process.lane).is_some()
             {

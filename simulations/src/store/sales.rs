@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use ledger::LaneId;
-use model::{Command, Tender};
+use model::{Command, Tender, TenderCommand};
 use tokio::time::Instant;
 
 use super::{AcknowledgedSale, LaneSlot, Store};
@@ -17,7 +17,15 @@ const TENDER_LATENCY_MAX: Duration = Duration::from_secs(3);
 
 impl Store {
     /// Records that a lane has just responded to a command, and checks that it did so in time.
-    pub fn check_latency(&self, slot: &LaneSlot, command: &Command, sent_at: Instant) {
+    ///
+    /// Cash needs no answer from the store. It may wait only if `has_reserved`, as for a coupon in the same sale.
+    pub fn check_latency(
+        &self,
+        slot: &LaneSlot,
+        command: &Command,
+        sent_at: Instant,
+        has_reserved: bool,
+    ) {
         let held = sent_at.elapsed();
         self.update_counters(|counts| {
             counts.commands += 1;
@@ -26,7 +34,8 @@ impl Store {
         });
         if !slot.was_stalled_since(sent_at) {
             let mut limit = Duration::from_millis(self.scenario.expect.latency_max.0);
-            if command.awaits_store() {
+            let is_cash = matches!(command, Command::Tender(TenderCommand::TenderCash { .. }));
+            if command.awaits_store() && (has_reserved || !is_cash) {
                 limit = limit.max(TENDER_LATENCY_MAX);
             }
 

@@ -210,6 +210,49 @@ impl Rules<'_, '_> {
         self.put_row(Table::Exception, &key, &record)
     }
 
+    pub(crate) fn exceptions_about(
+        &self,
+        kind: ExceptionKind,
+        lane: LaneId,
+    ) -> Result<Vec<ExceptionRecord>, TableError> {
+        let mut records = StoreView::new(self.tables).exception_list()?;
+        records.retain(|record| record.kind == kind && record.lane == Some(lane));
+        Ok(records)
+    }
+
+    /// Reports a forged entry, unless its lane has more than `earlier` such reports.
+    pub(crate) fn raise_forgery(&mut self, lane: LaneId, earlier: usize) -> Result<(), TableError> {
+        let kind = ExceptionKind::Forged;
+        if self.exceptions_about(kind, lane)?.len() <= earlier {
+            let message = i18n::exception::Forged {
+                lane: self.lane_number(lane)?,
+            };
+            self.raise_exception(kind, Some(lane), None, message.note())?;
+        }
+        Ok(())
+    }
+
+    /// Reports an entry that breaks its hash chain. Returns `false` if it was reported before.
+    pub(crate) fn raise_broken_chain(
+        &mut self,
+        lane: LaneId,
+        seq: Seq,
+        reason: &str,
+    ) -> Result<bool, TableError> {
+        let kind = ExceptionKind::BrokenChain;
+        let known = self.exceptions_about(kind, lane)?;
+        if known.iter().any(|record| record.seq == Some(seq)) {
+            return Ok(false);
+        }
+
+        let message = i18n::exception::BrokenChain {
+            lane: self.lane_number(lane)?,
+            reason,
+        };
+        self.raise_exception(kind, Some(lane), Some(seq), message.note())?;
+        Ok(true)
+    }
+
     /// Reports a wrong clock, unless the lane already has an open exception for it.
     pub(crate) fn report_wrong_clock(
         &mut self,
@@ -217,10 +260,8 @@ impl Rules<'_, '_> {
         machine_ms: u64,
         now_ms: u64,
     ) -> Result<(), TableError> {
-        let key = [b"clock/".as_slice(), &entry.lane.0].concat();
-        if let Some(number) = row::<u64>(self.tables, Table::Meta, &key)?
-            && StoreView::new(self.tables).is_exception_open(number)?
-        {
+        let known = self.exceptions_about(ExceptionKind::ClockWrong, entry.lane)?;
+        if known.iter().any(|record| record.settled.is_none()) {
             return Ok(());
         }
 
@@ -234,10 +275,7 @@ impl Rules<'_, '_> {
 
         let lane = self.lane_number(entry.lane)?;
         let message = i18n::exception::ClockWrong { lane, machine, now };
-        let lane = Some(entry.lane);
-        let seq = Some(entry.seq);
-        let number = self.raise_exception(ExceptionKind::ClockWrong, lane, seq, message.note())?;
-        self.put_row(Table::Meta, &key, &number)
+        self.raise_for_entry(ExceptionKind::ClockWrong, Some(entry), message.note())
     }
 
     /// Marks an exception as settled, unless it already is.

@@ -22,7 +22,7 @@ use sync::{HqLink, HqLinkError};
 use crate::signature::{RequestLine, RequestSigner, SKEW_MS_MAX};
 use crate::{EnrollmentCode, HqAddress, HqAddressError};
 
-/// How long head office may take to start its response. The uploader sets its own timeout for batches.
+/// How long head office may take to start its response. Callers set their own timeouts for batches and the witness.
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(10);
 /// How long a response may pause. Its total time is not limited, so that it can cross a slow line.
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
@@ -285,8 +285,9 @@ impl HqLink for HttpHqLink {
         store: StoreId,
         request: ledger::WitnessRequest,
     ) -> Result<ledger::WitnessRecord, HqLinkError> {
-        self.post(&format!("v1/stores/{store}/witness"), &request)
-            .await
+        let path = format!("v1/stores/{store}/witness");
+        let response = self.send(Method::POST, &path, encode(&request)?).await?;
+        self.read(response).await
     }
 
     async fn request_reservations(

@@ -52,6 +52,7 @@ pub struct StatusDeps {
 }
 
 /// The values needed from the committed state and the tentative reference data, read in one transaction.
+#[cfg_attr(test, derive(Default))]
 struct AppliedState {
     /// A lower bound on the applied log index at the time the values were read.
     index: u64,
@@ -566,6 +567,31 @@ fn absence_warnings(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_lane_without_a_quorum_names_the_real_remedy() {
+        let check = |mode: &Mode, waiting_for: &[u32], expected: &str| {
+            let custody = replica::CustodyStatus {
+                is_claiming: waiting_for.is_empty(),
+                waiting_for: waiting_for.to_vec(),
+                ..Default::default()
+            };
+            let warnings = absence_warnings(&custody, &AppliedState::default(), &[], mode);
+            assert!(warnings[0].contains(expected), "{warnings:?}");
+        };
+
+        let alone = Mode::Offline {
+            unreplicated: 0,
+            since: None,
+        };
+        let minority = Mode::Partial {
+            reachable: 2,
+            lanes: 5,
+        };
+        check(&alone, &[2], "Check the network");
+        check(&alone, &[], "catching up");
+        check(&minority, &[2], "Switch on");
+    }
 
     #[test]
     fn a_partitioned_leader_is_not_shown_as_the_leader() {

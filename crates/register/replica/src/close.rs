@@ -30,7 +30,7 @@ const UPLOAD_TIMEOUT: Duration = Duration::from_secs(8);
 /// How long nothing must have been committed after End of day before the vote is left at head office.
 const QUIET_PERIOD: Duration = Duration::from_millis(500);
 /// The delay before the next attempt to leave the vote, if head office could not be reached.
-const DEPOSIT_RETRY_DELAY: Duration = Duration::from_secs(15);
+const DEPOSIT_RETRY_DELAY: Duration = Duration::from_secs(1);
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -110,8 +110,8 @@ async fn hand_over_to_head_office(
         return;
     }
     *core.custody.transfer.write().await = true;
-    if is_uploaded && matches!(core.deposit_vote().await, Ok(true)) {
-        tracing::info!("left the store's vote at head office: any register can open next");
+    if is_uploaded && let Some(record) = core.put_vote_aside() {
+        core.deposit_vote(record).await;
     } else {
         tracing::info!(
             "this register keeps the store's vote: until it opens, the others work at a capped risk"
@@ -145,11 +145,15 @@ pub async fn hand_over_at_end_of_day(core: Core, hq_sync: watch::Receiver<Option
 
         // Head office must hold every entry that the closing record names.
         let is_uploaded = *applied.borrow() == index;
-        if is_uploaded && matches!(core.deposit_vote().await, Ok(true)) {
-            tracing::info!(
-                "left the store's vote at head office: the registers can be switched off"
-            );
-        } else if core.custody.promises().deposited.is_none() {
+        if is_uploaded && let Some(record) = core.put_vote_aside() {
+            drop(is_closing);
+            while core.custody.promises().deposited == Some(record.index)
+                && !core.deposit_vote(record.clone()).await
+            {
+                tracing::debug!("head office has not confirmed that it has the vote");
+                core.clock.sleep(DEPOSIT_RETRY_DELAY).await;
+            }
+        } else {
             core.consensus.thaw();
         }
     }

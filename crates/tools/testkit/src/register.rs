@@ -692,6 +692,8 @@ pub struct Lane {
     pub is_offline: bool,
     /// Whether the store has accepted that an absent lane may be spending the same resources.
     pub is_risk_accepted: bool,
+    /// Whether the store accepted that on its own, at opening.
+    pub is_provisional: bool,
     /// The shares granted to the lane before it went offline.
     pub shares: Vec<model::Share>,
     pub register: Register,
@@ -728,6 +730,7 @@ impl Lane {
             newest: None,
             is_offline: false,
             is_risk_accepted: false,
+            is_provisional: false,
             shares: Vec::new(),
             register: Register::default(),
             journal: Vec::new(),
@@ -880,7 +883,8 @@ impl Lane {
             } else {
                 Reservations::UNCONTENDED
             }
-            .at_accepted_risk(self.is_risk_accepted),
+            .at_accepted_risk(self.is_risk_accepted)
+            .provisional(self.is_provisional),
             terminal: self.terminal,
             // Scenarios hard-code store credit numbers, so hash to zero for everything except coupons. Coupon
             // secrets only need to be distinct.

@@ -12,7 +12,7 @@ use model::{LaneId, LocalTime, Share};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, refused};
-use crate::state::store::row;
+use crate::state::store::{encode, row};
 use crate::{
     AppliedOrder, Decision, Entry, ExceptionKind, Head, Outcome, Settlement, StoreView, Subject,
     Table, TableError,
@@ -91,6 +91,8 @@ pub struct ClosingRecord {
     pub heads: BTreeMap<LaneId, Head>,
     /// The order in which it had applied them, since the member that has been silent longest last wrote.
     pub order: AppliedOrder,
+    /// The encoded size of `order`, which the witness sends only in response to a claim.
+    pub order_bytes: u64,
     /// The subjects of the exceptions that those entries raised, or may still raise.
     pub reported: BTreeSet<Subject>,
     pub members: BTreeSet<LaneId>,
@@ -167,6 +169,7 @@ impl StoreView<'_> {
             index,
             heads: lanes.iter().map(|lane| (lane.lane, lane.head)).collect(),
             reported: self.reported_subjects(&order)?,
+            order_bytes: encode(&order).len() as u64,
             order,
             members: members.map(|lane| lane.lane).collect(),
             shares: self.shares()?,

@@ -23,7 +23,7 @@ const FORKS_MAX: usize = 32;
 ///
 /// The greater of two lineages kept more of the history that they share. When two sides meet, that one continues,
 /// so a lane that went home early cannot reorder what the others did later that evening.
-#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Lineage(Vec<u64>);
 
 impl Lineage {
@@ -81,6 +81,21 @@ impl StoreView<'_> {
         let mut lanes = self.lanes()?;
         lanes.retain(|lane| lane.is_member() && !joined.contains(&lane.lane));
         Ok(lanes.iter().map(|lane| lane.lane).collect())
+    }
+
+    /// Whether the epoch is provisional, and every lane in it has closed its day or shut down.
+    pub(crate) fn has_closed_provisionally(&self) -> Result<bool, TableError> {
+        let Some(Provisional { joined, .. }) = self.provisional()? else {
+            return Ok(false);
+        };
+
+        for lane in self.lanes()? {
+            let is_on = joined.contains(&lane.lane) && lane.is_member() && !lane.closed;
+            if is_on && !self.is_resting(lane.lane)? {
+                return Ok(false);
+            }
+        }
+        Ok(self.replay_in_progress()?.is_none())
     }
 
     /// Returns the lineage of this state.

@@ -7,7 +7,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::{ClosingRecord, Epoch};
+use crate::{AppliedOrder, ClosingRecord, Epoch, Lineage};
 
 /// A request to the witness. All requests are idempotent and may be delayed or reordered.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +21,7 @@ pub enum WitnessRequest {
     Claim { index: u64, epoch: Epoch },
 }
 
-/// What the witness knows about a store. This is also the response to every request.
+/// What the witness knows about a store.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct WitnessRecord {
     pub index: u64,
@@ -60,6 +60,17 @@ impl WitnessRecord {
         debug_assert!(self.index >= before, "the witness's index never decreases");
     }
 
+    /// Returns the response to `request`. It is small enough for any line, unless the request is a claim.
+    #[must_use]
+    pub fn into_response(mut self, request: &WitnessRequest) -> WitnessRecord {
+        if let Some(closing) = &mut self.closing
+            && !matches!(request, WitnessRequest::Claim { .. })
+        {
+            closing.order = AppliedOrder::default();
+        }
+        self
+    }
+
     /// Returns the closing record if its vote can be claimed.
     pub fn unclaimed(&self) -> Option<&ClosingRecord> {
         let is_open = |closing: &&ClosingRecord| closing.index == self.index;
@@ -89,6 +100,8 @@ impl WitnessRecord {
 pub struct Promises {
     /// The newest epoch that this lane knows of.
     pub newest: Epoch,
+    /// The lineage of `newest`.
+    pub lineage: Lineage,
     /// The index of the closing record with which this lane may have left its vote at head office.
     pub deposited: Option<u64>,
 }
@@ -98,7 +111,18 @@ impl Promises {
     pub fn assume_all(applied: u64) -> Promises {
         Promises {
             newest: Epoch::of(applied),
+            lineage: Lineage::default(),
             deposited: Some(applied),
+        }
+    }
+
+    /// Returns the lineage with which the lane `number` restarts in `epoch`. If it crashed before it had recorded
+    /// another lane's epoch, that epoch counts as provisional, so that no lane gives up its history for it.
+    pub fn lineage_in(&self, epoch: Epoch, number: u32) -> Lineage {
+        if epoch == self.newest || epoch.founder() == epoch.next(number).founder() {
+            self.lineage.clone()
+        } else {
+            Lineage::default().forked_at(0)
         }
     }
 

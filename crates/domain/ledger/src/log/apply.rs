@@ -247,23 +247,13 @@ impl Rules<'_, '_> {
         self.put_row(Table::Lane, &lane.lane.0, lane)
     }
 
-    /// Raises an exception for an entry that breaks its hash chain, at most once per entry.
     fn refuse_entry(&mut self, entry: &Entry, error: &EntryError) -> Result<(), TableError> {
-        let known = StoreView::new(self.tables).exception_list()?;
-        let noted = known.iter().any(|e| {
-            e.kind == ExceptionKind::BrokenChain
-                && e.lane == Some(entry.lane)
-                && e.seq == Some(entry.seq)
-        });
-        if noted {
-            return Ok(());
+        let Entry { lane, seq, .. } = *entry;
+        let reason = error.to_string();
+        if self.raise_broken_chain(lane, seq, &reason)? {
+            self.record_decision(crate::Decision::BrokenChain { lane, seq, reason })?;
         }
-
-        let broken = exception::BrokenChain {
-            lane: self.lane_number(entry.lane)?,
-            reason: error,
-        };
-        self.raise_for_entry(ExceptionKind::BrokenChain, Some(entry), broken.note())
+        Ok(())
     }
 
     pub(crate) fn apply_entry(

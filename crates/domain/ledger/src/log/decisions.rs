@@ -57,6 +57,17 @@ pub enum Decision {
         by: String,
     },
     Enrolled(crate::StoreEnrollment),
+    /// The store rejected an entry that `lane` had not signed, after `earlier` such reports about that lane.
+    Forged {
+        lane: LaneId,
+        earlier: usize,
+    },
+    /// The store rejected an entry that breaks its hash chain.
+    BrokenChain {
+        lane: LaneId,
+        seq: Seq,
+        reason: String,
+    },
 }
 
 impl StoreView<'_> {
@@ -117,7 +128,10 @@ impl Rules<'_, '_> {
         // Exceptions and write-offs take effect only once they are committed.
         let is_about_exception = matches!(
             decision,
-            Decision::Settled { .. } | Decision::Unreachable { .. }
+            Decision::Settled { .. }
+                | Decision::Unreachable { .. }
+                | Decision::Forged { .. }
+                | Decision::BrokenChain { .. }
         );
         if is_about_exception && self.is_tentative() {
             return Ok(());
@@ -167,6 +181,10 @@ impl Rules<'_, '_> {
                 leases_expired,
                 shares,
             } => self.report_unreachable(*lane, *next_seq, *leases_expired, shares),
+            Decision::Forged { lane, earlier } => self.raise_forgery(*lane, *earlier),
+            Decision::BrokenChain { lane, seq, reason } => {
+                self.raise_broken_chain(*lane, *seq, reason).map(drop)
+            }
             Decision::Enrolled(enrollment) => self.restore_enrollment(enrollment),
             Decision::Transferred {
                 day,

@@ -5,16 +5,14 @@
 
 use std::collections::{BTreeMap, btree_map};
 
-use i18n::exception;
 use model::{LaneId, StoreId};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, apply_rule, refused};
 use crate::log::command::{decode, encode};
-use crate::state::store::row;
 use crate::{
     CommandError, Entry, Epoch, ExceptionKind, LaneSignature, LaneSigner, LaneVerifier, Outcome,
-    Proposal, StoreView, Table, TableError, Tables, authenticate_entries,
+    Proposal, StoreView, TableError, Tables, authenticate_entries,
 };
 
 /// A command from the log, with the lane that claims to have proposed it.
@@ -210,16 +208,14 @@ impl Rules<'_, '_> {
 
     /// Reports a forged entry, unless its lane already has an open exception for one.
     fn report_forgery(&mut self, entry: &Entry) -> Result<(), TableError> {
-        let key = [b"forged/".as_slice(), &entry.lane.0].concat();
-        if let Some(number) = row::<u64>(self.tables, Table::Meta, &key)?
-            && StoreView::new(self.tables).is_exception_open(number)?
-        {
+        let lane = entry.lane;
+        let known = self.exceptions_about(ExceptionKind::Forged, lane)?;
+        if known.iter().any(|record| record.settled.is_none()) {
             return Ok(());
         }
 
-        let lane = self.lane_number(entry.lane)?;
-        let note = exception::Forged { lane }.note();
-        let number = self.raise_exception(ExceptionKind::Forged, Some(entry.lane), None, note)?;
-        self.put_row(Table::Meta, &key, &number)
+        let earlier = known.len();
+        self.raise_forgery(lane, earlier)?;
+        self.record_decision(crate::Decision::Forged { lane, earlier })
     }
 }

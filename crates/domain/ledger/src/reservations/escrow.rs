@@ -387,9 +387,10 @@ impl Rules<'_, '_> {
         let store = StoreView::new(self.tables);
         let mut record = store.escrow(resource)?;
         let holder = Holder::Share(lane, share.id);
-        let is_ended = store
-            .lane(lane)?
-            .is_some_and(|lane| is_orphaned(share.id, &lane));
+        let is_ended = store.is_written_off(lane)?
+            || store
+                .lane(lane)?
+                .is_some_and(|lane| is_orphaned(share.id, &lane));
         if *units <= 0 || is_ended || record.holdings.contains_key(&holder) {
             return Ok(());
         }

@@ -6,6 +6,7 @@
 //!
 //! The same holds for lanes that a manager continued without. They may have kept granting in their old epoch, and
 //! their journals arrive in any order when they return, so a report also waits until none of them is missing.
+//! A lane that merely did not open may stay off for weeks, so a report waits for it only until the others close.
 
 use std::collections::BTreeSet;
 
@@ -122,7 +123,7 @@ impl StoreView<'_> {
                 return Ok(false);
             }
         }
-        Ok(self.missing_lanes()?.is_empty())
+        Ok(self.missing_lanes()?.is_empty() || self.has_closed_provisionally()?)
     }
 }
 

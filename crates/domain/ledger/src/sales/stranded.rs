@@ -32,6 +32,17 @@ impl StoreView<'_> {
         Ok(row(self.tables, Table::Meta, &unreachable_key(lane))?.unwrap_or_default())
     }
 
+    /// Whether a manager has written off a lane's reservations since its last entry.
+    pub(crate) fn is_written_off(&self, lane: LaneId) -> Result<bool, TableError> {
+        match self
+            .stranded_exceptions(lane)?
+            .get(&ExceptionKind::ReservationsStranded)
+        {
+            Some(number) => Ok(!self.is_exception_open(*number)?),
+            None => Ok(false),
+        }
+    }
+
     /// Returns the exceptions to raise for the open sale and reservations of an unreachable lane, excluding
     /// any that were already raised.
     pub fn unreported_stranded_sales(
@@ -110,8 +121,7 @@ impl Rules<'_, '_> {
         };
 
         let mut numbers = StoreView::new(self.tables).stranded_exceptions(lane)?;
-        // Shares that were reported before may have been written off since.
-        if self.is_replaying()? && !numbers.contains_key(&ExceptionKind::ReservationsStranded) {
+        if self.is_replaying()? {
             for share in shares {
                 self.restore_share(lane, share)?;
             }

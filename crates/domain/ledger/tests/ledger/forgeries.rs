@@ -106,6 +106,30 @@ fn a_leader_cannot_get_a_peers_receipt_counted_without_its_signature() {
 }
 
 #[test]
+fn rejected_entries_stay_reported_in_the_next_epoch() {
+    let mut store = SignedStore::new();
+    let stale = store.0.clone();
+    let mut fork = Journal::for_lane('b');
+    fork.write(Fact::LaneClosed);
+    let genuine = signed('b', &sales('b', 2).entries);
+
+    store.ingest(signed('c', &sales('b', 1).entries));
+    store.ingest(signed('b', &fork.entries));
+    store.ingest(genuine[1..].to_vec());
+    let mut evening = store.0;
+    assert_eq!(evening.exceptions().len(), 2);
+
+    let current = evening.clone();
+    let mut leader = Journal::for_lane('a');
+    evening.journal_decisions(&mut leader);
+    for mut founder in [stale, current] {
+        founder.begin_epoch(EpochCause::Reunion);
+        founder.finish_replay(&leader.entries);
+        assert_eq!(founder.exceptions(), evening.exceptions());
+    }
+}
+
+#[test]
 fn a_signature_does_not_cover_a_replaced_earlier_entry() {
     let genuine = signed('b', &sales('b', 2).entries);
     let forged = Journal::for_lane('b').sell(DAY, &[("tv", 1000, 50_000)]);

@@ -2,7 +2,7 @@
 
 use ledger::{
     AppliedOrder, DepartureReason, Entry, EpochCause, ExceptionKind, ExceptionRecord, Fact,
-    Proposal, ReplayOrder, ShareRequest, Table, Tables,
+    Proposal, ReplayOrder, ShareRequest, Table, Tables, WitnessRecord, WitnessRequest,
 };
 use model::{CartEvent, CartId, Event, Reservation, Risk, SaleEvent, Share, ShareId};
 
@@ -248,4 +248,67 @@ fn the_order_reaches_back_to_the_lane_that_has_been_off_longest_across_seals() {
     let replayed = in_order(&journals, &[store.closing_record().order]);
     assert!(replayed[..200].is_sorted_by_key(|entry| entry.timestamp().unwrap()));
     assert_eq!(replayed[300..], applied[300..]);
+}
+
+#[test]
+fn a_write_off_that_was_journaled_but_not_committed_frees_the_shares() {
+    let mut day = Day {
+        store: TestStore::with_lanes("abcd"),
+        journals: ['a', 'b', 'c'].map(Journal::for_lane),
+        rng: fastrand::Rng::with_seed(0),
+    };
+    let stale = day.store.clone();
+    day.strand_share();
+    let report = Fact::Decided(day.store.unreachable('d', true));
+    day.store.ingest_fact(&mut day.journals[0], report);
+    day.journals[0].write(Fact::Decided(day.store.settlement(1)));
+
+    let closing = day.store.closing_record();
+    assert_eq!(closing.shares.len(), 1);
+    for mut founder in [stale, day.store] {
+        founder.begin_epoch(EpochCause::Handover(closing.clone()));
+        founder.finish_replay(&day.journals[0].entries);
+        assert_eq!(founder.view().shares().unwrap(), []);
+    }
+}
+
+#[test]
+fn a_report_waits_for_a_lane_that_did_not_open_only_until_the_others_close() {
+    let (mut store, mut a, _) = two_lanes();
+    store.apply(&transfer(Some(500)));
+    store.begin_epoch(EpochCause::Opening {
+        founder: a.lane,
+        lineage: ledger::Lineage::default().forked_at(7),
+    });
+    store.finish_replay(&[]);
+
+    let spend = card_sale(&a, -700);
+    store.ingest_fact(&mut a, spend);
+    assert_eq!(store.exceptions(), []);
+
+    store.ingest_fact(&mut a, Fact::LaneClosed);
+    assert_eq!(exceptions(&store)[0].kind, ExceptionKind::CreditOverspent);
+}
+
+#[test]
+fn only_the_response_to_a_claim_carries_the_order() {
+    let (mut store, mut a, _) = two_lanes();
+    store.ingest_fact(&mut a, Fact::LaneClosed);
+    let record = store.closing_record();
+    let index = record.index;
+
+    let mut witness = WitnessRecord::default();
+    let mut ask = |request: WitnessRequest| {
+        witness.apply(request.clone());
+        witness.clone().into_response(&request).closing.unwrap()
+    };
+
+    let brief = ask(WitnessRequest::Deposit {
+        record: record.clone(),
+        voter: 1,
+    });
+    assert!(brief.order == AppliedOrder::default() && brief.order_bytes > 0);
+
+    let epoch = ledger::Epoch::FIRST.next(2);
+    assert_eq!(ask(WitnessRequest::Claim { index, epoch }), record);
 }

@@ -109,3 +109,15 @@ fn epochs_are_ordered_by_number_and_then_by_founder() {
         );
     }
 }
+
+#[test]
+fn a_restarted_lane_never_takes_a_provisional_epoch_for_a_final_one() {
+    let epoch = Epoch::FIRST.next(2);
+    let mut promises = Promises::default();
+    assert!(!promises.lineage_in(Epoch::FIRST, 1).is_provisional());
+    assert!(promises.lineage_in(epoch, 1).is_provisional());
+
+    promises.learn(epoch);
+    promises.lineage = ledger::Lineage::default().forked_at(7);
+    assert_eq!(promises.lineage_in(epoch, 1), promises.lineage);
+}

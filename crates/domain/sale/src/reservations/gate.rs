@@ -238,9 +238,7 @@ impl Allocation {
                 left: Money::from_minor(left, settings.currency),
             });
         }
-        if demand.worth_minor > 0 {
-            self.risked.push(demand);
-        }
+        self.risked.push(demand);
         Ok(())
     }
 

@@ -239,21 +239,24 @@ fn offline_lane_refuses_points() {
 #[test]
 fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
     use OfflineRule::{Manager, Refuse};
-    // Columns: offline, risk accepted, offline rule, results, amount recorded as risked.
-    for (is_offline, is_risk_accepted, rule, expected, risked_minor) in [
-        (false, false, Manager, "paid paid paid", 0),
-        (false, true, Manager, "paid paid limit", 400),
-        (false, true, Refuse, "paid paid limit", 400),
-        (true, false, Manager, "approval approval approval", 0),
-        (true, true, Manager, "approval approval approval", 0),
-        (true, true, Refuse, "offline offline offline", 0),
+    // Columns: offline, who accepted the risk, offline rule, results, amount recorded as risked.
+    for (is_offline, accepted_by, rule, expected, risked_minor) in [
+        (false, "nobody", Manager, "paid paid paid", 0),
+        (false, "manager", Manager, "paid paid limit", 400),
+        (false, "manager", Refuse, "paid paid limit", 400),
+        (false, "opening", Manager, "paid paid limit", 400),
+        (false, "opening", Refuse, "offline offline offline", 0),
+        (true, "nobody", Manager, "approval approval approval", 0),
+        (true, "manager", Manager, "approval approval approval", 0),
+        (true, "manager", Refuse, "offline offline offline", 0),
     ] {
         let mut lane = Lane::after("in 101 7391 / sell card-25 no G-1 / cash");
         let policy = &mut lane.reference.settings.offline;
         policy.risk_max_minor = Some(500);
         policy.rules.insert(ResourceKind::StoredValue, rule);
         lane.is_offline = is_offline;
-        lane.is_risk_accepted = is_risk_accepted;
+        lane.is_risk_accepted = accepted_by != "nobody";
+        lane.is_provisional = accepted_by == "opening";
         if !is_offline {
             lane.shares.push(model::Share {
                 id: model::ShareId {
@@ -286,7 +289,7 @@ fn an_accepted_risk_needs_no_approval_but_is_capped_and_recorded() {
             .flat_map(|risk| &risk.taken)
             .map(|one| one.worth_minor)
             .sum();
-        let case = (is_offline, is_risk_accepted, rule);
+        let case = (is_offline, accepted_by, rule);
         assert_eq!(
             (results.join(" ").as_str(), risked),
             (expected, risked_minor),

@@ -52,7 +52,7 @@ impl HeadOffice {
             let mut record = before.clone();
             record.apply(request.clone());
             if record == before {
-                return Ok(record);
+                return Ok(record.into_response(&request));
             }
             check_reachable(tx, store, record.index, now_ms)?;
             let encoded = Cbor(&record).to_sql_value();
@@ -64,7 +64,7 @@ impl HeadOffice {
             let sql = "INSERT INTO witness (store, record) VALUES ($1, $2)
                        ON CONFLICT (store) DO UPDATE SET record = excluded.record";
             tx.execute(sql, params![store, encoded])?;
-            Ok(record)
+            Ok(record.into_response(&request))
         })
         .await
     }

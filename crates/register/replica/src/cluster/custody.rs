@@ -23,6 +23,7 @@ use tokio::sync::watch;
 use wire::{ClusterReport, HelloResponse};
 
 use crate::cluster::heartbeat::MembershipFault;
+use crate::cluster::opening::Standing;
 use crate::cluster::replay;
 use crate::lock;
 use crate::repair::raft_log::replace_outdated_voter;
@@ -31,6 +32,8 @@ use crate::{Core, LaneError};
 
 pub const CUSTODY_FILE: &str = "vote.json";
 const WITNESS_TIMEOUT: Duration = Duration::from_secs(3);
+/// The slowest rate at which a closing record may travel: half of a 64 kbit/s line.
+const BYTES_PER_MS_MIN: u64 = 4;
 /// How often the lane's situation is reviewed, with and without a quorum.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(1);
 const URGENT_REVIEW_INTERVAL: Duration = Duration::from_millis(250);
@@ -57,16 +60,6 @@ pub struct CustodyStatus {
     pub candidacy: Option<Lineage>,
     /// The numbers of the absent lanes that the store needs in order to commit.
     pub waiting_for: Vec<u32>,
-}
-
-/// What the peers' reports mean for a lane that could start a provisional epoch.
-#[derive(Default)]
-pub struct PeerSurvey {
-    /// A peer is part of a quorum that this lane can join.
-    pub has_working_store: bool,
-    /// A peer lost its quorum while the store was selling.
-    pub has_cut_off_lane: bool,
-    pub has_better_founder: bool,
 }
 
 pub struct Custody {
@@ -103,13 +96,12 @@ impl Custody {
         lock(&self.promises).clone()
     }
 
-    /// Changes the promises durably if `change` returns `true`. Returns whether the change is in effect.
-    pub fn promise(&self, change: impl FnOnce(&mut Promises) -> bool) -> bool {
+    /// Changes the promises durably. Returns whether the change is in effect.
+    pub fn promise(&self, change: impl FnOnce(&mut Promises)) -> bool {
         let mut promises = lock(&self.promises);
         let mut changed = promises.clone();
-        if !change(&mut changed) {
-            return false;
-        }
+        change(&mut changed);
+
         if changed != *promises {
             let bytes = serde_json::to_vec(&changed).expect("plain data always encodes");
             if let Err(error) = storage::write_checked(self.disk.as_ref(), CUSTODY_FILE, &bytes) {
@@ -129,20 +121,11 @@ impl Custody {
         });
     }
 
-    /// Compares the peers with this lane, whose epoch would have the lineage `own`.
-    pub(crate) fn survey_peers(&self, core: &Core, own: &Lineage) -> PeerSurvey {
-        let me = core.network.local_peer();
-        let newest = core.consensus.newest_epoch();
-
-        let mut survey = PeerSurvey::default();
-        for (peer, (applied, report)) in lock(&self.peers).iter() {
-            match (&report.voters, &report.candidacy) {
-                (None, _) => survey.has_working_store |= report.epoch == newest,
-                (_, None) => survey.has_cut_off_lane |= *applied > 0,
-                (_, Some(theirs)) => survey.has_better_founder |= (theirs, peer) > (own, &me),
-            }
-        }
-        survey
+    /// Whether `test` holds for the report of any peer that has a state.
+    pub(crate) fn any_peer(&self, test: impl Fn(&PeerId, &ClusterReport) -> bool) -> bool {
+        lock(&self.peers)
+            .iter()
+            .any(|(peer, (applied, report))| *applied > 0 && test(peer, report))
     }
 
     pub fn record_hello(&self, peer: &PeerId, response: Option<&HelloResponse>) {
@@ -250,13 +233,19 @@ impl Core {
         }
     }
 
-    /// Sends a request to the witness and takes note of the epoch in its response.
-    pub(crate) async fn ask_witness(&self, request: WitnessRequest) -> Option<WitnessRecord> {
+    async fn report_to_witness(&self, index: u64, voters: Vec<u32>) -> Option<WitnessRecord> {
+        self.ask_witness(WitnessRequest::Report { index, voters }, 0)
+            .await
+    }
+
+    /// Exchanges about `bytes` with the witness, and takes note of the epoch in its response.
+    async fn ask_witness(&self, request: WitnessRequest, bytes: u64) -> Option<WitnessRecord> {
         // The vote must be left at the address from which this lane will take it back after a restart.
         let link = self.refresh_head_office()?.link;
         let response = link.witness(self.identity.store, request);
-        let record = timeout(self.clock.as_ref(), WITNESS_TIMEOUT, response).await?;
-        let record = record.ok()?;
+        let limit = WITNESS_TIMEOUT + Duration::from_millis(bytes / BYTES_PER_MS_MIN);
+        let record = timeout(self.clock.as_ref(), limit, response).await?.ok()?;
+
         // A provisional epoch already counts on others granting, so news of them need not stop it.
         if !self.consensus.lineage().is_provisional() {
             self.consensus.observe_epoch(Epoch::of(record.index));
@@ -276,17 +265,12 @@ impl Core {
         }
 
         let index = deposited.max(self.raft_status().last_log) + 1;
-        let voters = vec![self.identity.number];
         let record = self
-            .ask_witness(WitnessRequest::Report { index, voters })
+            .report_to_witness(index, vec![self.identity.number])
             .await;
 
         let is_returned = record.is_some_and(|record| record.returns_vote(index));
-        if is_returned
-            && self
-                .custody
-                .promise(|promises| promises.deposited.take().is_some())
-        {
+        if is_returned && self.custody.promise(|promises| promises.deposited = None) {
             tracing::info!("took the store's vote back");
             self.consensus.thaw();
         }
@@ -301,13 +285,13 @@ impl Core {
     /// Remembers the newest epoch across restarts. A vote from an earlier epoch is worthless.
     pub(crate) fn record_newest_epoch(&self) {
         let newest = self.consensus.newest_epoch();
-        let is_new = self.custody.promise(|promises| {
-            let before = promises.clone();
+        let is_new = newest > self.custody.promises().newest;
+        let is_recorded = self.custody.promise(|promises| {
             promises.learn(newest);
-            *promises != before
+            promises.lineage = self.consensus.lineage();
         });
 
-        if is_new {
+        if is_new && is_recorded {
             tracing::info!("the store is now in epoch {newest}");
             self.custody
                 .status
@@ -343,42 +327,67 @@ impl Core {
                 .any(|lane| lane.number == number && self.can_reach(lane))
     }
 
-    /// Whether enough voters are present to elect a leader.
+    /// Whether enough voters are present to elect a leader. A voter that has gone on to another epoch does not count.
     pub(crate) fn reaches_majority(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> bool {
+        let newest = self.consensus.newest_epoch();
         let voters = self.latest_voters(raft, lanes);
+
+        let mut lanes = lanes.to_vec();
+        lanes.retain(|lane| {
+            !self
+                .custody
+                .any_peer(|peer, report| peer.0 == lane.peer && report.epoch > newest)
+        });
         let present = voters
             .iter()
-            .filter(|voter| self.is_present(**voter, lanes));
+            .filter(|voter| self.is_present(**voter, &lanes));
         2 * present.count() > voters.len()
     }
 
-    /// Leaves the store's only vote at head office. Raft must be frozen, and head office must hold every
-    /// entry that this lane has applied.
-    pub(crate) async fn deposit_vote(&self) -> Result<bool, LaneError> {
-        let lineage = self
-            .state
-            .read(|tables| StoreView::new(tables).lineage())??;
-        if lineage.is_provisional() || failpoints::is("vote-not-deposited") {
-            return Ok(false);
+    /// Gives up the store's only vote, and returns the record to leave at head office. Raft must be frozen, and head
+    /// office must hold every entry that this lane has applied.
+    pub(crate) fn put_vote_aside(&self) -> Option<ClosingRecord> {
+        let standing = Standing::refresh(self).ok()?;
+        if standing.lineage.is_provisional() || failpoints::is("vote-not-deposited") {
+            return None;
         }
 
         let read =
             |index, tables: &dyn ledger::Tables| StoreView::new(tables).closing_record(index);
-        let record = self.state.read_with_index(read)??;
-        let index = record.index;
-        // Head office may accept the vote even if its response is lost, so record the deposit first.
-        let is_recorded = self.custody.promise(|promises| {
-            promises.deposited = Some(index);
-            true
-        });
-        if !is_recorded {
-            return Ok(false);
-        }
+        let record = self.state.read_with_index(read).ok()?.ok()?;
+        let is_recorded = self
+            .custody
+            .promise(|promises| promises.deposited = Some(record.index));
+        is_recorded.then_some(record)
+    }
+
+    /// Sends the result of [`Self::put_vote_aside`] to head office. Returns whether it responded.
+    pub(crate) async fn deposit_vote(&self, record: ClosingRecord) -> bool {
+        let bytes = record.order_bytes;
         let voter = self.identity.number;
-        let response = self.ask_witness(WitnessRequest::Deposit { record, voter });
-        Ok(response
+        let Some(response) = self
+            .ask_witness(WitnessRequest::Deposit { record, voter }, bytes)
             .await
-            .is_some_and(|record| record.index == index && record.closing.is_some()))
+        else {
+            return false;
+        };
+
+        if response.closing.is_some() {
+            tracing::info!("left the store's vote at head office: any register can open next");
+        }
+        true
+    }
+
+    /// Claims the vote that was left with `closing`. Returns the complete record if this lane may start `epoch`.
+    async fn claim_vote(&self, closing: &ClosingRecord, epoch: Epoch) -> Option<ClosingRecord> {
+        let index = closing.index;
+        let response = self
+            .ask_witness(WitnessRequest::Claim { index, epoch }, closing.order_bytes)
+            .await?;
+        response
+            .claimed_for(epoch)
+            .filter(|claimed| claimed.index == index)
+            .cloned()
     }
 }
 
@@ -402,10 +411,18 @@ impl Custodian {
         let mut reported_at = Duration::ZERO;
         let mut rounds_without_quorum = 0_u32;
         let mut is_wanted = core.consensus.watch_vote_wanted();
+
+        // The Raft status is empty for a moment after startup.
+        drop(
+            core.consensus
+                .watch_status()
+                .wait_for(|raft| !raft.members.is_empty())
+                .await,
+        );
+
         loop {
             let raft = core.raft_status();
             let now = core.clock.monotonic_time();
-            let peers = core.address_book.members();
             let hq = core.hq.enrollment();
             let group = Some((
                 Epoch::of(raft.applied),
@@ -414,23 +431,24 @@ impl Custodian {
                 hq.clone(),
             ));
             let is_absent = |peer: &PeerId| {
-                *peer != core.network.local_peer() && !lock(&core.custody.peers).contains_key(peer)
+                *peer != core.network.local_peer() && !core.custody.has_answered(peer)
             };
             let is_due = !raft.has_quorum
                 || reported != group
-                || (now.saturating_sub(reported_at) >= EPOCH_CHECK_INTERVAL
-                    && peers.iter().any(is_absent));
+                || (now >= reported_at + EPOCH_CHECK_INTERVAL
+                    && core.address_book.members().iter().any(is_absent));
             rounds_without_quorum = if raft.has_quorum {
                 0
             } else {
                 rounds_without_quorum + 1
             };
+
             let is_member = self.fault.borrow().is_none();
             let is_resting = !*is_wanted.borrow_and_update()
                 && core.consensus.is_frozen()
                 && core.consensus.outranked_epoch().is_none();
             if core.custody.promises().deposited.is_some() {
-                if is_member && !is_resting && !raft.members.is_empty() {
+                if is_member && !is_resting {
                     core.reclaim_vote().await;
                 }
             } else if is_due && is_member && raft.members.len() > 1 && hq.is_some() {
@@ -443,22 +461,17 @@ impl Custodian {
                     Err(error) => tracing::warn!(%error, "failed to take over the store's vote"),
                 }
             }
-            // By the third round, the lane has had its turn to claim.
-            if !(1..=2).contains(&rounds_without_quorum) {
-                core.custody
-                    .update_status(|status| status.is_claiming = false);
-            }
-            // The Raft status is empty for a moment after startup.
-            if !raft.members.is_empty() {
-                let status = &core.custody.status;
-                status.send_if_modified(|status| !std::mem::replace(&mut status.has_asked, true));
-            }
-            let pause = match rounds_without_quorum {
-                _ if raft.members.is_empty() => URGENT_REVIEW_INTERVAL / 5,
-                0..=30 => REVIEW_INTERVAL,
-                _ => 3 * REVIEW_INTERVAL,
+
+            core.custody.update_status(|status| {
+                status.has_asked = true;
+                // By the third round, the lane has had its turn to claim.
+                status.is_claiming &= (1..=2).contains(&rounds_without_quorum);
+            });
+            let pause = if rounds_without_quorum <= 30 {
+                REVIEW_INTERVAL
+            } else {
+                3 * REVIEW_INTERVAL
             };
-            rounds_without_quorum *= u32::from(!raft.members.is_empty());
             timeout(core.clock.as_ref(), pause, is_wanted.changed()).await;
         }
     }
@@ -466,38 +479,34 @@ impl Custodian {
     /// Returns whether head office responded.
     async fn consult_once(&self, raft: &RaftStatus, rounds: u32) -> Result<bool, LaneError> {
         let core = &self.core;
-        let lineage = core
-            .state
-            .read(|tables| StoreView::new(tables).lineage())??;
+        let Standing { lanes, lineage, .. } = Standing::refresh(core)?;
         if lineage.is_provisional() || core.consensus.lineage().is_provisional() {
             return self.confirm_opening(raft, &lineage).await;
         }
 
-        let index = raft.applied;
-        let voters = voter_numbers(raft, &core.lanes()?);
         let Some(record) = core
-            .ask_witness(WitnessRequest::Report { index, voters })
+            .report_to_witness(raft.applied, voter_numbers(raft, &lanes))
             .await
         else {
             return Ok(false);
         };
-        let latest = Epoch::of(record.index);
-        let me = core.identity.number;
-        // Give the lane that closed last a moment to take its vote back, which avoids a new epoch. Among the
-        // other lanes, the one with the newest state goes first.
-        let is_freshest =
-            (lock(&core.custody.peers).values()).all(|(applied, _)| *applied <= index);
-        let may_claim = rounds > if is_freshest { 1 } else { 2 };
         let is_claiming = rounds > 0 && record.unclaimed().is_some();
         core.custody
             .update_status(|status| status.is_claiming = is_claiming);
-        if may_claim && let Some(closing) = record.unclaimed() {
-            self.claim(closing, latest.next(me)).await?;
-        } else if let Some(closing) = record.claimed_for(latest)
-            && latest == Epoch::of(closing.index).next(me)
-        {
-            // This lane claimed the vote earlier, but was interrupted.
-            self.claim(closing, latest).await?;
+        let Some(closing) = &record.closing else {
+            return Ok(true);
+        };
+
+        // Give the lane that closed last a moment to take its vote back, which avoids a new epoch. Among the
+        // other lanes, the one with the newest state goes first.
+        let is_freshest = lock(&core.custody.peers)
+            .values()
+            .all(|(applied, _)| *applied <= raft.applied);
+        let is_turn = is_claiming && rounds > if is_freshest { 1 } else { 2 };
+        let epoch = Epoch::of(closing.index).next(core.identity.number);
+        let was_interrupted = record.claimed_for(epoch).is_some();
+        if is_turn || was_interrupted {
+            self.claim(closing, epoch).await?;
         }
         Ok(true)
     }
@@ -510,11 +519,7 @@ impl Custodian {
         lineage: &Lineage,
     ) -> Result<bool, LaneError> {
         let core = &self.core;
-        let query = WitnessRequest::Report {
-            index: 0,
-            voters: Vec::new(),
-        };
-        let Some(record) = core.ask_witness(query).await else {
+        let Some(record) = core.report_to_witness(0, Vec::new()).await else {
             return Ok(false);
         };
         // The response to an earlier claim by this lane may have been lost.
@@ -533,11 +538,7 @@ impl Custodian {
         }
 
         let epoch = core.next_epoch();
-        let index = closing.index;
-        let claimed = core
-            .ask_witness(WitnessRequest::Claim { index, epoch })
-            .await;
-        let begun = if claimed.is_some_and(|record| record.claimed_for(epoch) == Some(closing)) {
+        let begun = if core.claim_vote(closing, epoch).await.is_some() {
             replay::begin_epoch(core, epoch, EpochCause::Reunion).await
         } else {
             Ok(())
@@ -559,19 +560,16 @@ impl Custodian {
         if !is_eligible || !replay::fetch_closing_journals(core, closing).await? {
             return Ok(());
         }
+
         let is_closing = core.custody.transfer.write().await;
-        let index = closing.index;
-        let is_outdated = || applied() > index || core.consensus.newest_epoch() > epoch;
-        if *is_closing || is_outdated() {
-            return Ok(());
-        }
-        let record = core
-            .ask_witness(WitnessRequest::Claim { index, epoch })
-            .await;
-        if record.is_some_and(|record| record.claimed_for(epoch) == Some(closing)) && !is_outdated()
+        let is_current = || applied() <= closing.index && core.consensus.newest_epoch() <= epoch;
+        if !*is_closing
+            && is_current()
+            && let Some(closing) = core.claim_vote(closing, epoch).await
+            && is_current()
         {
             failpoints::sometimes!("a lane claims the vote from head office");
-            replay::begin_epoch(core, epoch, EpochCause::Handover(closing.clone())).await?;
+            replay::begin_epoch(core, epoch, EpochCause::Handover(closing)).await?;
         }
         Ok(())
     }
@@ -643,10 +641,9 @@ impl Custodian {
     fn absent_voters(&self, raft: &RaftStatus, lanes: &[LaneRecord], needs_all: bool) -> Vec<u32> {
         let core = &self.core;
         let newest = core.consensus.newest_epoch();
-        let peers = lock(&core.custody.peers).clone();
-        if peers
-            .values()
-            .any(|(_, peer)| peer.voters.is_none() && peer.epoch >= newest)
+        if core
+            .custody
+            .any_peer(|_, peer| peer.voters.is_none() && peer.epoch >= newest)
         {
             return Vec::new();
         }

@@ -27,16 +27,16 @@ const COLLECT_TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 /// The part of the committed state that decides whether a lane starts an epoch.
-struct Standing {
-    lanes: Vec<LaneRecord>,
-    lineage: Lineage,
+pub(crate) struct Standing {
+    pub lanes: Vec<LaneRecord>,
+    pub lineage: Lineage,
     is_day_over: bool,
     is_replaying: bool,
 }
 
 impl Standing {
     /// Reads the state, and tells consensus its lineage.
-    fn refresh(core: &Core) -> Result<Standing, LaneError> {
+    pub fn refresh(core: &Core) -> Result<Standing, LaneError> {
         Ok(core.state.read_with_index(|index, tables| {
             let store = StoreView::new(tables);
             let lineage = store.lineage()?;
@@ -70,6 +70,13 @@ impl Core {
 /// Determines whether this process is opening, rather than restarting after a failure. Call this before the
 /// process writes to its journal or talks to a peer.
 pub fn note_start(core: &Core) -> Result<(), LaneError> {
+    let newest = core.consensus.newest_epoch();
+    let lineage = core
+        .custody
+        .promises()
+        .lineage_in(newest, core.identity.number);
+    core.consensus.set_lineage(newest.last_index(), lineage);
+
     let me = core.identity.lane;
     let standing = Standing::refresh(core)?;
     let Some(own) = standing.own(core) else {
@@ -109,6 +116,10 @@ pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
         }
         opener.core.clock.sleep(POLL_INTERVAL).await;
     }
+    opener
+        .core
+        .custody
+        .update_status(|status| status.is_opening = false);
     opener.publish(None, false);
 }
 
@@ -122,9 +133,15 @@ struct Opener {
 
 impl Opener {
     fn publish(&self, candidacy: Option<Lineage>, is_opening: bool) {
-        self.core.custody.update_status(|status| {
+        let core = &self.core;
+        // A lane that was opening still is while it moves on to the next epoch.
+        let newest = core.consensus.newest_epoch();
+        let is_joining = core.consensus.watch_status().borrow().applied <= newest.base()
+            && core.clock.monotonic_time() < self.worked_at + SEARCH_DELAY;
+
+        core.custody.update_status(|status| {
             status.candidacy = candidacy;
-            status.is_opening = is_opening;
+            status.is_opening = is_opening || (status.is_opening && is_joining);
         });
     }
 
@@ -152,34 +169,37 @@ impl Opener {
         core.record_newest_epoch();
         let standing = Standing::refresh(core)?;
         let raft = core.raft_status();
+        let newest = core.consensus.newest_epoch();
         let custody = core.custody.status.borrow().clone();
         let waited = now.saturating_sub(self.worked_at);
         let must_act = is_senior || custody.is_vote_stranded;
         let is_able =
             standing.own(core).is_some() && raft.failed.is_none() && !core.consensus.has_lost_log();
         // A lane that opens later may bring news of an epoch whose voters are off. The opening then starts over.
-        let is_overtaken = standing.lineage.is_provisional()
-            && Epoch::of(raft.applied) < core.consensus.newest_epoch();
+        let is_overtaken = standing.lineage.is_provisional() && Epoch::of(raft.applied) < newest;
         let may_open = self.has_just_opened || is_overtaken || standing.is_day_over;
         if !is_able || !(must_act || may_open) {
-            let is_joining = raft.applied <= core.consensus.newest_epoch().base();
-            self.publish(
-                None,
-                custody.is_opening && is_joining && waited < SEARCH_DELAY,
-            );
+            self.publish(None, false);
             return Ok(());
         }
 
         let lineage = standing.lineage.forked_at(core.consensus.history_end());
-        let peers = core.custody.survey_peers(core, &lineage);
-        let is_allowed = must_act || !peers.has_cut_off_lane;
+        let me = core.network.local_peer();
+        let has_better_founder = core.custody.any_peer(|peer, report| {
+            report.voters.is_some() && (report.candidacy.as_ref(), peer) > (Some(&lineage), &me)
+        });
+        let has_cut_off_lane = core
+            .custody
+            .any_peer(|_, report| report.voters.is_some() && report.candidacy.is_none());
+        let is_allowed = must_act || !has_cut_off_lane;
         self.publish(Some(lineage), is_allowed && waited < PATIENCE);
 
         let is_present =
             |lane: &LaneRecord| lane.lane == core.identity.lane || core.can_reach(lane);
         let mut members = standing.lanes.iter().filter(|lane| lane.is_member());
         let can_elect = !custody.is_vote_stranded && core.reaches_majority(&raft, &standing.lanes);
-        let delay = if can_elect || peers.has_better_founder {
+        // The peers of a lane whose vote is stranded are waiting for it to elect itself.
+        let delay = if can_elect || (has_better_founder && !custody.is_vote_stranded) {
             PATIENCE
         } else if must_act && members.all(is_present) {
             Duration::ZERO
@@ -188,7 +208,10 @@ impl Opener {
         };
 
         // The other lanes take a frozen leader for a working one.
-        let can_join = peers.has_working_store && !core.consensus.is_frozen();
+        let can_join = !core.consensus.is_frozen()
+            && core
+                .custody
+                .any_peer(|_, report| report.voters.is_none() && report.epoch == newest);
         let is_waiting =
             !custody.has_asked || custody.is_claiming || can_join || (can_elect && !is_senior);
         if is_allowed && !is_waiting && waited >= delay {

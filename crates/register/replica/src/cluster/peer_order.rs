@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::join_all;
@@ -11,7 +11,7 @@ use providers::{PeerId, StreamClass};
 use storage::StateReader;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::{Core, LaneError};
+use crate::{Core, LaneError, lock};
 
 /// How long a peer may hold up a new epoch.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
@@ -22,7 +22,7 @@ pub struct PeerOrders(Mutex<(Epoch, Vec<AppliedOrder>)>);
 
 impl PeerOrders {
     pub fn of_epoch(&self, epoch: Epoch) -> Vec<AppliedOrder> {
-        let kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let kept = lock(&self.0);
         let (founded, orders) = &*kept;
         if *founded == epoch {
             orders.clone()
@@ -56,12 +56,7 @@ pub async fn collect_orders(core: &Core, epoch: Epoch) -> Result<(), LaneError> 
         }
     }
 
-    let mut kept = core
-        .peer_orders
-        .0
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner);
-    *kept = (epoch, orders.into_values().collect());
+    *lock(&core.peer_orders.0) = (epoch, orders.into_values().collect());
     Ok(())
 }
 

@@ -248,7 +248,7 @@ impl JournalCheck<'_> {
         consensus::distrust_log(disk)?;
         // The old queue would print every recovered receipt again.
         remove_checked(disk.as_ref(), crate::PRINT_QUEUE_FILE)?;
-        Custody::open(disk.clone(), 0)?.promise(|promises| promises.deposited.take().is_some());
+        Custody::open(disk.clone(), 0)?.promise(|promises| promises.deposited = None);
         if disk.read(BEHIND_FILE)?.is_none() {
             write_checked(disk.as_ref(), BEHIND_FILE, &from.to_be_bytes())?;
         }
