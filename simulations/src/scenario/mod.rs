@@ -106,6 +106,7 @@ const FILES: &[(&str, &str)] = &[
     scenario!("two-epochs"),
     scenario!("month"),
     scenario!("month-standalone"),
+    scenario!("busy-days"),
     scenario!("month-wall-switches"),
     scenario!("broken-path"),
     scenario!("leader-without-wan"),
