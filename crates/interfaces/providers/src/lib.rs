@@ -36,3 +36,11 @@ pub struct Providers {
     pub network: SharedNetwork,
     pub disk: SharedDisk,
 }
+
+/// Awaits the future, or never completes if there is none.
+pub async fn await_optional<T>(pending: &mut Option<futures::future::BoxFuture<'static, T>>) -> T {
+    match pending {
+        Some(answer) => answer.await,
+        None => std::future::pending().await,
+    }
+}

@@ -5,6 +5,7 @@
 
 mod access;
 mod access_changes;
+mod attached;
 mod audit_trail;
 mod backups;
 mod customers;
@@ -17,15 +18,14 @@ mod guesses;
 mod head_office;
 mod idle_lock;
 mod item_edits;
-pub mod messages;
 mod metrics;
 pub mod office;
 mod opening_balances;
 mod outages;
 mod payment_types;
 mod peer_requests;
-mod peripherals;
 mod queries;
+mod receipt_copies;
 mod receipt_search;
 mod register;
 mod replies;
@@ -36,7 +36,6 @@ mod shutdown;
 mod start;
 mod status;
 mod stock;
-mod store_day;
 mod store_details;
 mod tiles;
 mod warnings;
@@ -51,6 +50,7 @@ use consensus::RaftStatus;
 use futures::future::BoxFuture;
 use ledger::{Edit, Incarnation, Outcome, Proposal, Seq, StoreView, TableError, Tables};
 use model::Refusal;
+use peripherals::Peripherals;
 use providers::{Providers, SharedClock, SharedDisk, SharedNetwork, timeout};
 use replica::{
     FlushSignal, HqSlot, HqSync, HybridClock, LaneClock, MANAGER_TIMEOUT, Replica, RpcClient,
@@ -69,11 +69,10 @@ pub use decisions::DecisionError;
 pub use edits::EditError;
 pub use head_office::validation;
 pub use opening_balances::OpenedBalances;
-pub use peripherals::cards::{CardTerminal, DeliveryState};
-pub use peripherals::mail::{Email, MailError, Mailer};
-pub use peripherals::print::{
-    PrintFailure, PrintHandle, PrintProgress, PrintRequestError, ReceiptPrinter, RedirectError,
-    RedirectedJobs, receipt_document,
+pub use peripherals::{
+    CardTerminal, DeliveryState, Email, LaneDayData, MailError, Mailer, PrintFailure, PrintHandle,
+    PrintProgress, PrintRequestError, ReceiptPrinter, RedirectError, RedirectedJobs, StoreDay,
+    receipt_document,
 };
 pub use queries::LaneQueries;
 pub use register::item_index::ItemIndex;
@@ -88,10 +87,8 @@ pub use replica::{
 pub use replies::LookupError;
 pub use reports::XReport;
 pub use start::LaneDeps;
-pub use store_day::{LaneDayData, StoreDay};
 pub use store_details::validate_new_store;
 
-use peripherals::Peripherals;
 use register::approvals::Approvals;
 use register::{RegisterHandle, prices, search};
 
@@ -470,14 +467,6 @@ impl Lane {
         let agreed = *self.shared.committed_seq.borrow();
         let applied = self.read_committed(|tables| StoreView::new(tables).lane(lane))?;
         Ok(agreed.max(applied.map_or(0, |record| record.head.next_seq - 1)))
-    }
-}
-
-/// Awaits the future, or never completes if there is none.
-async fn await_optional<T>(pending: &mut Option<BoxFuture<'static, T>>) -> T {
-    match pending {
-        Some(answer) => answer.await,
-        None => std::future::pending().await,
     }
 }
 

@@ -15,11 +15,12 @@ use catalog::Reference;
 use futures::future::BoxFuture;
 use ledger::{Entry, Fact, LaneId, StoreView};
 use model::{LaneCondition, ModeKind, PeerLink, Refusal, StatusChange};
+use providers::await_optional;
 use replica::StoreTime;
 use tokio::sync::watch;
 
 use crate::register::RegisterHandle;
-use crate::{Core, Lane, LaneError, await_optional};
+use crate::{Core, Lane, LaneError};
 use recorder::Recorder;
 
 /// How often the task wakes up while it is waiting for something other than a new view.

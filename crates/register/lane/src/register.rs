@@ -46,8 +46,9 @@ use crate::register::needs::NeedSources;
 use crate::{Core, LaneError};
 use decide::{DecideOutcome, StoreSnapshot, unreadable_problem};
 use handle::{FactWrite, RegisterRequest, Reply, Request};
-pub use handle::{LaneEvent, ReceiptMark, RegisterHandle, RegisterState};
+pub use handle::{ReceiptMark, RegisterHandle};
 use outbox::RegisterOutbox;
+pub use peripherals::{LaneEvent, RegisterState};
 use response_cache::ResponseCache;
 
 /// The capacity of the register's command queue. Callers wait when it is full.

@@ -16,10 +16,10 @@ use model::{
     BusinessDay, CashierActivity, DrawerEvent, Event, ItemSales, LaneDayStatus, LocalTime,
     Register, Sum, Tally, UncountedTakings,
 };
+use peripherals::LaneDayData;
 use sale::StoreQueries as _;
 
 use crate::replies::unavailable;
-use crate::store_day::LaneDayData;
 use crate::{Lane, LaneError};
 
 const BEST_SELLERS_MAX: usize = 50;

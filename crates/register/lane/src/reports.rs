@@ -1,15 +1,21 @@
-//! This lane's X and Z reports.
+//! The X and Z reports of this lane and of the store.
 
 use std::sync::Arc;
 
 use api::LaneProblem;
-use catalog::{Permission, Settings};
+use catalog::{Permission, Reference as _, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
-use ledger::{JournalMark, StoreView};
-use model::{LocalTime, Tally};
+use ledger::{Entry, JournalMark, StoreView};
+use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};
+use peripherals::{report_names, z_report_document};
+use sale::StoreQueries as _;
 
-use crate::Lane;
-use crate::peripherals::print::{report_names, z_report_document};
+use crate::replies::unavailable;
+use crate::{Lane, LaneError, StoreDay};
+
+/// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
+const ENTRIES_MAX: u64 = 200_000;
+const PAGE_ENTRIES: u64 = 1000;
 
 /// The totals since the lane's last Z report.
 pub struct XReport<'a> {
@@ -83,5 +89,89 @@ impl Lane {
     pub fn report_names(&self, report: &Tally) -> ReportNames {
         let names = self.read_tentative(|tables| report_names(report, &StoreView::new(tables)));
         names.unwrap_or_default()
+    }
+
+    /// Finds one of this lane's Z reports by searching the journal backward. Also returns the journal's head
+    /// as of that report.
+    pub fn find_z_report(&self, number: u64) -> Result<Option<(Event, JournalMark)>, LaneError> {
+        let core = &self.shared.core;
+        let journal = &core.journal;
+        let lane = core.identity.lane;
+        let mut before = journal.head(lane).next_seq;
+        let oldest = before.saturating_sub(ENTRIES_MAX).max(1);
+        while before > oldest {
+            let from = before.saturating_sub(PAGE_ENTRIES).max(oldest);
+            let count = usize::try_from(before - from).expect("a page at most");
+            let page = journal.read(lane, from, count, usize::MAX)?;
+            let found = page
+                .iter()
+                .rev()
+                .find_map(|entry: &Entry| match entry.event()? {
+                    event @ Event::Drawer(DrawerEvent::ReportedZ { number: n, .. })
+                        if n == number =>
+                    {
+                        Some((event, JournalMark::new(core.identity.number, entry)))
+                    }
+                    _ => None,
+                });
+            if found.is_some() {
+                return Ok(found);
+            }
+            before = from;
+        }
+        Ok(None)
+    }
+
+    /// Records that one of this lane's Z reports is being printed and returns whether it is a reprint.
+    pub fn record_z_print(&self, number: u64) -> bool {
+        self.shared.peripherals.reprint_log.record_z_report(number)
+    }
+
+    /// Records that an X report is being printed and returns whether it is a reprint. It is a reprint if the
+    /// totals have not changed since the last X report.
+    pub(crate) fn record_x_print(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
+        self.shared
+            .peripherals
+            .reprint_log
+            .record_x(reports_z, tally)
+    }
+
+    /// Returns the store's report for `day`, which defaults to this lane's current business day. An open day
+    /// needs the permission for X reports, and a closed day also the one for Z reports.
+    pub fn store_day(&self, day: Option<BusinessDay>) -> Result<StoreDay, LaneProblem> {
+        let settings = self.require_permission(Permission::ReportX)?;
+        let day = day.unwrap_or_else(|| self.current_business_day(&settings));
+        let found = self.query(|queries| {
+            let statuses = queries.lane_day_statuses(&day);
+            StoreDay::read(
+                &queries.store,
+                day,
+                &statuses,
+                queries.count_unreplicated(&day)?,
+            )
+        });
+        let found = found.map_err(unavailable)?;
+        if found.closed.is_some() {
+            self.require_permission(Permission::ReportZ)?;
+        }
+        Ok(found)
+    }
+
+    /// Lays out the store's report for printing.
+    pub fn store_day_document(&self, report: &StoreDay) -> Document {
+        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
+        let names = self.report_names(&report.sum);
+        let now = self.shared.view.borrow().now;
+        let reprint_log = &self.shared.peripherals.reprint_log;
+        report.lay_out(&settings.unwrap_or_default(), &names, now, reprint_log)
+    }
+
+    pub(crate) fn current_business_day(&self, settings: &Settings) -> BusinessDay {
+        let now = self.shared.view.borrow().now;
+        let by_clock = now.business_day_starting_at(settings.day_starts_at_hour);
+        // Reports default to the latest day that has sales, so they stay on a closed day until the next sale.
+        let register = self.working_register();
+        let last_sale = register.last_receipt.as_ref().map(|receipt| receipt.day);
+        by_clock.or_started_early(register.day.max(last_sale))
     }
 }

@@ -5,10 +5,12 @@ use std::sync::Arc;
 use api::LaneView;
 use consensus::LogLimits;
 use futures::future::BoxFuture;
+use peripherals::{CardTerminal, Peripherals, ReceiptPrinter};
 use providers::{Discovery, Providers};
 use replica::{Host, HqSync, MembershipFault, OpenedReplica, Replica, ReplicaDeps, Tasks};
 use tokio::sync::watch;
 
+use crate::attached::AttachedDevices;
 use crate::backups::{BackupService, peers::BackedUpSegments};
 use crate::head_office::{
     self, chain_reservations::ChainReservations, hq_receipts::HqReceiptCache,
@@ -17,10 +19,6 @@ use crate::head_office::{
 use crate::idle_lock::IdleLock;
 use crate::outages::OutageLog;
 use crate::peer_requests::PeerRequests;
-use crate::peripherals::attached::AttachedDevices;
-use crate::peripherals::cards::CardTerminal;
-use crate::peripherals::print::ReceiptPrinter;
-use crate::peripherals::{self, Peripherals};
 use crate::register::approvals::Approvals;
 use crate::register::needs::{NeedSources, Scale};
 use crate::register::prices::PriceQueries;
@@ -91,7 +89,7 @@ impl Lane {
         let register = started.handle.clone();
         let mut tasks = Tasks::default();
         let approvals = start_register_tasks(&core, &register, &mut tasks);
-        let peripherals = peripherals::start(&core, &parts, &register, &mut tasks);
+        let peripherals = start_peripherals(&core, &parts, &register, &mut tasks);
         let hq_sync = head_office::start(&core, &parts, &register, fault.clone(), &mut tasks);
 
         let host = Host {
@@ -189,6 +187,31 @@ fn new_core(parts: &LaneDeps, opened: &OpenedReplica, backups: Arc<BackupService
         flight: crate::flight::FlightRecorder::open(parts),
         office_access: Arc::default(),
     }
+}
+
+fn start_peripherals(
+    core: &Core,
+    parts: &LaneDeps,
+    register: &register::RegisterHandle,
+    tasks: &mut Tasks,
+) -> Peripherals {
+    let core = core.clone();
+    let services = peripherals::Services {
+        identity: core.identity,
+        clock: core.clock,
+        network: core.network,
+        disk: core.disk,
+        journal: core.journal,
+        state: core.state,
+        tentative: core.tentative,
+        rpc: core.rpc,
+        timeouts: core.timeouts,
+        customers: core.customers.db.clone(),
+        replicas: core.replica.replica_watch(),
+    };
+
+    let register = register.link_for_peripherals();
+    peripherals::start(&services, parts.mailer.clone(), &register, tasks)
 }
 
 /// Starts the tasks that submit inputs to the register.

@@ -5,13 +5,12 @@ use std::time::Duration;
 
 use catalog::Reference;
 use ledger::StoreView;
+use peripherals::{MailQueue, Peripherals};
 use providers::Discovery;
 use replica::Tasks;
 use tokio::sync::watch;
 
 use crate::Core;
-use crate::peripherals::Peripherals;
-use crate::peripherals::mail::MailQueue;
 use crate::start::LaneDeps;
 
 struct WarningSources {

@@ -12,13 +12,13 @@ use catalog::{Reference as _, Settings};
 use futures::future::join_all;
 use ledger::{StoreId, StoreView};
 use model::{Event, Portion, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
+use peripherals::PrintRequestError;
 use providers::{SharedClock, timeout};
 use sale::StoreQueries as _;
 use sync::{HqLink, HqLinkError};
 use wire::HqReceipt;
 
 use crate::Lane;
-use crate::peripherals::print::PrintRequestError;
 
 /// How long to wait for head office when the command can proceed without a response.
 const OWN_STORE_TIMEOUT: Duration = Duration::from_millis(30);

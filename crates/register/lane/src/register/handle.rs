@@ -5,15 +5,10 @@ use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
 use ledger::{AuditAction, Fact, Seq};
-use model::{
-    CardResponse, Event, LocalTime, OfflineCardPayment, Register, Totals, UnavailablePromotion,
-};
-use money::Money;
-use promotions::Hint;
+use model::{CardResponse, LocalTime, OfflineCardPayment};
+use peripherals::{CardPayments, LaneEvent, RegisterLink, RegisterState};
 use replica::FlushSignal;
 use sale::{Lookups, Need};
-use schemars::JsonSchema;
-use serde::Serialize;
 use storage::StorageError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 
@@ -22,32 +17,6 @@ use crate::register::needs::{NeedSources, SCAN_WAIT_MAX, TENDER_WAIT_MAX};
 
 /// How often a command is decided again while this lane catches up. A scan cannot wait this long.
 pub(super) const CATCH_UP_INTERVAL: Duration = Duration::from_millis(100);
-
-/// The register's current durable state.
-#[derive(Clone, Debug, Default)]
-pub struct RegisterState {
-    pub register: Register,
-    /// The totals of the open cart.
-    pub totals: Option<Totals>,
-    /// Promotions that the customer could get by buying a little more.
-    pub hints: Vec<Hint>,
-    /// Promotions that would apply to the cart if their limits had not been reached.
-    pub used_up: Vec<UnavailablePromotion>,
-    /// The cart's total with the newest prices and promotions. This is `None` unless the cart uses an older
-    /// price book.
-    pub newest_total: Option<Money>,
-    /// The sequence number of the newest journal entry.
-    pub seq: Seq,
-    /// The reason that the lane has stopped selling, if it has.
-    pub stopped: Option<String>,
-}
-
-/// An event that has become durable on this lane.
-#[derive(Clone, Debug, Serialize, JsonSchema)]
-pub struct LaneEvent {
-    pub seq: Seq,
-    pub event: Event,
-}
 
 /// A receipt's position in the journal, used to count unreplicated receipts.
 #[derive(Clone, Copy, Debug)]
@@ -99,21 +68,6 @@ impl RegisterHandle {
     /// Executes a command. Returns once its events are durable or it has been refused.
     pub async fn execute(&self, request: CommandRequest) -> CommandResult {
         self.submit(Input::Command(request)).await
-    }
-
-    /// Submits the card terminal's response to the request with this number. Returns once the resulting
-    /// events are durable.
-    pub async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult {
-        self.submit(Input::Card { number, answer }).await
-    }
-
-    /// Submits the outcome of charging an offline card payment.
-    pub async fn submit_offline_charge(
-        &self,
-        stored: Box<OfflineCardPayment>,
-        answer: CardResponse,
-    ) -> CommandResult {
-        self.submit(Input::Charged { stored, answer }).await
     }
 
     /// Submits an input to the register and fetches any data that the register needs, without blocking other
@@ -216,6 +170,16 @@ impl RegisterHandle {
         written.await.ok()
     }
 
+    pub fn link_for_peripherals(&self) -> RegisterLink {
+        RegisterLink {
+            state: self.state.clone(),
+            events: self.events.clone(),
+            printer: self.sources.devices.printer.subscribe(),
+            terminal: self.sources.devices.terminal.subscribe(),
+            payments: Arc::new(self.clone()),
+        }
+    }
+
     pub fn events(&self) -> broadcast::Receiver<Arc<LaneEvent>> {
         self.events.subscribe()
     }
@@ -238,6 +202,25 @@ impl replica::OwnJournal for RegisterHandle {
     async fn finished(&self) {
         let mut state = self.state.clone();
         while state.changed().await.is_ok() {}
+    }
+}
+
+#[async_trait::async_trait]
+impl CardPayments for RegisterHandle {
+    async fn submit_card_response(&self, number: u64, answer: CardResponse) -> CommandResult {
+        self.submit(Input::Card { number, answer }).await
+    }
+
+    async fn submit_offline_charge(
+        &self,
+        stored: Box<OfflineCardPayment>,
+        answer: CardResponse,
+    ) -> CommandResult {
+        self.submit(Input::Charged { stored, answer }).await
+    }
+
+    async fn catch_up(&self, limit: Duration) {
+        self.sources.reservations.catch_up(limit).await;
     }
 }
 

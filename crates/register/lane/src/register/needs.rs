@@ -13,9 +13,9 @@ use replica::SealedReceiptCache;
 use sale::{Lookups, Need};
 
 use crate::Core;
+use crate::attached::AttachedDevices;
 use crate::head_office::chain_reservations::ChainReservations;
 use crate::head_office::hq_receipts::HqReceiptCache;
-use crate::peripherals::attached::AttachedDevices;
 use crate::register::reservations::ReservationClient;
 
 /// A lane's scale.

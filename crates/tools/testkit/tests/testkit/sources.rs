@@ -118,8 +118,7 @@ fn deterministic_crates_use_no_clocks_or_production_types() {
         "rusqlite",
         "platform::",
     ];
-    let mut files = read("crates/register/lane/src", &[]);
-    files.extend(read("crates/register/replica/src", &[]));
+    let mut files = read("crates/register", &["lane-http"]);
     files.extend(read(
         "consensus/src",
         &["tests", "tests.rs", "runtime", "runtime.rs"],

@@ -24,11 +24,11 @@ use model::{
     CardOperation, CardRequest, CardResponse, CardState, Cart, InheritedCardRequest,
     OfflineCardPayment, PendingCardRequest, Refusal, Register,
 };
-use providers::SharedClock;
+use providers::{SharedClock, await_optional};
 use replica::{ReplicaWatch, TentativeReader};
 
-use crate::register::RegisterHandle;
-use crate::{Core, await_optional};
+use crate::Services;
+use crate::register::RegisterLink;
 use display::CustomerDisplay;
 use offline_payments::OfflinePaymentQueue;
 
@@ -84,15 +84,10 @@ pub trait CardTerminal: Send + Sync {
 
 /// Runs an actor for the attached terminal, and starts a new one whenever the terminal is replaced. To the
 /// requests that are pending, a replacement looks like a restart of the lane.
-pub fn run(
-    core: Core,
-    register: RegisterHandle,
-    replicas: ReplicaWatch,
-) -> impl Future<Output = ()> {
-    let mut attached = register.sources.devices.terminal.subscribe();
+pub fn run(services: Services, register: RegisterLink) -> impl Future<Output = ()> {
+    let mut attached = register.terminal.clone();
     let start_actor = move |terminal: Option<Arc<dyn CardTerminal>>| {
-        let actor =
-            CardTerminalActor::new(core.clone(), terminal?, register.clone(), replicas.clone());
+        let actor = CardTerminalActor::new(services.clone(), terminal?, register.clone());
         Some(Box::pin(actor.run()) as BoxFuture<'static, ()>)
     };
     // Create the first actor now, so that it does not mistake a new request for one from before the restart.
@@ -112,7 +107,7 @@ pub fn run(
 /// Sends the register's journaled card requests to the terminal.
 struct CardTerminalActor {
     terminal: Arc<dyn CardTerminal>,
-    register: RegisterHandle,
+    register: RegisterLink,
     clock: SharedClock,
     /// The requests that the terminal may have received, each with the time of its next status query.
     sent: BTreeMap<u64, Duration>,
@@ -161,10 +156,9 @@ fn address_to_original_terminal(
 impl CardTerminalActor {
     /// Creates the actor. It assumes that any request already in the journal may have reached the terminal.
     fn new(
-        core: Core,
+        services: Services,
         terminal: Arc<dyn CardTerminal>,
-        register: RegisterHandle,
-        replicas: ReplicaWatch,
+        register: RegisterLink,
     ) -> CardTerminalActor {
         let state = register.state.borrow().clone();
         let cards = &state.register.cards;
@@ -177,16 +171,16 @@ impl CardTerminalActor {
         CardTerminalActor {
             display: CustomerDisplay::new(
                 terminal.clone(),
-                core.tentative.clone(),
-                core.clock.clone(),
+                services.tentative.clone(),
+                services.clock.clone(),
             ),
-            state: core.tentative.clone(),
-            clock: core.clock.clone(),
+            state: services.tentative.clone(),
+            clock: services.clock.clone(),
+            replicas: services.replicas.clone(),
             terminal,
-            offline_payments: OfflinePaymentQueue::new(core),
+            offline_payments: OfflinePaymentQueue::new(services),
             sent: sent.collect(),
             last_aborted: 0,
-            replicas,
             was_stalled: cards.in_flight.is_some(),
             register,
         }
@@ -235,11 +229,7 @@ impl CardTerminalActor {
             if let Some((operation, answer)) = answered {
                 in_flight = None;
                 if std::mem::take(&mut self.was_stalled) {
-                    self.register
-                        .sources
-                        .reservations
-                        .catch_up(CATCH_UP_TIMEOUT)
-                        .await;
+                    self.register.payments.catch_up(CATCH_UP_TIMEOUT).await;
                 }
                 self.on_response(operation, answer, cards).await;
             }
@@ -312,7 +302,7 @@ impl CardTerminalActor {
         let mut replicas = self.replicas.clone();
         let state = self.state.clone();
         let clock = self.clock.clone();
-        let reservations = self.register.sources.reservations.clone();
+        let payments = self.register.payments.clone();
         let began = clock.monotonic_time();
         Box::pin(async move {
             // Replicate the request first, because a lane that takes over the sale must know that the card
@@ -320,7 +310,7 @@ impl CardTerminalActor {
             replicas.wait_for_replica(seq).await;
             let takeover_id = takeover_id?;
             if clock.monotonic_time() - began > STALL_THRESHOLD {
-                reservations.catch_up(CATCH_UP_TIMEOUT).await;
+                payments.catch_up(CATCH_UP_TIMEOUT).await;
             }
             // If this read misses a takeover, the card is charged for a sale that this lane no longer owns.
             // That charge is reversed later.
@@ -393,13 +383,19 @@ impl CardTerminalActor {
                 };
                 self.sent
                     .insert(number, self.clock.monotonic_time() + pause);
-                self.register.submit_card_response(number, answer).await
+                self.register
+                    .payments
+                    .submit_card_response(number, answer)
+                    .await
             }
             TerminalOperation::OfflineCharge(stored) => {
                 let is_over = !matches!(answer, CardResponse::Unknown { .. });
                 self.offline_payments
                     .record_attempt(&stored.source, is_over);
-                self.register.submit_offline_charge(stored, answer).await
+                self.register
+                    .payments
+                    .submit_offline_charge(stored, answer)
+                    .await
             }
         };
         if let Err(problem) = taken {

@@ -21,7 +21,7 @@ use tokio::sync::{oneshot, watch};
 use wire::{ForwardedPrintJob, LaneRequest, LaneResponse};
 
 use super::{PrintHandle, PrintJobInfo, ReceiptPrinter, RedirectBatch, RedirectOutcome};
-use crate::Core;
+use crate::Services;
 
 /// How long a lane may take to accept a job.
 const ACCEPT_TIMEOUT: Duration = Duration::from_secs(3);
@@ -58,8 +58,8 @@ pub enum RedirectError {
 /// Redirects print jobs to other lanes. Clones refer to the same spooler.
 #[derive(Clone)]
 pub struct PrintRedirector {
-    pub core: Core,
-    pub print: PrintHandle,
+    pub(crate) services: Services,
+    pub(crate) print: PrintHandle,
 }
 
 impl PrintRedirector {
@@ -81,14 +81,14 @@ impl PrintRedirector {
 
     fn candidate_lanes(&self, to: Option<u32>) -> Result<Vec<LaneRecord>, RedirectError> {
         let lanes = self
-            .core
+            .services
             .state
             .read(|tables| StoreView::new(tables).lanes())
             .map_err(|error| RedirectError::Unreadable(error.to_string()))?
             .map_err(|error| RedirectError::Unreadable(error.to_string()))?;
         let others = lanes
             .into_iter()
-            .filter(|lane| lane.is_member() && lane.lane != self.core.identity.lane);
+            .filter(|lane| lane.is_member() && lane.lane != self.services.identity.lane);
         let wanted = others.filter(|lane| to.is_none_or(|number| lane.number == number));
         Ok(wanted.collect())
     }
@@ -139,7 +139,7 @@ impl PrintRedirector {
     fn to_wire(&self, listed: PrintJobInfo, document: &Document) -> ForwardedPrintJob {
         let document = serde_json::to_vec(document).expect("plain data always encodes");
         ForwardedPrintJob {
-            from: self.core.identity.lane,
+            from: self.services.identity.lane,
             number: listed.number,
             created_at_ms: listed.made_at_ms,
             title: listed.title,
@@ -148,7 +148,7 @@ impl PrintRedirector {
     }
 
     fn settings(&self) -> Arc<Settings> {
-        let state = &self.core.tentative;
+        let state = &self.services.tentative;
         let settings = state.read(|tables| StoreView::new(tables).settings());
         settings.unwrap_or_default()
     }
@@ -164,15 +164,15 @@ impl PrintRedirector {
         let language = self.settings().language;
         let why = |text: Text| Some(text.localize(language).to_owned());
         let peer = PeerId(lane.peer.clone());
-        if !self.core.network.connected_peers().contains(&peer) {
+        if !self.services.network.connected_peers().contains(&peer) {
             return why(unsent::UNREACHABLE);
         }
         for job in jobs {
             let request = LaneRequest::Print(job.clone());
-            let response = self
-                .core
-                .rpc
-                .call(&peer, StreamClass::Control, request, ACCEPT_TIMEOUT);
+            let response =
+                self.services
+                    .rpc
+                    .call(&peer, StreamClass::Control, request, ACCEPT_TIMEOUT);
             match response.await {
                 Ok(LaneResponse::PrintJobQueued) => {
                     outcomes.insert(job.number, Some(RedirectOutcome::Accepted));
@@ -193,14 +193,14 @@ impl PrintRedirector {
     }
 
     /// Redirects stuck jobs automatically if the store's settings enable that. Runs until the lane closes.
-    pub async fn run(self, mut printer: watch::Receiver<Option<Arc<dyn ReceiptPrinter>>>) {
+    pub(crate) async fn run(self, mut printer: watch::Receiver<Option<Arc<dyn ReceiptPrinter>>>) {
         if printer.wait_for(Option::is_some).await.is_err() {
             return;
         }
         let mut since = None;
         loop {
-            self.core.clock.sleep(POLL_INTERVAL).await;
-            let now = self.core.clock.monotonic_time();
+            self.services.clock.sleep(POLL_INTERVAL).await;
+            let now = self.services.clock.monotonic_time();
             if !self.is_stuck() {
                 since = None;
                 continue;

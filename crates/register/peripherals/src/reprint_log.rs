@@ -4,14 +4,7 @@
 
 use std::sync::{Arc, Mutex, PoisonError};
 
-use ledger::{Entry, JournalMark};
-use model::{BusinessDay, DrawerEvent, Event, Tally};
-
-use crate::{Lane, LaneError};
-
-/// A search for a report reads at most `ENTRIES_MAX` journal entries, `PAGE_ENTRIES` at a time.
-const ENTRIES_MAX: u64 = 200_000;
-const PAGE_ENTRIES: u64 = 1000;
+use model::{BusinessDay, Tally};
 
 /// The most recently printed receipt and reports.
 pub struct ReprintLog(Mutex<Printed>);
@@ -64,7 +57,7 @@ impl ReprintLog {
     }
 
     /// Records that an X report is being printed and returns whether the same totals were printed before.
-    fn record_x(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
+    pub fn record_x(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let newest = (reports_z, tally.clone());
         out.x.replace(newest.clone()) == Some(newest)
@@ -76,53 +69,6 @@ impl ReprintLog {
         let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let newest = (*day, closed, tally.clone());
         out.day.replace(newest.clone()) == Some(newest)
-    }
-}
-
-impl Lane {
-    /// Finds one of this lane's Z reports by searching the journal backward. Also returns the journal's head
-    /// as of that report.
-    pub fn find_z_report(&self, number: u64) -> Result<Option<(Event, JournalMark)>, LaneError> {
-        let core = &self.shared.core;
-        let journal = &core.journal;
-        let lane = core.identity.lane;
-        let mut before = journal.head(lane).next_seq;
-        let oldest = before.saturating_sub(ENTRIES_MAX).max(1);
-        while before > oldest {
-            let from = before.saturating_sub(PAGE_ENTRIES).max(oldest);
-            let count = usize::try_from(before - from).expect("a page at most");
-            let page = journal.read(lane, from, count, usize::MAX)?;
-            let found = page
-                .iter()
-                .rev()
-                .find_map(|entry: &Entry| match entry.event()? {
-                    event @ Event::Drawer(DrawerEvent::ReportedZ { number: n, .. })
-                        if n == number =>
-                    {
-                        Some((event, JournalMark::new(core.identity.number, entry)))
-                    }
-                    _ => None,
-                });
-            if found.is_some() {
-                return Ok(found);
-            }
-            before = from;
-        }
-        Ok(None)
-    }
-
-    /// Records that one of this lane's Z reports is being printed and returns whether it is a reprint.
-    pub fn record_z_print(&self, number: u64) -> bool {
-        self.shared.peripherals.reprint_log.record_z_report(number)
-    }
-
-    /// Records that an X report is being printed and returns whether it is a reprint. It is a reprint if the
-    /// totals have not changed since the last X report.
-    pub(crate) fn record_x_print(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
-        self.shared
-            .peripherals
-            .reprint_log
-            .record_x(reports_z, tally)
     }
 }
 

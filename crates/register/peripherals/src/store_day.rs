@@ -4,16 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use api::LaneProblem;
-use catalog::{Locale, Permission, Reference as _, Settings};
+use catalog::{Locale, Settings};
 use devices::{Document, DocumentTitle, ReportNames, StoreReportHeader, StoreReportLane};
 use ledger::{LaneDayRecord, LaneRecord, StoreDayRecord, StoreView, TableError};
 use model::{BusinessDay, LaneAtClose, LaneDayStatus, LocalTime, Sum, Tally};
-use sale::StoreQueries as _;
 
-use crate::Lane;
-use crate::peripherals::reprint_log::ReprintLog;
-use crate::replies::unavailable;
+use crate::reprint_log::ReprintLog;
 
 /// The store's data for one business day, as far as this lane knows.
 pub struct StoreDay {
@@ -44,7 +40,7 @@ fn find_status(lanes: &[LaneAtClose], number: u32) -> Option<LaneDayStatus> {
 }
 
 impl StoreDay {
-    pub(crate) fn read(
+    pub fn read(
         store: &StoreView<'_>,
         day: BusinessDay,
         statuses: &[LaneAtClose],
@@ -93,7 +89,7 @@ impl StoreDay {
     }
 
     /// Lays out the report for printing. It is marked as a reprint if it was printed before.
-    pub(crate) fn lay_out(
+    pub fn lay_out(
         &self,
         settings: &Settings,
         names: &ReportNames,
@@ -132,46 +128,5 @@ impl StoreDay {
             None => lane.status,
         };
         status.unwrap_or(LaneDayStatus::Closed)
-    }
-}
-
-impl Lane {
-    /// Returns the store's report for `day`, which defaults to this lane's current business day. An open day
-    /// needs the permission for X reports, and a closed day also the one for Z reports.
-    pub fn store_day(&self, day: Option<BusinessDay>) -> Result<StoreDay, LaneProblem> {
-        let settings = self.require_permission(Permission::ReportX)?;
-        let day = day.unwrap_or_else(|| self.current_business_day(&settings));
-        let found = self.query(|queries| {
-            let statuses = queries.lane_day_statuses(&day);
-            StoreDay::read(
-                &queries.store,
-                day,
-                &statuses,
-                queries.count_unreplicated(&day)?,
-            )
-        });
-        let found = found.map_err(unavailable)?;
-        if found.closed.is_some() {
-            self.require_permission(Permission::ReportZ)?;
-        }
-        Ok(found)
-    }
-
-    /// Lays out the store's report for printing.
-    pub fn store_day_document(&self, report: &StoreDay) -> Document {
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
-        let names = self.report_names(&report.sum);
-        let now = self.shared.view.borrow().now;
-        let reprint_log = &self.shared.peripherals.reprint_log;
-        report.lay_out(&settings.unwrap_or_default(), &names, now, reprint_log)
-    }
-
-    pub(crate) fn current_business_day(&self, settings: &Settings) -> BusinessDay {
-        let now = self.shared.view.borrow().now;
-        let by_clock = now.business_day_starting_at(settings.day_starts_at_hour);
-        // Reports default to the latest day that has sales, so they stay on a closed day until the next sale.
-        let register = self.working_register();
-        let last_sale = register.last_receipt.as_ref().map(|receipt| receipt.day);
-        by_clock.or_started_early(register.day.max(last_sale))
     }
 }

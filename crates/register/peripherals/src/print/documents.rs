@@ -3,10 +3,9 @@
 use std::sync::Arc;
 
 use catalog::{EmployeeId, Reference, Settings};
-pub use devices::receipt_style;
 use devices::{
     Document, DocumentTitle, PrintKind, ReceiptAttachment, ReceiptStyle, RefundSlip, ReportHeader,
-    ReportKind, ReportNames,
+    ReportKind, ReportNames, receipt_style,
 };
 use i18n::printout;
 use ledger::{StoreView, TableError};

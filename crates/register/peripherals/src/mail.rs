@@ -6,17 +6,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use api::LaneProblem;
 use async_trait::async_trait;
-use catalog::{Locale, MailServer, Reference, Role, is_email};
-use devices::{DocumentFormat, DocumentTitle, PrintKind};
+use catalog::{Locale, MailServer, Reference};
 use ledger::StoreView;
 use providers::{DiskError, timeout};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
-use crate::replies::unavailable;
-use crate::{Core, Lane, receipt_document};
+use crate::Services;
 
 /// The file that lists the ids of queued emails. Each email is stored in its own file.
 const INDEX_FILE: &str = "emails.json";
@@ -81,18 +78,18 @@ pub trait Mailer: Send + Sync {
 type Pending = BTreeMap<String, Option<MailError>>;
 
 pub struct MailQueue {
-    core: Core,
+    services: Services,
     waiting: Mutex<Pending>,
     added: Notify,
 }
 
 impl MailQueue {
-    pub(crate) fn open(core: Core) -> Result<Arc<MailQueue>, DiskError> {
-        let index = storage::read_checked(core.disk.as_ref(), INDEX_FILE)?;
+    pub(crate) fn open(services: Services) -> Result<Arc<MailQueue>, DiskError> {
+        let index = storage::read_checked(services.disk.as_ref(), INDEX_FILE)?;
         let ids: Vec<String> = match index.map(|bytes| serde_json::from_slice(&bytes)) {
             Some(Ok(ids)) => ids,
             Some(Err(_)) => {
-                let kept = core.disk.quarantine(INDEX_FILE)?;
+                let kept = services.disk.quarantine(INDEX_FILE)?;
                 tracing::error!(kept, "the email queue's index is corrupt");
                 Vec::new()
             }
@@ -100,7 +97,7 @@ impl MailQueue {
         };
         let waiting = Mutex::new(ids.into_iter().map(|id| (id, None)).collect());
         Ok(Arc::new(MailQueue {
-            core,
+            services,
             waiting,
             added: Notify::new(),
         }))
@@ -112,10 +109,19 @@ impl MailQueue {
 
     fn write(&self, file: &str, value: &impl Serialize) -> Result<(), DiskError> {
         let bytes = serde_json::to_vec(value).expect("plain data always encodes");
-        storage::write_checked(self.core.disk.as_ref(), file, &bytes)
+        storage::write_checked(self.services.disk.as_ref(), file, &bytes)
     }
 
-    fn add(&self, email: Email) -> Result<(), DiskError> {
+    pub fn is_full(&self) -> bool {
+        self.waiting().len() >= WAITING_MAX
+    }
+
+    /// Queues an email durably.
+    pub fn add(&self, email: Email) -> Result<(), MailError> {
+        self.store(email).map_err(temporary_error)
+    }
+
+    fn store(&self, email: Email) -> Result<(), DiskError> {
         self.write(&file_name(&email.id), &email)?;
         let mut waiting = self.waiting();
         self.write(
@@ -130,7 +136,7 @@ impl MailQueue {
     fn remove(&self, id: &str) -> Result<(), DiskError> {
         let mut waiting = self.waiting();
         waiting.remove(id);
-        storage::remove_checked(self.core.disk.as_ref(), &file_name(id))?;
+        storage::remove_checked(self.services.disk.as_ref(), &file_name(id))?;
         self.write(INDEX_FILE, &Vec::from_iter(waiting.keys()))
     }
 
@@ -139,7 +145,7 @@ impl MailQueue {
         let why = self.waiting().values().flatten().next()?.clone();
         let count = self.waiting().len();
         let settings = self
-            .core
+            .services
             .tentative
             .read(|tables| StoreView::new(tables).settings())
             .ok()?;
@@ -147,7 +153,7 @@ impl MailQueue {
         Some(i18n::mail::Waiting { count, why }.localize(settings.locale()))
     }
 
-    pub async fn run(self: Arc<Self>, mailer: Arc<dyn Mailer>) {
+    pub(crate) async fn run(self: Arc<Self>, mailer: Arc<dyn Mailer>) {
         let mut pause = RETRY_DELAY_MIN;
         loop {
             let ids: Vec<String> = self.waiting().keys().cloned().collect();
@@ -161,7 +167,7 @@ impl MailQueue {
                     }
                 }
             }
-            let added = timeout(self.core.clock.as_ref(), pause, self.added.notified());
+            let added = timeout(self.services.clock.as_ref(), pause, self.added.notified());
             pause = match added.await {
                 Some(()) => RETRY_DELAY_MIN,
                 None => (pause * 2).min(RETRY_DELAY_MAX),
@@ -170,13 +176,13 @@ impl MailQueue {
     }
 
     /// Removes the queued emails of erased customers, whenever the customer directory has changed.
-    pub async fn drop_erased(self: Arc<Self>) {
-        let customers = &self.core.customers.db;
+    pub(crate) async fn drop_erased(self: Arc<Self>) {
+        let customers = &self.services.customers;
         let mut changes = customers.watch_buckets();
         loop {
             let ids: Vec<String> = self.waiting().keys().cloned().collect();
             for id in ids {
-                let bytes = storage::read_checked(self.core.disk.as_ref(), &file_name(&id))
+                let bytes = storage::read_checked(self.services.disk.as_ref(), &file_name(&id))
                     .ok()
                     .flatten();
                 let email = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok());
@@ -186,7 +192,7 @@ impl MailQueue {
                 }
                 tokio::task::yield_now().await;
             }
-            self.core.clock.sleep(RETRY_DELAY_MIN).await;
+            self.services.clock.sleep(RETRY_DELAY_MIN).await;
             if changes.changed().await.is_err() {
                 return;
             }
@@ -201,18 +207,18 @@ impl MailQueue {
 
     async fn send(&self, id: &str, mailer: &dyn Mailer) -> Result<(), MailError> {
         let settings = self
-            .core
+            .services
             .tentative
             .read(|tables| StoreView::new(tables).settings())
             .map_err(temporary_error)?;
         let bytes = self
-            .core
+            .services
             .disk
             .read(&file_name(id))
             .map_err(temporary_error)?;
         // If the file is missing, the email was sent just before a crash.
         if let Some(email) = bytes.and_then(|bytes| serde_json::from_slice::<Email>(&bytes).ok()) {
-            let is_old = self.core.clock.wall_ms() > email.made_at_ms + REJECTED_RETENTION_MS;
+            let is_old = self.services.clock.wall_ms() > email.made_at_ms + REJECTED_RETENTION_MS;
             let subject = email.subject.clone();
             match mailer.send((*settings.mail).clone(), email).await {
                 Err(MailError::Rejected(_)) if is_old => {
@@ -232,79 +238,4 @@ fn temporary_error(error: impl std::fmt::Display) -> MailError {
 
 fn file_name(id: &str) -> String {
     format!("email-{id}.json")
-}
-
-impl Lane {
-    /// Queues a receipt to be sent by email. The receipt may come from any lane. The email goes to `to`, or
-    /// to the receipt's customer if `to` is empty. Returns the recipient's address once the email is durable.
-    pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, LaneProblem> {
-        if catalog::contains_card_data(to) {
-            return Err(self.refusal_problem(model::Refusal::CardData));
-        }
-        self.require_role(Role::Cashier)?;
-        self.queue_email(receipt, to, PrintKind::Original).await
-    }
-
-    /// Like [`Lane::email_receipt`], for a caller that is already authorized. A reprint has no bearer codes.
-    pub(crate) async fn queue_email(
-        &self,
-        receipt: &str,
-        to: &str,
-        kind: PrintKind,
-    ) -> Result<String, LaneProblem> {
-        let (sold, settings) = self
-            .find_receipt(receipt)
-            .await
-            .map_err(|error| self.problem_from_print_error(&error))?;
-        let queue = match &self.shared.peripherals.mail {
-            Some(queue) if !settings.mail.server.is_empty() => queue,
-            _ => return Err(self.localized_problem(i18n::mail::NO_SERVER)),
-        };
-        let to = match (to.trim(), &sold.receipt.customer) {
-            ("", Some(customer)) => {
-                let customer = self
-                    .query(|queries| queries.store.resolve_customer(customer))
-                    .map_err(unavailable)?;
-                customer
-                    .map(|customer| customer.field_text(catalog::CustomerField::Email))
-                    .unwrap_or_default()
-            }
-            (to, _) => to.to_owned(),
-        };
-        if !is_email(&to) {
-            return Err(self.localized_problem(i18n::mail::NO_ADDRESS));
-        }
-        if queue.waiting().len() >= WAITING_MAX {
-            return Err(self.localized_problem(i18n::mail::FULL));
-        }
-        let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
-        let customer = sold.receipt.customer.clone();
-        let sender_name = settings.store_name.clone();
-        let receipt = match kind {
-            PrintKind::Original => self.for_customer(sold.receipt),
-            PrintKind::Reprint => model::MaskCodes::masked(sold.receipt),
-        };
-        let document = receipt_document(&receipt, settings, kind);
-        let [text, html] = [DocumentFormat::Text, DocumentFormat::Html].map(|format| {
-            String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
-        });
-        let made_at_ms = self.shared.core.clock.wall_ms();
-        let id = format!(
-            "{made_at_ms:x}-{:x}",
-            u128::from_be_bytes(self.providers().random.next_id())
-        );
-        let email = Email {
-            id,
-            sender_name,
-            to: to.clone(),
-            subject,
-            text,
-            html,
-            made_at_ms,
-            customer,
-        };
-        let queued = queue.add(email).map_err(temporary_error);
-        queued.map_err(|error| LaneProblem::unavailable(error.localize(self.locale())))?;
-        Ok(to)
-    }
 }

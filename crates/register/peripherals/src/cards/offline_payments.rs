@@ -9,14 +9,15 @@ use std::time::Duration;
 
 use ledger::{LaneId, LaneRecord, StoreView, TableError};
 use model::{CardTenderRef, CartPhase, OfflineCardPayment, Register};
+use replica::LaneError;
 
-use crate::{Core, LaneError};
+use crate::Services;
 
 /// The delay before retrying a payment.
 const RETRY_DELAY: Duration = Duration::from_secs(20);
 
 pub struct OfflinePaymentQueue {
-    core: Core,
+    services: Services,
     /// The time of each payment's next attempt.
     retry_at: BTreeMap<CardTenderRef, Duration>,
     /// The time at which each offline lane was first seen offline.
@@ -27,9 +28,9 @@ pub struct OfflinePaymentQueue {
 }
 
 impl OfflinePaymentQueue {
-    pub fn new(core: Core) -> OfflinePaymentQueue {
+    pub fn new(services: Services) -> OfflinePaymentQueue {
         OfflinePaymentQueue {
-            core,
+            services,
             retry_at: BTreeMap::new(),
             offline_since: BTreeMap::new(),
             adopted: Vec::new(),
@@ -39,7 +40,7 @@ impl OfflinePaymentQueue {
 
     /// Returns how often an idle lane should call [`Self::next_due_payment`].
     pub fn poll_interval(&self) -> Duration {
-        self.core.timeouts.offline_cards_poll
+        self.services.timeouts.offline_cards_poll
     }
 
     /// Returns the next payment to submit. Returns `None` while a customer is paying, because the customer
@@ -49,7 +50,7 @@ impl OfflinePaymentQueue {
         if cart.is_some_and(|cart| matches!(cart.phase, CartPhase::Paying { .. })) {
             return None;
         }
-        let now = self.core.clock.monotonic_time();
+        let now = self.services.clock.monotonic_time();
         if now >= self.next_poll {
             self.next_poll = now + self.poll_interval();
             self.adopted = self.orphaned_payments(now).unwrap_or_else(|error| {
@@ -70,7 +71,7 @@ impl OfflinePaymentQueue {
     /// Records an attempt to submit a payment. `is_final` means that the outcome is known and no retry is
     /// needed.
     pub fn record_attempt(&mut self, source: &CardTenderRef, is_final: bool) {
-        let now = self.core.clock.monotonic_time();
+        let now = self.services.clock.monotonic_time();
         self.retry_at.retain(|_, at| *at > now);
         self.retry_at.insert(source.clone(), now + RETRY_DELAY);
         if is_final {
@@ -80,23 +81,23 @@ impl OfflinePaymentQueue {
 
     /// Returns the pending payments of other lanes that have been offline for a long time.
     fn orphaned_payments(&mut self, now: Duration) -> Result<Vec<OfflineCardPayment>, LaneError> {
-        let core = &self.core;
-        let connected = core.network.connected_peers();
+        let services = &self.services;
+        let connected = services.network.connected_peers();
         let is_away = |record: &LaneRecord| {
             let is_here = connected.iter().any(|peer| peer.0 == record.peer);
-            record.lane != core.identity.lane && !is_here
+            record.lane != services.identity.lane && !is_here
         };
-        let read = core.tentative.read(|tables| {
+        let read = services.tentative.read(|tables| {
             let store = StoreView::new(tables);
             let mut away = BTreeMap::new();
             for record in store.lanes()?.iter().filter(|record| is_away(record)) {
                 let since = self.offline_since.get(&record.lane).copied();
                 away.insert(record.lane, since.unwrap_or(now));
             }
-            let patience = core
+            let patience = services
                 .timeouts
                 .adopt_cards_after
-                .saturating_mul(core.identity.number);
+                .saturating_mul(services.identity.number);
             let long = away
                 .iter()
                 .filter(|(_, since)| now.saturating_sub(**since) >= patience);

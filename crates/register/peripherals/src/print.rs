@@ -12,25 +12,24 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::PrinterStatus;
-use catalog::{Language, Reference as _, Settings};
-use devices::{Document, DocumentTitle, PrintKind, ReceiptAttachment};
+use catalog::{Language};
+use devices::{Document};
 use futures::future::BoxFuture;
 use i18n::{printer, unsent};
-use ledger::{Fact, LaneId, Seq, StoreView};
-use model::{Event, MaskCodes, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
-use providers::SharedClock;
-use replica::ReplicaWatch;
-use sale::StoreQueries as _;
+use ledger::{Fact, LaneId, Seq};
+use model::{Event, SaleEvent};
+use providers::{SharedClock, await_optional};
+use replica::{LaneError, ReplicaWatch};
 use storage::Journal;
 use tokio::sync::broadcast::error::RecvError;
 use tokio::sync::{broadcast, mpsc, oneshot, watch};
 use wire::ForwardedPrintJob;
 
-use crate::peripherals::reprint_log::ReprintLog;
-use crate::register::{LaneEvent, RegisterHandle, RegisterState};
-use crate::{Core, Lane, LaneError, await_optional};
-use documents::{Layout, attachment_document, receipt_style};
-pub use documents::{receipt_document, report_names, z_report_document};
+use crate::Services;
+use crate::register::{LaneEvent, RegisterLink, RegisterState};
+use crate::reprint_log::ReprintLog;
+use documents::Layout;
+pub use documents::{attachment_document, receipt_document, report_names, z_report_document};
 pub use queue::PrintJobInfo;
 use queue::{JobOrigin, PrintQueue, QueueFull};
 
@@ -197,10 +196,9 @@ impl PrintHandle {
 
 /// The spooler's dependencies.
 pub struct SpoolerDeps {
-    pub core: Core,
-    pub register: RegisterHandle,
+    pub services: Services,
+    pub register: RegisterLink,
     pub reprint_log: Arc<ReprintLog>,
-    pub replicas: ReplicaWatch,
 }
 
 /// The print job in progress.
@@ -243,19 +241,20 @@ pub struct PrintSpooler {
 impl PrintSpooler {
     pub fn new(parts: SpoolerDeps) -> (PrintSpooler, PrintHandle) {
         let (request_sender, requests) = mpsc::channel(REQUESTS_MAX);
-        let events = parts.register.events();
-        let attached = parts.register.sources.devices.printer.subscribe();
+        let events = parts.register.events.subscribe();
+        let attached = parts.register.printer.clone();
         let printer = attached.borrow().clone();
         // Sales made before this lane had a printer are not printed.
         let seq = parts.register.state.borrow().seq;
-        let Core {
+        let Services {
             identity,
             journal,
             tentative: state,
             clock,
             disk,
+            replicas,
             ..
-        } = parts.core;
+        } = parts.services;
         let queue = PrintQueue::open(disk, printer.is_some().then_some(seq));
         let (waiting, waiting_seen) = watch::channel(Arc::new(queue.jobs()));
         let (status, status_seen) = watch::channel(None);
@@ -272,7 +271,7 @@ impl PrintSpooler {
             lane: identity.lane,
             journal,
             clock,
-            replicas: parts.replicas,
+            replicas,
             queue,
             fault: None,
             drawer_fault: None,
@@ -617,126 +616,6 @@ impl PrintSpooler {
             *reported = status;
             is_new
         });
-    }
-}
-
-impl Lane {
-    /// Redirects this lane's queued jobs to the lane with the given number, or to the first lane that can
-    /// print them.
-    pub async fn redirect_print_jobs(
-        &self,
-        to: Option<u32>,
-    ) -> Result<RedirectedJobs, RedirectError> {
-        self.shared.peripherals.redirector.redirect_jobs(to).await
-    }
-
-    /// Queues a receipt for printing and returns the job number. The receipt may come from any lane.
-    ///
-    /// Only the first print of this lane's latest receipt is an original. Every other print is marked as a
-    /// reprint. A receipt issued before the lane started is always a reprint.
-    pub async fn print_receipt(&self, id: &str) -> Result<u64, PrintRequestError> {
-        let (SoldReceipt { receipt, .. }, settings) = self.find_receipt(id).await?;
-        let last = self.working_register().last_receipt.map(|last| last.id);
-        let reprint_log = &self.shared.peripherals.reprint_log;
-        let is_reprint = reprint_log.record_receipt(&receipt.id, last.as_deref());
-        let kind = if is_reprint {
-            PrintKind::Reprint
-        } else {
-            PrintKind::Original
-        };
-        let title = DocumentTitle::Receipt(&receipt.id).localize(settings.locale());
-        let receipt = self.for_customer(receipt);
-        let document = receipt_document(&receipt, settings, kind);
-        let queued = self.shared.peripherals.print.print(title, document).await;
-        if queued.is_err() && !is_reprint {
-            reprint_log.forget_receipt(&receipt.id);
-        }
-        queued
-    }
-
-    /// Queues a receipt's attachment for printing and returns the job number. The receipt may come from any
-    /// lane.
-    pub async fn print_attachment(
-        &self,
-        kind: ReceiptAttachment,
-        id: &str,
-    ) -> Result<u64, PrintRequestError> {
-        let (title, document) =
-            self.attachment_document(kind, id, |receipt| self.for_customer(receipt))?;
-        self.shared.peripherals.print.print(title, document).await
-    }
-
-    /// Prepares a receipt for a copy that is printed or emailed. Only this lane's latest receipt still comes
-    /// with its coupons, and no copy has a working barcode unless an employee is signed in.
-    pub(crate) fn for_customer(&self, mut receipt: Receipt) -> Receipt {
-        if self.require_role(catalog::Role::Cashier).is_err() {
-            return receipt.masked();
-        }
-        let last = self.working_register().last_receipt;
-        if last.is_none_or(|last| last.id != receipt.id) {
-            receipt.detail.coupons_printed.clear();
-        }
-        receipt
-    }
-
-    /// Lays out a receipt's attachment for display, with its bearer codes masked, and returns it with its
-    /// title.
-    pub fn masked_attachment_document(
-        &self,
-        kind: ReceiptAttachment,
-        id: &str,
-    ) -> Result<(String, Document), PrintRequestError> {
-        self.attachment_document(kind, id, Receipt::masked)
-    }
-
-    /// Lays out a receipt's attachment and returns it with its title. The receipt may come from any lane.
-    /// Store credit is marked as a reprint, because the original is printed automatically when it is issued.
-    fn attachment_document(
-        &self,
-        kind: ReceiptAttachment,
-        id: &str,
-        mask: impl FnOnce(Receipt) -> Receipt,
-    ) -> Result<(String, Document), PrintRequestError> {
-        let (SoldReceipt { receipt, .. }, settings) = self.find_receipt_now(id)?;
-        let style = receipt_style(settings, PrintKind::Original);
-        let paper = attachment_document(kind, &mask(receipt), &style);
-        let (title, document) = paper.ok_or(PrintRequestError::NoSuchDocument)?;
-        let document = match kind {
-            ReceiptAttachment::StoreCredit => document.to_reprint(),
-            ReceiptAttachment::GiftReceipt | ReceiptAttachment::CardSlip => document,
-        };
-        Ok((title, document))
-    }
-
-    /// Looks up a receipt and its returns by number or barcode. The receipt may come from any lane. In
-    /// training mode, only the last training receipt can be found.
-    pub async fn find_receipt(
-        &self,
-        text: &str,
-    ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
-        let sealed = &self.shared.register.sources.sealed_receipts;
-        self.shared.core.replica.cache_receipt(sealed, text).await?;
-        self.find_receipt_now(text)
-    }
-
-    fn find_receipt_now(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
-        let id = ReceiptCode::to_local_id(text, self.shared.core.identity.store);
-        if ReceiptCode::is_from_other_store(&id) {
-            return Err(PrintRequestError::OtherStore(id));
-        }
-        let found = self.query(|queries| Ok(queries.receipt(&id)))?;
-        let found = found.or_else(|| {
-            let last = self.working_register().last_receipt?;
-            (last.detail.training && last.id == id).then(|| SoldReceipt::new(*last))
-        });
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
-        let Some(found) = found else {
-            let receipt = id.clone();
-            self.confirm_missing(&model::Refusal::UnknownReceipt { receipt })
-                .map_err(|_| PrintRequestError::CannotCheck(id))?;
-            return Err(PrintRequestError::UnknownReceipt);
-        };
-        Ok((found, Arc::unwrap_or_clone(settings)))
     }
 }
 

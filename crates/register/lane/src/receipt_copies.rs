@@ -1,0 +1,211 @@
+//! Finds receipts, and prints or emails them on request.
+
+use std::sync::Arc;
+
+use api::LaneProblem;
+use catalog::{Reference as _, Role, Settings, is_email};
+use devices::{
+    Document, DocumentFormat, DocumentTitle, PrintKind, ReceiptAttachment, receipt_style,
+};
+use ledger::StoreView;
+use model::{MaskCodes, Receipt, ReceiptCode, SoldReceipt};
+use peripherals::{
+    Email, PrintRequestError, RedirectError, RedirectedJobs, attachment_document, receipt_document,
+};
+use sale::StoreQueries as _;
+
+use crate::Lane;
+use crate::replies::unavailable;
+
+impl Lane {
+    /// Redirects this lane's queued jobs to the lane with the given number, or to the first lane that can
+    /// print them.
+    pub async fn redirect_print_jobs(
+        &self,
+        to: Option<u32>,
+    ) -> Result<RedirectedJobs, RedirectError> {
+        self.shared.peripherals.redirector.redirect_jobs(to).await
+    }
+
+    /// Queues a receipt for printing and returns the job number. The receipt may come from any lane.
+    ///
+    /// Only the first print of this lane's latest receipt is an original. Every other print is marked as a
+    /// reprint. A receipt issued before the lane started is always a reprint.
+    pub async fn print_receipt(&self, id: &str) -> Result<u64, PrintRequestError> {
+        let (SoldReceipt { receipt, .. }, settings) = self.find_receipt(id).await?;
+        let last = self.working_register().last_receipt.map(|last| last.id);
+        let reprint_log = &self.shared.peripherals.reprint_log;
+        let is_reprint = reprint_log.record_receipt(&receipt.id, last.as_deref());
+        let kind = if is_reprint {
+            PrintKind::Reprint
+        } else {
+            PrintKind::Original
+        };
+        let title = DocumentTitle::Receipt(&receipt.id).localize(settings.locale());
+        let receipt = self.for_customer(receipt);
+        let document = receipt_document(&receipt, settings, kind);
+        let queued = self.shared.peripherals.print.print(title, document).await;
+        if queued.is_err() && !is_reprint {
+            reprint_log.forget_receipt(&receipt.id);
+        }
+        queued
+    }
+
+    /// Queues a receipt's attachment for printing and returns the job number. The receipt may come from any
+    /// lane.
+    pub async fn print_attachment(
+        &self,
+        kind: ReceiptAttachment,
+        id: &str,
+    ) -> Result<u64, PrintRequestError> {
+        let (title, document) =
+            self.attachment_document(kind, id, |receipt| self.for_customer(receipt))?;
+        self.shared.peripherals.print.print(title, document).await
+    }
+
+    /// Prepares a receipt for a copy that is printed or emailed. Only this lane's latest receipt still comes
+    /// with its coupons, and no copy has a working barcode unless an employee is signed in.
+    pub(crate) fn for_customer(&self, mut receipt: Receipt) -> Receipt {
+        if self.require_role(catalog::Role::Cashier).is_err() {
+            return receipt.masked();
+        }
+        let last = self.working_register().last_receipt;
+        if last.is_none_or(|last| last.id != receipt.id) {
+            receipt.detail.coupons_printed.clear();
+        }
+        receipt
+    }
+
+    /// Lays out a receipt's attachment for display, with its bearer codes masked, and returns it with its
+    /// title.
+    pub fn masked_attachment_document(
+        &self,
+        kind: ReceiptAttachment,
+        id: &str,
+    ) -> Result<(String, Document), PrintRequestError> {
+        self.attachment_document(kind, id, Receipt::masked)
+    }
+
+    /// Lays out a receipt's attachment and returns it with its title. The receipt may come from any lane.
+    /// Store credit is marked as a reprint, because the original is printed automatically when it is issued.
+    fn attachment_document(
+        &self,
+        kind: ReceiptAttachment,
+        id: &str,
+        mask: impl FnOnce(Receipt) -> Receipt,
+    ) -> Result<(String, Document), PrintRequestError> {
+        let (SoldReceipt { receipt, .. }, settings) = self.find_receipt_now(id)?;
+        let style = receipt_style(settings, PrintKind::Original);
+        let paper = attachment_document(kind, &mask(receipt), &style);
+        let (title, document) = paper.ok_or(PrintRequestError::NoSuchDocument)?;
+        let document = match kind {
+            ReceiptAttachment::StoreCredit => document.to_reprint(),
+            ReceiptAttachment::GiftReceipt | ReceiptAttachment::CardSlip => document,
+        };
+        Ok((title, document))
+    }
+
+    /// Looks up a receipt and its returns by number or barcode. The receipt may come from any lane. In
+    /// training mode, only the last training receipt can be found.
+    pub async fn find_receipt(
+        &self,
+        text: &str,
+    ) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let sealed = &self.shared.register.sources.sealed_receipts;
+        self.shared.core.replica.cache_receipt(sealed, text).await?;
+        self.find_receipt_now(text)
+    }
+
+    fn find_receipt_now(&self, text: &str) -> Result<(SoldReceipt, Settings), PrintRequestError> {
+        let id = ReceiptCode::to_local_id(text, self.shared.core.identity.store);
+        if ReceiptCode::is_from_other_store(&id) {
+            return Err(PrintRequestError::OtherStore(id));
+        }
+        let found = self.query(|queries| Ok(queries.receipt(&id)))?;
+        let found = found.or_else(|| {
+            let last = self.working_register().last_receipt?;
+            (last.detail.training && last.id == id).then(|| SoldReceipt::new(*last))
+        });
+        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+        let Some(found) = found else {
+            let receipt = id.clone();
+            self.confirm_missing(&model::Refusal::UnknownReceipt { receipt })
+                .map_err(|_| PrintRequestError::CannotCheck(id))?;
+            return Err(PrintRequestError::UnknownReceipt);
+        };
+        Ok((found, Arc::unwrap_or_clone(settings)))
+    }
+
+    /// Queues a receipt to be sent by email. The receipt may come from any lane. The email goes to `to`, or
+    /// to the receipt's customer if `to` is empty. Returns the recipient's address once the email is durable.
+    pub async fn email_receipt(&self, receipt: &str, to: &str) -> Result<String, LaneProblem> {
+        if catalog::contains_card_data(to) {
+            return Err(self.refusal_problem(model::Refusal::CardData));
+        }
+        self.require_role(Role::Cashier)?;
+        self.queue_email(receipt, to, PrintKind::Original).await
+    }
+
+    /// Like [`Lane::email_receipt`], for a caller that is already authorized. A reprint has no bearer codes.
+    pub(crate) async fn queue_email(
+        &self,
+        receipt: &str,
+        to: &str,
+        kind: PrintKind,
+    ) -> Result<String, LaneProblem> {
+        let (sold, settings) = self
+            .find_receipt(receipt)
+            .await
+            .map_err(|error| self.problem_from_print_error(&error))?;
+        let queue = match &self.shared.peripherals.mail {
+            Some(queue) if !settings.mail.server.is_empty() => queue,
+            _ => return Err(self.localized_problem(i18n::mail::NO_SERVER)),
+        };
+        let to = match (to.trim(), &sold.receipt.customer) {
+            ("", Some(customer)) => {
+                let customer = self
+                    .query(|queries| queries.store.resolve_customer(customer))
+                    .map_err(unavailable)?;
+                customer
+                    .map(|customer| customer.field_text(catalog::CustomerField::Email))
+                    .unwrap_or_default()
+            }
+            (to, _) => to.to_owned(),
+        };
+        if !is_email(&to) {
+            return Err(self.localized_problem(i18n::mail::NO_ADDRESS));
+        }
+        if queue.is_full() {
+            return Err(self.localized_problem(i18n::mail::FULL));
+        }
+        let subject = DocumentTitle::Receipt(&sold.receipt.id).localize(settings.locale());
+        let customer = sold.receipt.customer.clone();
+        let sender_name = settings.store_name.clone();
+        let receipt = match kind {
+            PrintKind::Original => self.for_customer(sold.receipt),
+            PrintKind::Reprint => model::MaskCodes::masked(sold.receipt),
+        };
+        let document = receipt_document(&receipt, settings, kind);
+        let [text, html] = [DocumentFormat::Text, DocumentFormat::Html].map(|format| {
+            String::from_utf8_lossy(&format.render(&document, &subject)).into_owned()
+        });
+        let made_at_ms = self.shared.core.clock.wall_ms();
+        let id = format!(
+            "{made_at_ms:x}-{:x}",
+            u128::from_be_bytes(self.providers().random.next_id())
+        );
+        let email = Email {
+            id,
+            sender_name,
+            to: to.clone(),
+            subject,
+            text,
+            html,
+            made_at_ms,
+            customer,
+        };
+        let queued = queue.add(email);
+        queued.map_err(|error| LaneProblem::unavailable(error.localize(self.locale())))?;
+        Ok(to)
+    }
+}
