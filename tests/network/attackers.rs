@@ -19,7 +19,7 @@ use providers::{Announcement, Discovery, FRAME_BYTES_MAX, Network, Random};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
-use wire::{Frame, LaneResponse};
+use wire::{Frame, LaneRequest, LaneResponse};
 
 use super::lan::{Host, INITIAL_NETWORK};
 use super::robots::Robots;
@@ -49,7 +49,6 @@ const MULTICAST: SocketAddr =
 const JOIN_PROTOCOL: &str = "/lanemesh/join/1";
 /// The marker that replaces the length prefix when a stream is closed cleanly.
 const CLOSE_MARKER: [u8; 4] = [0xff; 4];
-const PING_PROTOCOL: &str = "/ipfs/ping/1.0.0";
 const MEMBER_PROTOCOLS: [&str; 4] = [
     "/lanemesh/control/1",
     "/lanemesh/append/1",
@@ -139,11 +138,10 @@ async fn attackers_are_rejected_at_little_cost() {
         })
         .await;
     }
-    let talked_to = timeout(
-        SLOW_POLL_INTERVAL,
-        attacker.run(async move { impostor.accept().await }),
+    assert!(
+        !impostor.is_finished(),
+        "a lane sent the attacker more than a certificate"
     );
-    assert!(talked_to.await.is_err(), "a lane talked to the attacker");
     let answered = answered.load(Ordering::Relaxed);
     println!("{answered} bytes sent in response to garbage");
     drop(attacker);
@@ -228,10 +226,10 @@ impl Random for Seed {
 }
 
 /// Announces a fake lane that claims to belong to this store, and listens for connections from the real
-/// lanes.
-async fn pose_as_a_lane(attacker: &Host, store: &LanStore) -> Arc<Mesh> {
+/// lanes. The returned task ends if one sends anything but its certificate.
+async fn pose_as_a_lane(attacker: &Host, store: &LanStore) -> tokio::task::JoinHandle<()> {
     let short = store.lanes[0].view().await.store.short();
-    attacker
+    let mesh = attacker
         .run(async move {
             let key = LaneKey::generate(&Seed(9));
             let config = MeshConfig::new(ListenOn::all_interfaces(0));
@@ -248,7 +246,21 @@ async fn pose_as_a_lane(attacker: &Host, store: &LanStore) -> Arc<Mesh> {
             tokio::spawn(async move { while discovery.next_lane().await.is_some() {} });
             mesh
         })
-        .await
+        .await;
+
+    tokio::spawn(async move {
+        while let Some(mut incoming) = mesh.accept().await {
+            while let Ok(Some(frame)) = incoming.stream.source.recv().await {
+                let Ok(Frame::Request {
+                    request: LaneRequest::Introduce { .. },
+                    ..
+                }) = Frame::decode(&frame)
+                else {
+                    return;
+                };
+            }
+        }
+    })
 }
 
 /// Asserts that a lane's API is reachable only from its own machine.
@@ -327,12 +339,9 @@ impl Peer {
     }
 }
 
-/// Asserts that a non-member cannot open any stream while no invitation is open.
+/// Asserts that a non-member cannot open a member's stream while no invitation is open.
 async fn assert_no_protocols_offered(target: Target) {
-    for protocol in MEMBER_PROTOCOLS
-        .into_iter()
-        .chain([JOIN_PROTOCOL, PING_PROTOCOL])
-    {
+    for protocol in MEMBER_PROTOCOLS {
         let mut peer = Peer::dial(&target);
         let stream = peer.open_stream(&target, protocol).await;
         assert!(stream.is_none(), "{protocol}");
@@ -372,7 +381,9 @@ async fn assert_join_rules(target: Target) {
     peer.run();
     assert_refused_or_ignored(garbage, b"\0\0\0\x07garbage").await;
     // Announce a frame of the maximum size, but send only its first bytes.
-    let mut frame = (FRAME_BYTES_MAX as u32).to_be_bytes().to_vec();
+    let mut frame = (providers::StreamClass::Join.frame_bytes_max() as u32)
+        .to_be_bytes()
+        .to_vec();
     frame.extend([0; 100]);
     assert_refused_or_ignored(slow, &frame).await;
 }

@@ -104,7 +104,7 @@ async fn refuses_every_request_from_a_non_member() {
             assert!(opened.is_err(), "{class:?} was opened to a non-member");
         }
     }
-    // While an invitation is open, a non-member may only request to join.
+    // A non-member may only ask to join or present a certificate.
     let open = async || stranger.open(&peer, StreamClass::Join).await;
     let (Ok(opened) | Err(opened)) = poll(TIMEOUT, POLL_INTERVAL, open, Result::is_ok).await;
     let mut stream = opened.expect("an invitation is open");
@@ -128,6 +128,29 @@ async fn refuses_every_request_from_a_non_member() {
     };
     let answer = send_request(&mut stream, 99, LaneRequest::Join(guess)).await;
     assert!(matches!(answer, LaneResponse::JoinRefused(_)), "{answer:?}");
+
+    // The stranger presents a certificate that it signed itself, and then another lane's genuine one.
+    let own = identity(&lane.dir);
+    let genuine = std::fs::read(lane.dir.join("lane.key")).expect("a key");
+    for (secret, peer) in [
+        (vec![0x5a; 32], stranger.local_peer().0),
+        (genuine, "other".to_owned()),
+    ] {
+        let admission = ledger::Admission {
+            store: own.store,
+            sponsor: own.lane,
+            peer,
+            ..testkit::journals::admission('a', 'b')
+        };
+        let key = ledger::Ed25519LaneKey::from_secret(&secret).expect("a key");
+        let request = LaneRequest::Introduce {
+            certificate: Box::new(admission.sign(&key, None)),
+            addresses: Vec::new(),
+        };
+        let answer = send_request(&mut stream, 100, request).await;
+        assert!(matches!(answer, LaneResponse::Refused { .. }), "{answer:?}");
+    }
+
     let garbage = Bytes::from_static(&[0xa7; 300]);
     stream.sink.send(garbage).await.expect("the stream is open");
     let end = with_timeout("the end", stream.source.recv()).await;

@@ -77,6 +77,7 @@ impl ExceptionKind {
             Self::AccountOverLimit => headline::ACCOUNT_OVER_LIMIT,
             Self::LaneMissing => headline::LANE_MISSING,
             Self::LaneCloned => headline::LANE_COPIED,
+            Self::DuplicateNumber => headline::DUPLICATE_NUMBER,
             Self::SoldOnClone => headline::SOLD_ON_COPY,
             Self::RecordsRejected => headline::NOT_PUBLISHED,
             Self::CardInDoubt => headline::CARD_IN_DOUBT,

@@ -24,6 +24,7 @@ pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities}
 pub use accounting::day::event_time;
 pub use accounting::day_reports::{sales_by_line, sum_item_sales};
 pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
+pub use cluster::certificate::{Admission, Certificate, LaneKeys, SuccessionCause};
 pub use cluster::enrollment::StoreEnrollment;
 pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause};
 pub use cluster::membership::{Departure, DepartureReason, FENCED_INCARNATIONS_KEPT, Incarnation};

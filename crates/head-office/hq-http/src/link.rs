@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use futures::future::BoxFuture;
-use ledger::{Entry, LaneId, Seq, StoreId};
+use ledger::{Certificate, Entry, LaneId, Seq, StoreId};
 use reqwest::{Client, Method, Response, StatusCode};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -212,6 +212,11 @@ impl HqLink for HttpHqLink {
         let path = format!("v1/stores/{}/batches", batch.store);
         let response = self.send(Method::POST, &path, encode(&batch)?).await?;
         self.read(response).await
+    }
+
+    async fn present_certificate(&self, certificate: &Certificate) -> Result<(), HqLinkError> {
+        let path = format!("v1/stores/{}/certificates", certificate.admission.store);
+        self.post(&path, certificate).await
     }
 
     async fn report_lanes(&self, store: StoreId, lanes: HqLaneKeys) -> Result<(), HqLinkError> {

@@ -4,7 +4,7 @@
 //! whether a key speaks for a store. Nothing is cached, so a revocation applies to the next request in every
 //! process.
 
-use ledger::{LaneId, StoreId};
+use ledger::{Certificate, LaneId, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile};
@@ -172,14 +172,61 @@ impl HeadOffice {
     ) -> Result<(), HqError> {
         check_lanes(&lanes)?;
         let peer = peer.to_owned();
-        let apply = move |tx: &Tx<'_>| -> Result<_, HqError> {
+        let change = move |tx: &Tx<'_>, keys: &mut Keyring| {
             let signer = authenticate(tx, store, &peer)?;
+            keys.apply_report(&peer, &lanes);
+            Ok(signer)
+        };
+        self.change_keys(store, "report-lanes", now_ms, change)
+            .await
+    }
+
+    /// Trusts the key `peer` if its certificate leads back to an active key. Otherwise, fails like
+    /// [`HeadOffice::authenticate_lane`].
+    pub async fn accept_certificate(
+        &self,
+        store: StoreId,
+        peer: &str,
+        certificate: Certificate,
+        now_ms: u64,
+    ) -> Result<(), HqError> {
+        for admission in certificate.admissions() {
+            check_text("peer id", &admission.peer)?;
+        }
+
+        let verifier = self.verifier.clone();
+        let is_own = certificate.admission.peer == peer;
+        let change = move |_: &Tx<'_>, keys: &mut Keyring| {
+            if is_own {
+                keys.apply_certificate(store, &certificate, verifier.as_ref());
+            }
+            Ok(certificate.admission.lane)
+        };
+        self.change_keys(store, "present-certificate", now_ms, change)
+            .await?;
+        self.authenticate_lane(store, peer).await.map(drop)
+    }
+
+    /// Changes a store's keys. `change` returns the lane to name in the audit log.
+    async fn change_keys(
+        &self,
+        store: StoreId,
+        action: &'static str,
+        now_ms: u64,
+        change: impl Fn(&Tx<'_>, &mut Keyring) -> Result<LaneId, HqError>
+        + Clone
+        + Send
+        + Sync
+        + 'static,
+    ) -> Result<(), HqError> {
+        let apply = move |tx: &Tx<'_>| -> Result<_, HqError> {
             let before = Keyring::load(tx, store)?;
             let mut after = before.clone();
-            after.apply_report(&peer, &lanes);
+            let signer = change(tx, &mut after)?;
             Ok((after != before).then_some((signer, before, after)))
         };
-        // Lanes repeat their reports, so most of them need no write.
+
+        // Lanes repeat their requests, so most of them need no write.
         if self.read(apply.clone()).await?.is_none() {
             return Ok(());
         }
@@ -191,7 +238,7 @@ impl HeadOffice {
             let changes = after.save(tx, store, &before)?;
             signals::raise(tx, store)?;
             let actor = format!("lane {signer}");
-            audit::record(tx, &actor, "report-lanes", &changes, now_ms)
+            audit::record(tx, &actor, action, &changes, now_ms)
         })
         .await
     }

@@ -10,7 +10,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{LaneId, StoreId};
+use ledger::{Certificate, LaneId, LaneKeys, LaneVerifier, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::{HqLaneKey, HqLaneKeys};
@@ -162,6 +162,42 @@ impl Keyring {
         // stolen lane, in a report that listed the thief's other keys as active.
         self.suspend_descendants(&retired, &active);
         self.add_all(lanes, Some(signer));
+    }
+
+    /// Treats each admission in a genuine certificate as an endorsement by its sponsor.
+    pub fn apply_certificate(
+        &mut self,
+        store: StoreId,
+        certificate: &Certificate,
+        verifier: &dyn LaneVerifier,
+    ) {
+        let active = self
+            .0
+            .values()
+            .filter(|key| key.standing == KeyStanding::Active);
+        let peers = active.map(|key| (key.lane, key.peer.clone())).collect();
+        let mut proven = LaneKeys { store, peers };
+        let mut trusted = proven.peers.clone();
+        if !proven.learn(certificate, verifier) {
+            return;
+        }
+
+        for admission in certificate.admissions() {
+            let Some(sponsor) = trusted.get(&admission.sponsor) else {
+                continue;
+            };
+
+            let key = HqLaneKey {
+                lane: admission.lane,
+                peer: admission.peer.clone(),
+            };
+            let report = HqLaneKeys {
+                active: vec![key],
+                retired: Vec::new(),
+            };
+            self.apply_report(sponsor, &report);
+            trusted.insert(admission.lane, admission.peer.clone());
+        }
     }
 
     /// Adds the keys of unknown lanes, so that their journals can be verified. They speak for the store only

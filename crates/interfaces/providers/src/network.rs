@@ -11,6 +11,7 @@ use strum::VariantArray;
 
 /// The maximum frame size in bytes. A larger frame closes its stream.
 pub const FRAME_BYTES_MAX: usize = 4 * 1024 * 1024;
+const JOIN_FRAME_BYTES_MAX: usize = 128 * 1024;
 
 /// A lane's identity in text form, derived from its public key. The network authenticates it before returning
 /// a stream.
@@ -40,12 +41,21 @@ pub enum StreamClass {
     Replication,
     /// Snapshots of the store.
     Snapshot,
-    /// Join requests from invited lanes. This is the only class open to non-members.
+    /// Join requests and certificates. This is the only class open to non-members.
     Join,
 }
 
 impl StreamClass {
     pub const ALL: [Self; Self::VARIANTS.len()] = *Self::VARIANTS.first_chunk().unwrap();
+
+    /// Returns the size of the largest frame that is received. A non-member must not occupy much memory.
+    pub fn frame_bytes_max(self) -> usize {
+        if self == StreamClass::Join {
+            JOIN_FRAME_BYTES_MAX
+        } else {
+            FRAME_BYTES_MAX
+        }
+    }
 }
 
 #[derive(Clone, Debug, thiserror::Error, PartialEq, Eq)]
@@ -56,7 +66,7 @@ pub enum NetworkError {
     NotAMember(PeerId),
     #[error("the stream ended: {0}")]
     Closed(String),
-    #[error("a frame of {bytes} bytes exceeds the limit of {FRAME_BYTES_MAX}")]
+    #[error("a frame of {bytes} bytes is too large")]
     FrameTooLarge { bytes: usize },
 }
 
@@ -92,8 +102,7 @@ pub trait Network: Send + Sync + 'static {
     /// Replaces the set of peers that may talk to this lane. Streams to all other peers are closed.
     /// `StreamClass::Join` streams stay open as long as joining is enabled.
     fn set_members(&self, members: BTreeSet<PeerId>);
-    /// Sets whether non-members may open `StreamClass::Join` streams. This is enabled while an invitation is
-    /// open.
+    /// Sets whether non-members may open `StreamClass::Join` streams. A running lane allows it.
     fn set_joining_allowed(&self, open: bool);
     /// Remembers an address to try for `peer`.
     fn add_address(&self, peer: &PeerId, address: &str);

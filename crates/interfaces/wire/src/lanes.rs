@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{AppliedOrder, Entry, Epoch, Head, Hlc, Incarnation, LaneId, Seq, StoreId};
+use ledger::{AppliedOrder, Certificate, Entry, Epoch, Head, Hlc, Incarnation, LaneId, Seq};
 use model::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -64,6 +64,12 @@ pub enum LaneRequest {
         known: Vec<LaneContact>,
     },
     Join(JoinRequest),
+    /// Proves the sender's membership to a lane that may not know it. The response is [`LaneResponse::Introduced`],
+    /// or [`LaneResponse::JoinRefused`] if the sender's sponsor had left the store.
+    Introduce {
+        certificate: Box<Certificate>,
+        addresses: Vec<String>,
+    },
     /// Identifies the sender and asks whether it is still a member. This is the first request on every stream
     /// between members. If the sender has left the store, this is the only request
     /// that gets a response.
@@ -174,6 +180,8 @@ pub enum LaneResponse {
     },
     Welcome(JoinWelcome),
     JoinRefused(JoinRefusal),
+    /// The responder has accepted an introduction, and returns its own certificate if it has one.
+    Introduced(Option<Box<Certificate>>),
     /// The request was not understood or cannot be handled right now.
     Refused {
         reason: String,
@@ -334,11 +342,8 @@ pub struct JoinRequest {
 /// The information that a new member needs. It is sent over the authenticated, encrypted stream.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct JoinWelcome {
-    pub store: StoreId,
     pub store_name: String,
-    /// The new lane's Raft node id.
-    pub node: u64,
-    pub number: u32,
+    pub certificate: Box<Certificate>,
     /// The store's members, starting with the responding lane.
     pub members: Vec<LaneContact>,
     /// Head office's address, if the store is enrolled.

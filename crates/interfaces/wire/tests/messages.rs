@@ -14,6 +14,7 @@ use proptest::prelude::*;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
+use testkit::journals::sample_certificate;
 use wire::{
     ChunkHash, ForwardedPrintJob, Frame, Hello, HelloResponse, HqAck, HqBatch, HqChunk,
     HqChunkSource, HqFork, HqJournal, HqJournals, HqLane, HqManifest, HqPublication, HqReceipt,
@@ -90,6 +91,10 @@ fn requests() -> Vec<LaneRequest> {
             known: vec![contact()],
         },
         LaneRequest::Join(join),
+        LaneRequest::Introduce {
+            certificate: sample_certificate(),
+            addresses: contact().addresses,
+        },
         LaneRequest::Hello(hello),
         // A hello from a lane that is only probing.
         LaneRequest::Hello(Hello {
@@ -199,10 +204,8 @@ fn verdicts() -> Vec<MembershipVerdict> {
 
 fn responses() -> Vec<LaneResponse> {
     let welcome = JoinWelcome {
-        store: STORE,
         store_name: "Corner shop".to_owned(),
-        node: 17,
-        number: 2,
+        certificate: sample_certificate(),
         members: vec![contact()],
         hq: Some(ledger::StoreEnrollment {
             revision: 1,
@@ -250,6 +253,7 @@ fn responses() -> Vec<LaneResponse> {
             known: vec![contact()],
         },
         LaneResponse::Welcome(welcome),
+        LaneResponse::Introduced(None),
         LaneResponse::JoinRefused(JoinRefusal {
             reason: "This invitation was used.".to_owned(),
         }),

@@ -65,12 +65,20 @@ enum Decoded {
 }
 
 /// Decodes a byte stream into frames.
-#[derive(Debug, Default)]
+#[derive(Debug)]
 struct Decoder {
     buffer: BytesMut,
+    bytes_max: usize,
 }
 
 impl Decoder {
+    fn new(bytes_max: usize) -> Decoder {
+        Decoder {
+            buffer: BytesMut::new(),
+            bytes_max,
+        }
+    }
+
     /// Returns the next frame if it has been received completely.
     fn next(&mut self) -> Result<Option<Decoded>, NetworkError> {
         let Some(length) = self.length() else {
@@ -80,7 +88,7 @@ impl Decoder {
             return Ok(Some(Decoded::End));
         }
         let bytes = length as usize;
-        if bytes > FRAME_BYTES_MAX {
+        if bytes > self.bytes_max {
             return Err(NetworkError::FrameTooLarge { bytes });
         }
         if self.buffer.len() < HEADER_BYTES + bytes {
@@ -223,7 +231,7 @@ fn closed(error: std::io::Error) -> NetworkError {
 }
 
 /// Splits a stream into a frame sink and a frame source.
-pub(crate) fn into_frame_stream(shared: Arc<SharedStream>) -> FrameStream {
+pub(crate) fn into_frame_stream(shared: Arc<SharedStream>, bytes_max: usize) -> FrameStream {
     FrameStream {
         sink: Box::new(Sink(Outbox {
             shared: Arc::clone(&shared),
@@ -231,7 +239,7 @@ pub(crate) fn into_frame_stream(shared: Arc<SharedStream>) -> FrameStream {
         })),
         source: Box::new(Source {
             shared,
-            decoder: Decoder::default(),
+            decoder: Decoder::new(bytes_max),
         }),
     }
 }
@@ -357,7 +365,7 @@ mod tests {
 
     /// Decodes `bytes`, feeding the decoder `at_once` bytes at a time.
     fn decoded(bytes: &[u8], at_once: usize) -> Result<Vec<Decoded>, NetworkError> {
-        let mut decoder = Decoder::default();
+        let mut decoder = Decoder::new(FRAME_BYTES_MAX);
         let mut all = Vec::new();
         for part in bytes.chunks(at_once) {
             decoder.buffer.put_slice(part);
@@ -416,7 +424,7 @@ mod tests {
 
     #[test]
     fn a_header_alone_does_not_allocate_the_whole_frame() {
-        let mut decoder = Decoder::default();
+        let mut decoder = Decoder::new(FRAME_BYTES_MAX);
         assert_eq!(decoder.next_read_size(), READ_BYTES_MIN);
         decoder.buffer.put_u32(FRAME_BYTES_MAX as u32);
         assert_eq!(decoder.next(), Ok(None));
@@ -427,7 +435,7 @@ mod tests {
     #[test]
     fn eof_without_the_end_marker_is_an_error() {
         let check = |bytes: &[u8], expected: &str| {
-            let mut decoder = Decoder::default();
+            let mut decoder = Decoder::new(FRAME_BYTES_MAX);
             decoder.buffer.put_slice(bytes);
             assert_eq!(decoder.next(), Ok(None));
             assert_eq!(decoder.eof_error().to_string(), expected);

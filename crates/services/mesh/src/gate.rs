@@ -100,8 +100,8 @@ pub(crate) enum Access {
     Member,
     /// A non-member that dialed this lane while joining is open. It may open `Join` streams.
     Guest,
-    /// A lane whose store this lane wants to join. This lane dialed the host and may open `Join` streams. The
-    /// host may not open any streams.
+    /// A non-member that this lane dialed, to join its store or to present a certificate. This lane may open `Join`
+    /// streams, and the host may open none.
     Host,
 }
 
@@ -400,7 +400,7 @@ impl Gate {
             (self.live_for_peer(peer).count() < CONNECTIONS_PER_MEMBER_MAX)
                 .then_some(Access::Member)
         } else if dialed_by_us {
-            // The driver dials a non-member only when this lane wants to join that peer's store.
+            // The driver dials a non-member only for a `Join` stream.
             Some(Access::Host)
         } else if self.policy.joining {
             let guests = self

@@ -281,7 +281,7 @@ impl Network for Mesh {
             return Err(unreachable("the network is unplugged".to_owned()));
         }
         match timeout(OPEN_TIME_MAX, self.open_stream(key, class)).await {
-            Ok(Ok(line)) => Ok(into_frame_stream(line)),
+            Ok(Ok(line)) => Ok(into_frame_stream(line, class.frame_bytes_max())),
             Ok(Err(OpenError::NotAMember)) => Err(not_a_member()),
             Ok(Err(OpenError::ConnectionLost(reason) | OpenError::Unreachable(reason))) => {
                 Err(unreachable(reason))
@@ -303,7 +303,7 @@ impl Network for Mesh {
                 return Some(Incoming {
                     peer: PeerId(peer.to_string()),
                     class,
-                    stream: into_frame_stream(stream),
+                    stream: into_frame_stream(stream, class.frame_bytes_max()),
                 });
             }
         }

@@ -10,9 +10,7 @@ mod stock;
 use std::collections::BTreeMap;
 
 use catalog::EmployeeId;
-use ledger::{
-    AuditAction, CountedReceipts, Decision, EntryBody, Fact, LaneDayRecord, RecordChange,
-};
+use ledger::{AuditAction, CountedReceipts, EntryBody, Fact, LaneDayRecord, RecordChange};
 use model::{
     CartEvent, CashMovement, CustomerEvent, DrawerEvent, Event, LaneAtClose, LaneDayStatus,
     LocalTime, SaleEvent, SessionEvent, Tally,
@@ -117,12 +115,12 @@ impl Derived {
             Fact::Register { event, .. } => self.add_event(state, &origin, event),
             Fact::Audit { by, action } => self.add_audit(&origin.by(by), action),
             Fact::ChangeSet(set) => self.add_import(&origin, set, parts),
-            Fact::Decided(Decision::Admitted(lane)) => {
+            Fact::Admitted(certificate) => {
                 self.name(
                     &origin,
                     Kind::Lane,
-                    &lane.lane.to_string(),
-                    &lane.number.to_string(),
+                    &counted.lane.to_string(),
+                    &certificate.admission.number.to_string(),
                 );
             }
             fact => self.add_outages(state, &origin, fact),

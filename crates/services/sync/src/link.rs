@@ -50,6 +50,15 @@ pub trait HqLink: Send + Sync + 'static {
         code: &str,
     ) -> Result<Option<HqReceipt>, HqLinkError>;
 
+    /// Asks head office to trust this lane's key, because a trusted key has certified it. A link that signs no
+    /// requests has nothing to do.
+    async fn present_certificate(
+        &self,
+        _certificate: &ledger::Certificate,
+    ) -> Result<(), HqLinkError> {
+        Ok(())
+    }
+
     /// Endorses the store's active lanes and reports its retired ones. After an error the outcome is
     /// unknown, and it is safe to retry.
     async fn report_lanes(

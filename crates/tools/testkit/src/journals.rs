@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use catalog::{BookVersion, Employee, EmployeeId, Item, ItemId, Record, Role, TaxId};
 use ledger::{
-    CLUSTER_VERSION, ClosingRecord, Decision, Edit, Entry, EntryBody, Epoch, EpochCause,
-    ExceptionKind, Fact, Head, Hlc, LaneId, LaneSignature, MemoryTables, Outcome, Proposal,
-    Settlement, StoreId, StoreView, Table, Tables, apply, compute_hash, stored_hash,
+    Admission, CLUSTER_VERSION, Certificate, ClosingRecord, Decision, Ed25519LaneKey, Edit, Entry,
+    EntryBody, Epoch, EpochCause, ExceptionKind, Fact, Head, Hlc, LaneId, LaneSignature,
+    MemoryTables, Outcome, Proposal, Settlement, StoreId, StoreView, Table, Tables, apply,
+    compute_hash, stored_hash,
 };
 use model::{
     BusinessDay, CardApproval, CardTransaction, CartId, Event, Line, LineData, LineTax, LineTotal,
@@ -21,6 +22,29 @@ pub const DAY: &str = "2026-11-27";
 /// Returns the lane id for a letter such as `a` or `b`.
 pub fn lane(letter: char) -> LaneId {
     LaneId([letter as u8; 16])
+}
+
+pub fn signing_key(letter: char) -> Ed25519LaneKey {
+    Ed25519LaneKey::from_secret(&[letter as u8; 32]).unwrap()
+}
+
+/// Returns the admission of an invited lane, whose number is its letter's position in the alphabet.
+pub fn admission(sponsor: char, letter: char) -> Admission {
+    Admission {
+        store: STORE,
+        lane: lane(letter),
+        peer: signing_key(letter).peer().to_owned(),
+        name: format!("Lane {letter}"),
+        number: u32::from(letter) - u32::from('a') + 1,
+        sponsor: lane(sponsor),
+        at_ms: 0,
+        succession: None,
+    }
+}
+
+/// Returns the certificate with which lane `a` admits lane `b`.
+pub fn sample_certificate() -> Box<Certificate> {
+    Box::new(admission('a', 'b').sign(&signing_key('a'), None))
 }
 
 pub fn cart_id(letter: char, number: u64) -> CartId {

@@ -70,12 +70,14 @@ pub fn check_state(
         audit.set_lane_number(lane.lane, lane.number);
         audit.authorship.learn_lane(lane);
     }
+    let tally = EntryTally::in_currency(view.fixed_currency()?)
+        .with_duplicate_lanes(audit.duplicate_lanes());
     let mut state_check = StateCheck {
         audit,
         location,
         holder,
         chains: BTreeMap::new(),
-        tally: EntryTally::in_currency(view.fixed_currency()?),
+        tally,
         last: 0,
         gaps: false,
         sealed: BTreeMap::new(),

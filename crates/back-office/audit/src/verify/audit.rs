@@ -1,6 +1,6 @@
 //! The state that a verification accumulates as it reads the journals, the store states and head office.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use ledger::{EntryError, LaneId, Seq, StoreId};
@@ -70,6 +70,13 @@ impl Audit {
 
     pub fn set_lane_number(&mut self, lane: LaneId, number: u32) {
         self.numbers.insert(lane, number);
+    }
+
+    /// Returns the lanes that share their number with another lane.
+    pub fn duplicate_lanes(&self) -> BTreeSet<LaneId> {
+        let mut numbers = self.numbers.clone();
+        numbers.retain(|_, number| *number > 0 && self.lanes_numbered(*number).count() > 1);
+        numbers.into_keys().collect()
     }
 
     /// Returns the lanes with this number. There are several only if epochs have diverged.

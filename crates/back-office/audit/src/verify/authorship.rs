@@ -3,7 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{Ed25519Verifier, JournalMark, LaneId, LaneRecord, Seq};
+use ledger::{
+    CLUSTER_VERSION, Ed25519Verifier, Entry, JournalMark, LaneId, LaneKeys, LaneRecord, Seq,
+};
 
 use super::audit::{Audit, format_entry_range};
 use super::chain::Chain;
@@ -53,6 +55,30 @@ impl Authorship {
 }
 
 impl Audit {
+    /// Checks the certificate in a journal's first entry, and learns the key of a lane that no state lists yet.
+    pub fn check_certificate(&mut self, location: &str, entry: &Entry) {
+        let Some(certificate) = entry.certificate() else {
+            return;
+        };
+        let admission = &certificate.admission;
+        let records = Vec::from_iter(self.authorship.records.values().cloned());
+        let mut keys = LaneKeys::of_lanes(self.store, &records);
+
+        if keys.learn(&certificate, &Ed25519Verifier) {
+            self.authorship
+                .learn_lane(&admission.record(CLUSTER_VERSION));
+        } else if certificate
+            .admissions()
+            .any(|it| keys.peers.contains_key(&it.sponsor))
+        {
+            let name = self.lane_name(entry.lane);
+            let message =
+                format!("The admission of {name} is forged. Keep the data directory as evidence.");
+            self.findings
+                .report_problem(AuditCheck::SignedJournals, location, message);
+        }
+    }
+
     /// Checks the signature on a copy of a journal, and records that `holder` has that copy. `holder` is
     /// `None` for head office.
     ///

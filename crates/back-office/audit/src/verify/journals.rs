@@ -130,6 +130,7 @@ fn chain(
             for broken in chain.verify_next(entry) {
                 audit.report_chain_fault(AuditCheck::Chains, location, lane, &broken);
             }
+            audit.check_certificate(location, entry);
             // Sales up to `applied` were already identified when the state was read.
             let is_sale = entry.seq > applied && matches!(decode_receipt(entry), Ok(Some(_)));
             audit.seen.record(location, entry, is_sale);

@@ -26,7 +26,9 @@ pub struct EntryTally {
     /// The net stock movement for each item, in thousandths of its unit. A negative value means that stock
     /// decreased.
     pub stock_milli: BTreeMap<ItemId, i64>,
-    receipts: BTreeSet<ReceiptId>,
+    /// The lanes that were admitted with the same number as another. Their receipt numbers may coincide.
+    duplicate_lanes: BTreeSet<LaneId>,
+    receipts: BTreeSet<(ReceiptId, Option<LaneId>)>,
     counted: CountedReceipts,
     /// The store's currency, if it is known. The store quarantines a receipt in any other.
     currency: Option<Currency>,
@@ -50,6 +52,13 @@ impl EntryTally {
             currency,
             books: Some(BookCheck::default()),
             ..EntryTally::default()
+        }
+    }
+
+    pub fn with_duplicate_lanes(self, duplicate_lanes: BTreeSet<LaneId>) -> EntryTally {
+        EntryTally {
+            duplicate_lanes,
+            ..self
         }
     }
 
@@ -91,10 +100,11 @@ impl EntryTally {
             self.uncountable.push(receipt.id.to_string());
         }
 
+        let series = self.duplicate_lanes.get(&entry.lane).copied();
         // A salvaged receipt is not a sale of this journal, and may share its number with one.
         if is_salvaged {
             TallyEffect::NoSale
-        } else if self.receipts.insert(receipt.id.clone()) {
+        } else if self.receipts.insert((receipt.id.clone(), series)) {
             TallyEffect::Sale
         } else {
             TallyEffect::Duplicate(receipt.id.to_string())

@@ -43,10 +43,10 @@ pub fn check_head_office(
     store: StoreActivity,
 ) -> anyhow::Result<()> {
     let mut hq_check = HeadOfficeCheck {
+        tally: EntryTally::default().with_duplicate_lanes(audit.duplicate_lanes()),
         audit,
         hq,
         chains: BTreeMap::new(),
-        tally: EntryTally::default(),
         read: 0,
     };
     let snapshot = hq_check.read_until_complete(store)?;
@@ -136,6 +136,7 @@ impl HeadOfficeCheck<'_> {
         for broken in chain.verify_next(&entry) {
             self.report_chain_fault(lane, &broken);
         }
+        self.audit.check_certificate(self.hq.name(), &entry);
         let counted = self.tally.add_entry(&entry);
         let is_sale = !matches!(counted, TallyEffect::NoSale);
         if let TallyEffect::Duplicate(id) = counted {

@@ -1,20 +1,86 @@
-//! Membership rules: admitting and retiring lanes, and fencing cloned lanes.
+//! Membership rules: admitting and retiring lanes.
+//!
+//! A lane whose sponsor had left the store is recorded as having left too. Its sales count, but it has no say.
 
 use i18n::exception;
-use model::LaneId;
+use model::{LaneId, LocalTime};
 
-use crate::log::apply::{FOUNDER_NODE, Rules, refused};
+use crate::log::apply::{Rules, refused};
+use crate::state::overlay::Overlay;
 use crate::state::store::{LANE_COUNT_KEY, STORE_KEY, counter, row};
 use crate::{
-    Decision, Departure, DepartureReason, ExceptionKind, FENCED_INCARNATIONS_KEPT, Head,
-    Incarnation, InvitationId, InvitationRecord, LaneRecord, Outcome, StoreRecord, StoreView,
-    Table, TableError,
+    AccessGrant, Admission, Certificate, Decision, Departure, DepartureReason, Entry, Epoch,
+    EpochCause, ExceptionKind, FENCED_INCARNATIONS_KEPT, Head, Incarnation, InvitationId,
+    InvitationRecord, LaneRecord, Outcome, Settlement, StoreRecord, StoreView, Subject, Table,
+    TableError,
 };
 
-/// The rule name recorded when a machine rejoins and replaces its previous lane.
+/// The rule name recorded when a machine replaces its previous lane.
 const REJOINED: &str = "rejoined";
+/// Higher lane numbers are drawn at random, and do not advance the counter.
+const COUNTED_NUMBER_MAX: u32 = 99_999;
+/// The longest chain of replacements that is followed.
+const REPLACEMENTS_MAX: usize = 256;
+
+/// Returns the key of a departure that was applied before its lane's certificate.
+fn early_departure_key(lane: LaneId) -> Vec<u8> {
+    [b"departed/".as_slice(), &lane.0].concat()
+}
+
+fn replaced_by(new: &LaneRecord) -> Departure {
+    let reason = DepartureReason::Replaced { by: new.lane };
+    Departure::new(reason, REJOINED, new.admitted_ms)
+}
 
 impl StoreView<'_> {
+    /// Returns the lanes as they will be once these verified certificates have been applied.
+    pub fn lanes_with(&self, certificates: &[Certificate]) -> Result<Vec<LaneRecord>, TableError> {
+        let mut overlay = Overlay::new(self.tables);
+        for certificate in certificates {
+            Rules::new(&mut overlay, 0).admit_certified(certificate)?;
+        }
+        StoreView::new(&overlay).lanes()
+    }
+
+    /// Whether a lane must give up its number, because another lane was admitted with it earlier.
+    pub fn has_duplicate_number(&self, lane: LaneId) -> Result<bool, TableError> {
+        let Some(own) = self.lane(lane)? else {
+            return Ok(false);
+        };
+        let is_earlier =
+            |other: &LaneRecord| (other.admitted_ms, other.lane) < (own.admitted_ms, lane);
+        Ok(self.lanes_with_same_number(lane)?.iter().any(is_earlier))
+    }
+
+    pub(crate) fn lanes_with_same_number(
+        &self,
+        lane: LaneId,
+    ) -> Result<Vec<LaneRecord>, TableError> {
+        let number = self.lane(lane)?.map(|own| own.number);
+        let mut others = self.lanes()?;
+        others.retain(|other| Some(other.number) == number && other.lane != lane);
+        Ok(others)
+    }
+
+    /// Returns the departure of a lane's machine. A replaced lane's key may still be on that machine, so it is
+    /// trusted for as long as its replacement is.
+    pub(crate) fn final_departure(
+        &self,
+        lane: &LaneRecord,
+    ) -> Result<Option<Departure>, TableError> {
+        let mut departure = lane.departure.clone();
+        for _ in 0..REPLACEMENTS_MAX {
+            if let Some(DepartureReason::Replaced { by }) = departure.as_ref().map(|it| &it.reason)
+                && let Some(replacement) = self.lane(*by)?
+            {
+                departure = replacement.departure;
+            } else {
+                break;
+            }
+        }
+        Ok(departure)
+    }
+
     /// Returns the outcome of a departure that would change nothing, or `None` if the lane can leave.
     pub(crate) fn departure_outcome(
         &self,
@@ -75,25 +141,14 @@ impl Rules<'_, '_> {
                      or with --again.",
                 );
             }
-            // If the lane is already a member, return its existing node id and number.
+            // If the lane is already a member, return its existing number.
             Some(known) => {
                 return Ok(Outcome::Admitted {
-                    node: known.node,
                     number: known.number,
                 });
             }
             None => {}
         }
-
-        // An absent lane may have given the next number to another machine.
-        if let Some(absent) = StoreView::new(self.tables).absent_since_opening()?.first() {
-            let number = self.lane_number(*absent)?;
-            return refused(format!(
-                "The store opened without register {number}. Switch it on, or retire it if it is gone for good, \
-                 and then use the same code again."
-            ));
-        }
-        self.end_provisional()?;
 
         let used = InvitationRecord {
             used_by: Some(lane),
@@ -101,108 +156,183 @@ impl Rules<'_, '_> {
         };
         self.put_row(Table::Invitation, &key, &used)?;
 
-        let node = failpoints::instead("node-id-reused", FOUNDER_NODE, self.index);
-        let outcome = self.admit(lane, lane_name, peer, node, now_ms)?;
-        if let Some(record) = StoreView::new(self.tables).lane(lane)? {
-            let name = record.name.clone();
-            self.report_access(vec![crate::AccessGrant::Lane { name }], lane, "", now_ms)?;
-            self.record_decision(Decision::Admitted(Box::new(record)))?;
-        }
+        let outcome = self.admit(lane, lane_name, peer, now_ms)?;
+        // The new lane has granted nothing in an earlier epoch.
+        self.join_provisional(lane, Epoch::of(self.index))?;
 
-        self.retire_previous_lanes(peer, lane, now_ms)?;
+        if let Some(LaneRecord { name, .. }) = StoreView::new(self.tables).lane(lane)? {
+            self.report_access(vec![AccessGrant::Lane { name }], lane, "", now_ms)?;
+        }
         Ok(outcome)
     }
 
-    /// Retires any lane previously admitted for this machine, even one that never started. A machine runs
-    /// only one lane.
-    fn retire_previous_lanes(
-        &mut self,
-        peer: &str,
-        by: LaneId,
-        at_ms: u64,
-    ) -> Result<(), TableError> {
-        let lanes = StoreView::new(self.tables).lanes()?.into_iter();
-        for lane in lanes.filter(|lane| lane.peer == peer && lane.lane != by && lane.is_member()) {
-            let departure = Departure {
-                reason: DepartureReason::Replaced { by },
-                by: REJOINED.to_owned(),
-                at_ms,
-            };
-            self.record_departure(lane, departure)?;
-        }
-        Ok(())
-    }
-
+    /// Admits a lane with the next number.
     pub(crate) fn admit(
         &mut self,
         lane: LaneId,
         name: &str,
         peer: &str,
-        node: u64,
         admitted_ms: u64,
     ) -> Result<Outcome, TableError> {
         let number = u32::try_from(self.increment_counter(LANE_COUNT_KEY)?).unwrap_or(u32::MAX);
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
-        let record = LaneRecord {
+        self.add_lane(&LaneRecord {
             admitted_ms,
-            ..LaneRecord::new(lane, number, name, peer, node, cluster_version)
-        };
-        self.put_row(Table::Lane, &lane.0, &record)?;
-        Ok(Outcome::Admitted { node, number })
+            ..LaneRecord::new(lane, number, name, peer, cluster_version)
+        })?;
+        Ok(Outcome::Admitted { number })
     }
 
-    pub(crate) fn record_departure(
-        &mut self,
-        mut lane: LaneRecord,
-        departure: Departure,
-    ) -> Result<(), TableError> {
-        debug_assert!(lane.is_member(), "a lane leaves the store only once");
+    /// Admits the lane of a verified certificate, and any of its sponsors that are not known yet.
+    pub(crate) fn admit_certified(&mut self, certificate: &Certificate) -> Result<(), TableError> {
+        for admission in certificate.admissions() {
+            let store = StoreView::new(self.tables);
+            if store.lane(admission.lane)?.is_none()
+                && let Some(sponsor) = store.lane(admission.sponsor)?
+            {
+                self.admit_sponsored(admission, &sponsor)?;
+            }
+        }
+        Ok(())
+    }
 
-        self.record_decision(Decision::Departed {
-            lane: lane.lane,
-            departure: departure.clone(),
-        })?;
-        lane.departure = Some(departure);
-        self.put_row(Table::Lane, &lane.lane.0, &lane)
+    fn admit_sponsored(
+        &mut self,
+        admission: &Admission,
+        sponsor: &LaneRecord,
+    ) -> Result<(), TableError> {
+        let lane = admission.lane;
+        let store = StoreView::new(self.tables);
+        let mut record = admission.record(store.cluster_version()?);
+
+        let inherited = store.final_departure(sponsor)?;
+        record.departure = inherited.filter(|left| !left.members.contains(&lane));
+        if !record.is_member() {
+            return self.add_lane(&record);
+        }
+
+        let is_later = |other: &&LaneRecord| {
+            other.peer == admission.peer && other.admitted_ms > admission.at_ms
+        };
+        let replaced = store.lanes()?.iter().find(is_later).map(replaced_by);
+        let retired: Option<Departure> = row(self.tables, Table::Meta, &early_departure_key(lane))?;
+        record.departure = retired.or(replaced);
+        self.add_lane(&record)?;
+
+        let name = record.name.clone();
+        self.report_access(vec![AccessGrant::Lane { name }], lane, "", admission.at_ms)?;
+        if admission
+            .succession
+            .is_some_and(|cause| cause.replaces_predecessor())
+        {
+            self.retire(sponsor.lane, &replaced_by(&record))?;
+        }
+
+        // The epoch's founder did not know this lane, so it could not list it as missing.
+        let is_founder =
+            Epoch::FIRST.next(record.number).founder() == Epoch::of(self.index).founder();
+        match StoreView::new(self.tables).replay_in_progress()? {
+            Some(EpochCause::Manager { by, .. }) if record.is_member() && !is_founder => {
+                self.continue_without([lane].into(), &by)
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Stores a new lane. It replaces any member with the same key, because a machine runs only one lane.
+    pub(crate) fn add_lane(&mut self, record: &LaneRecord) -> Result<(), TableError> {
+        let store = StoreView::new(self.tables);
+        let others = store.lanes()?;
+        debug_assert!(
+            others.iter().all(|other| other.lane != record.lane),
+            "a lane is admitted once"
+        );
+
+        // An epoch that every member has joined does not become provisional again.
+        if store.absent_since_opening()?.is_empty() && !self.is_replaying()? {
+            self.end_provisional()?;
+        }
+        if record.number <= COUNTED_NUMBER_MAX {
+            let count = counter(self.tables, LANE_COUNT_KEY)?.max(record.number.into());
+            self.put_row(Table::Meta, LANE_COUNT_KEY, &count)?;
+        }
+        self.put_row(Table::Lane, &record.lane.0, record)?;
+
+        for other in others {
+            if other.peer == record.peer && record.is_member() {
+                self.retire(other.lane, &replaced_by(record))?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Raises the exceptions for a new lane. This waits for the lane's first entry, however the lane became known,
+    /// so that a replay raises them in the same order.
+    pub(crate) fn report_admission(
+        &mut self,
+        entry: &Entry,
+        new: &LaneRecord,
+    ) -> Result<(), TableError> {
+        if entry.seq != 1 {
+            return Ok(());
+        }
+
+        let others = StoreView::new(self.tables).lanes_with_same_number(new.lane)?;
+        if others.iter().any(|other| other.head != Head::default()) {
+            let note = exception::DuplicateNumber { number: new.number }.note();
+            let subject = Subject::of(new.number);
+            self.raise_conflict(ExceptionKind::DuplicateNumber, subject, (new.lane, 1), note)?;
+        }
+
+        let Some(predecessor) = new.predecessor else {
+            return Ok(());
+        };
+        let old = StoreView::new(self.tables).lane(predecessor)?;
+        if let Some(old) = old
+            && old.is_member()
+            && new.is_member()
+        {
+            let copied = exception::LaneCopied {
+                number: old.number,
+                name: &old.name,
+                successor: new.number,
+            };
+            let subject = Subject::of(new.lane);
+            self.raise_about(
+                ExceptionKind::LaneCloned,
+                subject,
+                Some(old.lane),
+                None,
+                copied.note(),
+            )?;
+        }
+        Ok(())
     }
 
     /// Removes a lane from the store, unless it has left already or may not leave.
     pub(crate) fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<(), TableError> {
         let store = StoreView::new(self.tables);
+        let Some(mut record) = store.lane(lane)? else {
+            return self.put_row(Table::Meta, &early_departure_key(lane), departure);
+        };
         if store.departure_outcome(lane, departure)?.is_some() {
             return Ok(());
         }
-        let Some(mut record) = store.lane(lane)? else {
-            return Ok(());
+
+        let at = LocalTime {
+            unix_ms: departure.at_ms,
+            offset_minutes: 0,
         };
+        for raised in store.exception_list()? {
+            let is_about_lane = raised.lane == Some(lane) || raised.subject == Subject::of(lane);
+            if raised.kind == ExceptionKind::LaneCloned && is_about_lane {
+                self.record_settlement(raised.number, &Settlement::by_rule(at, "retired"))?;
+            }
+        }
 
         record.departure = Some(departure.clone());
         self.put_row(Table::Lane, &lane.0, &record)?;
         self.raise_cluster_version()
-    }
-
-    /// Restores a lane that was admitted in an earlier epoch.
-    pub(crate) fn restore_lane(&mut self, record: &LaneRecord) -> Result<(), TableError> {
-        if StoreView::new(self.tables).lane(record.lane)?.is_some() {
-            return Ok(());
-        }
-
-        let count = counter(self.tables, LANE_COUNT_KEY)?.max(record.number.into());
-        self.put_row(Table::Meta, LANE_COUNT_KEY, &count)?;
-
-        let record = LaneRecord {
-            head: Head::default(),
-            ..record.clone()
-        };
-        self.put_row(Table::Lane, &record.lane.0, &record)?;
-
-        // The epoch's founder did not know this lane, so it neither collected its journal nor listed it as missing.
-        match StoreView::new(self.tables).replay_in_progress()? {
-            Some(crate::EpochCause::Manager { by, .. }) if record.is_member() => {
-                self.continue_without([record.lane].into(), &by)
-            }
-            _ => Ok(()),
-        }
     }
 
     /// Raises the cluster version to the highest version that all members support.
@@ -254,6 +384,7 @@ impl Rules<'_, '_> {
         let copied = exception::LaneCopied {
             number: record.number,
             name: &record.name,
+            successor: record.number,
         };
         let copied = copied.note();
         self.put_row(Table::Lane, &lane.0, &record)?;

@@ -212,18 +212,10 @@ impl Rules<'_, '_> {
         self.end_provisional()?;
 
         match cause {
-            // The replay needs to know every lane.
-            EpochCause::Handover(closing) => {
-                for decision in &closing.decisions {
-                    if matches!(decision, Decision::Admitted(_)) {
-                        self.restore(decision)?;
-                    }
-                }
-            }
             EpochCause::Opening { founder, lineage } => {
                 self.begin_provisional(*founder, lineage)?
             }
-            EpochCause::Reunion => {}
+            EpochCause::Handover(_) | EpochCause::Reunion => {}
             EpochCause::Restore(restoration) => self.begin_restoration(restoration)?,
             EpochCause::Manager { by, missing } => self.continue_without(missing.clone(), by)?,
         }

@@ -4,6 +4,8 @@
 //! old id, but its earlier sales are ingested like any others. If two processes claim the same lane, the one
 //! that was confirmed first is never fenced in favor of the other.
 
+use std::collections::BTreeSet;
+
 use model::LaneId;
 use serde::{Deserialize, Serialize};
 
@@ -22,6 +24,20 @@ pub struct Departure {
     /// Who removed the lane: either an employee number or the name of a rule.
     pub by: String,
     pub at_ms: u64,
+    /// The members that the manager knew of. From now on, the lane's certificates admit no others.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub members: BTreeSet<LaneId>,
+}
+
+impl Departure {
+    pub fn new(reason: DepartureReason, by: &str, at_ms: u64) -> Departure {
+        Departure {
+            reason,
+            by: by.to_owned(),
+            at_ms,
+            members: BTreeSet::new(),
+        }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

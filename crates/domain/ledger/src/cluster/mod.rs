@@ -1,6 +1,7 @@
 //! The store's lanes, its epochs, and its enrollment at head office.
 
 pub(crate) mod admission;
+pub(crate) mod certificate;
 pub(crate) mod enrollment;
 pub(crate) mod epochs;
 pub(crate) mod membership;

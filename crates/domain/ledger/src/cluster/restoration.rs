@@ -10,8 +10,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::Rules;
 use crate::state::store::row;
 use crate::{
-    Decision, Departure, DepartureReason, Entry, ExceptionKind, LaneRecord, Settlement, StoreView,
-    Table, TableError,
+    Departure, DepartureReason, Entry, ExceptionKind, LaneRecord, Settlement, StoreView, Table,
+    TableError,
 };
 
 const DOUBT_KEY: &[u8] = b"restore";
@@ -89,18 +89,22 @@ impl Rules<'_, '_> {
         } = restoration;
 
         for record in later_lanes.iter().chain([founder]) {
-            self.restore_lane(record)?;
+            if StoreView::new(self.tables).lane(record.lane)?.is_none() {
+                self.add_lane(&LaneRecord {
+                    head: crate::Head::default(),
+                    ..record.clone()
+                })?;
+            }
         }
-        self.record_decision(Decision::Admitted(Box::new(founder.clone())))?;
 
+        let lost = Departure::new(
+            DepartureReason::Lost,
+            Settlement::BY_RULE,
+            founder.admitted_ms,
+        );
         for record in StoreView::new(self.tables).lanes()? {
-            if record.is_member() && record.lane != founder.lane {
-                let departure = Departure {
-                    reason: DepartureReason::Lost,
-                    by: Settlement::BY_RULE.to_owned(),
-                    at_ms: founder.admitted_ms,
-                };
-                self.record_departure(record, departure)?;
+            if record.lane != founder.lane {
+                self.retire(record.lane, &lost)?;
             }
         }
 
@@ -123,38 +127,6 @@ impl Rules<'_, '_> {
                 first_number: founder.number,
             },
         )
-    }
-
-    /// Applies a decision of a lane that a restore has replaced. That lane may have been stolen, so the lanes
-    /// that it admitted only contribute their sales, unless its key still belongs to a member.
-    pub(crate) fn apply_lost_decision(
-        &mut self,
-        author: &LaneRecord,
-        decision: &Decision,
-    ) -> Result<(), TableError> {
-        if !matches!(
-            author.departure,
-            Some(Departure {
-                reason: DepartureReason::Lost,
-                ..
-            })
-        ) {
-            return Ok(());
-        }
-
-        let lanes = StoreView::new(self.tables).lanes()?;
-        let is_trusted = lanes
-            .iter()
-            .any(|lane| lane.is_member() && lane.peer == author.peer);
-        match decision {
-            _ if is_trusted => self.restore(decision),
-            Decision::Admitted(record) => self.restore_lane(&LaneRecord {
-                departure: author.departure.clone(),
-                ..LaneRecord::clone(record)
-            }),
-            Decision::Settled { .. } => self.restore(decision),
-            _ => Ok(()),
-        }
     }
 
     /// Exempts from doubt the balances that a new lane is about to open with these postings.

@@ -10,8 +10,9 @@ use crate::{ChangeSet, Entry, Revision, Seq};
 /// The content of a journal entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Fact {
-    /// The lane's process started. This is the first entry of every journal and is written again on every
-    /// restart.
+    /// The first entry of every journal but that of the store's creator. Applying it admits the lane.
+    Admitted(Box<crate::Certificate>),
+    /// The lane's process started.
     LaneStarted {
         name: String,
         release: String,

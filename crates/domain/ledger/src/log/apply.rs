@@ -12,10 +12,6 @@ use crate::{
     Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
 };
 
-/// The Raft node id of the lane that created the store. Every later lane uses the log index of its admission
-/// as its node id, which is always larger.
-pub(crate) const FOUNDER_NODE: u64 = 1;
-
 /// Applies the command at log position `index`, trusting its contents. Lanes use [`crate::apply_signed`].
 /// Fails only if the state cannot be read or written.
 pub fn apply(
@@ -83,7 +79,7 @@ impl Rules<'_, '_> {
                 supports,
             } => {
                 self.create_store(*store, name, *supports)?;
-                self.admit(*lane, lane_name, peer, FOUNDER_NODE, 0)
+                self.admit(*lane, lane_name, peer, 0)
             }
             Proposal::Ingest { .. } if self.is_replaying()? => Ok(Outcome::Ingested {
                 next: BTreeMap::new(),
@@ -195,6 +191,9 @@ impl Rules<'_, '_> {
         // An entry may read or change another lane's record, so each record is stored at the end of its run.
         let mut next = BTreeMap::new();
         for run in entries.chunk_by(|one, next| one.lane == next.lane) {
+            if let Some(certificate) = run[0].certificate() {
+                self.admit_certified(&certificate)?;
+            }
             if let Some(mut lane) = StoreView::new(self.tables).lane(run[0].lane)? {
                 self.ingest_run(&store, &mut lane, run)?;
                 next.insert(lane.lane, lane.head.next_seq);
@@ -291,6 +290,7 @@ impl Rules<'_, '_> {
                         self.put_row(Table::Lane, &lane.lane.0, lane)?;
                         self.raise_cluster_version()?;
                     }
+                    Fact::Admitted(_) => self.report_admission(entry, lane)?,
                     Fact::LaneClosed => lane.closed = true,
                     Fact::Decided(ref decision) => self.apply_decision(lane, decision)?,
                     Fact::Register { .. }
@@ -343,7 +343,8 @@ impl Rules<'_, '_> {
                 ..
             } => self.put_row(Table::Form, form.as_bytes(), &true),
             Fact::LaneClosed => self.return_shares_at_close(entry.lane, entry.seq),
-            Fact::Decided(_)
+            Fact::Admitted(_)
+            | Fact::Decided(_)
             | Fact::StockNews(_)
             | Fact::Worksheet(_)
             | Fact::StatusChanged { .. }

@@ -36,7 +36,8 @@ pub enum Proposal {
         expires_ms: u64,
         by: LaneId,
     },
-    /// Admits a lane that has proved that it knows an invitation code.
+    /// Admits and numbers a lane that has proved that it knows an invitation code. The proposer then signs the
+    /// lane's [`crate::Certificate`], which repeats the admission in any epoch that lacks this command.
     Admit {
         invitation: InvitationId,
         lane: LaneId,
@@ -100,9 +101,8 @@ pub enum Outcome {
     Ingested {
         next: BTreeMap<LaneId, Seq>,
     },
-    /// The lane is now a member, with this node id and lane number.
+    /// The lane is now a member, with this lane number.
     Admitted {
-        node: u64,
         number: u32,
     },
     Refused {

@@ -13,15 +13,14 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::{Rules, refused};
 use crate::state::store::{encode, row};
 use crate::{
-    Departure, Epoch, ExceptionKey, Incarnation, LaneRecord, Outcome, Seq, Settlement, StoreView,
-    Table, TableError, Transfer,
+    Departure, DepartureReason, Epoch, ExceptionKey, Incarnation, LaneRecord, Outcome, Seq,
+    Settlement, StoreView, Table, TableError, Transfer,
 };
 
 const UNJOURNALED_KEY: &[u8] = b"unjournaled-decisions";
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Decision {
-    Admitted(Box<LaneRecord>),
     Departed {
         lane: LaneId,
         departure: Departure,
@@ -147,7 +146,14 @@ impl Rules<'_, '_> {
         }
 
         // A retired lane has no say in membership. Its transfers have moved money, so they still count.
-        if author.is_member() || matches!(decision, Decision::Transferred { .. }) {
+        let has_say = match StoreView::new(self.tables).final_departure(author)? {
+            None => true,
+            Some(left) if matches!(decision, Decision::Settled { .. }) => {
+                left.reason == DepartureReason::Lost
+            }
+            Some(_) => matches!(decision, Decision::Transferred { .. }),
+        };
+        if has_say {
             // The decision may change the author's own record.
             self.put_row(Table::Lane, &author.lane.0, author)?;
             self.log_decision(author.lane, decision)?;
@@ -155,8 +161,6 @@ impl Rules<'_, '_> {
             if let Some(changed) = StoreView::new(self.tables).lane(author.lane)? {
                 *author = changed;
             }
-        } else {
-            self.apply_lost_decision(author, decision)?;
         }
         Ok(())
     }
@@ -164,7 +168,6 @@ impl Rules<'_, '_> {
     /// Puts a decision into effect, unless it already is.
     pub(crate) fn restore(&mut self, decision: &Decision) -> Result<(), TableError> {
         match decision {
-            Decision::Admitted(record) => self.restore_lane(record),
             Decision::Departed { lane, departure } => self.retire(*lane, departure),
             Decision::Fenced {
                 lane,

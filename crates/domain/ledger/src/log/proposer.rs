@@ -3,7 +3,7 @@
 //! Every lane checks the signatures when it applies a command, so a leader cannot speak for another lane. A
 //! leader can still drop, delay or repeat what a lane has signed, as the network can.
 
-use std::collections::{BTreeMap, btree_map};
+use std::collections::BTreeMap;
 
 use model::{LaneId, StoreId};
 use serde::{Deserialize, Serialize};
@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::{Rules, apply_rule, refused};
 use crate::log::command::{decode, encode};
 use crate::{
-    CommandError, Entry, Epoch, ExceptionKind, LaneSignature, LaneSigner, LaneVerifier, Outcome,
-    Proposal, StoreView, TableError, Tables, authenticate_entries,
+    CommandError, Entry, Epoch, ExceptionKind, LaneKeys, LaneSignature, LaneSigner, LaneVerifier,
+    Outcome, Proposal, StoreView, TableError, Tables,
 };
 
 /// A command from the log, with the lane that claims to have proposed it.
@@ -181,29 +181,26 @@ impl Rules<'_, '_> {
             return Ok(());
         };
 
-        let mut peers = BTreeMap::new();
-        let mut last_offered = BTreeMap::new();
-        for entry in entries.iter() {
-            last_offered.insert(entry.lane, entry.seq);
-            if let btree_map::Entry::Vacant(new) = peers.entry(entry.lane) {
-                let record = StoreView::new(self.tables).lane(entry.lane)?;
-                new.insert(record.map(|record| record.peer));
+        let view = StoreView::new(self.tables);
+        let last_offered = BTreeMap::from_iter(entries.iter().map(|it| (it.lane, it.seq)));
+        let all = Vec::from_iter(std::mem::take(entries).into_iter().chain(proof));
+
+        // Only a certificate needs the keys of other lanes.
+        let mut lanes = Vec::new();
+        if all.iter().any(|entry| entry.seq == 1) {
+            lanes = view.lanes()?;
+        } else {
+            for lane in last_offered.keys() {
+                lanes.extend(view.lane(*lane)?);
             }
         }
 
-        let peer_of = |lane| peers.get(&lane).and_then(Option::as_deref);
-        let all = std::mem::take(entries).into_iter().chain(proof).collect();
-        let checked = authenticate_entries(all, |entry| {
-            peer_of(entry.lane).is_some_and(|peer| entry.is_signed_by(store.store, peer, verifier))
-        });
+        let checked = LaneKeys::of_lanes(store.store, &lanes).authenticate(all, verifier);
         *entries = checked.authentic;
         entries.retain(|entry| last_offered.get(&entry.lane) >= Some(&entry.seq));
 
-        // An unknown lane is no sign of forgery, because a new epoch may not have restored it yet.
-        let rejected = checked.rejected.values();
-        rejected
-            .filter(|entry| peer_of(entry.lane).is_some())
-            .try_for_each(|entry| self.report_forgery(entry))
+        let mut rejected = checked.rejected.values();
+        rejected.try_for_each(|entry| self.report_forgery(entry))
     }
 
     /// Reports a forged entry, unless its lane already has an open exception for one.

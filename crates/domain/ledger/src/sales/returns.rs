@@ -12,7 +12,7 @@ use crate::customers::purchases::customer_prefix;
 use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
-use crate::state::store::{offline_card_key, row, unreceipted_key};
+use crate::state::store::{offline_card_key, row, shared_receipt_key, unreceipted_key};
 use crate::{
     Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Subject, Table, TableError,
 };
@@ -66,6 +66,11 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
     ) -> Result<ReceiptRecord, TableError> {
         let mut record = self.receipt_record(&receipt.id)?;
+        let store = StoreView::new(self.tables);
+        if record.entry.is_some() && !store.lanes_with_same_number(entry.lane)?.is_empty() {
+            self.put_row(Table::Meta, &shared_receipt_key(&receipt.id), &true)?;
+        }
+
         // A lane must not replace a peer's receipt by reusing its number.
         if (receipt.id).starts_with(&format!("{}-", self.lane_number(entry.lane)?))
             || (record.entry.is_none()

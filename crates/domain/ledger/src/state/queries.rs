@@ -10,6 +10,7 @@ use model::{
     SaleEvent, SoldReceipt, Tender,
 };
 
+use crate::state::store::{cloned_receipt_key, shared_receipt_key};
 use crate::{LaneRecord, ReceiptPosition, StoreView, TableError};
 
 impl StoreView<'_> {
@@ -341,9 +342,11 @@ impl sale::StoreQueries for StoreView<'_> {
     }
 
     fn is_issued_by_clone(&self, receipt: &str) -> bool {
-        let key = crate::state::store::cloned_receipt_key(receipt);
-        let found = self.defer_error(self.tables.get(crate::Table::Meta, &key));
-        found.flatten().is_some()
+        let keys = [cloned_receipt_key(receipt), shared_receipt_key(receipt)];
+        keys.iter().any(|key| {
+            let found = self.defer_error(self.tables.get(crate::Table::Meta, key));
+            found.flatten().is_some()
+        })
     }
 
     fn may_be_spent(&self, resource: &LimitedResource) -> bool {

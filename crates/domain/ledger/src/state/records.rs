@@ -32,7 +32,7 @@ pub(crate) fn is_default<T: PartialEq + Default>(value: &T) -> bool {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LaneRecord {
     pub lane: LaneId,
-    /// The lane number printed on receipts. Numbers start at 1 and are never reused.
+    /// The lane number printed on receipts. See [`crate::StoreView::has_duplicate_number`].
     pub number: u32,
     pub name: String,
     /// The peer id derived from the lane's public key.
@@ -40,6 +40,9 @@ pub struct LaneRecord {
     /// The lane's Raft node id, which is the log index of its admission.
     pub node: u64,
     pub head: Head,
+    /// The lane whose data directory this one continues.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub predecessor: Option<LaneId>,
     /// When the lane was admitted, according to the admitting lane's wall clock. This is 0 for the first
     /// lane.
     #[serde(default, skip_serializing_if = "is_default")]
@@ -67,21 +70,15 @@ impl LaneRecord {
     pub const NUMBER_PLACEHOLDER: &str = "{number}";
 
     /// Returns the record of a member whose journal is empty. `name` may contain the number placeholder.
-    pub fn new(
-        lane: LaneId,
-        number: u32,
-        name: &str,
-        peer: &str,
-        node: u64,
-        supports: u16,
-    ) -> LaneRecord {
+    pub fn new(lane: LaneId, number: u32, name: &str, peer: &str, supports: u16) -> LaneRecord {
         LaneRecord {
             lane,
             number,
             name: LaneRecord::admitted_name(name, number),
             peer: peer.to_owned(),
-            node,
+            node: 0,
             head: Head::default(),
+            predecessor: None,
             admitted_ms: 0,
             closed: false,
             supports,
@@ -279,8 +276,10 @@ pub enum ExceptionKind {
     AccountErased,
     /// A manager continued the store without a lane, so its last sales may be unknown.
     LaneMissing,
-    /// Two processes claimed the same lane because its disk was cloned.
+    /// A copy of a lane's disk has become a new lane. Retiring either lane settles this.
     LaneCloned,
+    /// Two lanes were admitted with the same number, in different epochs.
+    DuplicateNumber,
     /// A clone of a lane issued a receipt. The receipt is preserved in another lane's journal and is excluded
     /// from all totals.
     SoldOnClone,

@@ -81,6 +81,11 @@ pub(crate) fn cloned_receipt_key(id: &str) -> Vec<u8> {
     [b"cloned-receipt/", id.as_bytes()].concat()
 }
 
+/// Returns the key that marks a receipt number as issued by two lanes with the same lane number.
+pub(crate) fn shared_receipt_key(id: &str) -> Vec<u8> {
+    [b"shared-receipt/", id.as_bytes()].concat()
+}
+
 /// Returns the key that marks an entry as salvaged.
 pub(crate) fn salvaged_key(hash: EntryHash) -> Vec<u8> {
     let mut key = b"salvaged/".to_vec();

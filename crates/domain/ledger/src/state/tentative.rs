@@ -35,9 +35,9 @@ pub struct TentativeState {
     rows: ChangedRows,
     /// The pending entries by tentative sequence number. Their bytes stay in the journals.
     entries: BTreeMap<u64, (LaneId, Seq)>,
-    /// The next expected sequence number for each lane. A lane is omitted if the local replica of its journal
-    /// has forked from the store's copy.
-    next: BTreeMap<LaneId, Seq>,
+    /// The next expected sequence number for each lane, or `None` if the local replica of its journal has forked
+    /// from the store's copy. A lane that is not listed may still be admitted by its first entry.
+    next: BTreeMap<LaneId, Option<Seq>>,
 }
 
 impl TentativeState {
@@ -51,7 +51,7 @@ impl TentativeState {
         // Copy the lane records, so that the chain heads do not move when the committed state advances.
         for (key, value) in applied.scan(Table::Lane, &[], LISTING_ROWS_MAX)? {
             let record: LaneRecord = decode(&value)?;
-            state.next.insert(record.lane, record.head.next_seq);
+            state.next.insert(record.lane, Some(record.head.next_seq));
             state.rows.set(Table::Lane, key, Some(value));
         }
         Ok(state)
@@ -60,7 +60,7 @@ impl TentativeState {
     /// Returns the next expected sequence number for a lane, or `None` if the lane is excluded from this
     /// state.
     pub fn next(&self, lane: LaneId) -> Option<Seq> {
-        self.next.get(&lane).copied()
+        self.next.get(&lane).copied().unwrap_or(Some(1))
     }
 
     /// Returns the number of entries applied to this state.
@@ -68,18 +68,9 @@ impl TentativeState {
         self.entries.len() as u64
     }
 
-    /// Accepts entries from a lane whose admission has not been applied yet. Does nothing for a known lane.
-    pub fn include_lane(&mut self, record: &LaneRecord) {
-        let key = record.lane.0.to_vec();
-        if self.rows.get_change(Table::Lane, &key).is_none() {
-            self.next.insert(record.lane, record.head.next_seq);
-            self.rows.set(Table::Lane, key, Some(encode(record)));
-        }
-    }
-
     /// Stops accepting entries from a lane.
     pub fn exclude_lane(&mut self, lane: LaneId) {
-        self.next.remove(&lane);
+        self.next.insert(lane, None);
     }
 
     /// Applies entries, which must be in journal order for each lane. If applying a lane's entries fails,
@@ -152,10 +143,8 @@ impl TentativeState {
             Outcome::Ingested { next } => next.get(&last.lane).copied(),
             _ => None,
         };
-        match next.filter(|next| *next > last.seq) {
-            Some(next) => self.next.insert(last.lane, next),
-            None => self.next.remove(&last.lane),
-        };
+        self.next
+            .insert(last.lane, next.filter(|next| *next > last.seq));
         Ok(())
     }
 

@@ -9,8 +9,8 @@ use ledger::{
 use model::{CartId, LimitedResource, Reservation, Share, ShareId, Tender};
 
 use crate::fixtures::{
-    DAY, Journal, TestStore, completed_fact, fixed_time, invite, lane, line_total, one_lane,
-    receipt, two_lanes, usd,
+    DAY, Journal, TestStore, admission, completed_fact, fixed_time, invite, lane, line_total,
+    receipt, sample_certificate, signing_key, two_lanes, usd,
 };
 use crate::membership::{admit, assert_refused, lane_record, retire};
 
@@ -170,7 +170,10 @@ fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
             store.journal_decisions(&mut leader);
         }
         let mut newcomer = Journal::for_lane('d');
-        store.ingest_fact(&mut newcomer, Fact::LaneClosed);
+        let mut admitted = admission('a', 'd');
+        admitted.peer = "peer-d".to_owned();
+        let certificate = Box::new(admitted.sign(&signing_key('a'), None));
+        store.ingest_fact(&mut newcomer, Fact::Admitted(certificate));
         let closing = store.closing_record();
         assert_eq!(closing.members, lanes("abd"));
         // The second founder already has every decision, so restoring them must change nothing.
@@ -295,6 +298,11 @@ fn an_opening_is_provisional_until_every_member_or_the_vote_is_back() {
         );
         assert_eq!(store.missing(), lanes("bc"));
         store.ingest_fact(&mut b, Fact::Rejoined { epoch });
+        store.apply(&invite(9, 1_000));
+        assert_eq!(
+            store.apply(&admit(9, 'd', 0)),
+            Outcome::Admitted { number: 4 }
+        );
         assert_eq!(store.missing(), lanes("c"));
         assert_eq!(store.view().lineage().unwrap(), lineage);
 
@@ -380,16 +388,14 @@ fn a_missing_lane_that_refunded_what_it_spent_has_not_overspent() {
 
 #[test]
 fn a_lane_that_the_founder_learns_of_during_the_replay_is_missing() {
-    let (mut store, mut journal) = one_lane();
-    let mut older_copy = store.clone();
-    store.apply(&invite(10, 1_000));
-    store.apply(&admit(10, 'b', 0));
-    store.journal_decisions(&mut journal);
+    let mut older_copy = TestStore::with_lanes("a");
+    let mut journal = Journal::for_lane('b');
+    journal.write(Fact::Admitted(sample_certificate()));
 
     let epoch = older_copy.begin_epoch(without(""));
     older_copy.finish_replay(&journal.entries);
     assert_eq!(older_copy.missing(), lanes("b"));
-    older_copy.ingest_fact(&mut Journal::for_lane('b'), Fact::Rejoined { epoch });
+    older_copy.ingest_fact(&mut journal, Fact::Rejoined { epoch });
     assert_eq!(older_copy.missing(), lanes(""));
 }
 

@@ -2,19 +2,17 @@
 
 use catalog::{Employee, Record, Reference, Role};
 use ledger::{
-    DepartureReason, Ed25519LaneKey, Ed25519Verifier, Entry, EpochCause, ExceptionKind, Fact,
-    JournalMark, LaneSignature, Outcome, Proposal, SignedProposal, StoreId, apply_signed,
-    authenticate_entries, end_at_signature, sign_entries, thin_signatures,
+    DepartureReason, Ed25519Verifier, Entry, EpochCause, ExceptionKind, Fact, JournalMark,
+    LaneSignature, Outcome, Proposal, SignedProposal, StoreId, apply_signed, authenticate_entries,
+    end_at_signature, sign_entries, thin_signatures,
 };
 
-use crate::fixtures::{DAY, Journal, STORE, TestStore, creation_commands, employee, invite, lane};
-
-fn key(letter: char) -> Ed25519LaneKey {
-    Ed25519LaneKey::from_secret(&[letter as u8; 32]).unwrap()
-}
+use crate::fixtures::{
+    DAY, Journal, STORE, TestStore, creation_commands, employee, invite, lane, signing_key as key,
+};
 
 /// Returns `entries`, which are from one journal, signed with the key of the lane `signer`.
-fn signed(signer: char, entries: &[Entry]) -> Vec<Entry> {
+pub fn signed(signer: char, entries: &[Entry]) -> Vec<Entry> {
     let mut entries = entries.to_vec();
     sign_entries(STORE, entries[0].lane, &key(signer), &mut entries);
     entries
@@ -33,10 +31,10 @@ fn sales(letter: char, count: usize) -> Journal {
     journal
 }
 
-struct SignedStore(TestStore);
+pub struct SignedStore(pub TestStore);
 
 impl SignedStore {
-    fn new() -> SignedStore {
+    pub fn new() -> SignedStore {
         let mut store = SignedStore(TestStore::default());
         for mut command in creation_commands("abc") {
             if let Proposal::CreateStore { lane, peer, .. } | Proposal::Admit { lane, peer, .. } =
@@ -60,11 +58,11 @@ impl SignedStore {
         self.commit(&command.encode_signed(STORE, lane(by), &key(by)))
     }
 
-    fn ingest(&mut self, entries: Vec<Entry>) {
+    pub fn ingest(&mut self, entries: Vec<Entry>) {
         self.propose('c', &Proposal::Ingest { entries });
     }
 
-    fn applied(&self, letter: char) -> u64 {
+    pub fn applied(&self, letter: char) -> u64 {
         let record = self.0.view().lane(lane(letter)).unwrap().unwrap();
         record.head.next_seq - 1
     }

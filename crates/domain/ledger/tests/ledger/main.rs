@@ -2,6 +2,7 @@
 
 mod accounts;
 mod baskets;
+mod certificates;
 mod chain;
 mod change_log;
 mod change_sets;

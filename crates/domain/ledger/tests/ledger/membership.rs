@@ -32,7 +32,7 @@ fn a_store_is_created_once() {
     let mut fixture = TestStore::default();
     assert!(fixture.view().store().unwrap().is_none());
     let create = &creation_commands("a")[0];
-    let admitted = Outcome::Admitted { node: 1, number: 1 };
+    let admitted = Outcome::Admitted { number: 1 };
     assert_eq!(fixture.apply(create), admitted);
     let store = fixture.view().store().unwrap().unwrap();
     assert_eq!(store.store, STORE);
@@ -51,9 +51,8 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     assert!(!store.view().has_open_invitation(1_001).unwrap());
 
     let outcome = store.apply(&admit(7, 'b', 1_000));
-    let node = store.index;
     let number = 2;
-    assert_eq!(outcome, Outcome::Admitted { node, number });
+    assert_eq!(outcome, Outcome::Admitted { number });
     let record = store.view().invitation(7).unwrap().unwrap();
     assert_eq!(record.used_by, Some(lane('b')));
 
@@ -74,9 +73,8 @@ fn an_invitation_admits_one_lane_until_it_expires() {
     assert_refused(&store.apply(&stranger), "already a member");
 
     let outcome = store.apply(&admit(8, 'c', 0));
-    let node = store.index;
     let number = 3;
-    assert_eq!(outcome, Outcome::Admitted { node, number });
+    assert_eq!(outcome, Outcome::Admitted { number });
     let lanes = store.view().lanes().unwrap();
     let names: Vec<&str> = lanes.iter().map(|lane| lane.name.as_str()).collect();
     assert_eq!(names, ["Lane 1", "Lane b", "Lane c"]);
@@ -94,11 +92,7 @@ fn departure_reason(store: &TestStore, letter: char) -> Option<DepartureReason> 
 pub fn retire(letter: char, reason: DepartureReason) -> Decision {
     Decision::Departed {
         lane: lane(letter),
-        departure: Departure {
-            reason,
-            by: "102".to_owned(),
-            at_ms: 5,
-        },
+        departure: Departure::new(reason, "102", 5),
     }
 }
 
@@ -117,19 +111,17 @@ fn a_rejoining_machine_replaces_its_previous_lane() {
     };
     let first = store.apply(&begin('b', 7));
     let second = store.apply(&begin('c', 7));
-    let node = store.index;
     let number = 3;
-    assert_eq!(second, Outcome::Admitted { node, number });
-    assert_ne!(first, second, "node ids and lane numbers are never reused");
+    assert_eq!(second, Outcome::Admitted { number });
+    assert_ne!(first, second, "lane numbers are never reused");
     assert_eq!(
         departure_reason(&store, 'b'),
         Some(DepartureReason::Replaced { by: lane('c') })
     );
     // The machine starts over again with a different invitation.
     let third = store.apply(&begin('d', 8));
-    let node = store.index;
     let number = 4;
-    assert_eq!(third, Outcome::Admitted { node, number });
+    assert_eq!(third, Outcome::Admitted { number });
     assert_eq!(
         departure_reason(&store, 'c'),
         Some(DepartureReason::Replaced { by: lane('d') })

@@ -1161,6 +1161,7 @@ pub fn facts() -> Vec<Fact> {
         request: Some("robot-7/42".to_owned()),
     }));
     facts.push(status_changed());
+    facts.push(Fact::Admitted(crate::fixtures::sample_certificate()));
     let epoch = ledger::Epoch::FIRST.next(2);
     facts.push(Fact::Rejoined { epoch });
     facts.push(Fact::CaughtUp { receipts: 2 });

@@ -364,7 +364,7 @@ fn ignores_forked_and_unknown_journals() {
     let mut state = TentativeState::new(&fixture.tables).unwrap();
     assert_eq!(
         (state.next(lane('a')), state.next(lane('z'))),
-        (Some(2), None)
+        (Some(2), Some(1))
     );
     state
         .apply(&fixture.tables, &held, &[foreign, unknown])

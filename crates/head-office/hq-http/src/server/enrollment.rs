@@ -1,11 +1,11 @@
 //! Routes for enrolling stores, and for listing and revoking their keys.
 
 use axum::Json;
-use axum::extract::{Path, Query, Request, State};
+use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
 use axum::response::NoContent;
 use axum::routing::post;
 use hq::{AccessScope, EnrollmentOffer, LaneKeySummary, Paged};
-use ledger::{LaneId, StoreId};
+use ledger::{Certificate, LaneId, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::{HqEnrollRequest, HqEnrolled};
@@ -15,6 +15,9 @@ use super::{
     AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, random_bytes,
 };
 use crate::{EnrollmentCode, HqAddress};
+
+/// A certificate is read before its sender is trusted.
+const CERTIFICATE_BYTES_MAX: usize = 32 * 1024;
 
 /// A request for an enrollment code.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -54,6 +57,11 @@ pub struct RevocationRequest {
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/enrollment", post(enroll));
     routes.lane("/v1/stores/{store}/keys", post(report_lanes));
+    let limit = DefaultBodyLimit::max(CERTIFICATE_BYTES_MAX);
+    routes.lane(
+        "/v1/stores/{store}/certificates",
+        post(accept_certificate).layer(limit),
+    );
     let summary = "Issues a one-time code with which a store enrolls.";
     routes.post("/v1/enrollment-codes", AccessScope::Stores, summary, issue);
     let summary = "Permanently revokes a lane's key, or a store and all of its keys.";
@@ -86,6 +94,21 @@ async fn enroll(
     }
     let enrolled = state.hq.enroll(&signature.peer, request, now_ms()).await?;
     Ok(Cbor(enrolled))
+}
+
+/// Repeating this request changes nothing either.
+async fn accept_certificate(
+    State(state): State<AppState>,
+    Path(store): Path<StoreId>,
+    request: Request,
+) -> Result<Cbor<()>, Problem> {
+    let signature = verify_headers(&request)?;
+    let certificate: Certificate = decode_cbor(&read_body(request, &signature).await?)?;
+
+    let accepted = state
+        .hq
+        .accept_certificate(store, &signature.peer, certificate, now_ms());
+    Ok(Cbor(accepted.await?))
 }
 
 async fn report_lanes(

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use hq::{EnrollmentOffer, KeyStanding, LaneKeySummary};
 use hq_http::{EnrollmentCode, EnrollmentCodeError, HqAddress, HttpHqLink, IssuedEnrollmentCode};
-use ledger::{LaneId, StoreId};
+use ledger::{Admission, Ed25519LaneKey, LaneId, StoreId};
 use serde_json::{Value, json};
 use sync::{HqLink, HqLinkError};
 use wire::{HqBatch, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
@@ -65,6 +65,26 @@ impl TestHq {
             }
         }
         accepted
+    }
+
+    /// Presents a chain of admissions, each given as its signer, its sponsor and its lane.
+    async fn present(&self, chain: &[[u8; 3]]) -> Result<(), HqLinkError> {
+        let mut certificate = None;
+        for [signer, sponsor, new] in chain.iter().map(|numbers| numbers.map(lane)) {
+            let admission = Admission {
+                store: STORE,
+                lane: new,
+                peer: lane_key(STORE, new).peer,
+                sponsor,
+                ..testkit::journals::admission('a', 'b')
+            };
+            let key = Ed25519LaneKey::from_secret(&secret_key(STORE, signer)).unwrap();
+            certificate = Some(admission.sign(&key, certificate.as_ref()));
+        }
+
+        let certificate = certificate.unwrap();
+        let link = self.unenrolled_link(STORE, certificate.admission.lane);
+        link.present_certificate(&certificate).await
     }
 
     async fn revoke_lane(&self, number: u8) {
@@ -278,4 +298,30 @@ async fn revoking_a_store_ends_its_keys_codes_and_long_polls() {
     let code = office.issue_code(json!({ "store": STORE })).await;
     redeem(&code, STORE, &[3, 1, 2]).await.unwrap();
     assert_eq!(office.accepted_lanes().await, [3]);
+}
+
+#[tokio::test]
+async fn a_certificate_counts_only_if_it_leads_back_to_an_active_key() {
+    let office = TestHq::with_lanes(&[1]).await;
+    let successors = [[1, 1, 2], [2, 2, 3]];
+    office.present(&successors).await.unwrap();
+    for forged in [
+        &[[9, 1, 9]][..],
+        &[[9, 9, 9]],
+        &[[9, 2, 9], [1, 1, 2], [9, 9, 8]],
+    ] {
+        assert_refused(office.present(forged).await, "not enrolled");
+    }
+    assert_eq!(office.accepted_lanes().await, [1, 2, 3]);
+
+    office.revoke_lane(2).await;
+    assert_refused(office.present(&successors[..1]).await, "revoked");
+    assert_refused(office.present(&successors).await, "not enrolled");
+
+    office.report_as(1, &[1], &[4]).await;
+    assert_refused(
+        office.present(&[[1, 1, 4], [4, 4, 5]]).await,
+        "not enrolled",
+    );
+    assert_eq!(office.accepted_lanes().await, [1]);
 }

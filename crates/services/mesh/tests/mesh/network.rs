@@ -45,7 +45,7 @@ async fn check_every_class_both_ways(transports: Transports) {
                 vec![],
                 vec![1; 200],
                 vec![2; 100_000],
-                vec![3; FRAME_BYTES_MAX],
+                vec![3; class.frame_bytes_max()],
             ] {
                 let frame = Bytes::from(frame);
                 let (sent, received) = within("a frame across", async {

@@ -178,7 +178,7 @@ async fn a_guest_keeps_its_connection_after_becoming_a_member() {
 }
 
 #[tokio::test]
-async fn a_guest_can_open_only_join_streams() {
+async fn a_guest_can_send_only_small_frames_on_join_streams() {
     let one = lane(1, Transports::TcpOnly).await;
     one.set_joining_allowed(true);
     let mut outsider = RawPeer::new(&key(9));
@@ -193,7 +193,16 @@ async fn a_guest_can_open_only_join_streams() {
         );
         open.extend(stream);
     }
-    assert_eq!(accept(&one).await.class, StreamClass::Join);
+    outsider.run();
+    let mut incoming = accept(&one).await;
+    assert_eq!(incoming.class, StreamClass::Join);
+
+    let bytes = FRAME_BYTES_MAX;
+    let header = (bytes as u32).to_be_bytes();
+    open[0].write_all(&header).await.expect("a writable stream");
+    open[0].flush().await.expect("a writable stream");
+    let error = read_until_error(&mut incoming.stream).await;
+    assert_eq!(error, NetworkError::FrameTooLarge { bytes });
 }
 
 #[tokio::test]

@@ -161,11 +161,7 @@ impl<'a> PastStore<'a> {
     async fn save(mut self, mut state: StateDb, now_ms: u64) -> anyhow::Result<()> {
         for mut past in std::mem::take(&mut self.lanes) {
             let lane = past.register.lane();
-            let departure = Departure {
-                reason: DepartureReason::Retired,
-                by: "bench".to_owned(),
-                at_ms: now_ms,
-            };
+            let departure = Departure::new(DepartureReason::Retired, "bench", now_ms);
             let retired = Fact::Decided(Decision::Departed { lane, departure });
             self.ingest(past.write(self.id, [retired]))?;
 
