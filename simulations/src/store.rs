@@ -467,6 +467,7 @@ impl Store {
             node: 1,
             hq,
             founding: true,
+            certificate: None,
         };
         let setup_process = self.executor.new_process(|| {});
         let workers = WorkerMode::Process(self.executor.clone(), setup_process);

@@ -216,6 +216,52 @@ async fn a_store_without_a_manager_continues_without_credentials() {
         .await;
 }
 
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn two_registers_never_keep_the_same_number() {
+    let mut store = start_store(2, false).await;
+    store.lanes[1].stop();
+    store.join_lane(3).await;
+    sell_and_replicate(&store.lanes[2], 1).await;
+    store.lanes[2].stop();
+    store.lanes[0].stop();
+
+    // Lane 2 opens alone, and has never heard of lane 3.
+    store.lanes[1].restart().await;
+    store.lanes[1].wait_replicated().await;
+    let dir = store.lane_dir(4);
+    join(&store.lanes[1], &dir, &[]).await;
+    store.lanes.push(start_lane(&dir, &[]).await);
+    sell_and_replicate(&store.lanes[3], 1).await;
+    for lane in &store.lanes[2..] {
+        assert_eq!(identity(&lane.dir).number, 3);
+    }
+
+    store.lanes[0].restart().await;
+    store.lanes[2].restart().await;
+    store.lanes[0]
+        .wait_for_status("the newer lane has another number", |status| {
+            status.lanes.iter().any(|lane| lane.number > 3)
+        })
+        .await;
+    store.lanes[3].reopen(&[]).await;
+    store.wait_connected().await;
+    assert_eq!(store.lanes[2].view().await.lane_number, 3);
+    assert_ne!(store.lanes[3].view().await.lane_number, 3);
+
+    wait_until("both sales count", async || {
+        store.receipt_count().await == 2
+    })
+    .await;
+    let exceptions = store.lanes[0].get_json("/v1/exceptions").await.to_string();
+    assert_eq!(
+        exceptions.matches("were given the number 3").count(),
+        1,
+        "{exceptions}"
+    );
+    store.assert_complete().await;
+}
+
 async fn wait_until_head_office_knows_a_new_epoch(store: &Store, lane: &Lane) {
     let (_, url) = store.hq.as_ref().expect("a head office");
     let address: HqAddress = url.parse().expect("an address");

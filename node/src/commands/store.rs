@@ -110,6 +110,7 @@ pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Ide
         node: FOUNDER_NODE,
         hq: None,
         founding: true,
+        certificate: None,
     };
     lane::create_recovery_key(&disk, &SystemRandom)?;
     identity.write(&disk)?;

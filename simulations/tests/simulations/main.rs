@@ -2,6 +2,7 @@
 //! deterministic and can fail.
 
 mod answers;
+mod certificates;
 mod common;
 mod epochs;
 mod escrow;

@@ -76,7 +76,10 @@ impl Lane {
             ready = self.prepare_to_decide() => ready?,
         }
 
+        let mut members = self.read_committed(|tables| StoreView::new(tables).lanes())?;
+        members.retain(|record| record.is_member());
         let departure = Departure {
+            members: members.iter().map(|record| record.lane).collect(),
             reason: DepartureReason::Retired,
             by: manager.to_owned(),
             at_ms: self.shared.core.clock.wall_ms(),

@@ -321,7 +321,21 @@ impl RegisterTask {
         let Some((fact, head)) = self.unwritten_start.take() else {
             return;
         };
-        match self.write(vec![fact.clone()]).await {
+
+        let mut facts = Vec::new();
+        if self.current.head == Head::default() {
+            let Core {
+                identity,
+                network,
+                key,
+                ..
+            } = &self.parts.core;
+            let certificate = identity.journal_certificate(network.local_peer(), key.as_ref());
+            facts.extend(certificate.map(Box::new).map(Fact::Admitted));
+        }
+        facts.push(fact.clone());
+
+        match self.write(facts).await {
             Ok(_) => {
                 state.send_replace(Arc::new(self.snapshot()));
                 head.send_replace(Some(self.current.head));

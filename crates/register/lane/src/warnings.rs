@@ -73,16 +73,6 @@ impl WarningSources {
         Some(i18n::register::NoDiscovery { reason }.localize(self.core.locale()))
     }
 
-    /// Returns a warning if the only lanes nearby joined while this one was away. It cannot trust them until a
-    /// member that it knows has listed them.
-    fn unknown_peers(&self) -> Option<String> {
-        let core = &self.core;
-        core.replica.is_among_strangers().then(|| {
-            let rejoin = i18n::membership::REJOIN.localize(core.locale());
-            i18n::membership::UnknownPeers { rejoin }.localize(core.locale())
-        })
-    }
-
     /// Keeps the list of warnings up to date.
     async fn watch(self, warnings: watch::Sender<Vec<String>>) {
         const POLL_INTERVAL: Duration = Duration::from_secs(5);
@@ -93,7 +83,6 @@ impl WarningSources {
                 .chain(self.stuck())
                 .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
                 .chain(self.discovery())
-                .chain(self.unknown_peers())
                 .chain(self.clock())
                 .chain(crate::backups::warning(&self.core))
                 .chain(self.repairs())

@@ -5,6 +5,7 @@ pub mod bootstrap;
 pub mod custody;
 pub mod heartbeat;
 pub mod incarnations;
+pub mod introductions;
 pub mod invitation;
 pub mod join;
 pub mod members;
@@ -97,9 +98,9 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
     let were_customers_damaged = quarantined.is_some();
     quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
     let sources = (journal.clone(), state.clone(), customers.clone());
-    let own = identity.initial_record(&parts.providers.network.local_peer());
-    let tentative = TentativeReader::start(own, sources, clock.clone(), disk)?;
+    let tentative = TentativeReader::start(identity.lane, sources, clock.clone(), disk)?;
     let core = Core {
+        lane_keys: Arc::new(ledger::LaneKeys::of_lanes(identity.store, &[]).into()),
         identity: Arc::new(identity),
         incarnation,
         clock: clock.clone(),
@@ -108,7 +109,6 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         journal,
         key: parts.key.clone(),
         peer_orders: Arc::default(),
-        known_peers: Arc::default(),
         downloads: Arc::default(),
         repairs: Arc::new(crate::repair::RepairLog::open(disk)),
         state,
@@ -264,6 +264,7 @@ pub fn start(
         fault: fault.clone(),
     };
     tasks.spawn(members.run(participant.admissions));
+    tasks.spawn(introductions::run(core.clone(), fault.clone()));
     let (acceptance, received) = watch::channel(PeerAcceptance::NoResponse);
     let heartbeat_task = Heartbeat {
         core: core.clone(),

@@ -210,6 +210,11 @@ impl Replica {
         self.core.lanes()
     }
 
+    /// Like [`Replica::lanes`], but includes the lanes whose certificates have not been committed yet.
+    pub fn known_lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {
+        self.core.known_lanes()
+    }
+
     pub fn members(&self) -> BTreeSet<PeerId> {
         self.core.address_book.members()
     }
@@ -231,15 +236,6 @@ impl Replica {
         Some(self.core.incarnations.live_incarnation(lane)?.incarnation)
     }
 
-    /// Whether the only lanes nearby joined while this one was away.
-    pub fn is_among_strangers(&self) -> bool {
-        let core = &self.core;
-        !core.address_book.unknown_peers().is_empty()
-            && (core.consensus.lineage().is_provisional()
-                || !core.custody.status.borrow().waiting_for.is_empty())
-            && !(core.address_book.members().iter()).any(|peer| core.custody.has_answered(peer))
-    }
-
     /// Opens an invitation that lets one new lane join the store.
     pub async fn invite(&self, random: &dyn Random) -> Result<InvitationCode, ProposeFailure> {
         let code = InvitationCode::new(random);
@@ -251,7 +247,6 @@ impl Replica {
             by: self.core.identity.lane,
         };
         self.propose(&command, MANAGER_TIMEOUT).await?;
-        self.core.network.set_joining_allowed(true);
         Ok(code)
     }
 }

@@ -1,6 +1,6 @@
 //! A lane's identity, stored in its data directory.
 
-use ledger::{CLUSTER_VERSION, LaneRecord};
+use ledger::{Admission, Certificate, LaneSigner};
 use model::{LaneId, StoreId};
 use providers::{DiskError, PeerId, SharedDisk};
 use serde::{Deserialize, Serialize};
@@ -28,6 +28,8 @@ pub struct Identity {
     /// The latest address of head office that this lane knew when it started, or `None` if the store was not
     /// enrolled.
     pub hq: Option<ledger::StoreEnrollment>,
+    /// The proof of this lane's membership, or `None` if it created or restored the store.
+    pub certificate: Option<Certificate>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -41,17 +43,24 @@ pub enum IdentityError {
 }
 
 impl Identity {
-    /// Returns the record that stands in for this lane until its admission has been applied.
-    pub(crate) fn initial_record(&self, peer: &PeerId) -> LaneRecord {
-        let name = &self.lane_name;
-        LaneRecord::new(
-            self.lane,
-            self.number,
-            name,
-            &peer.0,
-            self.node,
-            CLUSTER_VERSION,
-        )
+    /// Returns the certificate that starts this lane's journal, unless the lane created the store. A lane that
+    /// restored the store signs its own. That admits nobody, but tells a later restore the lane's key.
+    pub fn journal_certificate(&self, peer: PeerId, key: &dyn LaneSigner) -> Option<Certificate> {
+        if self.certificate.is_some() || self.number == 1 {
+            return self.certificate.clone();
+        }
+
+        let admission = Admission {
+            store: self.store,
+            lane: self.lane,
+            peer: peer.0,
+            name: self.lane_name.clone(),
+            number: self.number,
+            sponsor: self.lane,
+            at_ms: 0,
+            succession: None,
+        };
+        Some(admission.sign(key, None))
     }
 
     pub fn read(disk: &SharedDisk) -> Result<Identity, IdentityError> {

@@ -118,7 +118,8 @@ struct Core {
     journal: Journal,
     key: Arc<dyn ledger::LaneSigner>,
     peer_orders: Arc<cluster::peer_order::PeerOrders>,
-    known_peers: Arc<replication::signed_entries::KnownPeers>,
+    /// A cache of the keys that verify replicas.
+    lane_keys: Arc<Mutex<ledger::LaneKeys>>,
     downloads: Arc<replication::backfill::Downloads>,
     /// The committed state, as far as this lane has applied it.
     state: StateReader,

@@ -19,8 +19,8 @@ use backup::{BackupError, BackupManifest, Vault, segment_address};
 use catalog::Reference as _;
 use futures::future::BoxFuture;
 use ledger::{
-    Decision, Entry, Epoch, Fact, LaneId, LaneRecord, Seq, StoreEnrollment, StoreId, StoreView,
-    Table, TableError, Tables, WitnessRequest,
+    Entry, Epoch, Fact, LaneId, LaneRecord, Seq, StoreEnrollment, StoreId, StoreView, Table,
+    TableError, Tables, WitnessRequest,
 };
 use model::{Event, SaleEvent};
 use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk, timeout};
@@ -209,8 +209,10 @@ impl Sink for Attempt<'_> {
                 && let Ok(body) = entry.body()
             {
                 self.receipts += u64::from(is_receipt(&body.fact));
-                if let Fact::Decided(Decision::Admitted(record)) = body.fact {
-                    self.lanes.entry(record.lane).or_insert(*record);
+                for admission in entry.certificate().iter().flat_map(|it| it.admissions()) {
+                    self.lanes
+                        .entry(admission.lane)
+                        .or_insert_with(|| admission.record(body.v));
                 }
             }
         }

@@ -21,8 +21,8 @@ use std::time::Duration;
 
 use futures::channel::oneshot;
 use ledger::{
-    Entry, Epoch, Journals, LaneId, LaneRecord, Row, Seq, Table, TableError, Tables, TentativeBook,
-    TentativeState, TentativeTables,
+    Certificate, Entry, Epoch, Journals, LaneId, LaneRecord, Row, Seq, StoreView, Table,
+    TableError, Tables, TentativeBook, TentativeState, TentativeTables,
 };
 use model::BusinessDay;
 use providers::{SharedClock, SharedDisk, timeout};
@@ -52,8 +52,7 @@ const PAUSE_PER_WORK: u32 = 4;
 pub struct TentativeReader(Arc<Shared>);
 
 struct Shared {
-    /// This lane as it was admitted. A new lane can sell before its state has reached its own admission.
-    own: LaneRecord,
+    own: LaneId,
     journal: Journal,
     state: StateReader,
     /// The customer directory, which readers see as [`Table::Customer`].
@@ -84,13 +83,13 @@ struct Overlay {
 impl TentativeReader {
     /// Applies all pending entries, however long that takes, and starts the worker.
     pub fn start(
-        own: LaneRecord,
+        own: LaneId,
         (journal, state, customers): (Journal, StateReader, CustomerDb),
         clock: SharedClock,
         disk: &SharedDisk,
     ) -> Result<TentativeReader, LaneError> {
         let (open, closed) = oneshot::channel();
-        let overlay = Overlay::build(&own, &journal, &state)?;
+        let overlay = Overlay::build(own, &journal, &state)?;
         let reader = TentativeReader(Arc::new(Shared {
             own,
             journal,
@@ -163,10 +162,10 @@ impl Shared {
         applied: &dyn Tables,
     ) -> Result<Arc<Overlay>, TableError> {
         let journal = &self.journal;
-        let own = self.own.lane;
+        let own = self.own;
         let mut overlay = self.overlay();
         if overlay.is_stale(applied_index) {
-            let fresh = Overlay::empty(&self.own, applied_index, applied)?;
+            let fresh = Overlay::empty(self.own, applied_index, applied)?;
             let is_quick = pending(journal, &fresh.state, |_| true) <= inline_limit(journal);
             // The old overlay is unusable if it lacks this lane's entries, or if this lane has been admitted since.
             // It is also unusable in a new epoch, whose state may lack entries that the overlay builds on.
@@ -195,7 +194,7 @@ impl Shared {
             if tables.has_only_cart_edits()? {
                 // They are few enough for a reader to apply, and most readers do not need them.
                 *self.overlay() = Arc::new(Overlay::empty(
-                    &self.own,
+                    self.own,
                     tables.applied_index,
                     tables.applied,
                 )?);
@@ -204,11 +203,34 @@ impl Shared {
             tables.overlay().map(|_| tables.is_behind())
         })??;
         if is_behind {
-            let overlay = Overlay::build(&self.own, &self.journal, &self.state)?;
+            let overlay = Overlay::build(self.own, &self.journal, &self.state)?;
             *self.overlay() = Arc::new(overlay);
         }
         Ok(())
     }
+}
+
+/// Returns the committed lanes, and those that `own` or the first entry of a local journal certifies. Replicas are
+/// verified before they are stored.
+pub fn known_lanes(
+    journal: &Journal,
+    applied: &dyn Tables,
+    own: Option<&Certificate>,
+) -> Result<Vec<LaneRecord>, TableError> {
+    let store = StoreView::new(applied);
+    let committed = store.lanes()?;
+    let is_unknown = |lane: &LaneId| committed.iter().all(|record| record.lane != *lane);
+
+    let mut certificates = Vec::from_iter(own.filter(|it| is_unknown(&it.admission.lane)).cloned());
+    for lane in journal.heads().into_keys().filter(is_unknown) {
+        let first = journal.read_cached(lane, 1, 1, 1).unwrap_or_default();
+        certificates.extend(first.first().and_then(Entry::certificate));
+    }
+
+    if certificates.is_empty() {
+        return Ok(committed);
+    }
+    store.lanes_with(&certificates)
 }
 
 /// Returns [`INLINE_ENTRIES_MAX`] plus room for the peers' open carts, which are pending in a healthy store.
@@ -229,14 +251,9 @@ fn pending(journal: &Journal, state: &TentativeState, counts: impl Fn(LaneId) ->
 }
 
 impl Overlay {
-    fn empty(
-        own: &LaneRecord,
-        applied_index: u64,
-        applied: &dyn Tables,
-    ) -> Result<Overlay, TableError> {
-        let mut state = TentativeState::new(applied)?;
-        let is_admitted = state.next(own.lane).is_some();
-        state.include_lane(own);
+    fn empty(own: LaneId, applied_index: u64, applied: &dyn Tables) -> Result<Overlay, TableError> {
+        let state = TentativeState::new(applied)?;
+        let is_admitted = StoreView::new(applied).lane(own)?.is_some();
         Ok(Overlay {
             applied_index,
             state,
@@ -257,15 +274,11 @@ impl Overlay {
     }
 
     /// Builds an overlay from the current committed state and every pending entry.
-    fn build(
-        own: &LaneRecord,
-        journal: &Journal,
-        state: &StateReader,
-    ) -> Result<Overlay, LaneError> {
+    fn build(own: LaneId, journal: &Journal, state: &StateReader) -> Result<Overlay, LaneError> {
         let overlay = state.read_with_index(|applied_index, applied| {
             let mut overlay = Overlay::empty(own, applied_index, applied)?;
-            overlay.apply_pending(journal, applied, own.lane)?;
-            overlay.apply_replicas(journal, applied, own.lane);
+            overlay.apply_pending(journal, applied, own)?;
+            overlay.apply_replicas(journal, applied, own);
             Ok::<_, TableError>(overlay)
         });
         Ok(overlay??)
@@ -383,10 +396,10 @@ impl LaneTables<'_> {
             .cart_edits
             .lock()
             .unwrap_or_else(PoisonError::into_inner);
-        let Shared { journal, own, .. } = self.reader;
+        let journal = &self.reader.journal;
         Ok(
             edits.are_all_that_is_pending(journal, self.applied_index, self.applied)?
-                && edits.covers(own.lane),
+                && edits.covers(journal),
         )
     }
 
@@ -405,7 +418,7 @@ impl LaneTables<'_> {
             return false;
         };
         let journal = &self.reader.journal;
-        let own = self.reader.own.lane;
+        let own = self.reader.own;
         overlay.is_stale(self.applied_index)
             || pending(journal, &overlay.state, |lane| lane != own) > inline_limit(journal)
     }
@@ -481,9 +494,7 @@ mod tests {
     use std::collections::BTreeMap;
 
     use futures::executor::block_on;
-    use ledger::{
-        CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, Proposal, StoreId, StoreView, apply,
-    };
+    use ledger::{CLUSTER_VERSION, EntryBody, Fact, Head, Hlc, Proposal, StoreId, apply};
     use model::{Event, LocalTime, StockOperation};
     use storage::{FileDisk, StateDb};
     use tempfile::TempDir;
@@ -524,8 +535,7 @@ mod tests {
                 state.reader(),
                 CustomerDb::open(&disk).unwrap().0,
             );
-            let own = LaneRecord::new(lane, 2, "Lane", "peer", 2, CLUSTER_VERSION);
-            let reader = TentativeReader::start(own, sources, clock, &disk).unwrap();
+            let reader = TentativeReader::start(lane, sources, clock, &disk).unwrap();
             let mut fixture = Fixture {
                 reader,
                 journal,
@@ -663,13 +673,40 @@ mod tests {
     }
 
     #[test]
-    fn a_new_lane_sees_its_own_entries_before_its_admission_arrives() {
-        let mut fixture = Fixture::before_admission(PEER);
-        let entries = fixture.write(PEER, 3);
-        assert_eq!(fixture.stock(), (3, false));
-        fixture.admit_peer();
-        fixture.ingest(entries);
-        assert_eq!(fixture.stock(), (3, false));
+    fn a_certified_lanes_entries_are_visible_before_its_admission_is_committed() {
+        let admission = ledger::Admission {
+            store: STORE,
+            lane: PEER,
+            peer: "peer-2".to_owned(),
+            name: "Lane 2".to_owned(),
+            number: 2,
+            sponsor: OWN,
+            at_ms: 0,
+            succession: None,
+        };
+        let key = ledger::Ed25519LaneKey::from_secret(&[1; 32]).unwrap();
+        let first = Entry::from_body(&EntryBody {
+            v: CLUSTER_VERSION,
+            store: STORE,
+            lane: PEER,
+            seq: 1,
+            prev: Head::default().hash,
+            hlc: Hlc::default(),
+            fact: Fact::Admitted(Box::new(admission.sign(&key, None))),
+        });
+        let head = first.check_follows(STORE, &Head::default()).unwrap();
+
+        for reader in [OWN, PEER] {
+            let mut fixture = Fixture::before_admission(reader);
+            let mut entries = vec![first.clone()];
+            block_on(fixture.journal.store_replicas(entries.clone())).unwrap();
+            fixture.heads.insert(PEER, head);
+            entries.extend(fixture.write(PEER, 3));
+            assert_eq!(fixture.stock(), (3, false));
+
+            fixture.ingest(entries);
+            assert_eq!(fixture.stock(), (3, false));
+        }
     }
 
     /// Other lanes' changes become visible once the worker has rebuilt the overlay. This lane's own changes

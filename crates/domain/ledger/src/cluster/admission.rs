@@ -175,6 +175,7 @@ impl Rules<'_, '_> {
         admitted_ms: u64,
     ) -> Result<Outcome, TableError> {
         let number = u32::try_from(self.increment_counter(LANE_COUNT_KEY)?).unwrap_or(u32::MAX);
+        let number = failpoints::instead("lane-number-reused", number.min(2), number);
         let cluster_version = StoreView::new(self.tables).cluster_version()?;
         self.add_lane(&LaneRecord {
             admitted_ms,

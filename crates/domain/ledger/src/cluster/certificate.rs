@@ -14,8 +14,8 @@ use crate::{
     authenticate_entries,
 };
 
-/// The maximum number of sponsors in a certificate. The oldest are left out.
-const SPONSORS_MAX: usize = 32;
+/// The maximum number of sponsors in a certificate. The oldest are left out, which keeps it under 4 KiB.
+const SPONSORS_MAX: usize = 10;
 
 /// A sponsor's statement that a lane belongs to its store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,7 +1,8 @@
 //! Routes for enrolling stores, and for listing and revoking their keys.
 
 use axum::Json;
-use axum::extract::{DefaultBodyLimit, Path, Query, Request, State};
+use axum::extract::{Path, Query, Request, State};
+use axum::http::header::{CONTENT_LENGTH, TRANSFER_ENCODING};
 use axum::response::NoContent;
 use axum::routing::post;
 use hq::{AccessScope, EnrollmentOffer, LaneKeySummary, Paged};
@@ -10,14 +11,12 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::{HqEnrollRequest, HqEnrolled};
 
+use super::limits::SMALL_BODY_BYTES;
 use super::signed::{read_body, verify_headers};
 use super::{
     AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms, random_bytes,
 };
 use crate::{EnrollmentCode, HqAddress};
-
-/// A certificate is read before its sender is trusted.
-const CERTIFICATE_BYTES_MAX: usize = 32 * 1024;
 
 /// A request for an enrollment code.
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -57,11 +56,7 @@ pub struct RevocationRequest {
 pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/enrollment", post(enroll));
     routes.lane("/v1/stores/{store}/keys", post(report_lanes));
-    let limit = DefaultBodyLimit::max(CERTIFICATE_BYTES_MAX);
-    routes.lane(
-        "/v1/stores/{store}/certificates",
-        post(accept_certificate).layer(limit),
-    );
+    routes.lane("/v1/stores/{store}/certificates", post(accept_certificate));
     let summary = "Issues a one-time code with which a store enrolls.";
     routes.post("/v1/enrollment-codes", AccessScope::Stores, summary, issue);
     let summary = "Permanently revokes a lane's key, or a store and all of its keys.";
@@ -102,6 +97,14 @@ async fn accept_certificate(
     Path(store): Path<StoreId>,
     request: Request,
 ) -> Result<Cbor<()>, Problem> {
+    // The sender is not trusted yet, so it must not reserve any of the store's memory.
+    let declared = request.headers().get(CONTENT_LENGTH);
+    let bytes = declared.and_then(|value| value.to_str().ok()?.parse::<usize>().ok());
+    let is_chunked = request.headers().contains_key(TRANSFER_ENCODING);
+    if is_chunked || bytes.is_none_or(|bytes| bytes > SMALL_BODY_BYTES) {
+        return Err(Problem::too_large());
+    }
+
     let signature = verify_headers(&request)?;
     let certificate: Certificate = decode_cbor(&read_body(request, &signature).await?)?;
 

@@ -12,7 +12,7 @@ use i18n::enroll;
 use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment, StoreView};
 use providers::timeout;
 use replica::EnrollAttempt;
-use sync::HqLink;
+use sync::{HqLink, HqLinkError};
 use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile, LaneContact};
 
 use crate::head_office::upload::lane_records;
@@ -55,6 +55,14 @@ pub async fn report_lanes(core: Core, link: Arc<dyn HqLink>) {
                 let sent = link.report_lanes(core.identity.store, keys.clone());
                 let pause = match timeout(core.clock.as_ref(), REPORT_TIMEOUT, sent).await {
                     Some(Ok(())) => REPEAT_INTERVAL,
+                    Some(Err(HqLinkError::Refused(_))) => {
+                        // No enrolled lane may be left to endorse this one. The next report shows the result.
+                        if let Some(certificate) = &core.identity.certificate {
+                            let sent = link.present_certificate(certificate);
+                            drop(timeout(core.clock.as_ref(), REPORT_TIMEOUT, sent).await);
+                        }
+                        RETRY_DELAY
+                    }
                     Some(Err(_)) | None => RETRY_DELAY,
                 };
                 core.clock.sleep(pause).await;

@@ -75,7 +75,8 @@ impl UploadSource for LocalJournals {
     }
 
     fn roster(&self) -> HqRoster {
-        let lanes = lane_records(&self.core).into_iter().map(|record| HqLane {
+        let lanes = self.core.replica.known_lanes().unwrap_or_default();
+        let lanes = lanes.into_iter().map(|record| HqLane {
             lane: record.lane,
             number: record.number,
             name: record.name,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
-use ledger::{CLUSTER_VERSION, LaneRecord};
+use ledger::CLUSTER_VERSION;
 use model::LaneId;
 use providers::{Discovery, DiskError, PeerId, Providers, SharedDisk, StreamClass, timeout};
 use wire::{JoinRequest, JoinWelcome, LaneContact, LaneRequest, LaneResponse};
@@ -209,6 +209,7 @@ async fn request_join(
             }
         }
         Ok(LaneResponse::JoinRefused(refusal)) => Err(JoinError::Refused(refusal.reason)),
+        Ok(LaneResponse::Refused { reason }) => Err(JoinError::Unreachable(reason)),
         Ok(other) => Err(JoinError::Refused(format!(
             "unexpected response from the lane: {other:?}"
         ))),
@@ -221,16 +222,18 @@ fn finish_join(
     lane: LaneId,
     welcome: JoinWelcome,
 ) -> Result<Identity, JoinError> {
+    let admission = &welcome.certificate.admission;
     let identity = Identity {
         format: 1,
-        store: welcome.store,
+        store: admission.store,
         store_name: welcome.store_name,
         lane,
-        lane_name: LaneRecord::admitted_name(&parts.lane_name, welcome.number),
-        number: welcome.number,
-        node: welcome.node,
+        lane_name: admission.name.clone(),
+        number: admission.number,
+        node: 0,
         hq: welcome.hq,
         founding: false,
+        certificate: Some(*welcome.certificate),
     };
     AddressBook::save_initial_contacts(&parts.providers.disk, &welcome.members);
     identity.write(&parts.providers.disk)?;

@@ -14,7 +14,7 @@ use wire::{LaneRequest, LaneResponse};
 use crate::cluster::heartbeat::{MembershipFault, publish_fault};
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::replication::journal_mirror::JournalMirror;
-use crate::{Core, Identity};
+use crate::{Core, Identity, LaneError};
 
 /// How often the list of lanes is checked for changes. Invitations and admissions do not wait for this.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -69,8 +69,16 @@ impl Core {
         closed.map(|lane| lane.node).collect()
     }
 
+    /// Like [`Core::lanes`], but includes the lanes whose certificates have not been committed yet.
+    pub(crate) fn known_lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {
+        let own = self.identity.certificate.as_ref();
+        Ok(self
+            .state
+            .read(|tables| crate::tentative::known_lanes(&self.journal, tables, own))??)
+    }
+
     /// Reads the store's lanes and tells consensus right away which of them have closed.
-    pub(crate) fn publish_closed_lanes(&self) -> Result<Vec<LaneRecord>, crate::LaneError> {
+    pub(crate) fn publish_closed_lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {
         let read = |index, tables: &dyn ledger::Tables| (index, StoreView::new(tables).lanes());
         let (index, lanes) = self.state.read_with_index(read)?;
         let lanes = lanes?;
@@ -85,7 +93,8 @@ struct LaneList {
     /// A lower bound on the applied log index at the time the list was read.
     applied: u64,
     lanes: Arc<Vec<LaneRecord>>,
-    joining: bool,
+    /// The number of local journals. Another one may certify a new lane.
+    journals: usize,
 }
 
 /// Returns the store's short id for discovery. It is long enough to tell stores apart and is not secret.
@@ -101,12 +110,9 @@ impl MembershipTracker {
         let mut admitted = BTreeSet::new();
         let mut gossip_at = self.core.clock.monotonic_time() + POLL_INTERVAL;
         loop {
-            if let Err(error) = self.trust_journaled_lanes() {
-                tracing::debug!(%error, "failed to look for admissions in the journals");
-            }
             match self.refresh(&mut listed, &mut known, &mut admitted) {
                 Ok(lanes) => self.reconcile_group(&lanes).await,
-                Err(error) => tracing::error!(error, "failed to read the store's lanes"),
+                Err(error) => tracing::error!(%error, "failed to read the store's lanes"),
             }
             if self.core.clock.monotonic_time() >= gossip_at {
                 self.gossip().await;
@@ -137,50 +143,19 @@ impl MembershipTracker {
         drop(status.wait_for(|status| status.applied >= index).await);
     }
 
-    /// Trusts each discovered lane whose admission is in a local journal, but has not been applied. An older copy
-    /// that has downloaded its own journal may have no other peer left.
-    fn trust_journaled_lanes(&self) -> Result<(), crate::LaneError> {
-        let core = &self.core;
-        if core.consensus.watch_status().borrow().has_quorum {
-            return Ok(());
-        }
-        let mut peers = core.address_book.unknown_peers();
-        if !peers.is_empty() {
-            let lanes = core
-                .tentative
-                .read(|tables| StoreView::new(tables).lanes())??;
-            peers.retain(|peer| lanes.iter().any(|it| it.is_member() && it.peer == peer.0));
-            core.address_book.add_members(peers);
-        }
-        Ok(())
-    }
-
     /// Returns the list of lanes and whether it was reread.
-    ///
-    /// The list is reread when a new log entry has been applied. It is also reread while an invitation is
-    /// open, because invitations expire with time. An expired invitation does not reopen if the clock is set
-    /// back.
-    fn read_lanes(&self, before: Option<LaneList>) -> Result<(LaneList, bool), String> {
+    fn read_lanes(&self, before: Option<LaneList>) -> Result<(LaneList, bool), LaneError> {
         // Read the index before the state, so that entries applied in between trigger another read next time.
         let applied = self.core.consensus.watch_status().borrow().applied;
-        if let Some(listed) = before.filter(|l| l.applied == applied && !l.joining) {
+        let journals = self.core.journal.heads().len();
+        if let Some(listed) = before.filter(|it| (it.applied, it.journals) == (applied, journals)) {
             return Ok((listed, false));
         }
-        let now_ms = self.core.clock.wall_ms();
-        let (lanes, joining) = self
-            .core
-            .state
-            .read(|tables| {
-                let store = StoreView::new(tables);
-                let joining = store.has_open_invitation(now_ms)?;
-                Ok::<_, ledger::TableError>((store.lanes()?, joining))
-            })
-            .map_err(|e| e.to_string())?
-            .map_err(|e| e.to_string())?;
+
         let listed = LaneList {
             applied,
-            lanes: Arc::new(lanes),
-            joining,
+            lanes: Arc::new(self.core.lanes()?),
+            journals,
         };
         Ok((listed, true))
     }
@@ -190,17 +165,21 @@ impl MembershipTracker {
         listed: &mut Option<LaneList>,
         known: &mut Memberships,
         admitted: &mut BTreeSet<PeerId>,
-    ) -> Result<Arc<Vec<LaneRecord>>, String> {
+    ) -> Result<Arc<Vec<LaneRecord>>, LaneError> {
         let (now, is_new) = self.read_lanes(listed.take())?;
         let lanes = now.lanes.clone();
         let applied = now.applied;
-        let joining = now.joining;
+        let certified = if is_new {
+            self.core.known_lanes()?
+        } else {
+            Vec::new()
+        };
         *listed = Some(now);
         if is_new {
             self.core
                 .consensus
                 .set_closed_lanes(applied, self.core.closed_nodes(&lanes));
-            self.apply_lane_list(&lanes);
+            self.apply_lane_list(&certified);
         }
         // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this
         // guard ensures that the clone does not withdraw in the middle of the update.
@@ -215,13 +194,12 @@ impl MembershipTracker {
             self.core.network.set_members(known_lanes.clone());
             *admitted = known_lanes;
         }
-        // The new lane must be a member before joining closes, or it would be cut off before its welcome arrives.
         if is_new {
-            self.core.network.set_joining_allowed(joining);
+            self.core.network.set_joining_allowed(true);
         }
-        if is_new && memberships(&lanes) != *known {
-            self.mirror.set_peers(&lanes);
-            *known = memberships(&lanes);
+        if is_new && memberships(&certified) != *known {
+            self.mirror.set_peers(&certified);
+            *known = memberships(&certified);
         }
         drop(fault);
         if has_changed {

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use crate::clock::last_event_time_ms;
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::replay;
+use crate::tentative::known_lanes;
 use crate::{Core, LaneError};
 
 /// A lane that has not been used for this long is opening, even if nobody closed it.
@@ -43,7 +44,7 @@ impl Standing {
             core.consensus.set_lineage(index, lineage.clone());
 
             Ok::<_, TableError>(Standing {
-                lanes: store.lanes()?,
+                lanes: known_lanes(&core.journal, tables, core.identity.certificate.as_ref())?,
                 lineage,
                 is_day_over: store.is_day_over()?,
                 is_replaying: store.replay_in_progress()?.is_some(),

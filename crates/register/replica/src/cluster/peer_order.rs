@@ -34,7 +34,7 @@ impl PeerOrders {
 
 /// Asks the reachable peers for their orders. Call this before `epoch` begins, because its snapshot replaces them.
 pub async fn collect_orders(core: &Core, epoch: Epoch) -> Result<(), LaneError> {
-    let mut lanes = core.lanes()?;
+    let mut lanes = core.known_lanes()?;
     let from = BTreeMap::from_iter(lanes.iter().map(|lane| (lane.lane, lane.head.next_seq)));
     lanes.retain(|lane| core.has_link_to(lane));
 

@@ -1,15 +1,13 @@
 //! Starts epochs, and brings the state of a new epoch up to date from the journals.
 //!
-//! The leader also copies the results of proposals into its journal, so that a later epoch can restore them. If it
-//! fails before it has copied an admission, the followers do so. They also copy any admission that a new epoch
-//! lacks, because the leader's copy may be on the losing branch of a fork. The new lane would otherwise be locked out.
+//! The leader also copies the results of proposals into its journal, so that a later epoch can restore them.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use ledger::{
-    ClosingRecord, Decision, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord,
-    Outcome, Proposal, ReplayOrder, Seq, StoreView, TableError,
+    ClosingRecord, Entry, Epoch, EpochCause, Fact, Head, Hlc, LaneId, LaneRecord, Outcome,
+    Proposal, ReplayOrder, Seq, StoreView, TableError,
 };
 use providers::timeout;
 
@@ -27,8 +25,6 @@ const PROOF_BYTES_MAX: usize = 1024 * 1024;
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 /// How long a manager waits for the missing lanes' last entries to be downloaded.
 const COLLECT_TIMEOUT: Duration = Duration::from_secs(4);
-/// How long a follower waits for the leader to journal an admission.
-const ADMISSION_DELAY: Duration = Duration::from_secs(3);
 
 pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result<(), LaneError> {
     match &cause {
@@ -126,7 +122,7 @@ impl JournalMerge {
         ends: &BTreeMap<LaneId, Head>,
         order: ReplayOrder,
     ) -> Result<JournalMerge, LaneError> {
-        let backlogs = core.lanes()?.into_iter().map(|lane| {
+        let backlogs = core.known_lanes()?.into_iter().map(|lane| {
             let backlog = Backlog {
                 next: lane.head.next_seq,
                 end: ends.get(&lane.lane).map_or(1, |head| head.next_seq),
@@ -169,12 +165,8 @@ impl JournalMerge {
             .map(|(_, entry)| entry))
     }
 
-    /// Returns the next command of the replay. `ends` holds the head of each local journal.
-    fn next_proposal(
-        &mut self,
-        core: &Core,
-        ends: &BTreeMap<LaneId, Head>,
-    ) -> Result<Proposal, LaneError> {
+    /// Returns the next command of the replay.
+    fn next_proposal(&mut self, core: &Core) -> Result<Proposal, LaneError> {
         let mut entries = Vec::new();
         let mut bytes = 0;
         // The lanes whose last entry in the batch is unsigned, with the size of the proof that each needs.
@@ -190,17 +182,8 @@ impl JournalMerge {
                 let rest = self.backlogs[&entry.lane].rest_of_span();
                 unproven.insert(entry.lane, rest.map(|entry| entry.bytes.len()).sum());
             }
-            let has_unknown_lanes = ends.keys().any(|lane| !self.backlogs.contains_key(lane));
-            let admitted = has_unknown_lanes.then(|| self.admits_new_lane(&entry));
             bytes += entry.bytes.len();
             entries.push(entry);
-            if let Some(lane) = admitted.flatten() {
-                let end = ends.get(&lane).map_or(1, |head| head.next_seq);
-                let read = VecDeque::new();
-                self.backlogs.insert(lane, Backlog { next: 1, end, read });
-                // The store must learn the new lane's key before it can verify that lane's entries.
-                break;
-            }
         }
         if entries.is_empty() {
             return Ok(Proposal::EndReplay);
@@ -210,16 +193,6 @@ impl JournalMerge {
             .flat_map(|lane| self.backlogs[lane].rest_of_span());
         let proof = proof.cloned().collect();
         Ok(Proposal::Replay { entries, proof })
-    }
-
-    /// Returns the lane that `entry` admits, if the state did not know it when the merge began.
-    fn admits_new_lane(&self, entry: &Entry) -> Option<LaneId> {
-        match entry.body().ok()?.fact {
-            Fact::Decided(Decision::Admitted(record)) => {
-                Some(record.lane).filter(|lane| !self.backlogs.contains_key(lane))
-            }
-            _ => None,
-        }
     }
 }
 
@@ -237,7 +210,7 @@ async fn replay(core: &Core, epoch: Epoch, cause: &EpochCause) -> Result<bool, L
     let ends = core.journal.heads();
     let mut merge = JournalMerge::new(core, &ends, order)?;
     loop {
-        let proposal = merge.next_proposal(core, &ends)?;
+        let proposal = merge.next_proposal(core)?;
         let is_last = matches!(proposal, Proposal::EndReplay);
         // Never forward these proposals, because another leader may be replaying a newer epoch.
         if core.consensus.newest_epoch() != epoch {
@@ -251,36 +224,13 @@ async fn replay(core: &Core, epoch: Epoch, cause: &EpochCause) -> Result<bool, L
     }
 }
 
-/// The state that [`review`] keeps between calls.
-#[derive(Default)]
-struct ReviewState {
-    /// The sequence number of the last fact that it journaled.
-    written: Seq,
-    /// When it first saw an unjournaled admission.
-    unjournaled_since: Option<Duration>,
-    /// The lanes that were members when the committed state last listed them.
-    members: BTreeMap<LaneId, LaneRecord>,
-}
-
-impl ReviewState {
-    /// Records the current `lanes`, and returns the admissions of earlier members that are no longer listed.
-    fn lost_admissions(&mut self, lanes: &[LaneRecord]) -> Vec<Decision> {
-        let listed = lanes.iter().map(|it| (it.lane, it.clone()));
-        self.members.extend(listed);
-        self.members.retain(|_, record| record.is_member());
-        let lost = self.members.values().filter(|it| !lanes.contains(it));
-        lost.map(|it| Decision::Admitted(Box::new(it.clone())))
-            .collect()
-    }
-}
-
 /// Performs this lane's duties whenever the state changes. Runs until the lane closes.
 pub async fn run(core: Core, register: JournalWriter) {
     let mut applied = core.consensus.watch_applied_index();
-    let mut state = ReviewState::default();
+    let mut written = 0;
     loop {
         applied.mark_unchanged();
-        let is_done = review(&core, &register, &mut state)
+        let is_done = review(&core, &register, &mut written)
             .await
             .unwrap_or_else(|error| {
                 tracing::warn!(%error, "failed to bring the store's state up to date");
@@ -301,14 +251,14 @@ pub async fn run(core: Core, register: JournalWriter) {
     }
 }
 
-/// Returns whether there is nothing left to do for the current state.
+/// Returns whether there is nothing left to do for the current state. `written` is the last entry that it journaled.
 async fn review(
     core: &Core,
     register: &JournalWriter,
-    state: &mut ReviewState,
+    written: &mut Seq,
 ) -> Result<bool, LaneError> {
     let me = core.identity.lane;
-    let (epoch, cause, decisions, is_missing, lanes) =
+    let (epoch, cause, decisions, is_missing, own) =
         core.state.read_with_index(|index, tables| {
             let store = StoreView::new(tables);
             Ok::<_, TableError>((
@@ -316,42 +266,31 @@ async fn review(
                 store.replay_in_progress()?,
                 store.unjournaled_decisions()?,
                 store.missing_lanes()?.contains(&me),
-                store.lanes()?,
+                store.lane(me)?,
             ))
         })??;
     let is_leader = core.consensus.watch_status().borrow().is_leader;
     if let Some(cause) = cause {
         return Ok(is_leader && replay(core, epoch, &cause).await?);
     }
-    let lost = state.lost_admissions(&lanes);
-    let own = lanes.iter().find(|lane| lane.lane == me);
     let is_done = decisions.is_empty() && !is_missing;
     // A lane that is about to start an epoch of its own has not joined this one.
     let is_missing = is_missing
         && epoch == core.consensus.newest_epoch()
         && core.custody.transfer.try_read().is_ok();
-    // A follower's copy may be applied much later. Unlike other decisions, an admission then undoes nothing.
-    let is_admission = |decision: &Decision| matches!(decision, Decision::Admitted(_));
-    let now = core.clock.monotonic_time();
-    state.unjournaled_since =
-        (decisions.iter().any(is_admission)).then_some(state.unjournaled_since.unwrap_or(now));
-    let is_overdue = state
-        .unjournaled_since
-        .is_some_and(|since| now >= since + ADMISSION_DELAY);
-    let decided = decisions
-        .into_iter()
-        .filter(|decision| is_leader || (is_overdue && is_admission(decision)))
-        .chain(lost)
-        .map(Fact::Decided);
-    let facts: Vec<Fact> = decided
-        .chain(is_missing.then_some(Fact::Rejoined { epoch }))
-        .collect();
+
+    let mut facts = Vec::new();
+    if is_leader {
+        facts.extend(decisions.into_iter().map(Fact::Decided));
+    }
+    if is_missing {
+        facts.push(Fact::Rejoined { epoch });
+    }
     if !facts.is_empty()
-        && own.is_some_and(|own| own.head.next_seq > state.written)
+        && own.is_some_and(|own| own.head.next_seq > *written)
         && let Some(seq) = register.write_facts(facts).await
     {
-        state.written = seq?;
-        state.members.retain(|_, record| lanes.contains(record));
+        *written = seq?;
     }
     Ok(is_done)
 }
@@ -375,7 +314,7 @@ pub async fn force_epoch_if(
     by: &str,
     is_needed: impl Fn() -> bool,
 ) -> Result<bool, LaneError> {
-    let lanes = core.lanes()?;
+    let lanes = core.known_lanes()?;
     collect_journals(core, &lanes, COLLECT_TIMEOUT).await;
     let is_closing = core.custody.transfer.write().await;
     if *is_closing || !is_needed() {

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use consensus::{ProposeError, VoteRelease};
-use ledger::{Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView};
+use ledger::{Admission, Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView};
 use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
 use storage::StateReader;
@@ -18,6 +18,7 @@ use wire::{
 
 use crate::Core;
 use crate::cluster::incarnations::{IncarnationConflict, StreamGuard};
+use crate::cluster::introductions;
 use crate::cluster::invitation::{Side, compute_proof, proof_matches};
 use crate::cluster::peer_order::read_order;
 use crate::cluster::relay::is_relayable;
@@ -202,6 +203,14 @@ impl RequestHandler for RpcHandlers {
             (StreamClass::Join, LaneRequest::Join(request)) => {
                 Box::pin(self.join(&peer, request)).await
             }
+            (
+                StreamClass::Join,
+                LaneRequest::Introduce {
+                    certificate,
+                    addresses,
+                },
+            ) => introductions::receive(&self.core, &peer, *certificate, addresses)
+                .unwrap_or_else(refused),
             (StreamClass::Join, _) | (_, LaneRequest::Join(_) | LaneRequest::Hello(_)) => {
                 refused("this request is not allowed on this stream")
             }
@@ -414,6 +423,19 @@ impl RpcHandlers {
     }
 
     async fn join(&self, peer: &PeerId, request: JoinRequest) -> LaneResponse {
+        // This is not a final refusal, because the code may be for another store. A lane that was just admitted
+        // may be asking again after a lost response.
+        let now_ms = self.core.clock.wall_ms();
+        let is_open = self
+            .core
+            .state
+            .read(|tables| StoreView::new(tables).has_open_invitation(now_ms));
+        if !matches!(is_open, Ok(Ok(true)))
+            && !self.core.address_book.allowed_peers().contains(peer)
+        {
+            return refused("it has no open invitation");
+        }
+
         match self.admit(peer, &request).await {
             Ok(welcome) => {
                 tracing::info!(lane = %request.lane.short(), name = request.lane_name, "a lane joined");
@@ -451,26 +473,40 @@ impl RpcHandlers {
         if request.supports < version {
             return Err(OLDER_RELEASE_MESSAGE.to_owned());
         }
+
+        let now_ms = self.core.clock.wall_ms();
         let command = Proposal::Admit {
             invitation: request.invitation,
             lane: request.lane,
             lane_name: request.lane_name.clone(),
             peer: peer.0.clone(),
-            now_ms: self.core.clock.wall_ms(),
+            now_ms,
         };
         let outcome = self.core.proposer.propose(&command, ADMIT_TIMEOUT).await;
-        match outcome.map_err(|e| e.to_string())? {
-            Outcome::Admitted { node, number } => Ok(JoinWelcome {
-                store: self.core.identity.store,
-                store_name: self.core.identity.store_name.clone(),
-                node,
-                number,
-                members: self.core.address_book.contacts(),
-                hq: self.core.hq.enrollment(),
-                proof: compute_proof(key, Side::Store, peer, &me, request.lane),
-            }),
-            Outcome::Refused { reason } => Err(reason),
-            other => Err(format!("The store answered {other:?}.")),
-        }
+        let number = match outcome.map_err(|e| e.to_string())? {
+            Outcome::Admitted { number } => number,
+            Outcome::Refused { reason } => return Err(reason),
+            other => return Err(format!("The store answered {other:?}.")),
+        };
+
+        let sponsor = &self.core.identity;
+        let admission = Admission {
+            store: sponsor.store,
+            lane: request.lane,
+            peer: peer.0.clone(),
+            name: LaneRecord::admitted_name(&request.lane_name, number),
+            number,
+            sponsor: sponsor.lane,
+            at_ms: now_ms,
+            succession: None,
+        };
+        let certificate = admission.sign(self.core.key.as_ref(), sponsor.certificate.as_ref());
+        Ok(JoinWelcome {
+            store_name: sponsor.store_name.clone(),
+            certificate: Box::new(certificate),
+            members: self.core.address_book.contacts(),
+            hq: self.core.hq.enrollment(),
+            proof: compute_proof(key, Side::Store, peer, &me, request.lane),
+        })
     }
 }

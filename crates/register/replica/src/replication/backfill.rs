@@ -2,12 +2,13 @@
 //!
 //! A background task compares each replica's head with those of the committed state, the peers and head office.
 //! It sends nothing in a healthy store. Head office's heads come with the responses to uploads, and peers are asked
-//! only without a quorum, because they otherwise offer their replicas to the Raft log.
+//! only without a quorum, because they otherwise offer their replicas to the Raft log. The journal of an unknown
+//! lane starts with its certificate, so its first page makes that lane known.
 //!
 //! Another copy of a journal may be a clone's branch. The task therefore leaves a journal alone while its lane is
 //! connected, and downloads only entries that continue the committed ones.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -171,16 +172,27 @@ impl Backfill {
     pub async fn run(self) {
         let mut applied = self.core.consensus.watch_applied_index();
         let mut lanes = Vec::new();
+        let mut journals = 0;
+        let mut uncertified = BTreeSet::new();
         loop {
-            if lanes.is_empty() || applied.has_changed().unwrap_or(false) {
+            let held = self.core.journal.heads().len();
+            if lanes.is_empty() || held != journals || applied.has_changed().unwrap_or(false) {
                 applied.mark_unchanged();
-                lanes = self.core.lanes().unwrap_or_default();
+                journals = held;
+                let known = self.core.known_lanes().unwrap_or_default();
+                if known.len() != lanes.len() {
+                    uncertified.clear();
+                }
+                lanes = known;
             }
 
-            let is_complete = self.round(&lanes).await.unwrap_or_else(|error| {
-                tracing::warn!(%error, "failed to fill the replicas of absent lanes");
-                false
-            });
+            let is_complete = self
+                .round(&lanes, &mut uncertified)
+                .await
+                .unwrap_or_else(|error| {
+                    tracing::warn!(%error, "failed to fill the replicas of absent lanes");
+                    false
+                });
             let pause = if is_complete {
                 POLL_INTERVAL
             } else {
@@ -191,22 +203,85 @@ impl Backfill {
     }
 
     /// Returns whether this lane now holds every entry of an absent lane that it knows of.
-    async fn round(&self, lanes: &[LaneRecord]) -> Result<bool, LaneError> {
+    async fn round(
+        &self,
+        lanes: &[LaneRecord],
+        uncertified: &mut BTreeSet<LaneId>,
+    ) -> Result<bool, LaneError> {
+        // Without any state, this lane can verify nothing.
+        if lanes.is_empty() {
+            return Ok(true);
+        }
+
         let core = &self.core;
         let (linked, absent): (Vec<_>, Vec<_>) = lanes
             .iter()
             .filter(|record| record.lane != core.identity.lane)
             .partition(|record| core.has_link_to(record));
 
-        let mut peers = Vec::new();
-        if !absent.is_empty() && !self.has_quorum() {
-            let requests = Vec::from_iter(linked.iter().map(|record| self.peer_heads(record)));
-            peers = join_all(requests).await;
+        // A peer that this lane does not know yet may not know this lane either, and then sends it nothing.
+        let mut asked = core.network.connected_peers();
+        asked.retain(|peer| lanes.iter().all(|record| record.peer != peer.0));
+        if !self.has_quorum() {
+            asked.extend(linked.iter().map(|record| PeerId(record.peer.clone())));
+        }
+        let requests = Vec::from_iter(asked.into_iter().map(|peer| self.peer_heads(peer)));
+        let peers = join_all(requests).await;
+
+        let mut unknown = BTreeSet::from_iter(self.ends_at_head_office().into_keys());
+        unknown.extend(peers.iter().flat_map(|(_, heads)| heads.keys()));
+        unknown.retain(|lane| lanes.iter().all(|record| record.lane != *lane));
+        for lane in &unknown - &*uncertified {
+            if lane != core.identity.lane && self.fetch_certificate(lane, &peers).await? {
+                uncertified.insert(lane);
+            }
         }
 
         let fills = Vec::from_iter(absent.iter().map(|record| self.catch_up(record, &peers)));
         let are_complete = try_join_all(fills).await?;
         Ok(!are_complete.contains(&false))
+    }
+
+    /// Returns whether every source answered, so that there is no point in asking again.
+    async fn fetch_certificate(
+        &self,
+        lane: LaneId,
+        peers: &[(PeerId, Heads)],
+    ) -> Result<bool, LaneError> {
+        let (sources, _) = self.sources_after(lane, 1, peers);
+        let downloader = self.core.downloader();
+        let have_answered = downloader
+            .fill(lane, 2, &sources, &mut Replicas(&self.core))
+            .await?;
+        Ok(have_answered && !sources.is_empty())
+    }
+
+    /// Returns the sources that hold `lane`'s entry `from`, and the end of their longest copy.
+    fn sources_after(
+        &self,
+        lane: LaneId,
+        from: Seq,
+        peers: &[(PeerId, Heads)],
+    ) -> (Vec<Source>, Seq) {
+        let mut until = from;
+        let mut sources = Vec::new();
+        for (peer, heads) in peers {
+            if let Some(head) = heads.get(&lane)
+                && head.next_seq > from
+            {
+                until = until.max(head.next_seq);
+                sources.push(Source::Peer(self.core.rpc.clone(), peer.clone()));
+            }
+        }
+
+        if let Some(&end) = self.ends_at_head_office().get(&lane)
+            && end > from
+            && !failpoints::is("handover-without-journals")
+        {
+            until = until.max(end);
+            sources.extend(self.core.hq.link().map(Source::HeadOffice));
+        }
+        (sources, until)
     }
 
     async fn catch_up(
@@ -221,23 +296,7 @@ impl Backfill {
         }
 
         let from = core.journal.head(lane).next_seq;
-        let mut until = from;
-        let mut sources = Vec::new();
-        for (peer, heads) in peers {
-            if let Some(head) = heads.get(&lane)
-                && head.next_seq > from
-            {
-                until = until.max(head.next_seq);
-                sources.push(Source::Peer(core.rpc.clone(), peer.clone()));
-            }
-        }
-        if let Some(end) = self.end_at_head_office(lane)
-            && end > from
-            && !failpoints::is("handover-without-journals")
-        {
-            until = until.max(end);
-            sources.extend(core.hq.link().map(Source::HeadOffice));
-        }
+        let (sources, until) = self.sources_after(lane, from, peers);
 
         // A second download of the same journal would halve the speed of a slow line.
         let is_running = core.downloads.with(lane, |progress| progress.running > 0);
@@ -261,7 +320,7 @@ impl Backfill {
     /// Waits until a lane's entries arrive without a download: from that lane itself, or through Raft.
     async fn wait_until_supplied(&self, record: &LaneRecord) {
         while !self.core.has_link_to(record)
-            && (!self.has_quorum() || self.end_at_head_office(record.lane).is_some())
+            && (!self.has_quorum() || self.ends_at_head_office().contains_key(&record.lane))
         {
             self.core.clock.sleep(POLL_INTERVAL).await;
         }
@@ -272,8 +331,7 @@ impl Backfill {
     }
 
     /// Returns no heads if the peer does not answer.
-    async fn peer_heads(&self, record: &LaneRecord) -> (PeerId, Heads) {
-        let peer = PeerId(record.peer.clone());
+    async fn peer_heads(&self, peer: PeerId) -> (PeerId, Heads) {
         let rpc = &self.core.rpc;
         let response = rpc
             .call(
@@ -289,14 +347,15 @@ impl Backfill {
         }
     }
 
-    /// Returns the end of head office's copy of a journal, if this lane syncs for the store. Its peers get the
+    /// Returns the ends of head office's journals, if this lane syncs for the store. Its peers get the
     /// entries from this lane, so that each entry crosses the WAN once.
-    fn end_at_head_office(&self, lane: LaneId) -> Option<Seq> {
-        let status = self.hq_sync.borrow().as_ref()?.status();
-        let status = status.borrow();
-        if status.syncing_lane != Some(self.core.identity.lane) {
-            return None;
+    fn ends_at_head_office(&self) -> BTreeMap<LaneId, Seq> {
+        let status = self.hq_sync.borrow().as_ref().map(HqSync::status);
+        if let Some(status) = status
+            && status.borrow().syncing_lane == Some(self.core.identity.lane)
+        {
+            return status.borrow().missing_from.clone();
         }
-        status.missing_from.get(&lane).copied()
+        BTreeMap::new()
     }
 }

@@ -81,14 +81,6 @@ pub fn has_foreign_entries(
     }
 }
 
-/// Returns the last entry before `end`, if the journal holds it.
-fn last_before(journal: &Journal, lane: LaneId, end: Head) -> Result<Option<Entry>, StorageError> {
-    let Some(last) = end.next_seq.checked_sub(1).filter(|last| *last > 0) else {
-        return Ok(None);
-    };
-    Ok(journal.read_cached(lane, last, 1, 1)?.pop())
-}
-
 /// Returns a function that detects a forked journal. The function compares an incarnation's starting head
 /// with the store's entry at that position, if this lane has applied that entry.
 pub fn new_fork_check(
@@ -213,12 +205,11 @@ impl ForkRescue {
             .core
             .state
             .read(|tables| StoreView::new(tables).lane(lane))??;
-        let Some((applied, peer)) = applied.map(|record| (record.head, record.peer)) else {
+        let Some(applied) = applied.map(|record| record.head) else {
             return Ok(ReplicaStatus::Undecided);
         };
         let may_differ = if end.next_seq >= applied.next_seq {
             has_diverged(&self.core.journal, lane, applied)?
-                || (end != applied && self.is_forged(lane, end, &peer)?)
         } else {
             self.core.journal.unverified_lanes().contains(&lane)
         };
@@ -234,8 +225,7 @@ impl ForkRescue {
             self.core.journal.mark_verified(lane);
             return Ok(ReplicaStatus::Undecided);
         }
-        let is_forged = self.is_forged(lane, end, &peer)?;
-        if !is_forged && !failpoints::is("fork-not-salvaged") {
+        if !failpoints::is("fork-not-salvaged") {
             self.salvage(lane, common, end).await?;
         }
         if self.core.journal.delete_branch(lane, common, end).await? {
@@ -243,21 +233,10 @@ impl ForkRescue {
             tracing::warn!(
                 lane = %lane.short(),
                 count,
-                is_forged,
-                "removed a branch of that lane's journal; its entries were salvaged unless they were forged"
+                "removed a branch of that lane's journal; its entries were salvaged"
             );
         }
         Ok(ReplicaStatus::Undecided)
-    }
-
-    /// Returns whether a replica ends with an invalid signature. This is possible only if it arrived before
-    /// its lane's key was known. It is then deleted, because salvaging it would count its sales.
-    fn is_forged(&self, lane: LaneId, end: Head, peer: &str) -> Result<bool, BranchError> {
-        let store = self.core.identity.store;
-        let key = self.core.key.as_ref();
-        let last = last_before(&self.core.journal, lane, end)?;
-        let signed = last.filter(|entry| entry.signature.is_some());
-        Ok(signed.is_some_and(|entry| !entry.is_signed_by(store, peer, key)))
     }
 
     /// Returns the position up to which the replica matches the store. The result is never past `end`.

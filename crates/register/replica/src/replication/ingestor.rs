@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use consensus::BatchSizer;
-use ledger::{Entry, Epoch, Head, LaneId, Outcome, Proposal, Seq, StoreView};
+use ledger::{Entry, Epoch, Head, LaneId, Outcome, Proposal, Seq};
 use providers::{PeerId, StreamClass};
 use storage::StorageError;
 use tokio::sync::watch;
@@ -37,7 +37,7 @@ const IDLE_CART_DELAY: Duration = Duration::from_secs(8);
 /// How long a lane may take to report its journal heads.
 const HEADS_TIMEOUT: Duration = Duration::from_secs(2);
 /// How often replicas are checked for overdue entries. Every `FULL_CHECK_ROUNDS` rounds, the check runs even
-/// if no new entries have arrived. This covers replicas that arrived before the store listed their lane.
+/// if no new entries have arrived. This covers replicas that a new epoch has not applied.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 const FULL_CHECK_ROUNDS: u64 = 5;
 
@@ -360,27 +360,14 @@ impl Ingestor {
     }
 
     fn applied_lanes(&self) -> BTreeMap<LaneId, AppliedLane> {
-        let lanes = self
-            .core
-            .state
-            .read(|tables| StoreView::new(tables).lanes());
-        match lanes {
-            Ok(Ok(lanes)) => lanes
-                .into_iter()
-                .map(|record| {
-                    let head = record.head;
-                    let peer = PeerId(record.peer);
-                    (record.lane, AppliedLane { head, peer })
-                })
-                .collect(),
-            Ok(Err(error)) => {
-                tracing::error!(%error, "failed to read the store's lanes");
-                BTreeMap::new()
-            }
-            Err(error) => {
-                tracing::error!(%error, "failed to read the store's lanes");
-                BTreeMap::new()
-            }
-        }
+        let lanes = self.core.known_lanes().unwrap_or_else(|error| {
+            tracing::error!(%error, "failed to read the store's lanes");
+            Vec::new()
+        });
+        BTreeMap::from_iter(lanes.into_iter().map(|record| {
+            let head = record.head;
+            let peer = PeerId(record.peer);
+            (record.lane, AppliedLane { head, peer })
+        }))
     }
 }

@@ -1,23 +1,12 @@
 //! Signs the entries that this lane sends, and verifies the ones that it receives.
-//!
-//! A replica can arrive before its lane's admission has been applied here. It is then stored unverified, so
-//! that no sale depends on this lane being up to date. The store and head office do not count it without a
-//! valid signature, and [`super::fork_rescue`] removes it if it turns out to have none.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
 
-use ledger::{
-    Entry, LaneId, LaneSigner, Seq, StoreView, authenticate_entries, end_at_signature, sign_entries,
-};
+use ledger::{Entry, LaneId, LaneKeys, LaneSigner, Seq, end_at_signature, sign_entries};
 use providers::SharedDisk;
 use storage::StorageError;
 
-use crate::{Core, Identity, LaneError};
-
-/// The peer ids that have been looked up. A lane's peer id never changes.
-#[derive(Default)]
-pub struct KnownPeers(Mutex<BTreeMap<LaneId, Arc<str>>>);
+use crate::{Core, Identity, LaneError, lock};
 
 impl Core {
     /// Reads durable entries for sending, starting at `from`. The last one is signed. A replica exceeds the
@@ -53,14 +42,9 @@ impl Core {
         &self,
         entries: Vec<Entry>,
     ) -> Result<BTreeMap<LaneId, Seq>, LaneError> {
-        let mut peers = BTreeMap::new();
-        for run in entries.chunk_by(|one, next| one.lane == next.lane) {
-            peers.insert(run[0].lane, self.peer_of(run[0].lane)?);
-        }
-        let checked = authenticate_entries(entries, |entry| {
-            let peer = peers.get(&entry.lane).and_then(Option::as_deref);
-            peer.is_none_or(|peer| entry.is_signed_by(self.identity.store, peer, self.key.as_ref()))
-        });
+        let checked = self
+            .keys_for(&entries)?
+            .authenticate(entries, self.key.as_ref());
         for entry in checked.rejected.values() {
             tracing::warn!("ignoring entry {entry:?}, because its lane did not sign it");
         }
@@ -68,15 +52,19 @@ impl Core {
         Ok(self.journal.store_replicas(checked.authentic).await?)
     }
 
-    fn peer_of(&self, lane: LaneId) -> Result<Option<Arc<str>>, LaneError> {
-        let known = || (self.known_peers.0.lock()).unwrap_or_else(PoisonError::into_inner);
-        if let Some(peer) = known().get(&lane) {
-            return Ok(Some(peer.clone()));
+    /// Returns the keys of these entries' lanes, and of any lane that may have certified one of them.
+    fn keys_for(&self, entries: &[Entry]) -> Result<LaneKeys, LaneError> {
+        let cached = lock(&self.lane_keys).clone();
+        if entries
+            .iter()
+            .all(|entry| cached.peers.contains_key(&entry.lane))
+        {
+            return Ok(cached);
         }
-        let record = self.state.read(|tables| StoreView::new(tables).lane(lane));
-        let peer = record??.map(|record| Arc::<str>::from(record.peer));
-        known().extend(peer.clone().map(|peer| (lane, peer)));
-        Ok(peer)
+
+        let keys = LaneKeys::of_lanes(self.identity.store, &self.known_lanes()?);
+        lock(&self.lane_keys).clone_from(&keys);
+        Ok(keys)
     }
 }
 

@@ -65,14 +65,8 @@ impl Founder {
             .read(|tables| StoreView::new(tables).cluster_version())??;
         let record = LaneRecord {
             admitted_ms: self.now_ms,
-            ..LaneRecord::new(
-                self.lane,
-                number,
-                &self.name,
-                &self.peer,
-                epoch.base(),
-                version,
-            )
+            node: epoch.base(),
+            ..LaneRecord::new(self.lane, number, &self.name, &self.peer, version)
         };
         let member = Member {
             lane: self.lane,
@@ -118,6 +112,7 @@ pub fn identity(
         number: record.number,
         node: record.node,
         founding: false,
+        certificate: None,
         hq,
     }
 }

@@ -23,9 +23,12 @@ struct EditRun {
 }
 
 impl CartEdits {
-    /// Whether the last check included `lane`. It skips lanes that the committed state does not know.
-    pub fn covers(&self, lane: LaneId) -> bool {
-        self.lanes.contains_key(&lane)
+    /// Whether the last check included every journal. It skips lanes that the committed state does not know.
+    pub fn covers(&self, journal: &Journal) -> bool {
+        journal
+            .heads()
+            .keys()
+            .all(|lane| self.lanes.contains_key(lane))
     }
 
     /// Returns `true` only if every entry that `journal` holds beyond `applied` is a cart edit.

@@ -10,11 +10,11 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use ledger::{Entry, Head, LaneId, LaneRecord, Seq, StoreView, TableError, Tables, TentativeBook};
+use ledger::{Entry, Head, LaneId, LaneRecord, Seq, TableError, Tables, TentativeBook};
 use storage::{Journal, StorageError};
 use tokio::sync::watch;
 
-use super::{JournalLookup, PAGE_BYTES};
+use super::{JournalLookup, PAGE_BYTES, known_lanes};
 
 /// The number of journal entries read at once.
 const PAGE_ENTRIES: usize = 1000;
@@ -112,7 +112,7 @@ impl PendingChanges {
             searched: BTreeMap::new(),
             book: self.book.clone(),
         };
-        for lane in StoreView::new(applied).lanes()? {
+        for lane in known_lanes(journal, applied, None)? {
             let before = self.searched.get(&lane.lane);
             let range = search(journal, &lane, before).unwrap_or_else(|error| {
                 // The store gets the entries from the lane that wrote them or from another replica.
