@@ -108,11 +108,7 @@ fn unstarted_departure(core: &Core, record: &LaneRecord) -> Option<Decision> {
     tracing::info!(lane = record.name, "retiring a lane that never started");
     Some(Decision::Departed {
         lane: record.lane,
-        departure: Departure {
-            reason: DepartureReason::NeverStarted,
-            by: RETIRE_AUTHOR.to_owned(),
-            at_ms,
-        },
+        departure: Departure::new(DepartureReason::NeverStarted, RETIRE_AUTHOR, at_ms),
     })
 }
 
