@@ -71,10 +71,37 @@ struct AppliedState {
     settings: Arc<Settings>,
 }
 
+/// Tracks the receipts that have reached neither a peer nor the store's log.
+struct UnreplicatedReceipts {
+    /// Oldest first. A receipt stays here while a peer holds it, because that peer may lose it or leave the store.
+    unapplied: VecDeque<ReceiptMark>,
+    /// The first entry that no peer holds.
+    copied_next: Seq,
+}
+
+impl UnreplicatedReceipts {
+    fn update(&mut self, applied_next: Seq, replicas: &BTreeMap<LaneId, Seq>) {
+        while self
+            .unapplied
+            .front()
+            .is_some_and(|mark| mark.seq < applied_next)
+        {
+            self.unapplied.pop_front();
+        }
+        self.copied_next = replicas.values().copied().max().unwrap_or(1);
+    }
+
+    fn marks(&self) -> impl ExactSizeIterator<Item = &ReceiptMark> {
+        let copied = self
+            .unapplied
+            .partition_point(|mark| mark.seq < self.copied_next);
+        self.unapplied.range(copied..)
+    }
+}
+
 struct ViewBuilder {
     parts: StatusDeps,
-    /// Receipts that have not yet reached a peer or the store's log, oldest first.
-    unreplicated: VecDeque<ReceiptMark>,
+    unreplicated: UnreplicatedReceipts,
     offline_since: Option<LocalTime>,
     raft_ended: bool,
     time: StoreTime,
@@ -99,7 +126,10 @@ enum Wakeup {
 /// [`POLL_INTERVAL`].
 pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
     let mut builder = ViewBuilder {
-        unreplicated: parts.unapplied.iter().copied().collect(),
+        unreplicated: UnreplicatedReceipts {
+            unapplied: parts.unapplied.iter().copied().collect(),
+            copied_next: 1,
+        },
         offline_since: None,
         raft_ended: false,
         time: StoreTime::default(),
@@ -332,7 +362,7 @@ impl ViewBuilder {
         let leader = current_leader(&raft);
         let own = applied.lanes.iter().find(|lane| lane.lane == me);
         let applied_next = own.map_or(1, |lane| lane.head.next_seq);
-        self.prune_replicated(applied_next);
+        self.update_unreplicated(applied_next);
         self.connected = self.reachable_peers();
         let custody = self.parts.custody.borrow_and_update().clone();
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
@@ -353,7 +383,7 @@ impl ViewBuilder {
             state_hash: applied.state_hash.clone(),
             journal_seq: register.seq,
             unreplicated_entries: self.count_unreplicated(applied_next..register.seq + 1, &raft),
-            unreplicated_sales: self.unreplicated.len() as u64,
+            unreplicated_sales: self.unreplicated.marks().len() as u64,
             receipts: register.register.receipts,
             book_version: applied.book_version,
             items: applied.items,
@@ -447,28 +477,14 @@ impl ViewBuilder {
         behind.into_iter().chain(others).collect()
     }
 
-    /// Removes receipts from the unreplicated list once a peer holds them durably or the store has applied
-    /// them.
-    fn prune_replicated(&mut self, applied_next: Seq) {
+    fn update_unreplicated(&mut self, applied_next: Seq) {
         while let Ok(mark) = self.parts.receipts.try_recv() {
-            self.unreplicated.push_back(mark);
+            self.unreplicated.unapplied.push_back(mark);
             self.parts.hq.record_receipt(mark);
         }
-        let copied_next = self
-            .parts
-            .mirror_progress
-            .borrow_and_update()
-            .values()
-            .copied()
-            .max();
-        let shared_next = applied_next.max(copied_next.unwrap_or(1));
-        while self
-            .unreplicated
-            .front()
-            .is_some_and(|m| m.seq < shared_next)
-        {
-            self.unreplicated.pop_front();
-        }
+
+        let replicas = self.parts.mirror_progress.borrow_and_update();
+        self.unreplicated.update(applied_next, &replicas);
     }
 
     fn mode(
@@ -494,10 +510,11 @@ impl ViewBuilder {
         let count = |n: usize| u32::try_from(n).unwrap_or(u32::MAX);
         match (alone, is_connected) {
             (true, _) => Mode::Offline {
-                unreplicated: self.unreplicated.len() as u64,
+                unreplicated: self.unreplicated.marks().len() as u64,
                 since: self
                     .unreplicated
-                    .front()
+                    .marks()
+                    .next()
                     .map(|m| m.at)
                     .or(self.offline_since),
             },
@@ -567,6 +584,28 @@ fn absence_warnings(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_sale_is_unreplicated_again_once_its_only_replica_is_gone() {
+        let at = LocalTime {
+            unix_ms: 0,
+            offset_minutes: 0,
+        };
+        let mut receipts = UnreplicatedReceipts {
+            unapplied: [3, 6].map(|seq| ReceiptMark { seq, at }).into(),
+            copied_next: 1,
+        };
+        let mut count = |applied_next, replica: Option<Seq>| {
+            let replicas = BTreeMap::from_iter(replica.map(|next| (LaneId([2; 16]), next)));
+            receipts.update(applied_next, &replicas);
+            receipts.marks().len()
+        };
+
+        assert_eq!(count(1, Some(7)), 0);
+        assert_eq!(count(1, Some(4)), 1);
+        assert_eq!(count(1, None), 2);
+        assert_eq!(count(4, None), 1);
+    }
 
     #[test]
     fn a_lane_without_a_quorum_names_the_real_remedy() {

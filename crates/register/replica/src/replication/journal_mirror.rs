@@ -110,13 +110,15 @@ impl JournalMirror {
         }
     }
 
-    /// Starts a sender for each new peer and stops the senders for lanes that have left.
+    /// Starts a sender for each new peer and stops the senders for lanes that have left, whose replicas no longer count.
     pub fn set_peers(self: &Arc<Self>, lanes: &[LaneRecord]) {
         let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
         for left in lanes.iter().filter(|record| !record.is_member()) {
             if let Some(sender) = senders.remove(&left.lane) {
                 sender.abort();
             }
+            self.progress
+                .send_if_modified(|held| held.remove(&left.lane).is_some());
         }
         let members = lanes.iter().filter(|record| record.is_member());
         for record in members.filter(|record| record.lane != self.lane) {
