@@ -32,7 +32,7 @@ use crate::timeline::{InjectedFault, describe_outcome};
 
 /// The largest clock jump in either direction, in milliseconds.
 const JUMP_MS_MAX: u64 = 3_600_000;
-/// The store size at which `join` faults stop adding lanes.
+/// The store size at which faults stop adding lanes.
 const LANES_MAX: usize = 12;
 /// The sync latency of a slow disk, in milliseconds.
 const SLOW_SYNC_MS: Range = (20, 300);
@@ -187,7 +187,6 @@ impl FaultDriver {
             FaultKind::NewPrices => self.change_prices().await,
             FaultKind::HqPublishes => self.publish_from_hq(),
             FaultKind::ClonedDisk => self.inject_cloned_disk(end).await,
-            FaultKind::CloneJoins => self.inject_clone_join().await,
             FaultKind::CloneOffline => self.inject_offline_clone(end).await,
             FaultKind::OlderCopy => Box::pin(self.restore_older_copy(end)).await,
             FaultKind::SpareMachine => self.inject_spare_machine(end).await,
@@ -268,10 +267,6 @@ impl FaultDriver {
     /// Returns whether another kind of fault has hit a lane or a link since shortly before `began`. The time limits
     /// for recovering from this fault then do not apply, but the store must still settle in the end.
     fn was_disturbed_since(&self, began: Instant) -> bool {
-        !self.disturbances_since(began).is_empty()
-    }
-
-    fn disturbances_since(&self, began: Instant) -> Vec<InjectedFault> {
         let mut faults = self
             .store
             .timeline
@@ -279,12 +274,11 @@ impl FaultDriver {
         let harmless =
             [self.spec.kind, FaultKind::NewPrices, FaultKind::LaneWanDown].map(FaultKind::name);
         faults.retain(|it| !harmless.contains(&it.kind) && it.lanes.len() + it.links.len() > 0);
-        faults
+        !faults.is_empty()
     }
 
     fn peers(&self) -> Vec<PeerId> {
-        let mut slots = self.store.slots();
-        slots.extend(self.store.clones());
+        let slots = self.store.slots();
         slots.iter().map(|slot| slot.location.clone()).collect()
     }
 

@@ -286,7 +286,7 @@ pub const MUTANTS: &[Mutant] = &[
     ),
     mutant(
         "fork-not-salvaged",
-        "clone-joins",
+        "clone-offline",
         60,
         12,
         "sales made on a cloned disk are dropped instead of salvaged",
@@ -337,11 +337,11 @@ pub const MUTANTS: &[Mutant] = &[
     with_lanes(
         3,
         mutant(
-            "node-id-reused",
+            "lane-number-reused",
             "calm",
             10,
             2,
-            "a lane that joins is given the founder's node id",
+            "a lane that joins is given the previous lane's number",
         ),
     ),
     with_lanes(
@@ -1040,7 +1040,7 @@ pub const MUTANTS: &[Mutant] = &[
 
 /// For each check, a bug that it must catch. A mutant counts as caught only if all of its checks fail.
 pub const WITNESSES: &[(Check, &str)] = &[
-    (Check::NothingLost, "node-id-reused"),
+    (Check::NothingLost, "fork-not-salvaged"),
     (Check::NoDuplicates, "receipt-number-reused"),
     (Check::NoPhantomReceipts, "response-lacks-receipt"),
     (Check::ReceiptUnchanged, "journaled-receipt-differs"),
@@ -1081,12 +1081,11 @@ pub const WITNESSES: &[(Check, &str)] = &[
     (Check::MonotonicTerm, "vote-not-persisted"),
     (Check::LogMatching, "log-entry-without-payload"),
     (Check::MonotonicCommit, "append-not-persisted"),
-    (Check::NodeIdsUnique, "node-id-reused"),
     (Check::PromotedCaughtUp, "promoted-at-once"),
     (Check::VotersAsPlanned, "too-few-voters"),
     (Check::LeadershipTransfer, "leadership-not-handed-over"),
     (Check::Recovers, "stale-log-starts-elections"),
-    (Check::Linearizable, "node-id-reused"),
+    (Check::Linearizable, "lane-number-reused"),
     (Check::ConnectedIsCurrent, "stale-leader-read"),
     (Check::MakesProgress, "closed-lane-keeps-its-vote"),
     (Check::Devices, "reprint-not-marked"),

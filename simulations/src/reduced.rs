@@ -512,6 +512,8 @@ impl ReducedStore {
                         name: String::new(),
                         release: String::new(),
                         supports: CLUSTER_VERSION,
+                        incarnation: ledger::Incarnation(0),
+                        node: lane as u64 + 1,
                     },
                 );
             }

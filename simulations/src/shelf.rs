@@ -4,7 +4,7 @@
 //! was so close to a sale at another lane that their clocks cannot order them, and the store must then ask for
 //! a recount. A request for a recount excuses nothing else.
 //!
-//! The store cannot know of work on a disk that is lost or never rejoins, until a later count reveals it.
+//! The store cannot know of work on a lost disk or a losing fork, until a later count reveals it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -89,7 +89,7 @@ pub struct RunReport {
     pub kills: u64,
     /// The number of commands rejected because the lane's disk was faulty.
     pub rejected_commands: u64,
-    /// The number of sales on clones that later joined as new lanes.
+    /// The number of sales on machines that started with a clone of a lane's disk.
     pub clone_sales: u64,
     /// For each loss of a leader, the time until the next fact was committed, in milliseconds. Recorded only
     /// if the scenario measures failovers.
@@ -215,7 +215,7 @@ pub fn simulate_observed(
             () = run.store.steering.abandoned.notified() => {}
             report = run.run(observer) => return report.map(Some),
         }
-        for slot in run.store.slots().iter().chain(&run.store.clones()) {
+        for slot in &run.store.slots() {
             run.store.kill_lane(slot, CrashKind::Killed);
         }
         Ok(None)
@@ -234,11 +234,6 @@ pub fn simulate_observed(
 
 thread_local! {
     static PANICS: RefCell<Vec<String>> = const { RefCell::new(Vec::new()) };
-}
-
-/// Returns the oldest recorded panic in openraft, which then no longer fails the run.
-pub(crate) fn take_raft_panic() -> Option<String> {
-    PANICS.with_borrow_mut(|panics| panics.extract_if(.., |it| it.contains("openraft")).next())
 }
 
 /// Installs a panic hook that records panics. A panic in a lane's task ends only that task and would
@@ -299,7 +294,7 @@ impl Run {
         monitor_task.await?;
         let lanes = self.store.slots().len();
         let cost = self.store.judge_cost();
-        for slot in self.store.slots().iter().chain(&self.store.clones()) {
+        for slot in &self.store.slots() {
             self.store.close_lane(slot).await;
         }
         Ok(self.report(lanes, settled_after_ms, tally, cost))
@@ -351,16 +346,9 @@ impl Run {
         let (joined, mut joining) = mpsc::unbounded_channel();
         let mut cashiers = Vec::new();
         let spawn_cashier = |cashiers: &mut Vec<JoinHandle<()>>, slot: Arc<LaneSlot>| {
-            let rng = self.rng.fork(&format!("cashier of {}", slot.name));
-            let cashier = SimCashier::new(self.store.clone(), slot.clone(), rng, closing.clone());
-            cashiers.push(providers::spawn(async move {
-                tokio::select! {
-                    biased;
-                    () = slot.wait_fenced() => {}
-                    () = slot.wait_gone() => {}
-                    () = cashier.run_shift() => {}
-                }
-            }));
+            let shifts =
+                SimCashier::staff(self.store.clone(), slot, self.rng.clone(), closing.clone());
+            cashiers.push(providers::spawn(shifts));
         };
         for slot in self.store.slots() {
             spawn_cashier(&mut cashiers, slot);

@@ -12,16 +12,15 @@ mod backups;
 mod recovery;
 mod sales;
 mod slot;
+mod succession;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
 use anyhow::anyhow;
-use lane::{
-    CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, join, reset_for_rejoin,
-};
-use ledger::{Edit, LaneId, Seq, StoreId};
+use lane::{CardTerminal, Identity, InvitationCode, JoinDeps, Lane, LaneDeps, LaneError, join};
+use ledger::{Edit, Epoch, LaneId, Seq, StoreId};
 use model::Receipt;
 use providers::{Discovery, PeerId, Providers, SharedDisk};
 use tokio::sync::watch;
@@ -29,15 +28,13 @@ use tokio::time::{Instant, timeout};
 use wire::LaneContact;
 
 use crate::accounts::Accounts;
-use crate::checks::{
-    Admission, Check, CloneStatus, Excuse, History, LivenessTracker, LostLane, Nights, Openings,
-};
+use crate::checks::{Admission, Check, History, LivenessTracker, LostLane, Nights, Openings};
 use crate::clock::SimClock;
 use crate::cost::CostLog;
 use crate::customers::Customers;
 use crate::discovery::Announcements;
 use crate::disk::{SimDevice, SimDisk, WorkerMode};
-use crate::executor::{Executor, ProcessId};
+use crate::executor::{Executor, ProcessId, spawn_in_world};
 use crate::fixtures;
 use crate::head_office::{SimHeadOffice, SimHqLink};
 use crate::lane_key::SimLaneKey;
@@ -53,11 +50,11 @@ use crate::timeline::Timeline;
 
 use slot::ProcessHandles;
 pub use slot::{LanePhase, LaneSlot, SimProcess};
+pub use succession::ForkedLane;
+use succession::{Boot, Identities};
 
 /// How long a lane may take to start, even when offline.
 const START_MAX: Duration = Duration::from_secs(5);
-/// How long an older copy of a disk may take. It looks for the original, and downloads its own journal.
-const COPY_START_MAX: Duration = Duration::from_secs(45);
 /// How long a lane may take to shut down cleanly.
 const CLOSE_MAX: Duration = Duration::from_secs(20);
 /// How long a closed process is given to finish its last writes.
@@ -66,6 +63,8 @@ const FLUSH_DELAY: Duration = Duration::from_millis(50);
 const DISK_RECOVERY_MAX: Duration = Duration::from_secs(5);
 /// The delay between attempts to start a lane on a faulty disk.
 const START_RETRY_DELAY: Duration = Duration::from_secs(1);
+/// The time that the program takes to restart itself.
+const RESTART_DELAY: Duration = Duration::from_millis(100);
 /// How long a lane may keep failing to start, beyond the time that a fault can last.
 const REPAIR_MAX: Duration = Duration::from_secs(60);
 /// How long a new lane searches for the store.
@@ -97,7 +96,7 @@ pub struct RunCounters {
     pub rejected_commands: u64,
     pub restarts: u64,
     pub joined: u64,
-    /// The number of sales made on cloned machines that later joined the store as new lanes.
+    /// The number of sales made on machines that started with a clone of a lane's disk.
     pub clone_sales: u64,
     /// How long each failover took, from losing the leader to committing the next fact. Only some scenarios
     /// measure this.
@@ -120,8 +119,8 @@ pub enum CrashKind {
 enum StartOutcome {
     /// The process either started or failed permanently.
     Done,
-    /// The process failed to start because of a disk fault, so the attempt should be retried.
-    DiskFaulty,
+    /// The machine must be started again after this delay.
+    Retry(Duration),
 }
 
 /// The simulated environment of one process.
@@ -146,12 +145,7 @@ pub struct Store {
     rng: SimRng,
     pub scenario: Scenario,
     slots: Mutex<Vec<Arc<LaneSlot>>>,
-    /// Machines that run a clone of a lane's disk.
-    clones: Mutex<Vec<Arc<LaneSlot>>>,
-    /// The last status of each clone that later joined as a new lane.
-    adopted: Mutex<Vec<CloneStatus>>,
-    /// See [`Store::kill_clone_in_payment`].
-    killed_in_payment: Mutex<Vec<LaneId>>,
+    identities: Mutex<Identities>,
     /// See [`Store::missing_lanes`].
     missing: Mutex<BTreeMap<LaneId, bool>>,
     /// Lanes whose disks were lost.
@@ -187,14 +181,12 @@ pub struct Store {
 #[derive(Default)]
 struct Observations {
     receipts: Vec<AcknowledgedSale>,
-    /// Sales made on clones. These sales are only required to exist on the clone's own disk.
-    clone_receipts: Vec<AcknowledgedSale>,
     /// The lanes whose disks were destroyed, along with their print queues.
     destroyed: BTreeSet<LaneId>,
     /// The receipt numbers that two machines may have printed.
     contested: BTreeSet<String>,
-    /// The print queues of the spares that were taken away.
-    abandoned_queues: Vec<String>,
+    /// The print queues of the twins that became new lanes.
+    dropped_queues: Vec<String>,
     history: History,
     counts: RunCounters,
 }
@@ -254,9 +246,7 @@ impl Store {
             rng,
             scenario: scenario.clone(),
             slots: Mutex::default(),
-            clones: Mutex::default(),
-            adopted: Mutex::default(),
-            killed_in_payment: Mutex::default(),
+            identities: Mutex::default(),
             missing: Mutex::default(),
             lost_lanes: Mutex::default(),
             observations: Mutex::default(),
@@ -326,9 +316,20 @@ impl Store {
             .unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Returns the lanes whose disks were lost, in order of loss.
+    /// Returns the lanes that no machine runs as any more, because their disks were lost or they have successors.
     pub fn lost_lanes(&self) -> Vec<LostLane> {
-        self.lost_lanes_lock().clone()
+        let mut lost = self.lost_lanes_lock().clone();
+        for (lane, forked) in self.forked_lanes() {
+            if self.machine_count(lane) == 0 && lost.iter().all(|it| it.lane != lane) {
+                lost.push(LostLane::from_fork(lane, &forked));
+            }
+        }
+        lost
+    }
+
+    /// Returns whether a disk or the end of a journal was destroyed.
+    pub fn has_lost_entries(&self) -> bool {
+        !self.lost_lanes_lock().is_empty() || self.forked_lanes().values().any(|it| it.is_truncated)
     }
 
     /// Permanently destroys a lane and its disk, and returns whether it did so. Does nothing if the lane's
@@ -371,64 +372,11 @@ impl Store {
             .max_by_key(|(_, process)| term(process))
     }
 
-    fn clones_lock(&self) -> MutexGuard<'_, Vec<Arc<LaneSlot>>> {
-        self.clones.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    /// Returns the machines that run a clone of a lane's disk.
-    pub fn clones(&self) -> Vec<Arc<LaneSlot>> {
-        self.clones_lock().clone()
-    }
-
-    /// Returns the status of every clone that has run alongside its original.
-    pub fn clone_statuses(&self) -> Vec<CloneStatus> {
-        let clones = self.clones();
-        let mut copied: Vec<CloneStatus> = clones
-            .iter()
-            .filter_map(|c| CloneStatus::from_slot(c))
-            .collect();
-        copied.extend(self.adopted_lock().iter().copied());
-        copied
-    }
-
-    fn adopted_lock(&self) -> MutexGuard<'_, Vec<CloneStatus>> {
-        self.adopted.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns the lanes that a manager may have continued without, and whether the manager was asked about
     /// each of them.
     pub fn missing_lanes(&self) -> BTreeMap<LaneId, bool> {
         let missing = self.missing.lock();
         missing.unwrap_or_else(PoisonError::into_inner).clone()
-    }
-
-    /// Clones a lane's disk in its current state onto a new machine, without starting it.
-    pub fn create_clone(&self, original: &LaneSlot) -> Arc<LaneSlot> {
-        // This covers every allowance that depends on `may_be_fenced`, `is_contested` or a forked journal.
-        self.timeline.excuse(Excuse::ContestedIdentity);
-
-        let number = self.clones().len() + self.adopted_lock().len() + 1;
-        let name = format!("copy-{number}-of-{}", original.name);
-        let clock = self.new_clock(&name);
-        let copy = Arc::new(LaneSlot {
-            peer: original.peer.clone(),
-            location: PeerId(format!("place-of-{name}")),
-            device: SimDevice::new(self.rng.fork(&format!("device of {name}"))),
-            name,
-            clock: Arc::new(clock),
-            process: watch::Sender::new(None),
-            gone: watch::Sender::new(false),
-            superseded: watch::Sender::new(false),
-            state: Mutex::default(),
-        });
-        copy.device.clone_from_device(&original.device);
-        original.state().has_rival = true;
-        original.state().contested_runs =
-            Vec::from_iter(original.process().map(|it| it.lane.incarnation()));
-        self.clones_lock().push(copy.clone());
-        let message = format!("starts with a clone of {}'s disk", original.name);
-        self.timeline.record_event(&copy.name, message);
-        copy
     }
 
     /// Returns the history of the changes and reads that managers have made so far.
@@ -464,7 +412,6 @@ impl Store {
             lane: LaneId(providers::Random::next_id(&random)),
             lane_name: slot.name.clone(),
             number: 1,
-            node: 1,
             hq,
             founding: true,
             certificate: None,
@@ -489,13 +436,9 @@ impl Store {
         }
     }
 
+    /// Adds a machine with an empty disk.
     fn new_slot(&self) -> Arc<LaneSlot> {
-        self.new_slot_on(None)
-    }
-
-    /// Creates the slot for a new lane, either on a new machine or on the machine of a former lane.
-    fn new_slot_on(&self, machine: Option<&LaneSlot>) -> Arc<LaneSlot> {
-        let gone = self.lost_lanes();
+        let gone = self.lost_lanes_lock().clone();
         let mut slots = self.slots_lock();
         let taken = Vec::from_iter(
             slots
@@ -507,23 +450,19 @@ impl Store {
         let name = names
             .find(|name| !taken.contains(&name))
             .unwrap_or_default();
-        let clock = machine.map(|machine| machine.clock.clone());
-        let clock = clock.unwrap_or_else(|| Arc::new(self.new_clock(&name)));
-        let device = machine.map(|machine| machine.device.clone());
-        let rng = || self.rng.fork(&format!("device of {name}"));
-        let device = device.unwrap_or_else(|| SimDevice::new(rng()));
-        let peer = PeerId(SimLaneKey::of_lane(&name).0);
+
+        let key = SimLaneKey::of_lane(&name).0;
         let slot = Arc::new(LaneSlot {
-            location: peer.clone(),
-            peer,
-            device,
+            location: PeerId(key.clone()),
+            device: SimDevice::new(self.rng.fork(&format!("device of {name}"))),
+            clock: Arc::new(self.new_clock(&name)),
             name,
-            clock,
             process: watch::Sender::new(None),
             gone: watch::Sender::new(false),
-            superseded: watch::Sender::new(false),
+            generation: watch::Sender::new(0),
             state: Mutex::default(),
         });
+        slot.state().key = key;
         slots.push(slot.clone());
         slot
     }
@@ -566,7 +505,7 @@ impl Store {
         });
         let plugged_in = self
             .fabric
-            .plug_in(slot.location.clone(), slot.peer.clone());
+            .plug_in(slot.location.clone(), PeerId(slot.key().0));
         let network = Arc::new(plugged_in);
         let random = self.rng.fork(&format!("{} {run}", slot.name));
         ProcessEnv {
@@ -592,19 +531,19 @@ impl Store {
             let world = self.prepare_process(slot);
             match self.start_in(slot, world).await {
                 StartOutcome::Done => return,
-                StartOutcome::DiskFaulty if Instant::now() > deadline => {
+                StartOutcome::Retry(_) if Instant::now() > deadline => {
                     return self.timeline.record_violation(
                         Check::Starts,
                         &slot.name,
                         "it keeps failing to start",
                     );
                 }
-                StartOutcome::DiskFaulty => tokio::time::sleep(START_RETRY_DELAY).await,
+                StartOutcome::Retry(delay) => tokio::time::sleep(delay).await,
             }
         }
     }
 
-    async fn start_in(&self, slot: &Arc<LaneSlot>, world: ProcessEnv) -> StartOutcome {
+    async fn start_in(self: &Arc<Self>, slot: &Arc<LaneSlot>, world: ProcessEnv) -> StartOutcome {
         let ProcessEnv {
             id,
             run,
@@ -619,7 +558,7 @@ impl Store {
             providers,
             discovery,
             hq: Arc::new(crate::head_office::SimHqConnector(Arc::new(link))),
-            key: Arc::new(SimLaneKey(slot.peer.0.clone())),
+            key: Arc::new(slot.key()),
             pin_check: Arc::new(|employee, pin| employee.pin_hash == pin.0),
             pin_hash: Arc::new(|pin, _| pin.0.clone()),
             release: "simulated".to_owned(),
@@ -631,8 +570,11 @@ impl Store {
             scale: None,
             mailer: None,
         };
+        self.observe_dropped_print_jobs(slot);
+
         let started_at = Instant::now();
-        let Some(started) = self.executor.run_in_process(id, Lane::start(deps)).await else {
+        let boot = succession::boot(deps, PeerId(slot.next_key().0));
+        let Some(started) = self.executor.run_in_process(id, boot).await else {
             return StartOutcome::Done;
         };
         self.finish_start(slot, (id, run), started_at, started)
@@ -640,50 +582,51 @@ impl Store {
 
     /// Judges an attempt to start a process, and publishes the process if it is running.
     fn finish_start(
-        &self,
-        slot: &LaneSlot,
+        self: &Arc<Self>,
+        slot: &Arc<LaneSlot>,
         (id, run): (ProcessId, u32),
         started_at: Instant,
-        started: Result<Lane, lane::LaneError>,
+        started: Result<Boot, LaneError>,
     ) -> StartOutcome {
         self.timeline.record_judged(Check::Starts, 1);
         self.timeline.record_judged(Check::NoPanic, 1);
         let took = started_at.elapsed();
         let excused = slot.was_stalled_since(started_at) || slot.device.was_faulty_within(took);
-        let is_copy = slot.may_be_fenced() || slot.state().was_rolled_back;
-        let limit = if is_copy { COPY_START_MAX } else { START_MAX };
-        if took > limit && !excused {
+        if took > START_MAX && !excused {
             let message = format!("P2: it took {took:?} to start");
             self.timeline
                 .record_violation(Check::Starts, &slot.name, message);
         }
         match started {
-            Ok(lane) => {
-                slot.state().lane = Some(lane.identity().lane);
-                slot.state().contested_runs.push(lane.incarnation());
-                self.observe_catch_up(slot, &lane);
+            Ok(Boot::Running(lane)) => {
+                self.record_identity(slot, lane.identity().lane, lane.identity().number);
                 let since = Instant::now();
                 slot.state().phase = LanePhase::Open { since };
                 self.timeline
                     .record_event(&slot.name, format!("is running as process {run}"));
-                slot.process.send_replace(Some(SimProcess {
+
+                let process = SimProcess {
                     lane,
                     run,
                     id,
                     executor: self.executor.clone(),
-                }));
+                };
+                slot.process.send_replace(Some(process.clone()));
+                self.observe_double_vote(slot, &process);
+                self.restart_on_request(slot, process);
             }
-            Err(error @ lane::LaneError::Damaged { .. }) if slot.may_be_fenced() => {
-                slot.state().refused_as_fork = true;
-                self.terminate(slot, &format!("refuses to start: {error}"));
+            Ok(Boot::Succeeded(admission)) => {
+                self.terminate(slot, &format!("becomes register {}", admission.number));
+                self.record_succession(slot, *admission);
+                return StartOutcome::Retry(Duration::ZERO);
             }
-            Err(lane::LaneError::AwaitingJournal) if is_copy => {
-                self.terminate(slot, "is waiting for the rest of its journal");
-                return StartOutcome::DiskFaulty;
+            Err(LaneError::IdentityDoubted) => {
+                self.terminate(slot, "doubts its identity");
+                return StartOutcome::Retry(RESTART_DELAY);
             }
             Err(error) if slot.device.was_faulty_within(took) => {
                 self.terminate(slot, &format!("cannot start on a faulty disk: {error}"));
-                return StartOutcome::DiskFaulty;
+                return StartOutcome::Retry(START_RETRY_DELAY);
             }
             Err(error) => {
                 self.terminate(slot, "gives up");
@@ -697,14 +640,38 @@ impl Store {
         StartOutcome::Done
     }
 
+    /// Closes a process and starts the next one as soon as the lane asks for that, as `node` does.
+    fn restart_on_request(self: &Arc<Self>, slot: &Arc<LaneSlot>, process: SimProcess) {
+        let store = self.clone();
+        let slot = slot.clone();
+        let run = process.run;
+        let mut current = slot.watch_process();
+        self.executor.spawn(process.id, async move {
+            let reason = tokio::select! {
+                biased;
+                _ = current.changed() => return,
+                reason = process.lane.restart_needed() => reason,
+            };
+
+            spawn_in_world(async move {
+                if slot.is_current_incarnation(run) {
+                    store
+                        .timeline
+                        .record_event(&slot.name, format!("restarts: {reason}"));
+                    store.close_lane(&slot).await;
+                    store.start_lane(&slot).await;
+                }
+            });
+        });
+    }
+
     fn flight_files(&self, slot: &LaneSlot) -> Option<Arc<dyn recording::FlightFiles>> {
-        let is_recorded = self.scenario.recorded.is_some() && !slot.is_clone();
+        let is_recorded = self.scenario.recorded.is_some();
         is_recorded.then(|| self.recorders.files_of(slot.number()))
     }
 
     fn lane_timeouts(&self) -> lane::LaneTimeouts {
         self.scenario.override_timeouts(lane::LaneTimeouts {
-            journal_check: self.scenario.journal_check(),
             scrub_interval: self.scenario.scrub_interval(),
             // Short runs should have checkpoints too.
             checkpoint_entries: if self.scenario.duration.0 < 3_600_000 {
@@ -749,13 +716,11 @@ impl Store {
             .receipts
             .iter()
             .filter(|sale| !observations.destroyed.contains(&sale.lane))
-            .map(|sale| &sale.receipt)
-            // A machine that is fenced leaves its print queue behind when it rejoins.
-            .filter(|receipt| !observations.contested.contains(receipt.id.as_str()));
+            .map(|sale| &sale.receipt);
         let unfinished = receipts.find(|receipt| {
-            let mut queues = observations.abandoned_queues.iter();
-            let is_left_behind = queues.any(|queue| queue.contains(&receipt.barcode()));
-            !(is_left_behind || all.values().any(|lane| lane.has_printed(receipt)))
+            let mut queues = observations.dropped_queues.iter();
+            let is_dropped = queues.any(|queue| queue.contains(&receipt.barcode()));
+            !(is_dropped || all.values().any(|lane| lane.has_printed(receipt)))
         });
         unfinished.map(|receipt| format!("receipt {} has not been printed", receipt.id))
     }
@@ -767,14 +732,15 @@ impl Store {
         }
         let terminals = self.terminals.lock();
         let mut terminals = terminals.unwrap_or_else(PoisonError::into_inner);
-        let terminal = terminals.entry(slot.name.clone()).or_insert_with(|| {
+        // A real terminal keeps the requests of each lane identity apart.
+        let terminal = terminals.entry(slot.label()).or_insert_with(|| {
             let timeline = self.timeline.clone();
             let accounts = self.accounts.clone();
             let uses_wan = self.scenario.offline_cards_max.is_some();
             let office = self.office.clone();
             let location = slot.location.clone();
             Arc::new(SimTerminal::new(
-                &slot.name,
+                &slot.label(),
                 &self.rng,
                 timeline,
                 accounts,
@@ -920,7 +886,7 @@ impl Store {
         Box::pin(self.join_new_lane(inviter)).await
     }
 
-    /// Joins a machine to the store as a new lane. Its disk may still hold a former lane's data.
+    /// Joins a machine to the store as a new lane.
     async fn join_as(
         self: &Arc<Self>,
         slot: Arc<LaneSlot>,
@@ -932,7 +898,7 @@ impl Store {
             .record_event(&slot.name, format!("joins, invited by {}", host.name));
         let world = self.prepare_process(&slot);
         let contact = LaneContact {
-            peer: host.peer.0.clone(),
+            peer: host.key().0,
             addresses: process.lane.providers().network.local_addresses(),
         };
         let deps = JoinDeps {
@@ -943,26 +909,21 @@ impl Store {
             known_lanes: vec![contact],
             limit: JOIN_TIMEOUT,
         };
-        let disk = world.providers.disk.clone();
+        let epoch = || Epoch::of(process.lane.raft_status().applied);
+        let first_epoch = epoch();
         let requested_us = self.timeline.elapsed_us();
-        let joined = async move {
-            if let Ok(old) = Identity::read(&disk) {
-                let key = SimLaneKey::of_lane(&old.lane_name);
-                lane::sign_before_rejoin(&disk, &key).map_err(|error| error.to_string())?;
-            }
-            reset_for_rejoin(&disk).map_err(|error| error.to_string())?;
-            join(deps).await.map_err(|error| error.to_string())
-        };
+        let joined = async move { join(deps).await.map_err(|error| error.to_string()) };
         match self.executor.run_in_process(world.id, joined).await {
             Some(Ok(identity)) => {
-                self.update_history(|history| {
-                    history.record_admission(Admission {
+                if epoch() == first_epoch && !self.is_split_at(first_epoch.base()) {
+                    let admission = Admission {
                         requested_us,
                         responded_us: self.timeline.elapsed_us(),
                         number: identity.number,
-                        node: identity.node,
-                    });
-                });
+                        epoch: first_epoch,
+                    };
+                    self.update_history(|history| history.record_admission(admission));
+                }
                 self.update_counters(|counts| counts.joined += 1);
                 self.start_in(&slot, world).await;
                 Some(slot)

@@ -130,14 +130,6 @@ impl Charges {
         }
     }
 
-    /// Excuses the unfinished payments of a clone that never joined the store, which therefore cannot know of them.
-    pub fn excuse_clone(&mut self, name: &str) {
-        let prefix = format!("terminal-of-{name}/");
-        for (transaction, charge) in &mut self.by_id {
-            charge.is_reported |= transaction.starts_with(&prefix);
-        }
-    }
-
     /// Excuses an unfinished payment whose only record was on a disk that was lost.
     pub fn excuse_lost(&mut self, transaction: &str) {
         if let Some(charge) = self.by_id.get_mut(transaction) {

@@ -42,6 +42,12 @@ impl CashTracker {
         *self.drawer.as_mut().unwrap_or(&mut self.uncounted) += minor;
     }
 
+    /// Takes over the drawer and the business day of a cloned register.
+    pub(super) fn inherit(&mut self, register: &model::Register) {
+        self.drawer = register.drawer.as_ref().map(|drawer| drawer.cash_minor);
+        self.days = u32::from(register.day.is_some());
+    }
+
     /// Resets the amount of cash tendered when the sale moves to another lane. The cash itself stays in this
     /// drawer.
     pub(super) fn reset_tendered_cash(&mut self) {

@@ -100,18 +100,48 @@ pub struct SimCashier {
     risks: risks::OpenRisks,
     /// The offers that the lane withheld from the open cart because it was offline when payment began.
     withheld_offers: Vec<String>,
-    /// The queue of customers arriving from other lanes. `None` on a cloned lane.
+    /// The queue of customers arriving from other lanes. `None` once the store has closed.
     queue: Option<mpsc::Receiver<Visit>>,
 }
 
 impl SimCashier {
+    /// Keeps a cashier at a machine until the store closes. Each lane that the machine becomes gets a new one.
+    pub fn staff(
+        store: Arc<Store>,
+        slot: Arc<LaneSlot>,
+        rng: SimRng,
+        closing: watch::Receiver<bool>,
+    ) -> impl Future<Output = ()> {
+        let machine = slot.clone();
+        let hire = move || {
+            let rng = rng.fork(&format!("cashier of {}", slot.label()));
+            SimCashier::new(store.clone(), slot.clone(), rng, closing.clone())
+        };
+
+        // The first cashier's queue must exist before a script sends anyone there.
+        let mut cashier = hire();
+        let mut generation = machine.watch_generation();
+        async move {
+            loop {
+                tokio::select! {
+                    biased;
+                    () = machine.wait_gone() => return,
+                    _ = generation.changed() => {}
+                    () = cashier.run_shift() => return,
+                }
+                cashier = hire();
+            }
+        }
+    }
+
     pub fn new(
         store: Arc<Store>,
         slot: Arc<LaneSlot>,
         rng: SimRng,
         closing: watch::Receiver<bool>,
     ) -> SimCashier {
-        let queue = (!slot.is_clone()).then(|| store.customers.open_queue(&slot.name));
+        let queue = Some(store.customers.open_queue(&slot.name));
+        let commands = slot.command_count();
         SimCashier {
             process: slot.watch_process(),
             store,
@@ -121,7 +151,7 @@ impl SimCashier {
             rng,
             closing,
             halted: Arc::default(),
-            commands: 0,
+            commands,
             lines: BTreeMap::new(),
             returns: BTreeMap::new(),
             has_cart: false,
@@ -141,7 +171,7 @@ impl SimCashier {
     }
 
     /// Works until the store closes, then finishes the open sale and counts the drawer.
-    pub async fn run_shift(self) {
+    async fn run_shift(self) {
         let halted = self.halted.clone();
         tokio::select! {
             biased;
@@ -153,14 +183,19 @@ impl SimCashier {
     async fn work(mut self) {
         self.wait_for_catalog().await;
         self.new_since_ms = Some(self.store.timeline.elapsed_ms());
-        if self.slot.is_clone() {
-            return self.work_on_clone().await;
-        }
         if *self.closing.borrow() {
             return;
         }
-        self.sign_in().await;
-        self.open_drawer().await;
+        if self.slot.is_clone() && self.slot.generation() == 0 {
+            self.excuse_cloned_reservations();
+            Box::pin(self.reset_cloned_register()).await;
+        } else {
+            self.sign_in().await;
+        }
+        if self.cash.drawer.is_none() {
+            self.open_drawer().await;
+        }
+
         if let Some(recorded) = &self.store.clone().scenario.recorded {
             Box::pin(self.serve_recorded(recorded)).await;
         }
@@ -230,7 +265,7 @@ impl SimCashier {
         }
 
         let mut ticket = None;
-        if self.queue.is_some() && self.rng.chance_permille(RESUME_PERMILLE) {
+        if !self.slot.has_twin() && self.rng.chance_permille(RESUME_PERMILLE) {
             ticket = self
                 .store
                 .customers
@@ -257,18 +292,6 @@ impl SimCashier {
             self.expect_ok(Command::Session(SessionCommand::SignOut))
                 .await;
             self.sign_in().await;
-        }
-    }
-
-    /// Sells on a cloned lane until the clone is stopped.
-    async fn work_on_clone(&mut self) {
-        self.excuse_cloned_reservations();
-        self.reset_cloned_register().await;
-        while !*self.closing.borrow() {
-            self.ring_up_sale().await;
-            if self.next_visit().await.is_break() {
-                break;
-            }
         }
     }
 
@@ -347,15 +370,27 @@ impl SimCashier {
             employee: EmployeeId::from(fixtures::CASHIER_IDS[0]),
             pin: Pin(fixtures::PIN.to_owned()),
         });
+        let end_training = with_approval(
+            fixtures::MANAGER_ID,
+            Command::Session(SessionCommand::EndTraining),
+        );
+        let cancel = with_approval(
+            fixtures::SUPERVISOR_ID,
+            Command::Tender(TenderCommand::CancelTender),
+        );
         for command in [
+            void.clone(),
+            payment::cash_tender(None),
+            cancel,
             void,
-            Command::Tender(TenderCommand::TenderCash {
-                amount: None,
-                expect: None,
-            }),
+            end_training,
             sign_in,
         ] {
             drop(self.send_command(command).await);
+        }
+
+        if let Some(process) = self.slot.process() {
+            self.cash.inherit(&process.lane.working_register());
         }
     }
 
@@ -413,7 +448,7 @@ impl SimCashier {
     /// Randomly decides whether to suspend the open cart.
     fn should_suspend(&mut self) -> bool {
         let permille = self.store.scenario.workload.suspends_permille;
-        self.has_cart && !self.slot.is_clone() && self.rng.chance_permille(permille)
+        self.has_cart && !self.slot.has_twin() && self.rng.chance_permille(permille)
     }
 
     /// Finishes the sale: the customer either pays or abandons the cart.
@@ -532,7 +567,7 @@ impl SimCashier {
 
         // If this machine may lose, no journal head proves that another lane knows of the receipt.
         let mut known_at = place;
-        if self.slot.may_be_fenced() {
+        if self.slot.has_twin() {
             known_at.seq = Seq::MAX;
         }
         self.record_returns(&receipt, known_at, held);

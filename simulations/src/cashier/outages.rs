@@ -60,8 +60,7 @@ impl SimCashier {
             return;
         }
 
-        let is_quiet =
-            !timeline.had_fault_within_ms(RECOVERY_MS) && store.clone_statuses().is_empty();
+        let is_quiet = !timeline.had_fault_within_ms(RECOVERY_MS);
         let since_ms = timeline
             .elapsed_ms()
             .saturating_sub(FAILOVER_TIME.as_millis() as u64);
@@ -166,8 +165,8 @@ impl SimCashier {
         let withheld = std::mem::take(&mut self.withheld_offers);
         if store.scenario.standalone {
             store.cost.record_issue(place, store.timeline.elapsed_ms());
-        } else if !self.slot.is_superseded() {
-            // The journal of a fenced machine never reaches head office under the lane's id.
+        } else if !self.slot.has_twin() {
+            // The losing branch of a fork never reaches head office under the lane's id.
             store.cost.record_sale(place, store.timeline.elapsed_ms());
         }
         for offer in limited_offers().iter().filter(|offer| offer.is_store_wide) {

@@ -61,7 +61,7 @@ impl SimCashier {
             heads.retain(|id, _| *id == own || lanes.iter().any(|known| known.lane == *id));
         }
         // A sequence number does not identify an entry of a journal that has forked.
-        heads.retain(|lane, _| !self.store.is_contested(*lane));
+        heads.retain(|lane, _| !self.store.may_have_forked(*lane));
         heads
     }
 
@@ -141,6 +141,7 @@ impl SimCashier {
 
     async fn send_until_answered(&mut self, command: Command) -> Result<CommandOutput, Refusal> {
         self.commands += 1;
+        self.slot.set_command_count(self.commands);
         self.requested_at = Instant::now();
         let request = CommandRequest {
             id: Some(self.request_id(self.commands)),
@@ -183,18 +184,20 @@ impl SimCashier {
                     ..
                 })) => self.unlock().await,
                 Some(Err(LaneProblem::Refused { refusal, .. })) => return Err(refusal),
-                Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_fenced() => {
-                    sleep(POLL_INTERVAL).await
-                }
                 Some(Err(LaneProblem::Stopped { .. })) if self.slot.may_be_stopped() => {
                     self.store
                         .update_counters(|counts| counts.rejected_commands += 1);
                     sleep(POLL_INTERVAL).await;
                 }
                 Some(Err(LaneProblem::Stopped { message })) => {
-                    let what = format!("the lane stopped: {message}");
-                    self.report_violation(Check::NeverBlocked, what);
+                    // A lane that doubts its identity stops first, and then records why.
                     sleep(POLL_INTERVAL).await;
+                    if !self.slot.doubts_identity() {
+                        self.report_violation(
+                            Check::NeverBlocked,
+                            format!("the lane stopped: {message}"),
+                        );
+                    }
                 }
                 Some(Err(LaneProblem::Unavailable { .. })) | None => sleep(RETRY_DELAY).await,
             }

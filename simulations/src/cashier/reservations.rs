@@ -110,7 +110,7 @@ impl SimCashier {
     /// Records the limited promotions redeemed on a receipt and checks their limits.
     pub(super) fn record_redemptions(&self, receipt: &Receipt, place: JournalPosition) {
         let store = &self.store;
-        if store.scenario.limited_promotions && !self.slot.is_superseded() {
+        if store.scenario.limited_promotions {
             let held = &self.heads_at_payment;
             let wrong = store
                 .redemptions

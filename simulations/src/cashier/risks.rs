@@ -47,10 +47,7 @@ impl SimCashier {
                 }
                 // The limit of P3: an unseen copy of a voter grants what its twin may grant too. The `reported`
                 // check still requires an exception for every overspend.
-                let is_unseen = |it| crate::checks::leads_unseen(&self.store, &self.slot, &it);
-                let leads_alone =
-                    self.slot.may_be_fenced() && self.slot.process().is_some_and(is_unseen);
-                if leads_alone || self.slot.is_in_split_epoch() {
+                if self.store.is_in_split_epoch(&self.slot) {
                     self.store.accounts.assume_risk(*cart, reservations);
                     self.store.timeline.excuse(Excuse::UnseenClone);
                     reservations.iter().for_each(|it| self.excuse(it));
@@ -85,17 +82,6 @@ impl SimCashier {
             let is_forced = !self.store.missing_lanes().is_empty();
             let accepts_doubt = is_forced || scenario.allows_risk(ResourceKind::StoredValue);
             if scenario.allows_risk(kind) || (accepts_doubt && self.store.is_in_doubt()) {
-                let is_refused =
-                    !scenario.allows_risk(kind) && !scenario.allows_risk(ResourceKind::StoredValue);
-                let has_manager = self
-                    .store
-                    .missing_lanes()
-                    .values()
-                    .any(|was_asked| *was_asked);
-                self.store
-                    .timeline
-                    .excuse_if(Excuse::RepairRisk, is_refused && !has_manager);
-
                 self.excuse(&demand.reservation);
                 // A sale that is resumed twice also spends its tenders twice.
                 if kind == ResourceKind::Sale {
@@ -181,7 +167,7 @@ impl SimCashier {
     }
 
     fn add_to_daily_risk(&self, day: BusinessDay, minor: i64) {
-        let total = self.store.cost.record_risk(&self.slot.name, day, minor);
+        let total = self.store.cost.record_risk(&self.slot.label(), day, minor);
         let limit = self.store.scenario.daily_risk_limit_minor();
         if total > limit {
             let total = Cents(total);

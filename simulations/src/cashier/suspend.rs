@@ -77,8 +77,8 @@ impl SimCashier {
     /// Serves a customer with a suspend ticket by resuming the cart and finishing the sale.
     pub(super) async fn resume(&mut self, ticket: SimTicket) {
         // The previous customer's sale may still be open if the lane did not void it. In that case, try this
-        // ticket again later.
-        if self.has_cart {
+        // ticket again later. The store does not post the tickets on a fork, so twins handle none (`unseen-clone`).
+        if self.has_cart || self.slot.has_twin() {
             return self.store.customers.retry_ticket(ticket);
         }
         // If this ticket is already a copy or a retry, don't send it to another lane as well.

@@ -43,11 +43,8 @@ pub fn check_money_trail<'a>(store: &Store, receipts: impl Iterator<Item = &'a R
 /// Checks every lane's ledger invariants, and that its card clearing equals the total of the store's
 /// terminals. The two may differ if the store cannot know the outcome of every card request.
 pub fn check_books(store: &Store) -> anyhow::Result<()> {
-    // The store cannot book a charge that only a lost or cloned disk knows about.
-    let has_clones = !store.clones().is_empty() || !store.clone_statuses().is_empty();
-    let excuse = if has_clones {
-        Some(Excuse::ContestedIdentity)
-    } else if !store.lost_lanes().is_empty() {
+    // The store cannot book a charge that only a lost disk knows about.
+    let excuse = if store.has_lost_entries() {
         Some(Excuse::LostDisk)
     } else if store.accounts.has_card_reports() {
         Some(Excuse::NotModeled)

@@ -109,11 +109,11 @@ pub fn check_exceptions(
     wrong.len() as u64
 }
 
-/// Returns the overdrawn resources that must have an exception. If a disk was lost or cloned, those are the ones
+/// Returns the overdrawn resources that must have an exception. If a disk was lost, those are the ones
 /// that the receipts which reached the store overdraw by themselves.
 fn reportable_resources(store: &Store, applied: &[(u64, Entry)]) -> Vec<TrackedResource> {
     let mut overdrawn = store.accounts.overdrawn_resources();
-    if store.lost_lanes().is_empty() && store.clone_statuses().is_empty() {
+    if !store.has_lost_entries() {
         return overdrawn;
     }
 
@@ -135,28 +135,15 @@ fn reportable_resources(store: &Store, applied: &[(u64, Entry)]) -> Vec<TrackedR
         TrackedResource::Line((id, _)) if receipts.iter().all(|it| it.id.as_str() != id) => false,
         _ => known.contains(resource),
     });
-    if overdrawn.len() < count {
-        let is_cloned = !store.clone_statuses().is_empty();
-        store.timeline.excuse(if is_cloned {
-            Excuse::ContestedIdentity
-        } else {
-            Excuse::LostDisk
-        });
-    }
+    store
+        .timeline
+        .excuse_if(Excuse::LostDisk, overdrawn.len() < count);
     overdrawn
 }
 
 /// Records the open exceptions that report abandoned card payments. The `charged-once` check accepts the
 /// charges that they identify.
 fn record_card_reports(store: &Store, exceptions: &[ExceptionRecord]) {
-    for clone in store.clones() {
-        store
-            .timeline
-            .excuse_if(Excuse::UnseenClone, store.scenario.all_tenders);
-        store
-            .accounts
-            .with_charges(|it| it.excuse_clone(&clone.name));
-    }
     for lost in store.lost_lanes() {
         for id in lost.lost_card_transactions(store) {
             store.accounts.with_charges(|it| it.excuse_lost(&id));
@@ -183,9 +170,7 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
             true
         }
         // Unless a cashier deferred a card request, only a salvaged entry can raise this exception.
-        ExceptionKind::CardInDoubt if exception.seq.is_some() => {
-            had_fault("spare-machine") || !store.clone_statuses().is_empty()
-        }
+        ExceptionKind::CardInDoubt if exception.seq.is_some() => store.may_have_forks(),
         // If the lane is running again, it must have resolved the exception.
         ExceptionKind::SaleStranded
         | ExceptionKind::ReservationsStranded
@@ -199,8 +184,7 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         // The value came from the losing machine, and the store withdrew its report when it learned of that sale.
         ExceptionKind::CreditOverspent | ExceptionKind::AccountOverLimit => {
             let settled = exception.settled.as_ref();
-            !store.clone_statuses().is_empty()
-                && settled.is_some_and(|it| it.by == ledger::Settlement::BY_RULE)
+            store.may_have_forks() && settled.is_some_and(|it| it.by == ledger::Settlement::BY_RULE)
         }
         ExceptionKind::CardUnpaid => super::offline_cards::is_unpaid(store, exception),
         ExceptionKind::ClockWrong => {
@@ -223,8 +207,11 @@ pub fn has_cause(store: &Store, exception: &ExceptionRecord) -> bool {
         }
         ExceptionKind::RecordsRejected => had_fault("hq-publishes"),
         // The machine that lost, or a peer, offered the other branch of a forked journal.
-        ExceptionKind::BrokenChain => {
-            (store.clone_statuses().iter()).any(|clone| Some(clone.lane) == exception.lane)
+        ExceptionKind::BrokenChain => exception
+            .lane
+            .is_some_and(|lane| store.may_have_forked(lane)),
+        ExceptionKind::DuplicateNumber => {
+            exception.lane.is_some_and(|lane| store.shares_number(lane))
         }
         ExceptionKind::LaneMissing => !store.missing_lanes().is_empty(),
         // The `nothing-quarantined` check derives these from the journals.

@@ -5,7 +5,7 @@
 
 use serde::Serialize;
 
-/// A limit of the design, an open failure of the product, or a gap in the simulator.
+/// A limit of the design or a gap in the simulator.
 #[derive(
     Clone,
     Copy,
@@ -31,20 +31,12 @@ pub enum Excuse {
     UnorderedCount,
     /// A lane sells before customers or prices have reached it.
     LaneBehind,
-    /// Two machines compete for one lane's identity or number, instead of one becoming a new lane.
-    ContestedIdentity,
-    /// Raft stops after a disk error or a panic, until the lane is restarted.
-    RaftStops,
-    /// An automatic repair grants at a risk that the settings refuse.
-    RepairRisk,
-    /// A sale still shows as replicated after its only replica was destroyed.
-    StaleReplicaCount,
     /// The simulator cannot work out the right answer, or changes a shipped interval.
     NotModeled,
 }
 
 impl Excuse {
-    /// Returns whether this is a `limit`, an `open failure` or a `simulator gap`.
+    /// Returns whether this is a `limit` or a `simulator gap`.
     pub fn category(self) -> &'static str {
         match self {
             Excuse::UnseenClone
@@ -52,10 +44,6 @@ impl Excuse {
             | Excuse::TwoEpochs
             | Excuse::UnorderedCount
             | Excuse::LaneBehind => "limit",
-            Excuse::ContestedIdentity
-            | Excuse::RaftStops
-            | Excuse::RepairRisk
-            | Excuse::StaleReplicaCount => "open failure",
             Excuse::NotModeled => "simulator gap",
         }
     }

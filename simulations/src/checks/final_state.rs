@@ -11,18 +11,18 @@ use std::sync::Arc;
 use hq::{HeadOffice, PAGE_ENTRIES_MAX, TotalsFilter};
 use lane::Lane;
 use ledger::{
-    DayFigures, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, Incarnation, LaneId, Seq,
-    StateHash, StoreView, Table, TableError, Tables, compute_hash, stored_hash,
+    DayFigures, Entry, ExceptionKind, ExceptionRecord, Fact, Head, Hlc, LaneId, Seq, StateHash,
+    StoreView, Table, TableError, Tables, compute_hash, stored_hash,
 };
 use model::{BusinessDay, Event, Receipt, Register, SaleEvent, Tally as Report};
 use sale::evolve;
 
-use super::clones;
 use super::conflicts::{self, Conflict};
 use super::credit::ExpectedBalances;
 use super::exceptions;
 use super::logs;
 use super::lost_lanes::surviving_sales;
+use super::missing_lanes::check_missing;
 use super::money::{CashFlows, TotalsByDayAndLane};
 use super::publications;
 use super::receipts::{self, ReceiptsById};
@@ -110,8 +110,8 @@ struct LaneSnapshot {
     /// The invariants of the books that do not hold.
     violations: Vec<String>,
     exceptions: Vec<ExceptionRecord>,
-    /// The incarnations that the store has fenced, keyed by the lane whose disk they use.
-    fenced: BTreeMap<LaneId, Vec<Incarnation>>,
+    /// The id and number of each member.
+    members: Vec<(LaneId, u32)>,
     stored_hash: StateHash,
     computed_hash: StateHash,
     nodes: Vec<u64>,
@@ -122,9 +122,6 @@ struct LaneSnapshot {
 fn check_history(store: &Store) {
     let history = store.history();
     (store.timeline).record_judged(Name::Linearizable, history.admission_count());
-    store
-        .timeline
-        .excuse_if(Excuse::ContestedIdentity, history.has_duplicate_numbers());
     for message in history.check_admissions() {
         store
             .timeline
@@ -178,7 +175,6 @@ pub fn check(store: &Store, acknowledged: &[AcknowledgedSale]) -> anyhow::Result
         check.check_register(snapshot);
     }
     check.check_states_equal(&all);
-    check_clones(store)?;
     logs::check_log_matching(store)?;
     for AcknowledgedSale { receipt, .. } in acknowledged {
         receipts::check_receipt(&store.timeline, receipt, &check.sold);
@@ -250,33 +246,6 @@ pub fn check_receipts_only(
     Ok(check.tally)
 }
 
-/// Checks that every sale made on a clone is on the clone's own disk. Other checks verify that these sales
-/// appear on no other lane.
-fn check_clones(store: &Store) -> anyhow::Result<()> {
-    let acknowledged = store.clone_sales();
-    store
-        .timeline
-        .excuse_if(Excuse::UnseenClone, !acknowledged.is_empty());
-    for copy in store.clones() {
-        let Some(process) = copy.process() else {
-            continue;
-        };
-        let lane = process.lane.identity().lane;
-        let kept = read_journal(&process.lane, lane)?;
-        let kept: Vec<Receipt> = kept.iter().filter_map(receipt_of).collect();
-        let sold = acknowledged.iter().filter(|a| a.lane == lane);
-        for AcknowledgedSale { receipt, .. } in sold {
-            if !kept.contains(receipt) {
-                let message = format!("receipt {} is missing from the clone's disk", receipt.id);
-                store
-                    .timeline
-                    .record_violation(Name::NothingLost, &copy.name, message);
-            }
-        }
-    }
-    Ok(())
-}
-
 /// Reads a lane's final state, sharing memory with `before` where the data is identical.
 fn read_snapshot(
     name: &str,
@@ -332,8 +301,16 @@ fn read_snapshot(
             exceptions: view.exception_list()?,
             stored_hash: stored_hash(tables)?,
             computed_hash: compute_hash(tables)?,
-            nodes: lanes.iter().map(|lane| lane.node).collect(),
-            fenced: lanes.into_iter().map(|l| (l.lane, l.fenced)).collect(),
+            nodes: lanes
+                .iter()
+                .map(|lane| lane.node)
+                .filter(|node| *node != 0)
+                .collect(),
+            members: lanes
+                .iter()
+                .filter(|it| it.is_member())
+                .map(|it| (it.lane, it.number))
+                .collect(),
             register: lane.view().borrow().register.clone(),
             journals: BTreeMap::new(),
             heads: BTreeMap::new(),
@@ -529,17 +506,24 @@ impl FinalChecker<'_> {
     /// Checks that every acknowledged receipt appears exactly once and unchanged, and that there are no other
     /// receipts (guarantee P1).
     fn check_receipts(&mut self, who: &str, found: &[Receipt]) {
+        let store = self.store;
         let timeline = self.timeline;
         timeline.record_judged(Name::NothingLost, self.acknowledged.len());
         timeline.record_judged(Name::NoDuplicates, self.acknowledged.len());
         timeline.record_judged(Name::NoPhantomReceipts, found.len());
-        let mut times: BTreeMap<&str, Vec<&Receipt>> = BTreeMap::new();
+
+        // Two lanes that got the same number in different epochs print the same receipt numbers until they meet.
+        let key = |receipt: &Receipt| {
+            let is_shared = store.is_receipt_number_shared(&receipt.id);
+            (receipt.id.to_string(), is_shared.then_some(receipt.cart))
+        };
+        let mut times: BTreeMap<_, Vec<&Receipt>> = BTreeMap::new();
         for receipt in found {
-            times.entry(&receipt.id).or_default().push(receipt);
+            times.entry(key(receipt)).or_default().push(receipt);
         }
         for AcknowledgedSale { receipt, .. } in self.acknowledged {
             let id = &receipt.id;
-            let found = times.remove(id.as_str()).unwrap_or_default();
+            let found = times.remove(&key(receipt)).unwrap_or_default();
             match &found[..] {
                 [one] => self.require(Name::ReceiptUnchanged, who, *one == receipt, || {
                     format!("receipt {id} differs from the one that was printed")
@@ -558,7 +542,7 @@ impl FinalChecker<'_> {
                 }
             }
         }
-        for id in times.keys() {
+        for (id, _) in times.keys() {
             let message = format!("receipt {id} was never given to a customer");
             self.timeline
                 .record_violation(Name::NoPhantomReceipts, who, message);
@@ -656,7 +640,7 @@ impl FinalChecker<'_> {
         });
     }
 
-    /// Checks that an exception was raised for every conflict between lanes, every fenced clone and every
+    /// Checks that an exception was raised for every conflict between lanes, every copied lane and every
     /// lane missing from a recovery, and for nothing else (guarantee P9).
     fn check_exceptions(&self, snapshot: &LaneSnapshot) {
         let who = &snapshot.name;
@@ -671,15 +655,15 @@ impl FinalChecker<'_> {
             .map(|e| Some((e.kind, e.lane?, e.seq?)))
             .collect();
         self.check_conflicts(snapshot, &found);
-        let stopped = of_kind(ExceptionKind::LaneCloned).map(|e| e.lane).collect();
-        let wrong = clones::check_fenced(&self.store.clone_statuses(), &snapshot.fenced, stopped);
-        self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
-            wrong.unwrap_or_default()
+        let asked = BTreeSet::from_iter(of_kind(ExceptionKind::LaneCloned).filter_map(|e| e.lane));
+        let expected = self.store.replacement_questions();
+        self.require(Name::NothingQuarantined, who, asked == expected, || {
+            format!("it asked about {asked:?}, but the copied lanes are {expected:?}")
         });
         let missing: Vec<_> = of_kind(ExceptionKind::LaneMissing)
             .map(|e| e.lane)
             .collect();
-        let wrong = clones::check_missing(&self.store.missing_lanes(), &missing);
+        let wrong = check_missing(&self.store.missing_lanes(), &missing);
         self.require(Name::NothingQuarantined, who, wrong.is_none(), || {
             wrong.unwrap_or_default()
         });
@@ -767,11 +751,26 @@ impl FinalChecker<'_> {
                 format!("its state differs from that of {}", first.name)
             });
         }
+
+        let mut numbers = BTreeSet::new();
+        for (lane, number) in &first.members {
+            self.require(
+                Name::Linearizable,
+                &first.name,
+                numbers.insert(*number),
+                || format!("two members have the number {number}"),
+            );
+            let is_abandoned = self.store.may_have_forked(*lane) && self.lost_lanes.contains(lane);
+            self.require(Name::Recovers, &first.name, !is_abandoned, || {
+                format!("register {number} was replaced, but is still a member")
+            });
+        }
+
         let mut nodes = first.nodes.clone();
         nodes.sort_unstable();
         nodes.dedup();
         let is_unique = nodes.len() == first.nodes.len();
-        self.require(Name::NodeIdsUnique, &first.name, is_unique, || {
+        self.require(Name::Linearizable, &first.name, is_unique, || {
             format!("a node id was reused: {:?}", first.nodes)
         });
     }
@@ -806,12 +805,10 @@ impl FinalChecker<'_> {
         self.require(Name::Union, "hq", count == entries as u64, || {
             format!("it holds {count} entries, but the store applied {entries}")
         });
-        // A journal can fork only if a second machine ran as its lane. A lane that a spare machine
-        // replaced counts as lost.
+        // A journal can fork only if a second machine ran as its lane.
         let lanes = stores.iter().flat_map(|store| &store.lanes);
         let forked = Vec::from_iter(lanes.filter(|lane| !lane.forks.is_empty()));
-        let has_no_clone = self.store.clones().is_empty() && self.store.clone_statuses().is_empty();
-        let is_expected = forked.is_empty() || !has_no_clone || !self.lost_lanes.is_empty();
+        let is_expected = forked.is_empty() || self.store.may_have_forks();
         self.require(Name::NothingQuarantined, "hq", is_expected, || {
             format!("it reports forks in {forked:?}")
         });

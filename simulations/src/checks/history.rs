@@ -1,7 +1,7 @@
 //! Records price changes, price reads and lane admissions, and checks that the admissions are linearizable.
 //! The `prices` module checks the rest.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use catalog::ItemId;
 use ledger::Epoch;
@@ -30,7 +30,7 @@ pub struct Admission {
     pub responded_us: u64,
     /// The lane number that the store assigned.
     pub number: u32,
-    pub node: u64,
+    pub epoch: Epoch,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -86,26 +86,21 @@ impl History {
         &self.reads
     }
 
-    pub fn has_duplicate_numbers(&self) -> bool {
-        let numbers = BTreeSet::from_iter(self.admissions.iter().map(|it| it.number));
-        numbers.len() < self.admissions.len()
-    }
-
     /// Describes each pair of admissions that is not linearizable. A later admission must get a higher lane
-    /// number and node id. Admissions in different epochs are independent.
+    /// number. Admissions in different epochs are independent.
     pub fn check_admissions(&self) -> Vec<String> {
         let mut wrong = Vec::new();
         for (i, one) in self.admissions.iter().enumerate() {
             let others = self.admissions[i + 1..].iter();
-            for other in others.filter(|other| Epoch::of(other.node) == Epoch::of(one.node)) {
+            for other in others.filter(|other| other.epoch == one.epoch) {
                 let (first, second) = if one.requested_us > other.responded_us {
                     (other, one)
                 } else {
                     (one, other)
                 };
                 let is_ordered = first.responded_us < second.requested_us;
-                let rises = first.number < second.number && first.node < second.node;
-                let differ = first.number != second.number && first.node != second.node;
+                let rises = first.number < second.number;
+                let differ = first.number != second.number;
                 if !(differ && (rises || !is_ordered)) {
                     wrong.push(format!(
                         "admissions {first:?} and {second:?} are not linearizable"
@@ -123,26 +118,24 @@ mod tests {
 
     #[test]
     fn admission_numbers_must_follow_real_time_order() {
-        let check = |admissions: [(u64, u64, u32, u64); 2], is_right: bool| {
+        let check = |admissions: [(u64, u64, u32); 2], is_right: bool| {
             let mut history = History::default();
-            for (requested_us, responded_us, number, node) in admissions {
+            for (requested_us, responded_us, number) in admissions {
                 history.record_admission(Admission {
                     requested_us,
                     responded_us,
                     number,
-                    node,
+                    epoch: Epoch::FIRST,
                 });
             }
             let wrong = history.check_admissions();
             assert_eq!(wrong.is_empty(), is_right, "{wrong:?}");
         };
-        check([(1, 2, 2, 5), (3, 4, 3, 9)], true);
-        check([(3, 4, 3, 9), (1, 2, 2, 5)], true);
-        check([(1, 2, 3, 9), (3, 4, 2, 5)], false);
-        check([(1, 2, 2, 9), (3, 4, 3, 5)], false);
-        // Overlapping admissions may be in either order, but must not share a number or node id.
-        check([(1, 4, 3, 9), (2, 3, 2, 5)], true);
-        check([(1, 4, 2, 5), (2, 3, 2, 9)], false);
-        check([(1, 4, 2, 5), (2, 3, 3, 5)], false);
+        check([(1, 2, 2), (3, 4, 3)], true);
+        check([(3, 4, 3), (1, 2, 2)], true);
+        check([(1, 2, 3), (3, 4, 2)], false);
+        // Overlapping admissions may be in either order, but must not share a number.
+        check([(1, 4, 3), (2, 3, 2)], true);
+        check([(1, 4, 2), (2, 3, 2)], false);
     }
 }

@@ -47,8 +47,6 @@ struct Obligations {
     model: QuorumModel,
     /// When the store opened. The lanes that were running by then count as healthy at once.
     opened_at: Option<Instant>,
-    /// When a clone was last seen selling.
-    clone_seen_at: Option<Instant>,
     /// The last entry in each lane's journal when the store's health last changed.
     seq_at_change: BTreeMap<usize, u64>,
     /// Since when each lane has had to commit within [`COMMIT_MAX`].
@@ -103,24 +101,15 @@ pub(super) fn was_hq_reachable_for(store: &Store, window: Duration) -> bool {
             .any(|fault| UPLOAD_FAULTS.iter().any(|kind| kind.name() == fault.kind))
 }
 
-fn is_selling(clone: &LaneSlot) -> bool {
-    let mode = (clone.process()).map(|process| process.lane.view().borrow().status.mode.clone());
-    mode.is_some_and(|mode| !matches!(mode, Mode::Stopped { .. }))
-}
-
 impl Obligations {
     /// Returns the store's health, and the links whose cut is too recent for the lanes to have noticed.
     fn read_health(&mut self, store: &Store) -> (StoreHealth, LinkSet) {
         let slots = store.slots();
-        let clones = store.clones();
         let opened_at = *self.opened_at.get_or_insert_with(|| {
             self.model = QuorumModel::new(slots.iter().map(|slot| slot.number()).collect());
             Instant::now()
         });
-        if clones.iter().any(|clone| is_selling(clone)) {
-            self.clone_seen_at = Some(Instant::now());
-        }
-        let has_clone = (self.clone_seen_at).is_some_and(|at| at.elapsed() < RECOVERY_TIME);
+        let has_clone = slots.iter().any(|slot| slot.has_twin());
         let mut health = StoreHealth {
             is_impaired: has_clone || store.fabric.was_degraded_within(RECOVERY_TIME),
             ..StoreHealth::default()
@@ -143,12 +132,10 @@ impl Obligations {
                 health.running.insert(lane);
                 health.is_impaired |= slot.device.was_unreliable_within(RECOVERY_TIME);
             }
-            let is_cloned = has_clone && clones.iter().any(|clone| clone.peer == slot.peer);
             let has_fault = slot.was_frozen_within(RECOVERY_TIME)
                 || slot.device.was_faulty_within(RECOVERY_TIME)
-                || slot.may_be_fenced()
-                || slot.lacked_log_within(RECOVERY_TIME)
-                || is_cloned;
+                || slot.has_twin()
+                || slot.lacked_log_within(RECOVERY_TIME);
             let has_ended_day = ended.iter().any(|fault| fault.lanes.contains(&lane));
             if !has_fault
                 && !has_ended_day

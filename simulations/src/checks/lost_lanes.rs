@@ -18,9 +18,9 @@ use model::{CardEvent, Event, Receipt};
 use super::final_state::{read_journal, receipt_of};
 use super::sealed::applied_entries;
 use super::{Check, Excuse};
-use crate::store::{AcknowledgedSale, LaneSlot, SimProcess, Store};
+use crate::store::{AcknowledgedSale, ForkedLane, LaneSlot, Store};
 
-/// A lane whose disk was lost.
+/// A lane whose disk was lost, or whose machine has become another lane.
 #[derive(Clone, Debug)]
 pub struct LostLane {
     pub name: String,
@@ -31,10 +31,8 @@ pub struct LostLane {
     replicated: BTreeMap<String, Seq>,
     /// The number of receipts shown to the cashier as replicated. Reset to zero if a peer is lost too.
     shown_replicated: u64,
-    /// Whether two machines forked this lane's journal. The branch that the store applied is authoritative.
-    pub forked: bool,
-    /// Whether the original machine continued its clone's journal, so that two cashiers left a sale unfinished.
-    pub returned: bool,
+    /// Whether `entries` is unknown, so that the branch that the store applied is authoritative.
+    forked: bool,
 }
 
 type Journals = BTreeMap<LaneId, Vec<Entry>>;
@@ -53,7 +51,14 @@ pub fn surviving_sales<'a>(
 ) -> anyhow::Result<(Cow<'a, [AcknowledgedSale]>, Journals)> {
     let mut required = Cow::Borrowed(acknowledged);
     let mut journals = Journals::new();
-    for mut lost in store.lost_lanes() {
+    let mut lanes = store.lost_lanes();
+    for (lane, forked) in store.forked_lanes() {
+        if store.machine_count(lane) > 0 {
+            lanes.push(LostLane::from_fork(lane, &forked));
+        }
+    }
+
+    for mut lost in lanes {
         if lost.forked {
             lost.entries = applied_of_lane(store, lost.lane)?;
         }
@@ -65,7 +70,7 @@ pub fn surviving_sales<'a>(
         let kept = lost.surviving_entries(store, applied);
         required.to_mut().retain(|given| given.lane != lost.lane);
         required.to_mut().extend(lost.receipts(kept));
-        if !kept.is_empty() {
+        if !kept.is_empty() && store.machine_count(lost.lane) == 0 {
             journals.insert(lost.lane, kept.to_vec());
         }
     }
@@ -80,6 +85,24 @@ fn applied_of_lane(store: &Store, lane: LaneId) -> anyhow::Result<Vec<Entry>> {
     let entries = applied_entries(&process.lane)?;
     let entries = entries.into_iter().map(|(_, entry)| entry);
     Ok(entries.filter(|entry| entry.lane == lane).collect())
+}
+
+/// Describes a replica on the losing branch of a forked journal, if a lane has yet to salvage one.
+pub fn unsalvaged_branch(store: &Store) -> Option<String> {
+    for (lane, forked) in store.forked_lanes() {
+        let applied = applied_of_lane(store, lane).ok()?;
+        for (slot, process) in store.running_lanes() {
+            let head = process.lane.journal().head(lane);
+            let last = applied.iter().find(|entry| entry.seq + 1 == head.next_seq);
+            if last.is_some_and(|entry| entry.hash() != head.hash) {
+                return Some(format!(
+                    "{} holds a fork of the journal of {}",
+                    slot.name, forked.name
+                ));
+            }
+        }
+    }
+    None
 }
 
 impl LostLane {
@@ -101,15 +124,15 @@ impl LostLane {
                 (peer.name.clone(), head.next_seq - 1)
             });
         let view = process.lane.view().borrow().clone();
-        let shown_replicated = if store.lost_lanes().is_empty() {
+        // A lane cannot tell a destroyed disk from a peer that is switched off, until that peer is retired.
+        let is_listed = |lost: &LostLane| view.status.lanes.iter().any(|it| it.lane == lost.lane);
+        let shown_replicated = if store.lost_lanes().iter().any(is_listed) {
+            store.timeline.excuse(Excuse::LostDisk);
+            0
+        } else {
             view.status
                 .receipts
                 .saturating_sub(view.status.unreplicated_sales)
-        } else {
-            // The lane's count includes receipts whose only replica was on a lane that was lost earlier, so
-            // it cannot be trusted.
-            store.timeline.excuse(Excuse::StaleReplicaCount);
-            0
         };
         Some(LostLane {
             name: slot.name.clone(),
@@ -118,7 +141,6 @@ impl LostLane {
             replicated: held.collect(),
             shown_replicated,
             forked: false,
-            returned: false,
         })
     }
 
@@ -150,38 +172,15 @@ impl LostLane {
         self.shown_replicated = 0;
     }
 
-    /// Creates the record for a lane that rejoined as `successor` on the same machine. Its whole journal
-    /// survives.
-    pub fn from_rejoin(
-        machine: &LaneSlot,
-        lane: LaneId,
-        successor: &LaneSlot,
-        process: &SimProcess,
-    ) -> Option<LostLane> {
-        let entries = read_journal(&process.lane, lane).ok()?;
-        let replicated = BTreeMap::from([(successor.name.clone(), entries.len() as Seq)]);
-        Some(LostLane {
-            name: machine.name.clone(),
-            lane,
-            entries,
-            replicated,
-            shown_replicated: 0,
-            forked: false,
-            returned: false,
-        })
-    }
-
-    /// Creates the record for a lane whose journal forked because a second machine later ran a clone of its
-    /// disk.
-    pub fn from_fork(name: &str, lane: LaneId, returned: bool) -> LostLane {
+    /// Creates the record for a lane whose journal may have forked.
+    pub fn from_fork(lane: LaneId, forked: &ForkedLane) -> LostLane {
         LostLane {
-            name: name.to_owned(),
+            name: forked.name.clone(),
             lane,
             entries: Vec::new(),
             replicated: BTreeMap::new(),
             shown_replicated: 0,
             forked: true,
-            returned,
         }
     }
 
@@ -235,7 +234,15 @@ impl LostLane {
         let wrong =
             |check, message: String| store.timeline.record_violation(check, &self.name, message);
         let had: Vec<Receipt> = self.entries.iter().filter_map(receipt_of).collect();
-        let given = given.iter().filter(|given| given.lane == self.lane);
+        let forked = store.forked_lanes().remove(&self.lane).unwrap_or_default();
+        let is_destroyed = |sale: &AcknowledgedSale| {
+            let is_past_end = forked.is_truncated && sale.seq > self.entries.len() as Seq;
+            store.timeline.excuse_if(Excuse::LostDisk, is_past_end)
+        };
+
+        let given = given
+            .iter()
+            .filter(|given| given.lane == self.lane && !is_destroyed(given));
         let given: Vec<&Receipt> = given.map(|given| &given.receipt).collect();
         for receipt in &given {
             if !had.contains(receipt) {
@@ -245,8 +252,7 @@ impl LostLane {
         }
         let unacknowledged = had.iter().filter(|receipt| !given.contains(receipt));
         let unacknowledged: Vec<&str> = unacknowledged.map(|receipt| receipt.id.as_str()).collect();
-        let was_killed = self.forked && store.was_clone_killed_in_payment(self.lane);
-        if unacknowledged.len() > 1 + usize::from(self.returned) + usize::from(was_killed) {
+        if unacknowledged.len() > forked.interruptions + usize::from(!self.forked) {
             let message = format!("receipts {unacknowledged:?} were never given to a customer");
             wrong(Check::NoPhantomReceipts, message);
         }

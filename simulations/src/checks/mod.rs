@@ -3,7 +3,6 @@
 //! final state.
 
 mod books;
-mod clones;
 mod conflicts;
 mod credit;
 mod exceptions;
@@ -14,6 +13,7 @@ mod inspection;
 mod liveness;
 mod logs;
 mod lost_lanes;
+mod missing_lanes;
 mod money;
 mod monitor;
 mod names;
@@ -31,7 +31,6 @@ mod timestamps;
 mod voters;
 
 pub use books::{card_clearing_minor, check_books, check_money_trail};
-pub use clones::{CloneStatus, leads_unseen};
 pub use credit::EarnedPoints;
 pub use exceptions::has_cause;
 pub use excuses::Excuse;

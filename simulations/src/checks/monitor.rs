@@ -5,12 +5,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use lane::{Lane, LaneError};
-use ledger::{CLUSTER_VERSION, Epoch, Gate, LaneId, StateHash, StoreView, Table};
+use ledger::{CLUSTER_VERSION, Gate, StateHash, StoreView, Table};
 use tokio::time::Instant;
 
-use super::clones::{leads_unseen, may_vote_twice};
 use super::liveness::{StallDetector, cannot_know_epoch};
-use super::lost_lanes::applied_entry_count as applied_of;
+use super::lost_lanes::{applied_entry_count as applied_of, unsalvaged_branch};
 use super::publications::has_pending_publication;
 use super::timestamps::TimestampChecker;
 use super::{Check, Excuse};
@@ -35,17 +34,12 @@ pub struct Monitor {
     leaders: BTreeMap<u64, TermLeaders>,
     /// State hashes by log index.
     hashes: BTreeMap<u64, (StateHash, String)>,
-    /// The status history of each lane. The key includes both the machine name and the lane id, because a
-    /// machine can change its lane id and two machines can have the same lane id.
-    lanes: BTreeMap<(String, LaneId), LaneHistory>,
+    /// The status history of each Raft node, by machine name and node id. A clone has the node id of its original.
+    lanes: BTreeMap<(String, u64), LaneHistory>,
     /// The polling progress of each process, keyed by machine name and incarnation.
     polls: BTreeMap<(String, u32), PollState>,
     timestamps: TimestampChecker,
     stalls: StallDetector,
-    /// The machines that may have formed a second quorum. See [`leads_unseen`].
-    second_quorums: BTreeSet<String>,
-    /// The epochs in which states may diverge. See [`may_vote_twice`]. They must still be equal in the end.
-    split_epochs: BTreeSet<Epoch>,
     /// The applied index at which the books were last checked.
     books_checked_at: u64,
     /// One sample per poll, going back [`LAG_MAX`]. Each sample is the highest index that any lane had
@@ -100,36 +94,17 @@ struct LaneHistory {
 
 impl Monitor {
     pub fn poll(&mut self, store: &Store) {
-        let mut running = store.running_lanes();
-        for copy in store.clones() {
-            let mode = copy
-                .process()
-                .map(|it| it.lane.view().borrow().status.mode.clone());
-            if matches!(mode, Some(api::Mode::Partial { .. }))
-                && !running
-                    .iter()
-                    .any(|(_, it)| it.lane.raft_status().has_quorum)
-            {
-                store.observe_outdated_log(&copy);
-            }
-            running.extend(copy.process().map(|process| (copy, process)));
-        }
+        let running = store.running_lanes();
         let applied = |process: &SimProcess| process.lane.view().borrow().status.applied_index;
         let most = running.iter().map(|(_, process)| applied(process)).max();
         self.applied.push_back((Instant::now(), most.unwrap_or(0)));
         while (self.applied.front()).is_some_and(|(at, _)| at.elapsed() > LAG_MAX) {
             self.applied.pop_front();
         }
-        if may_vote_twice(store) {
-            store.timeline.excuse(Excuse::UnseenClone);
-            self.split_epochs.extend(
-                running
-                    .iter()
-                    .map(|(_, process)| Epoch::of(applied(process))),
-            );
+        for (slot, process) in &running {
+            store.observe_double_vote(slot, process);
         }
         for (slot, process) in &running {
-            slot.set_in_split_epoch(self.split_epochs.contains(&Epoch::of(applied(process))));
             self.poll_lane(store, slot, process);
         }
         let newest = running.iter().max_by_key(|(_, process)| applied(process));
@@ -172,25 +147,16 @@ impl Monitor {
         let view = process.lane.view().borrow().clone();
         let status = &view.status;
         store.timeline.record_sample(&slot.name, sample(status));
-        if slot.take_rollback() {
-            self.forget_rolled_back(slot, process.lane.identity().lane);
+        let node = process.node();
+        if slot.take_rollback()
+            && let Some(history) = self.lanes.get_mut(&(slot.name.clone(), node))
+        {
+            history.term = 0;
         }
-        let is_marked = || slot.device.file_names().iter().any(|it| it == "raft.lost");
-        if status.mode != api::Mode::Connected && is_marked() {
-            store.observe_lost_log(slot);
-        }
+        slot.observe_node(node, status.mode == api::Mode::Connected);
         self.check_status(store, slot, process, status);
-        if !slot.may_be_fenced() {
-            self.second_quorums.remove(&slot.name);
-        } else if leads_unseen(store, slot, process) {
-            store.timeline.excuse(Excuse::UnseenClone);
-            self.second_quorums.insert(slot.name.clone());
-        }
-        if self.second_quorums.contains(&slot.name) {
-            return;
-        }
-        if status.is_leader && !self.split_epochs.contains(&Epoch::of(status.term)) {
-            let node = process.lane.identity().node;
+
+        if status.is_leader && !store.is_split_at(status.term) {
             let term_leaders = self.leaders.entry(status.term).or_default();
             let is_new = !term_leaders.0.contains_key(&node);
             (store.timeline).record_judged(Check::OneLeaderPerTerm, is_new.into());
@@ -205,7 +171,8 @@ impl Monitor {
             self.check_state(store, slot, process);
         }
         // A clone writes under the original's lane id but has its own clock.
-        let polled = if slot.is_clone() {
+        let polled = if slot.has_twin() {
+            self.timestamps.forget(view.lane);
             Ok(None)
         } else {
             self.timestamps
@@ -222,14 +189,6 @@ impl Monitor {
         }
     }
 
-    /// Forgets the terms and the timestamps that a lane saw after the image of its disk was taken.
-    fn forget_rolled_back(&mut self, slot: &LaneSlot, lane: LaneId) {
-        self.timestamps.forget(lane);
-        self.lanes
-            .entry((slot.name.clone(), lane))
-            .and_modify(|history| history.term = 0);
-    }
-
     fn check_status(
         &mut self,
         store: &Store,
@@ -240,18 +199,18 @@ impl Monitor {
         let wrong =
             |check, message: String| store.timeline.record_violation(check, &slot.name, message);
         let identity = process.lane.identity();
-        let history = self.lanes.entry((slot.name.clone(), identity.lane));
+        let history = self.lanes.entry((slot.name.clone(), process.node()));
         let seen = history.or_insert(LaneHistory {
             follows_since: None,
             term: 0,
             // The founding lane is a voter from the start, and a clone inherits the original's role.
-            voted: identity.number == 1 || slot.is_clone(),
+            voted: identity.number == 1 || slot.has_twin(),
             stopped: false,
             stalled_at: (0, 0, Instant::now()),
         });
         if let api::Mode::Stopped { reason } = &status.mode
-            && !slot.may_be_fenced()
             && !slot.may_be_stopped()
+            && !slot.doubts_identity()
             && !std::mem::replace(&mut seen.stopped, true)
         {
             wrong(Check::NeverBlocked, format!("it has stopped: {reason}"));
@@ -268,7 +227,9 @@ impl Monitor {
         if !slot.may_be_stopped() {
             seen.term = seen.term.max(status.term);
         }
-        let votes = status.lanes.iter().any(|lane| lane.this_lane && lane.voter);
+        let raft = process.lane.raft_status();
+        let votes = raft.voters.contains(&raft.me)
+            && status.lanes.iter().any(|lane| lane.this_lane && lane.voter);
         if status.leader.is_some() {
             seen.follows_since.get_or_insert_with(Instant::now);
         }
@@ -293,13 +254,12 @@ impl Monitor {
         process: &SimProcess,
         status: &api::LaneStatus,
     ) {
-        let key = (slot.name.clone(), process.lane.identity().lane);
+        let key = (slot.name.clone(), process.node());
         let Some(seen) = self.lanes.get_mut(&key) else {
             return;
         };
-        let may_stall = status.mode != api::Mode::Connected
-            || slot.is_clone()
-            || self.split_epochs.contains(&Epoch::of(status.applied_index));
+        let may_stall =
+            status.mode != api::Mode::Connected || store.is_split_at(status.applied_index);
         (store.timeline).record_judged(Check::ConnectedIsCurrent, (!may_stall).into());
         let run = process.run;
         let held = status.applied_index;
@@ -362,16 +322,16 @@ impl Monitor {
             Ok(hashes) => {
                 for (index, hash) in hashes {
                     *seen = index;
+                    // The states of two quorums must be equal only in the end.
+                    if store.is_split_at(index) {
+                        continue;
+                    }
+
                     let known = self.hashes.entry(index);
                     let (first, by) = known.or_insert_with(|| (hash, slot.name.clone()));
                     let is_compared = *by != slot.name;
                     (store.timeline).record_judged(Check::StateHash, is_compared.into());
-                    if *first != hash && self.split_epochs.contains(&Epoch::of(index)) {
-                        store
-                            .slots()
-                            .iter()
-                            .for_each(|it| store.allow_own_epoch(it));
-                    } else if *first != hash {
+                    if *first != hash {
                         wrong(format!("its state at index {index} differs from {by}'s"));
                     }
                 }
@@ -460,14 +420,17 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     if running.len() < store.slots().len() {
         return Some("a lane is not running".to_owned());
     }
-    if let Some(selling) = selling_clone(store) {
-        return Some(selling);
+    if let Some(reason) = store.unsettled_identity() {
+        return Some(reason);
     }
     let mut leaders = BTreeSet::new();
     let mut applied = BTreeSet::new();
     let mut heads = BTreeSet::new();
     for (slot, process) in &running {
         let status = process.lane.view().borrow().status.clone();
+        if let api::Mode::Stopped { reason } = &status.mode {
+            return Some(format!("{} is stopped: {reason}", slot.name));
+        }
         let Some(leader) = status.leader.clone() else {
             return Some(format!("{} has no leader", slot.name));
         };
@@ -510,7 +473,7 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     }
     let hash =
         |(_, process): &(_, SimProcess)| process.lane.read_committed(ledger::stored_hash).ok();
-    if !store.clone_statuses().is_empty()
+    if store.may_have_forks()
         && running
             .windows(2)
             .any(|pair| hash(&pair[0]) != hash(&pair[1]))
@@ -522,7 +485,10 @@ pub fn unsettled_reason(store: &Store) -> Option<String> {
     }
     let directories = Vec::from_iter(running.iter().map(|(_, it)| customers_of(&it.lane)));
     let differ = directories.windows(2).any(|pair| pair[0] != pair[1]);
-    differ.then(|| "the lanes have different customers".to_owned())
+    if differ {
+        return Some("the lanes have different customers".to_owned());
+    }
+    unsalvaged_branch(store)
 }
 
 /// Returns the customers in a lane's directory, with `None` for an erased one.
@@ -531,17 +497,6 @@ fn customers_of(lane: &lane::Lane) -> Vec<Option<catalog::Customer>> {
         ledger::StoreView::new(tables).customer_records_after(None, usize::MAX)
     });
     Vec::from_iter(records.unwrap_or_default().iter().map(|it| it.customer()))
-}
-
-/// Describes a clone that is still selling, if there is one.
-fn selling_clone(store: &Store) -> Option<String> {
-    let is_stopped = |process: SimProcess| {
-        let view = process.lane.view().borrow().clone();
-        matches!(view.status.mode, api::Mode::Stopped { .. })
-    };
-    let mut copies = store.clones().into_iter();
-    let copy = copies.find(|copy| !copy.process().is_none_or(is_stopped))?;
-    Some(format!("{} is still selling", copy.name))
 }
 
 /// Describes any data that this lane has yet to receive from the store, or has yet to deliver to the store

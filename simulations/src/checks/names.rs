@@ -116,8 +116,6 @@ checks! {
         "two logs that share an entry are identical up to that entry";
     MonotonicCommit "monotonic-commit" "Raft"
         "a lane never loses applied entries, even across crashes";
-    NodeIdsUnique "node-ids-unique" "Raft"
-        "no node id is assigned twice";
     PromotedCaughtUp "promoted-caught-up" "Raft"
         "a lane becomes a voter only after catching up with the log";
     VotersAsPlanned "voters-as-planned" "Raft"
@@ -126,9 +124,9 @@ checks! {
     LeadershipTransfer "leadership-transfer" "Raft"
         "a leader that shuts down transfers leadership if another lane can lead";
     Recovers "recovers" "Raft"
-        "a store that lost its majority recovers on one lane, and returning lanes are told";
+        "a store recovers from a lost majority, and a machine becomes a new lane only if it must";
     Linearizable "linearizable" "Raft"
-        "admissions are linearizable";
+        "admissions are linearizable, and no two members keep the same number or node id";
     ConnectedIsCurrent "connected-is-current" "Raft"
         "a lane that reports being connected keeps up with the store";
     MakesProgress "makes-progress" "liveness"

@@ -1,10 +1,11 @@
-//! Checks that a store continues without a lane only if it is opening, or if a manager or a repair decided to.
+//! Checks that a store continues without a lane only if it is opening, if a manager decided to, or for the
+//! moment that the lanes take to join an epoch that repairs their Raft group.
 //!
 //! A lane is *opening* from the time that it shuts down cleanly, closes its day or spends a night switched off, until
 //! it works again in a store that misses no lane. A minority that is cut off from selling lanes is not opening.
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use lane::Lane;
@@ -16,6 +17,9 @@ use crate::store::{LanePhase, LaneSlot, Store};
 
 /// How long the lanes may take to start an epoch, or to learn that the last missing lane has returned.
 const TRANSITION_TIME: Duration = Duration::from_secs(10);
+
+/// How long a lane may consider a peer to be present after it has gone.
+const PRESENCE_TIME: Duration = Duration::from_secs(2);
 
 /// Tracks which lanes are opening, and whether the store is in doubt about an absent lane.
 #[derive(Default)]
@@ -29,6 +33,8 @@ struct Inner {
     day_closed: BTreeSet<String>,
     /// When an opening lane was last seen running.
     opening_at: Option<Instant>,
+    /// When every machine was last seen running, with no link cut.
+    complete_at: Option<Instant>,
     /// When a lane was last seen to miss another one.
     doubted_at: Option<Instant>,
     /// The epochs that have been seen to miss a lane.
@@ -63,6 +69,14 @@ impl Openings {
         self.lock().opening.insert(slot.name.clone());
     }
 
+    /// Records that a clone is opening if its original is.
+    pub fn inherit(&self, copy: &LaneSlot, original: &LaneSlot) {
+        let mut inner = self.lock();
+        if inner.opening.contains(&original.name) {
+            inner.opening.insert(copy.name.clone());
+        }
+    }
+
     pub fn record_day_closed(&self, slot: &LaneSlot) {
         self.record_closed(slot);
         self.lock().day_closed.insert(slot.name.clone());
@@ -93,7 +107,18 @@ impl Openings {
             }
         }
 
-        let is_allowed = is_recent(inner.opening_at) || !store.missing_lanes().is_empty();
+        let slots = store.slots();
+        let is_present = |slot: &Arc<LaneSlot>| !slot.is_off() && !slot.is_frozen();
+        if slots.iter().all(is_present) && store.fabric.cuts_within(Duration::ZERO).is_empty() {
+            inner.complete_at = Some(Instant::now());
+        }
+        let is_repair = inner
+            .complete_at
+            .is_some_and(|at| at.elapsed() < PRESENCE_TIME)
+            || slots.iter().any(|slot| slot.has_twin());
+
+        let is_allowed =
+            is_repair || is_recent(inner.opening_at) || !store.missing_lanes().is_empty();
         for (slot, epoch) in unjudged {
             let objection = if !is_allowed {
                 Some("no lane was opening")

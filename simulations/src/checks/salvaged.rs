@@ -144,8 +144,7 @@ fn receipts(store: &Store) -> anyhow::Result<Vec<(Entry, Receipt)>> {
 
 /// Records the card payments on both branches of each forked journal.
 pub fn record_forked_payments(store: &Store, applied: &[(u64, Entry)]) {
-    let clones = store.clone_statuses();
-    if clones.is_empty() {
+    if !store.may_have_forks() {
         return;
     }
 
@@ -153,8 +152,7 @@ pub fn record_forked_payments(store: &Store, applied: &[(u64, Entry)]) {
         let original = salvaged_entry(entry);
         let is_salvaged = original.is_some();
         let entry = original.unwrap_or_else(|| entry.clone());
-        let is_forked = clones.iter().any(|clone| clone.lane == entry.lane);
-        if !is_forked {
+        if !store.may_have_forked(entry.lane) {
             continue;
         }
         let Some(receipt) = receipt_of(&entry) else {

@@ -3,7 +3,6 @@
 //! A flipped bit excuses nothing, so every check applies as if the disk were healthy. After a bad sector, the
 //! lane may refuse commands until it has restarted, but must never show, apply or send damaged data.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::time::{Instant, sleep_until, timeout};
@@ -21,6 +20,9 @@ const REBUILD_TIMEOUT: Duration = Duration::from_secs(20);
 impl FaultDriver {
     fn damage(&self, slot: &LaneSlot, damage: DiskDamage) {
         if let Some((file, at)) = slot.device.damage_random_file(damage) {
+            if matches!(damage, DiskDamage::Sector) {
+                slot.record_damage(&file);
+            }
             let message = format!("{} at byte {at} of its {file}", damage.description());
             self.store.timeline.record_event(&slot.name, message);
         }
@@ -57,9 +59,12 @@ impl FaultDriver {
         if let Some(files) = &self.spec.lost_files {
             self.store.kill_lane(&slot, CrashKind::PowerCut);
             slot.device.lose_files(files);
+            for file in files {
+                slot.record_damage(file);
+            }
         } else if self.rng.chance_permille(500) {
             self.damage(&slot, DiskDamage::Sector);
-            self.restart_on_request(&slot, DETECTION_TIMEOUT).await;
+            wait_for_restarts(&slot, DETECTION_TIMEOUT).await;
             // Closing reads the write-ahead logs, so no damage stays hidden in them.
             self.store.close_lane(&slot).await;
         } else {
@@ -67,20 +72,19 @@ impl FaultDriver {
             self.damage(&slot, DiskDamage::Sector);
         }
         self.store.start_lane(&slot).await;
-        self.restart_on_request(&slot, REBUILD_TIMEOUT).await;
-        slot.device.set_corrupted(false);
+        wait_for_repair(&slot).await;
         self.store.timeline.end_fault(fault_id);
     }
+}
 
-    /// Does what the lane's program does, until the lane has not asked for a restart for `quiet`.
-    async fn restart_on_request(&self, slot: &Arc<LaneSlot>, quiet: Duration) {
-        while let Some(process) = slot.process()
-            && let Ok(reason) = timeout(quiet, process.lane.restart_needed()).await
-        {
-            drop(process);
-            self.store.timeline.record_event(&slot.name, reason);
-            self.store.close_lane(slot).await;
-            self.store.start_lane(slot).await;
-        }
-    }
+/// Gives a lane time to find and repair its damage. Its disk then counts as healthy.
+pub(super) async fn wait_for_repair(slot: &LaneSlot) {
+    wait_for_restarts(slot, REBUILD_TIMEOUT).await;
+    slot.device.set_corrupted(false);
+}
+
+/// Waits until a lane has neither stopped nor started for `quiet`.
+async fn wait_for_restarts(slot: &LaneSlot, quiet: Duration) {
+    let mut process = slot.watch_process();
+    while let Ok(Ok(())) = timeout(quiet, process.changed()).await {}
 }

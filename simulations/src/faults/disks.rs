@@ -4,14 +4,10 @@
 //! may therefore be stopped while its disk is faulty and briefly afterward. Everything it acknowledged
 //! earlier must still survive.
 
-use std::sync::Arc;
-
 use tokio::time::{Instant, sleep_until};
 
 use super::FaultDriver;
-use crate::checks::Excuse;
 use crate::disk::DiskErrorRates;
-use crate::store::LaneSlot;
 
 /// The default failure rate of disk operations, per thousand.
 const DEFAULT_ERRORS_PERMILLE: u64 = 30;
@@ -19,8 +15,7 @@ const DEFAULT_ERRORS_PERMILLE: u64 = 30;
 const FREE_BYTES_MAX: u64 = 64 * 1024;
 
 impl FaultDriver {
-    /// Makes some disk operations fail. The errors may stop Raft on the lane, so the lane is restarted once
-    /// the disk recovers, as store staff would do.
+    /// Makes some disk operations fail.
     pub(super) async fn inject_disk_errors(&mut self, end: Instant) {
         let Some((slot, _)) = self.pick_target() else {
             return;
@@ -41,7 +36,6 @@ impl FaultDriver {
         slot.device.set_error_rates(DiskErrorRates::default());
         note("its disk has recovered");
         self.store.timeline.end_fault(fault_id);
-        self.restart_if_running(&slot).await;
     }
 
     /// Leaves only enough free space for a few more writes.
@@ -68,13 +62,5 @@ impl FaultDriver {
         slot.device.limit_free_space(None);
         note("its disk has free space again".to_owned());
         self.store.timeline.end_fault(fault_id);
-    }
-
-    async fn restart_if_running(&self, slot: &Arc<LaneSlot>) {
-        if slot.process().is_some() {
-            self.store.timeline.excuse(Excuse::RaftStops);
-            self.store.close_lane(slot).await;
-            self.store.start_lane(slot).await;
-        }
     }
 }

@@ -42,7 +42,7 @@ impl FaultDriver {
             ..InjectedFault::default()
         });
         let begun = Instant::now();
-        let links = links_between(&slot.peer, &self.peers());
+        let links = links_between(&slot.location, &self.peers());
         self.store.freeze_lane(&slot);
         links
             .iter()

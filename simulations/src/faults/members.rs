@@ -24,7 +24,7 @@ const DISPENSABLE_TIMEOUT: Duration = Duration::from_secs(20);
 /// How often to poll while waiting for a condition.
 pub(super) const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// The delay before retrying a proposal that was not committed.
-pub(super) const RETRY_DELAY: Duration = Duration::from_secs(1);
+const RETRY_DELAY: Duration = Duration::from_secs(1);
 /// How long replacing a lane may take, allowing for other concurrent faults.
 pub(super) const REPLACEMENT_TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -82,7 +82,7 @@ impl FaultDriver {
             return;
         }
         let began = Instant::now();
-        let node = process.lane.identity().node;
+        let node = process.node();
         let fault_id = self.record_start(&[&slot], Vec::new());
         let crash_kind = if self.rng.chance_permille(500) {
             CrashKind::Killed
@@ -119,7 +119,7 @@ impl FaultDriver {
     fn pick_voter(&mut self) -> Option<(Arc<LaneSlot>, SimProcess)> {
         let (_, leader) = self.store.leader()?;
         let voters = leader.lane.raft_status().voters;
-        let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
+        let votes = |process: &SimProcess| voters.contains(&process.node());
         if self.spec.lane != FaultTarget::Any {
             return self.pick_target().filter(|(_, process)| votes(process));
         }
@@ -226,10 +226,10 @@ impl FaultDriver {
             return false;
         };
         let raft = leader.lane.raft_status();
-        let node = process.lane.identity().node;
+        let node = process.node();
         let lives = |node: &u64| {
             let running = self.store.running_lanes();
-            let mut nodes = running.iter().map(|(_, other)| other.lane.identity().node);
+            let mut nodes = running.iter().map(|(_, other)| other.node());
             nodes.any(|other| other == *node)
         };
         let left = raft
@@ -241,7 +241,8 @@ impl FaultDriver {
             && raft.has_quorum
             && left > raft.voters.len() / 2
             && !slot.is_frozen()
-            && !self.store.slots().iter().any(|slot| slot.may_be_fenced())
+            && !self.store.slots().iter().any(|slot| slot.has_twin())
+            && self.store.unsettled_identity().is_none()
             && !slot.may_be_stopped()
     }
 
@@ -263,7 +264,7 @@ impl FaultDriver {
     }
 
     /// Has a manager retire a lane, retrying until the store commits the change.
-    pub(super) async fn retire_lane(&mut self, lane: LaneId) {
+    async fn retire_lane(&mut self, lane: LaneId) {
         let deadline = Instant::now() + REPLACEMENT_TIMEOUT;
         while Instant::now() < deadline {
             let mut running = self.store.running_lanes();

@@ -69,7 +69,6 @@ impl FaultDriver {
             let has_joined = || {
                 let status = slot.process().map(|process| status(&process));
                 slot.is_gone()
-                    || slot.is_superseded()
                     || status.is_some_and(|status| {
                         status.mode == Mode::Connected && Epoch::of(status.applied_index) >= epoch
                     })
@@ -110,7 +109,7 @@ impl FaultDriver {
     /// Kills enough lanes that the store loses its quorum, plus a random subset of the rest.
     fn lose_majority(&mut self, survivor: &LaneSlot, others: &[Running]) {
         let voters = others[0].1.lane.raft_status().voters;
-        let votes = |process: &SimProcess| voters.contains(&process.lane.identity().node);
+        let votes = |process: &SimProcess| voters.contains(&process.node());
         let mut left = usize::from(survivor.process().is_some_and(|process| votes(&process)));
         for (slot, process) in others {
             let stays = left + usize::from(votes(process));

@@ -37,7 +37,7 @@ pub fn take_traffic() -> Traffic {
 
 pub fn capture(store: &Store, cursor: &mut TimelineCursor) -> Value {
     let slots = store.slots();
-    // Head office is number 0. Clones and the lanes of a second store are not drawn.
+    // Head office is number 0. The lanes of a second store are not drawn.
     let number = |end: Option<PeerId>| match end {
         None => Some(0),
         Some(end) => Some(slots.iter().find(|slot| slot.location == end)?.number()),

@@ -46,7 +46,7 @@ pub enum FaultKind {
     Freeze,
     /// Every sync on a lane's disk is slow.
     SlowDisk,
-    /// Some operations on a lane's disk fail with EIO. The lane is restarted afterward.
+    /// Some operations on a lane's disk fail with EIO.
     DiskErrors,
     /// A lane's disk is temporarily full.
     DiskFull,
@@ -97,13 +97,10 @@ pub enum FaultKind {
     HqPublishes,
     /// A second machine starts with a clone of a lane's disk, and a cashier sells on it.
     ClonedDisk,
-    /// Like `ClonedDisk`, but once the clone is detected, it joins as a new lane and keeps its sales.
-    CloneJoins,
-    /// Like `CloneJoins`, but the clone first sells offline and only later connects to the store.
+    /// Like `ClonedDisk`, but the clone first sells offline and only later connects to the store.
     CloneOffline,
     /// A lane's machine fails, and a spare machine takes its place, running from an image of its disk. When
-    /// the fault ends, the spare is removed and the original returns. The original detects that its journal
-    /// has forked and joins as a new lane.
+    /// the fault ends, the original returns, and one of the two must become a new lane.
     SpareMachine,
     /// A lane's disk is lost. The lane is retired and a new one joins in its place.
     WipedDisk,
@@ -126,10 +123,7 @@ impl FaultKind {
     pub fn clones_disk(self) -> bool {
         matches!(
             self,
-            FaultKind::ClonedDisk
-                | FaultKind::CloneJoins
-                | FaultKind::CloneOffline
-                | FaultKind::SpareMachine
+            FaultKind::ClonedDisk | FaultKind::CloneOffline | FaultKind::SpareMachine
         )
     }
 
@@ -140,16 +134,9 @@ impl FaultKind {
         self.to_string()
     }
 
-    /// Returns whether this fault adds a lane with a new number.
+    /// Returns whether this fault adds a machine to the store.
     pub fn adds_lane(self) -> bool {
-        matches!(
-            self,
-            FaultKind::Join
-                | FaultKind::WipedDisk
-                | FaultKind::CloneJoins
-                | FaultKind::CloneOffline
-                | FaultKind::SpareMachine
-        )
+        self.clones_disk() || matches!(self, FaultKind::Join | FaultKind::WipedDisk)
     }
 
     pub fn targets_one_lane(self) -> bool {
@@ -173,7 +160,6 @@ impl FaultKind {
             | FaultKind::LaneWanDown
             | FaultKind::ClockJump
             | FaultKind::ClonedDisk
-            | FaultKind::CloneJoins
             | FaultKind::CloneOffline
             | FaultKind::SpareMachine
             | FaultKind::WipedDisk

@@ -90,7 +90,6 @@ const FILES: &[(&str, &str)] = &[
     scenario!("sealed-returns"),
     scenario!("sealed-epochs"),
     scenario!("cloned-disk"),
-    scenario!("clone-joins"),
     scenario!("clone-offline"),
     scenario!("spare-machine"),
     scenario!("split-brain"),
@@ -263,7 +262,7 @@ pub struct ScenarioExpectations {
     /// The minimum number of completed sales.
     #[serde(default)]
     pub sales_min: u64,
-    /// The minimum number of sales that must be made on clones that later join as new lanes.
+    /// The minimum number of sales that must be made on clones.
     #[serde(default)]
     pub clone_sales_min: u64,
     /// The maximum total overpayment from gift cards, store credit, refunds and other limited resources.
@@ -413,20 +412,6 @@ impl Scenario {
             timeouts.history_day = age / catalog::Settings::default().working_days;
         }
         timeouts
-    }
-
-    /// Returns how long a starting lane waits to hear that its disk is an older copy. Scenarios with clones skip
-    /// that check by default, to test the fencing and salvage that must work when it gets no answer.
-    pub fn journal_check(&self) -> std::time::Duration {
-        let has_clone = self.faults.iter().any(|fault| fault.kind.clones_disk());
-        let has = |kind| self.faults.iter().any(|fault| fault.kind == kind);
-        if let Some(span) = self.timeouts.get(&TimeoutName::JournalCheck) {
-            std::time::Duration::from_millis(span.0)
-        } else if has_clone && !has(FaultKind::OlderCopy) {
-            std::time::Duration::ZERO
-        } else {
-            lane::LaneTimeouts::default().journal_check
-        }
     }
 
     /// Returns the name or path that selects this scenario on the command line.

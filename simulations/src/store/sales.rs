@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use ledger::LaneId;
 use model::{Command, Tender, TenderCommand};
 use tokio::time::Instant;
 
@@ -48,44 +47,24 @@ impl Store {
     pub fn record_sale(&self, lane_name: &str, acknowledged: AcknowledgedSale) {
         self.openings.record_sale(lane_name);
         self.timeline.record_sale(lane_name, &acknowledged.receipt);
-        let is_copy = self.clones().iter().any(|copy| copy.name == lane_name);
-        let is_sole =
-            |slot: &std::sync::Arc<LaneSlot>| slot.name == lane_name && !slot.may_be_fenced();
-        let is_contested = !self.slots_lock().iter().any(is_sole);
+        let slot = self.slots().into_iter().find(|slot| slot.name == lane_name);
+        let is_number_shared = self.shares_number(acknowledged.lane);
+
         let mut observations = self.observations();
-        observations
-            .contested
-            .extend(is_contested.then(|| acknowledged.receipt.id.to_string()));
-        if is_copy {
-            observations.clone_receipts.push(acknowledged)
-        } else {
-            observations.receipts.push(acknowledged)
+        if let Some(slot) = slot {
+            observations.counts.clone_sales += u64::from(slot.is_clone());
+            if slot.has_twin() || is_number_shared {
+                observations
+                    .contested
+                    .insert(acknowledged.receipt.id.to_string());
+            }
         }
+        observations.receipts.push(acknowledged);
     }
 
-    /// Records the print jobs that leave with a spare. A lane that continues its journal does not print them.
-    pub fn abandon_print_queue(&self, spare: &LaneSlot) {
-        if self.scenario.peripherals {
-            let queue = spare.device.read_text("print-queue.json");
-            self.observations().abandoned_queues.extend(queue);
-        }
-    }
-
-    pub fn clone_sales(&self) -> Vec<AcknowledgedSale> {
-        self.observations().clone_receipts.clone()
-    }
-
-    /// Treats the sales made on a lane's clone as regular sales, which must eventually reach all lanes.
-    pub(super) fn adopt_clone_receipts(&self, lane: LaneId) {
-        let mut observations = self.observations();
-        let clone_receipts = std::mem::take(&mut observations.clone_receipts);
-        let (taken, left) = clone_receipts
-            .into_iter()
-            .partition(|given| given.lane == lane);
-        observations.clone_receipts = left;
-        let taken: Vec<AcknowledgedSale> = taken;
-        observations.counts.clone_sales += taken.len() as u64;
-        observations.receipts.extend(taken);
+    /// Returns whether two machines may have printed a receipt with this number.
+    pub fn is_receipt_number_shared(&self, receipt: &str) -> bool {
+        self.observations().contested.contains(receipt)
     }
 
     pub fn random_recent_sale(&self, rng: &mut SimRng) -> Option<AcknowledgedSale> {

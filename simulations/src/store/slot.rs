@@ -15,17 +15,12 @@ use super::DISK_RECOVERY_MAX;
 use crate::clock::SimClock;
 use crate::disk::{SimDevice, SimDisk};
 use crate::executor::{Executor, ProcessId};
-
-/// Part of every message that tells a machine that another one has its lane identity.
-const FORK_TEXT: &str = "with a copy of";
-/// Part of the warning on a lane that knows none of the lanes that it finds.
-const UNKNOWN_PEERS_TEXT: &str = "added while it was away";
+use crate::lane_key::SimLaneKey;
 
 /// A simulated lane's machine: the state that persists across process restarts.
 pub struct LaneSlot {
     pub name: String,
-    pub peer: PeerId,
-    /// The machine's location on the network. It equals `peer` unless the machine is a clone.
+    /// The machine's location on the network. It equals the peer id of its first key, unless it is a clone.
     pub location: PeerId,
     pub clock: Arc<SimClock>,
     pub device: SimDevice,
@@ -33,8 +28,8 @@ pub struct LaneSlot {
     pub(super) process: watch::Sender<Option<SimProcess>>,
     /// Whether the lane is permanently gone.
     pub(super) gone: watch::Sender<bool>,
-    /// Whether another machine has taken over this lane's identity, so that this one must stop.
-    pub(super) superseded: watch::Sender<bool>,
+    /// How often the machine has become a new lane.
+    pub(super) generation: watch::Sender<u32>,
     pub(super) state: Mutex<SlotState>,
 }
 
@@ -67,25 +62,23 @@ pub(super) struct SlotState {
     pub(super) handles: Option<ProcessHandles>,
     /// When the process was frozen, if it is frozen.
     pub(super) frozen_at: Option<Instant>,
-    /// Whether a copy of this disk has run, and the store has yet to choose between the two.
-    pub(super) has_rival: bool,
-    is_in_split_epoch: bool,
-    /// Whether this is a clone that can tell that it runs on another computer.
-    pub(super) is_new_hardware: bool,
-    /// The head of the rival's journal once it had started.
-    pub(super) rival_start: Option<ledger::Head>,
-    /// Whether the machine has downloaded its rival's entries into its own journal.
-    pub(super) follows_rival: bool,
-    /// The incarnations that ran while the machine had a rival.
-    pub(super) contested_runs: Vec<ledger::Incarnation>,
+    /// The peer id of the machine's current key.
+    pub(super) key: String,
+    /// The number of commands that the machine's cashiers have sent.
+    commands: u64,
+    pub(super) is_clone: bool,
+    pub(super) has_twin: bool,
+    /// Whether the machine can tell that its files were copied.
+    pub(super) is_visible_copy: bool,
+    pub(super) has_damaged_journal: bool,
+    /// The machine's Raft node id when it was last connected.
+    pub(super) connected_node: Option<u64>,
     /// Whether the machine is away for repairs or switched off for the day, so that no fault can start it.
     pub(super) is_away: bool,
-    /// Whether the lane has refused to start, because the store chose its rival.
-    pub(super) refused_as_fork: bool,
     /// Whether the disk was rolled back since the monitor last polled the lane.
     pub(super) was_rolled_back: bool,
-    /// When the lane was last seen without a Raft log that it can trust.
-    pub(super) log_lost_at: Option<Instant>,
+    /// When the lane was last seen with a new Raft node that had not joined yet.
+    log_lost_at: Option<Instant>,
     /// The start and end of the last freeze.
     pub(super) last_freeze: Option<(Instant, Instant)>,
 }
@@ -131,6 +124,11 @@ pub struct SimProcess {
 }
 
 impl SimProcess {
+    /// Returns the Raft node id.
+    pub fn node(&self) -> u64 {
+        self.lane.raft_status().me
+    }
+
     /// Runs `work` in this process. Returns `None` if the process is killed first.
     pub(crate) async fn run_in_process<T, F>(
         &self,
@@ -202,65 +200,92 @@ impl LaneSlot {
         digits.parse().unwrap_or(0)
     }
 
-    /// Returns whether this machine runs a clone of another lane's disk.
+    /// Returns the lane that the machine runs as, once it has started.
+    pub fn lane(&self) -> Option<LaneId> {
+        self.state().lane
+    }
+
+    pub fn key(&self) -> SimLaneKey {
+        SimLaneKey(self.state().key.clone())
+    }
+
+    /// Returns how often the machine has become a new lane.
+    pub fn generation(&self) -> u32 {
+        *self.generation.borrow()
+    }
+
+    pub fn watch_generation(&self) -> watch::Receiver<u32> {
+        self.generation.subscribe()
+    }
+
+    /// Returns a name that changes whenever the machine becomes a new lane.
+    pub fn label(&self) -> String {
+        match self.generation() {
+            0 => self.name.clone(),
+            generation => format!("successor-{generation}-of-{}", self.name),
+        }
+    }
+
+    pub(super) fn next_key(&self) -> SimLaneKey {
+        SimLaneKey::of_lane(&format!("{}-{}", self.name, self.generation() + 1))
+    }
+
+    /// Switches to the next key. No earlier fault is a reason to doubt the new identity.
+    pub(super) fn begin_generation(&self) {
+        let mut state = self.state();
+        state.key = self.next_key().0;
+        state.has_twin = false;
+        state.is_visible_copy = false;
+        state.has_damaged_journal = false;
+        self.generation.send_modify(|generation| *generation += 1);
+    }
+
+    /// Returns whether this machine started with a clone of another lane's disk.
     pub fn is_clone(&self) -> bool {
-        self.location != self.peer
+        self.state().is_clone
     }
 
-    /// Returns whether this machine must stop selling because another one has its lane identity.
-    pub fn is_superseded(&self) -> bool {
-        self.is_clone() || *self.superseded.borrow()
+    /// Returns whether the store may still choose another copy of this machine's journal.
+    pub fn has_twin(&self) -> bool {
+        self.state().has_twin
     }
 
-    /// Returns whether another machine has run under this one's lane identity, and has not lost to it.
-    pub fn may_be_fenced(&self) -> bool {
-        self.is_superseded() || self.state().has_rival
+    pub fn set_has_twin(&self, has_twin: bool) {
+        self.state().has_twin = has_twin;
     }
 
-    /// Returns whether a clone and its original may each have formed a quorum in this lane's current epoch.
-    pub fn is_in_split_epoch(&self) -> bool {
-        self.state().is_in_split_epoch
+    /// Records that a file was damaged beyond what a checksum can correct.
+    pub fn record_damage(&self, file: &str) {
+        self.state().has_damaged_journal |= file.starts_with("journal.db");
     }
 
-    pub fn set_in_split_epoch(&self, is_split: bool) {
-        self.state().is_in_split_epoch = is_split;
+    /// Returns whether the machine is about to restart as a new lane.
+    pub fn doubts_identity(&self) -> bool {
+        lane::is_identity_doubted(&super::succession::mount(&self.device))
     }
 
-    /// Returns whether this is a clone that can tell that it runs on another computer.
-    pub fn is_new_hardware(&self) -> bool {
-        self.state().is_new_hardware
+    /// Tracks whether the machine has replaced its Raft node, and is waiting for the store to add the new one.
+    pub fn observe_node(&self, node: u64, is_connected: bool) {
+        let mut state = self.state();
+        if state.connected_node.is_some_and(|known| known != node) {
+            state.log_lost_at = Some(Instant::now());
+        }
+        if is_connected {
+            state.connected_node = Some(node);
+        }
     }
 
-    /// Returns whether the machine says that another one has its lane identity, or has continued that one's journal.
-    pub fn shows_fork(&self) -> bool {
-        self.shows_warning(FORK_TEXT) || self.state().refused_as_fork || self.state().follows_rival
+    pub fn command_count(&self) -> u64 {
+        self.state().commands
     }
 
-    /// Returns whether the machine asks to join again, because it knows none of the lanes that it finds.
-    pub fn shows_unknown_peers(&self) -> bool {
-        self.shows_warning(UNKNOWN_PEERS_TEXT)
-    }
-
-    fn shows_warning(&self, text: &str) -> bool {
-        let view = self.process().map(|it| it.lane.view().borrow().clone());
-        view.is_some_and(|view| view.status.warnings.iter().any(|it| it.contains(text)))
-    }
-
-    pub fn set_rival_start(&self, head: Option<ledger::Head>) {
-        self.state().rival_start = head;
-    }
-
-    /// Records that the store has chosen this machine over its clone.
-    pub fn end_rivalry(&self) {
-        self.state().has_rival = false;
+    /// Records how many commands were sent, so that the next cashier reuses no id.
+    pub fn set_command_count(&self, commands: u64) {
+        self.state().commands = commands;
     }
 
     pub fn set_away(&self, is_away: bool) {
         self.state().is_away = is_away;
-    }
-
-    pub fn mark_gone(&self) {
-        self.gone.send_replace(true);
     }
 
     pub fn is_gone(&self) -> bool {
@@ -272,21 +297,6 @@ impl LaneSlot {
         std::mem::take(&mut self.state().was_rolled_back)
     }
 
-    /// Completes once the process has stopped selling because another machine has its lane identity.
-    pub async fn wait_fenced(&self) {
-        if !self.is_clone() {
-            let mut superseded = self.superseded.subscribe();
-            let mut process = self.watch_process();
-            let fails = superseded.wait_for(|superseded| *superseded).await.is_err()
-                || process.wait_for(Option::is_some).await.is_err();
-            if fails {
-                // The sender was dropped, so the lane will never be fenced.
-                std::future::pending().await
-            }
-        }
-        self.wait_stopped().await;
-    }
-
     /// Completes once the lane is permanently gone.
     pub async fn wait_gone(&self) {
         let mut gone = self.gone.subscribe();
@@ -294,18 +304,6 @@ impl LaneSlot {
             // The sender was dropped, so the lane will never be marked as gone.
             std::future::pending().await
         }
-    }
-
-    /// Completes once the process has stopped selling.
-    async fn wait_stopped(&self) {
-        let is_stop = |mode: &api::Mode| matches!(mode, api::Mode::Stopped { .. });
-        let Some(process) = self.process() else {
-            return;
-        };
-        let mut view = process.lane.view();
-        let stopped = view.wait_for(|view| is_stop(&view.status.mode));
-        // A process that has exited also counts as stopped.
-        drop(stopped.await);
     }
 
     /// Returns whether `run` is the current incarnation. Responses from other incarnations are discarded.

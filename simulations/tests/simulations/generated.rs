@@ -106,7 +106,7 @@ fn seeds_217_and_341_a_strict_store_still_takes_serial_numbers_and_vouchers() {
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn seed_306_the_store_cannot_know_of_a_fenced_clones_charge() {
+fn a_clone_leaves_no_charge_unaccounted_for() {
     check(
         306,
         "lanes = 3\nduration = '8s'\nall_tenders = true\nworkload.scans = 1",
@@ -152,7 +152,7 @@ fn the_only_voter_notices_that_its_log_was_rolled_back() {
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn seed_24_a_copy_of_the_only_voter_asks_its_peer_before_it_leads() {
+fn a_clone_of_the_only_voter_leaves_a_working_store() {
     check(
         1,
         "lanes = 2\nduration = '12s'\nworkload.scans = 1",
@@ -216,15 +216,13 @@ fn a_follower_whose_log_was_rolled_back_is_readmitted() {
 }
 
 #[test]
-fn an_older_copy_catches_up_or_continues_as_a_new_lane() {
-    for (seed, kind) in [(1, "caught-up"), (13, "restored")] {
-        let report = check(
-            seed,
-            "lanes = 1\nduration = '6s'\nworkload.scans = 1",
-            "[[fault]]\nkind = 'older-copy'\nat = '1s'\nduration = '5s'",
-        );
-        assert_eq!(report["cost"]["exceptions"][kind], 1);
-    }
+fn an_older_copy_of_the_only_lane_continues_as_a_new_lane() {
+    let report = check(
+        1,
+        "lanes = 1\nduration = '6s'\nworkload.scans = 1",
+        "[[fault]]\nkind = 'older-copy'\nat = '1s'\nduration = '5s'",
+    );
+    assert_eq!(report["cost"]["exceptions"]["lane-cloned"], 1);
 }
 
 #[test]
@@ -233,14 +231,14 @@ fn seed_412_a_clone_may_win_while_the_original_is_cut_off() {
     check(
         1,
         "lanes = 3\nduration = '12s'\nworkload.scans = 1",
-        "[[fault]]\nkind = 'clone-joins'\nat = '5s'\nlane = 2\n\
+        "[[fault]]\nkind = 'cloned-disk'\nat = '5s'\nlane = 2\n\
          [[fault]]\nkind = 'isolate'\nat = '4s'\nduration = '8s'\nlane = 2",
     );
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn seed_30_a_copy_that_is_fenced_while_it_catches_up_still_starts() {
+fn neither_twin_stays_stopped_while_their_peers_fail() {
     check(
         30,
         "lanes = 3\nduration = '15500ms'\nall_tenders = true\noffline_cards_max = '30.00'\n\
@@ -250,7 +248,7 @@ fn seed_30_a_copy_that_is_fenced_while_it_catches_up_still_starts() {
          [timeouts]\nadopt_cards_after = '2s'\nappend_timeout = '10s'\nautopilot_interval = '150ms'\n\
          dead_after = '10s'\nelection_max = '330ms'\nheartbeat = '150ms'\njournal_check = '500ms'\n\
          offline_cards_poll = '1s'\npropose_timeout = '5s'\nstable_for = '3s'\n\
-         [[fault]]\nkind = 'clone-joins'\nat = '1s'\nduration = '12s'\n\
+         [[fault]]\nkind = 'cloned-disk'\nat = '1s'\nduration = '12s'\n\
          [[fault]]\nkind = 'suspend'\nat = '2500ms'\nduration = '12s'\n\
          lane = 'leader'\n\
          [[fault]]\nkind = 'bad-sector'\nat = '1s'\nduration = '7s'\n\
@@ -348,58 +346,55 @@ fn a_clone_on_other_hardware_casts_no_vote() {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn the_only_voter_of_a_new_store_sells_without_its_log() {
-    let report = check(
+    check(
         1,
         "lanes = 2\nduration = '6s'\nworkload = { rate = 3, scans = 1 }",
         "[[fault]]\nkind = 'bad-sector'\nat = '4s'\nlane = 1\nlost_files = ['raft.db']",
     );
-    assert_eq!(report["cost"]["exceptions"]["lane-missing"], 1);
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn a_peer_replaces_a_voter_that_lost_its_log_and_state() {
-    let report = check(
+    check(
         1,
         "lanes = 2\nduration = '6s'\nworkload = { rate = 0.3, scans = 1 }",
         "[[fault]]\nkind = 'bad-sector'\nat = '4s'\nlane = 1\nlost_files = ['raft.db', 'store.db']",
     );
-    assert_eq!(report["cost"]["exceptions"]["lane-missing"], 1);
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn a_peer_replaces_a_voter_whose_image_predates_its_vote() {
-    let report = check(
+    check(
         1,
         "lanes = 2\nduration = '6s'\nworkload = { rate = 1, scans = 1 }",
         "[[fault]]\nkind = 'older-copy'\nat = '3s'\nduration = '1s'\nlane = 2\n\
          [[fault]]\nkind = 'restart'\nat = '3500ms'\nduration = '100ms'\nlane = 1",
     );
-    assert_eq!(report["cost"]["exceptions"]["lane-missing"], 1);
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn a_copy_that_knows_none_of_its_peers_says_so() {
+fn a_copy_that_knows_none_of_its_peers_joins_them() {
     let report = check(
         1,
         "lanes = 2\nduration = '8s'\nworkload = { rate = 3, scans = 1 }",
         "[[fault]]\nkind = 'older-copy'\nat = '3s'\nduration = '3s'\nlane = 1\n\
          [[fault]]\nkind = 'wiped-disk'\nat = '4s'\nduration = '1s'\nlane = 2",
     );
-    assert_eq!(report["cost"]["exceptions"]["caught-up"], 1);
+    assert_eq!(report["cost"]["exceptions"]["lane-cloned"], 1);
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn an_original_continues_the_journal_of_its_spare() {
+fn an_original_becomes_a_new_lane_after_its_spare_has_sold() {
     let report = check(
         1,
-        "lanes = 3\nduration = '14s'\nworkload.scans = 1\ntimeouts.journal_check = '500ms'",
+        "lanes = 3\nduration = '14s'\nworkload.scans = 1",
         "[[fault]]\nkind = 'spare-machine'\nat = '4s'\nduration = '9s'",
     );
-    assert_eq!(report["cost"]["exceptions"]["caught-up"], 1);
+    assert_eq!(report["cost"]["exceptions"]["lane-cloned"], 1);
 }
 
 #[test]
@@ -439,30 +434,13 @@ fn a_wrong_pin_is_journaled_once_a_full_disk_has_space_again() {
 #[test]
 #[ignore = "slow; run with --include-ignored"]
 fn a_store_reunites_after_a_manager_continues_on_a_lane_with_a_clone() {
-    let workspace = Workspace::new("", "");
-    workspace.write("drawn.toml", include_str!("swarm-71179.toml"));
-    // The peers used to fence the manager's lane unnoticed with the first seed, and to ignore it with the second.
-    for seed in [71156, 71174] {
-        workspace.run(&format!("run --scenario drawn.toml --seed {seed}"));
-    }
+    check_drawn(71156, include_str!("swarm-71179.toml"));
 }
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn a_copy_keeps_its_lane_number_if_one_response_is_lost() {
-    check_drawn(75751, include_str!("swarm-75751.toml"));
-}
-
-#[test]
-#[cfg(not(debug_assertions))] // openraft panics in debug builds; see FOUND.md.
 fn a_lane_that_a_clone_admitted_stays_in_the_store() {
     check_drawn(100328, include_str!("swarm-100328.toml"));
-}
-
-#[test]
-#[ignore = "slow; run with --include-ignored"]
-fn an_admission_on_a_losing_branch_is_restored() {
-    check_drawn(22, include_str!("swarm-100328.toml"));
 }
 
 #[test]
@@ -511,12 +489,6 @@ fn a_clone_may_complete_an_interrupted_payment_at_each_start() {
 #[ignore = "slow; run with --include-ignored"]
 fn a_voucher_is_not_used_up_by_a_free_sale() {
     check_drawn(105001, include_str!("swarm-105001.toml"));
-}
-
-#[test]
-#[ignore = "slow; run with --include-ignored"]
-fn an_older_copy_trusts_a_lane_that_its_own_journal_admits() {
-    check_drawn(109452, include_str!("swarm-109452.toml"));
 }
 
 #[test]

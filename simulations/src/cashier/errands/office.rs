@@ -13,7 +13,6 @@ use super::{SimCashier, approved, command};
 use crate::bad_records::BadRecord;
 use crate::checks::Check;
 use crate::fixtures::{self, CASHIER_IDS, MANAGER_ID, PIN, SHIPPED_ITEM};
-use crate::lane_key::SimLaneKey;
 use crate::timeline::describe_outcome;
 
 /// The exceptions that a manager can settle without first checking an absent lane, a card terminal or a count.
@@ -272,12 +271,7 @@ impl SimCashier {
             fact: Fact::LaneClosed,
         })];
         if is_signed {
-            ledger::sign_entries(
-                store,
-                lane,
-                &SimLaneKey(self.slot.peer.0.clone()),
-                &mut entries,
-            );
+            ledger::sign_entries(store, lane, &self.slot.key(), &mut entries);
             self.store.work.provoke(ExceptionKind::BrokenChain);
         } else {
             self.store.work.provoke(ExceptionKind::Forged);

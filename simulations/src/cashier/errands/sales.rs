@@ -199,7 +199,7 @@ impl SimCashier {
         let card = tender_command(PaymentMethod::Card { tip: None });
         if let Some(requested) = self.expect_ok(card).await {
             let id = card_request_number(&requested)
-                .map(|number| format!("terminal-of-{}/{number}", self.slot.name));
+                .map(|number| format!("terminal-of-{}/{number}", self.slot.label()));
             self.store
                 .accounts
                 .with_charges(|it| it.bad_cards.extend(id));
