@@ -10,6 +10,7 @@ mod explore;
 mod failover;
 mod generated;
 mod histories;
+mod identity;
 mod live;
 mod nights;
 mod offline_cards;
