@@ -164,7 +164,12 @@ impl Autopilot {
             member.name
         );
 
-        for change in crate::node::lost_log::readmission(node, member) {
+        let changes = [
+            ChangeMembers::RemoveVoters(BTreeSet::from([node])),
+            ChangeMembers::RemoveNodes(BTreeSet::from([node])),
+            ChangeMembers::AddNodes(BTreeMap::from([(node, member.clone())])),
+        ];
+        for change in changes {
             if matches!(change, ChangeMembers::AddNodes(_)) {
                 self.liveness.acknowledged.forget(node);
             }

@@ -11,7 +11,8 @@ use crate::{ConsensusError, NodeId};
 pub struct ConsensusConfig {
     /// The group's identity (the store id). Messages from any other group are rejected.
     pub group: String,
-    pub me: NodeId,
+    /// The id that the node takes if its log is new. It must be nonzero, and no node may have had it before.
+    pub unused_id: NodeId,
     pub timing: Timing,
     pub limits: LogLimits,
     /// The newest epoch that the lane knew of when it last ran.
@@ -19,7 +20,7 @@ pub struct ConsensusConfig {
     /// If true, the node follows and votes but does not start elections until
     /// [`crate::Consensus::enable_elections`] is called.
     pub defer_elections: bool,
-    /// Also defers elections if the log makes this node the only voter.
+    /// Also defers elections if the log or the state makes this node the only voter.
     pub defer_if_only_voter: bool,
 }
 
@@ -46,10 +47,10 @@ impl Default for LogLimits {
 
 impl ConsensusConfig {
     /// Returns the production configuration.
-    pub fn new(group: String, me: NodeId) -> ConsensusConfig {
+    pub fn new(group: String, unused_id: NodeId) -> ConsensusConfig {
         ConsensusConfig {
             group,
-            me,
+            unused_id,
             timing: Timing::default(),
             limits: LogLimits::default(),
             newest_epoch: ledger::Epoch::FIRST,

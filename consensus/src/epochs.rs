@@ -16,7 +16,6 @@ use ledger::{Epoch, Lineage};
 use storage::StateDb;
 
 use crate::codec::decode;
-use crate::node::lost_log::LogCondition;
 use crate::snapshots::MEMBERSHIP_KEY;
 use crate::types::StoredMembership;
 use crate::{ConsensusError, NodeId};
@@ -33,18 +32,19 @@ pub struct GateState {
     pub outranked: Epoch,
     /// Whether the lane has allowed elections. See [`crate::ConsensusConfig::defer_elections`].
     pub is_allowed: bool,
-    pub log: LogCondition,
+    /// The last epoch in which a follower had committed entries that contradict this node's log.
+    pub diverged: Option<Epoch>,
 }
 
 impl ElectionGate {
     /// `position` is the highest term or log index on this node's disk.
-    pub fn new(config: &crate::ConsensusConfig, position: u64, log: LogCondition) -> ElectionGate {
+    pub fn new(config: &crate::ConsensusConfig, position: u64) -> ElectionGate {
         ElectionGate(Mutex::new(GateState {
             newest: config.newest_epoch.max(Epoch::of(position)),
             lineage: Lineage::default(),
             outranked: Epoch::FIRST,
             is_allowed: !config.defer_elections,
-            log,
+            diverged: None,
         }))
     }
 
@@ -65,9 +65,7 @@ impl ElectionGate {
 impl GateState {
     pub fn may_elect(&self, applied: u64) -> bool {
         let is_current = Epoch::of(applied) >= self.newest;
-        self.is_allowed
-            && self.log == LogCondition::Intact
-            && (is_current || failpoints::is("stale-log-starts-elections"))
+        self.is_allowed && (is_current || failpoints::is("stale-log-starts-elections"))
     }
 }
 

@@ -5,7 +5,7 @@
 //! decides which lanes are voters.
 //!
 //! Invariants: a vote is durable before the response is sent; an entry is acknowledged only after its fsync;
-//! the log is purged only up to a durable snapshot; a node that lost its log does not vote until it is safe. This
+//! the log is purged only up to a durable snapshot; a node that lost its log has lost its id too. This
 //! crate's timers use the provider clock, while openraft's timers use the runtime declared in `types`.
 //!
 //! This crate does not interpret proposals or open connections.
@@ -38,7 +38,7 @@ pub use autopilot::{GroupView, PeerHealth, decide as next_voters};
 pub use batch::BatchSizer;
 pub use config::{ConsensusConfig, LogLimits, Timing};
 pub use epochs::read_voters;
-pub use node::lost_log::distrust_log;
+pub use node::lost_log::forget_node;
 pub use node::{Consensus, ConsensusError, ProposeError, VoteRelease};
 pub use restore::{seed_log, seed_state};
 pub use state_machine::Applier;

@@ -148,7 +148,7 @@ mod tests {
         ];
         let clock = Arc::new(ManualClock::default());
         let config = crate::ConsensusConfig::new("store".into(), 1);
-        let gate = ElectionGate::new(&config, 0, crate::node::lost_log::LogCondition::Intact);
+        let gate = ElectionGate::new(&config, 0);
         let liveness = Liveness::new(clock.clone(), gate);
         for &(at_ms, reported, applied, expected) in steps {
             clock.0.store(at_ms, Ordering::Relaxed);

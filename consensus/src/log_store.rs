@@ -19,7 +19,7 @@ use storage::{DamageRecord, QuarantinedFile, RaftLogDb, RaftWrite, StorageError,
 use tokio::sync::oneshot;
 
 use crate::codec::{decode, encode};
-use crate::types::{LogEntry, LogId, Types, Vote};
+use crate::types::{LogEntry, LogId, NodeId, Types, Vote};
 
 /// The cache size above which durable entries are evicted.
 const CACHE_BYTES_MAX: usize = 8 * 1024 * 1024;
@@ -29,6 +29,7 @@ const READ_BYTES_MAX: usize = 256 * 1024;
 /// The maximum number of entries per disk read.
 const READ_ENTRIES_MAX: u64 = 512;
 
+const NODE_KEY: &str = "node";
 const VOTE_KEY: &str = "vote";
 const COMMITTED_KEY: &str = "committed";
 const PURGED_KEY: &str = "purged";
@@ -132,6 +133,18 @@ impl LogStore {
         log.last = last_entry.map(|entry| entry.log_id).or(log.purged);
         drop(log);
         Ok((store, quarantined))
+    }
+
+    /// Returns the node's id. A log that has none takes `unused`.
+    pub async fn node_id(&self, unused: NodeId) -> Result<NodeId, StorageError> {
+        if let Some(id) = read_value(&self.db, NODE_KEY)? {
+            return Ok(id);
+        }
+
+        // The id becomes durable with the node's first promise, so a full disk does not hold up the start.
+        let write = RaftWrite::SetLazily(NODE_KEY, encode(&unused));
+        self.db.submit(write, |_| ()).await;
+        Ok(unused)
     }
 
     /// Whether the log is unused, meaning that no vote or entry has ever been written.

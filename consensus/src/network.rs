@@ -91,7 +91,6 @@ impl Connection {
         let epoch = Epoch::of(body.position());
         let request = Request {
             group: shared.group.clone(),
-            from: shared.me,
             to: self.target,
             leads_quorum: shared.liveness.leads_quorum(),
             lineage: shared.liveness.gate.provisional_lineage(),
@@ -103,6 +102,10 @@ impl Connection {
         match answer.await {
             Ok(bytes) => match decode(&bytes) {
                 Ok(RaftResponse::Refused(reason)) => Err(unreachable(reason)),
+                Ok(RaftResponse::Diverged) => {
+                    shared.liveness.gate.lock().diverged = Some(epoch);
+                    Err(unreachable("it has committed another log"))
+                }
                 // A node adopts a term from a newer epoch only after it has disabled its elections.
                 Ok(answer) if answer.term().map(Epoch::of) > Some(epoch) => {
                     Err(unreachable("it is in a newer epoch"))

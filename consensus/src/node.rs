@@ -12,7 +12,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use ledger::{Epoch, Lineage};
 use openraft::async_runtime::watch::WatchReceiver;
-use openraft::errors::{ClientWriteError, Fatal, InitializeError, RaftError};
+use openraft::errors::{ClientWriteError, InitializeError, RaftError};
 use openraft::impls::leader_id_adv::LeaderId;
 use openraft::type_config::TypeConfigExt;
 use openraft::vote::RaftLeaderIdExt;
@@ -23,7 +23,7 @@ use tokio::sync::watch;
 
 use crate::autopilot_task::{Control, silent_for};
 use crate::codec::{decode, encode};
-use crate::epochs::{ElectionGate, GateState};
+use crate::epochs::{ElectionGate, GateState, read_voters};
 use crate::failure_detector::EarlyElections;
 use crate::liveness::Liveness;
 use crate::network::ConnectionFactory;
@@ -99,7 +99,7 @@ pub struct Consensus {
 }
 
 struct Inner {
-    disk: SharedDisk,
+    started_blank: bool,
     damage_detector: DamageRecord,
     raft: RaftNode,
     group: String,
@@ -194,8 +194,10 @@ impl Consensus {
         let openraft_config = config.to_openraft()?;
         let snapshots = Snapshots::open(disk.clone())?;
         let free_space = WriteRetry::new(clock.clone());
-        let (mut log, condition) = lost_log::open_log(&disk, &free_space, &state, &snapshots)?;
+        let mut log = lost_log::open_log(&disk, &free_space, &state, &snapshots)?;
         let damage_detector = log.damage_detector();
+        let me = log.node_id(config.unused_id).await?;
+        let was_only_voter = read_voters(&state)?.iter().eq([&me]);
 
         let StateDb { writer, reader } = state;
         let snapshot_actor =
@@ -209,13 +211,13 @@ impl Consensus {
             free_space.clone(),
         )?;
 
-        let is_only_voter = replay_committed(config.me, &mut log, &mut machine, &free_space).await;
-        config.defer_elections |= is_only_voter && config.defer_if_only_voter;
-        let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()), condition);
+        let is_only_voter = replay_committed(me, &mut log, &mut machine, &free_space).await;
+        config.defer_elections |= (was_only_voter || is_only_voter) && config.defer_if_only_voter;
+        let started_blank = log.is_pristine() && *applied.borrow() == 0;
+        let gate = ElectionGate::new(&config, log.term().max(*applied.borrow()));
         let liveness = Arc::new(Liveness::new(clock.clone(), gate));
 
         let group = config.group;
-        let me = config.me;
         let timing = config.timing;
         let connections = ConnectionFactory {
             group: group.clone(),
@@ -243,7 +245,7 @@ impl Consensus {
             status,
             applied,
             free_space,
-            disk,
+            started_blank,
             damage_detector,
             stop,
             is_stopped: AtomicBool::new(false),
@@ -260,12 +262,24 @@ impl Consensus {
         Ok(Consensus { inner })
     }
 
+    pub fn node_id(&self) -> NodeId {
+        self.inner.me
+    }
+
+    /// Whether the node had neither a log nor a state when it started.
+    pub fn started_blank(&self) -> bool {
+        self.inner.started_blank
+    }
+
+    pub fn snapshots(&self) -> Snapshots {
+        self.inner.snapshot_actor.snapshots()
+    }
+
     /// Creates a group whose only voter is this node.
     pub fn create_group(&self, me: Member) -> BoxFuture<'_, Result<(), ConsensusError>> {
         Box::pin(async move {
-            if self.has_lost_log() && *self.inner.applied.borrow() == 0 {
+            if self.started_blank() {
                 self.inner.update_gate(|gate| gate.newest = Epoch::FIRST);
-                self.inner.finish_recovery()?;
             }
 
             let members = BTreeMap::from([(self.inner.me, me)]);
@@ -292,10 +306,18 @@ impl Consensus {
 
     /// Returns the error that stopped this node, if there was one. A shutdown is not an error.
     pub fn fatal_error(&self) -> Option<String> {
-        let metrics = self.inner.raft.metrics();
-        let state = metrics.borrow_watched().running_state.clone();
-        let fatal = state.err().filter(|fatal| *fatal != Fatal::Stopped);
-        fatal.map(|fatal| fatal.to_string())
+        let failed = self.inner.status.borrow().failed.clone();
+        if self.inner.is_stopped.load(Ordering::SeqCst) {
+            None
+        } else {
+            failed
+        }
+    }
+
+    /// Whether a follower has refused this node's log in the newest epoch. Only another epoch can repair that.
+    pub fn has_diverged(&self) -> bool {
+        let gate = self.inner.liveness.gate.lock();
+        gate.diverged == Some(gate.newest)
     }
 
     /// Whether this node is waiting for [`Consensus::enable_elections`].
@@ -324,6 +346,7 @@ impl Consensus {
     /// authority to discard them. If this fails, it can be called again with the same epoch.
     pub fn begin_epoch(
         &self,
+        me: Member,
         epoch: Epoch,
         lineage: Lineage,
         proposal: Vec<u8>,
@@ -341,7 +364,10 @@ impl Consensus {
             let members = current
                 .nodes()
                 .map(|(node, member)| (*node, member.clone()));
-            let members = BTreeMap::from_iter(members);
+            let mut members = BTreeMap::from_iter(members);
+            members.retain(|_, member| member.lane != me.lane);
+            members.insert(inner.me, me);
+
             let membership = Membership::new(vec![BTreeSet::from([inner.me])], members);
             let membership = StoredMembership::new(Some(id), membership.map_err(|e| failed(&e))?);
 
@@ -357,7 +383,6 @@ impl Consensus {
             let installed = inner.raft.install_full_snapshot(vote, snapshot).await;
             installed.map_err(stopped)?;
 
-            inner.finish_recovery()?;
             self.enable_elections();
             Ok(())
         })
@@ -524,10 +549,7 @@ impl Consensus {
         if request.group != inner.group {
             return refused("this node belongs to a different store");
         }
-        if !inner.log_condition().allows(&request.ask) {
-            return refused("this node has lost its log");
-        }
-        if request.to != inner.me && !matches!(request.ask, RaftRequest::Readmit(_)) {
+        if request.to != inner.me {
             return RaftResponse::Refused(format!("this is node {}", inner.me));
         }
 
@@ -545,7 +567,6 @@ impl Consensus {
 
         let leads_quorum = request.leads_quorum;
         let response = match request.ask {
-            RaftRequest::Readmit(_) => Ok(Box::pin(self.readmit(request.from)).await),
             RaftRequest::Append(append) => inner.append(append, leads_quorum).await,
             RaftRequest::LogEnd { .. } => Ok(RaftResponse::LogEnd(inner.log_end())),
             RaftRequest::Vote(vote) => inner
@@ -640,10 +661,6 @@ impl Inner {
         let mut gate = self.liveness.gate.lock();
         change(&mut gate);
         let may_elect = gate.may_elect(*self.applied.borrow());
-        debug_assert!(
-            !may_elect || gate.log == lost_log::LogCondition::Intact,
-            "a node that lost its log starts no election"
-        );
         self.raft.runtime_config().elect(may_elect);
     }
 
@@ -675,11 +692,40 @@ impl Inner {
         is_settled.then(|| membership.voter_ids().collect())
     }
 
+    /// Whether the leader with this `vote`, whose log includes `ids`, contradicts what this node has committed.
+    ///
+    /// A voter and a clone of its disk can each form a quorum. openraft asserts that this never happens, so it must
+    /// not see such a message.
+    fn is_contradicted(&self, vote: &Vote, mut ids: impl Iterator<Item = LogId>) -> bool {
+        let metrics = self.raft.metrics();
+        let own = metrics.borrow_watched();
+        let Some(committed) = own.local_committed else {
+            return false;
+        };
+
+        // A deposed leader may hold anything. openraft rejects it by its vote.
+        if vote.leader_id < own.vote.leader_id {
+            return false;
+        }
+
+        // Within one log, ids and indexes have the same order.
+        vote.leader_id < committed.leader_id
+            || ids.any(|id| id.cmp(&committed) != id.index().cmp(&committed.index()))
+    }
+
     async fn append(
         &self,
         append: openraft::raft::AppendEntriesRequest<Types>,
         leads_quorum: bool,
     ) -> Result<RaftResponse, RaftResponse> {
+        let entries = append.entries.iter().map(|entry| entry.log_id);
+        let ids = entries
+            .chain(append.prev_log_id)
+            .chain(append.leader_commit);
+        if self.is_contradicted(&append.vote, ids) {
+            return Err(RaftResponse::Diverged);
+        }
+
         let committed = crate::status::index_or_zero(append.leader_commit.as_ref());
         let leader = (append.vote.leader_id.term, append.vote.leader_id.node_id);
         let response = self.raft.append_entries(append).await.map_err(refused)?;
@@ -716,6 +762,10 @@ impl Inner {
             .await
             .map_err(|e| e.to_string())?;
         let snapshot = to_openraft_snapshot(file).map_err(|error| error.to_string())?;
+        if self.is_contradicted(&vote, snapshot.meta.last_log_id.into_iter()) {
+            return Ok(RaftResponse::Diverged);
+        }
+
         let installed = self.raft.install_full_snapshot(vote, snapshot).await;
         installed
             .map(RaftResponse::SnapshotInstalled)

@@ -13,20 +13,20 @@ use crate::codec::encode;
 use crate::log_store::LogStore;
 use crate::snapshots::{APPLIED_KEY, EPOCH_PROPOSAL_KEY, MEMBERSHIP_KEY};
 use crate::types::{LogId, StoredMembership, Vote};
-use crate::{ConsensusError, Member, NodeId};
+use crate::{ConsensusError, Member};
 
 /// No real node has the id 0, so the founder still has to win an election.
 fn first_vote(epoch: Epoch) -> Vote {
     Vote::new_committed(epoch.base(), 0)
 }
 
-/// Marks a state as the start of `epoch`, whose only member is `node`.
+/// Marks a state as the start of `epoch`, whose only member has the epoch's base as its node id.
 pub fn seed_state(
     state: &mut StateTransaction<'_>,
     epoch: Epoch,
-    node: NodeId,
     member: Member,
 ) -> Result<(), StorageError> {
+    let node = epoch.base();
     let id = LogId::new(
         openraft::vote::RaftLeaderId::to_committed(&first_vote(epoch).leader_id),
         epoch.base(),
@@ -53,6 +53,7 @@ pub fn seed_log(
         let free_space = WriteRetry::new(clock);
         free_space.give_up();
         let (mut log, _) = LogStore::open(disk, free_space)?;
+        log.node_id(epoch.base()).await?;
         let saved = log.save_vote(&first_vote(epoch)).await;
         saved.map_err(|error| ConsensusError::Other(error.to_string()))
     })

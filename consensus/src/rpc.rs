@@ -15,7 +15,6 @@ use crate::types::{LogId, Types, Vote};
 #[derive(Serialize, Deserialize)]
 pub struct Request {
     pub group: String,
-    pub from: NodeId,
     pub to: NodeId,
     /// Whether the sender is the leader and has recently heard from a quorum.
     pub leads_quorum: bool,
@@ -35,8 +34,6 @@ pub enum RaftRequest {
     Vote(VoteRequest<Types>),
     PreVote(VoteRequest<Types>),
     TransferLeader(TransferLeaderRequest<Types>),
-    /// The sender lost its log. Holds the newest epoch that it knows of.
-    Readmit(ledger::Epoch),
     SnapshotBegin(SnapshotSeal),
     SnapshotChunk {
         seal: SnapshotSeal,
@@ -55,11 +52,8 @@ pub enum RaftResponse {
     LogEnd(FollowerLogEnd),
     Vote(VoteResponse<Types>),
     TransferLeader(TransferLeaderResponse<Types>),
-    /// The leader's term, and a log index by which the sender was removed and added again.
-    Readmitted {
-        term: u64,
-        index: u64,
-    },
+    /// The receiver has committed entries that contradict the leader's log.
+    Diverged,
     SnapshotProgress(TransferProgress),
     SnapshotInstalled(SnapshotResponse<Types>),
     /// The sender is not in this group, or this node cannot handle the request right now.
@@ -91,7 +85,6 @@ impl RaftRequest {
             RaftRequest::Vote(vote) | RaftRequest::PreVote(vote) => vote.vote.leader_id.term,
             RaftRequest::TransferLeader(transfer) => transfer.from_leader().leader_id.term,
             RaftRequest::LogEnd { term } => *term,
-            RaftRequest::Readmit(epoch) => epoch.base(),
             RaftRequest::SnapshotBegin(seal)
             | RaftRequest::SnapshotChunk { seal, .. }
             | RaftRequest::SnapshotEnd { seal, .. } => seal.applied_index,

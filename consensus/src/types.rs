@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::runtime::LaneRuntime;
 
-/// A lane's id in the Raft group. The leader assigns it, and it is never reused.
+/// A node's id in the Raft group. It is stored in the node's log, so a lane that loses its log gets another one.
 pub type NodeId = u64;
 
 /// A node's identity, as stored in the group's membership.

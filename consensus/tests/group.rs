@@ -372,7 +372,7 @@ async fn a_lost_state_is_rebuilt_from_the_snapshot_and_the_log() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_that_lost_its_log_does_not_lead_or_forget_the_loss() {
+async fn a_node_that_lost_its_log_has_a_new_id_and_can_start_an_epoch() {
     for damage in [
         |folder: &std::path::Path| fs::remove_file(folder.join("raft.db")).unwrap(),
         |folder: &std::path::Path| fs::write(folder.join("raft.db"), [7; 9000]).unwrap(),
@@ -385,16 +385,66 @@ async fn a_node_that_lost_its_log_does_not_lead_or_forget_the_loss() {
         let (store, mut nodes) = start_group(1, fast_timing).await;
         commit(&nodes, "milk=129").await;
         take(&mut nodes, 1).stop().await;
-        drop(store.start(1).await.map(Node::kill));
+        drop(store.disk(1).await);
         damage(&store.data_dir(1));
-        for _ in 0..2 {
-            let node = store.start(1).await.unwrap();
-            assert!(node.consensus.has_lost_log());
-            tokio::time::sleep(3 * consensus::Timing::default().election_max).await;
-            assert!(!node.status().is_leader);
-            node.stop().await;
-        }
+
+        let node = store.start_as(1, 11).await.unwrap();
+        wait_until(&node.consensus, "the old node is the voter", |s| {
+            s.voters == set(&[1])
+        })
+        .await;
+        assert_eq!(node.consensus.node_id(), 11);
+
+        begin_epoch(&node).await;
+        node.stop().await;
+
+        let nodes = [store.start_as(1, 12).await.unwrap()];
+        let index = commit(&nodes, "tea=499").await;
+        assert_applies(&nodes[0], index, "milk", "129").await;
+        assert!(nodes[0].status().members.keys().eq([&11]));
     }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_node_with_a_state_but_no_log_joins_as_a_learner() {
+    let (store, mut nodes) = group_with_milk(2).await;
+    take(&mut nodes, 2).stop().await;
+    consensus::forget_node(&store.disk(2).await).unwrap();
+    let index = commit(&nodes, "tea=499").await;
+
+    let node = store.start_as(2, 12).await.unwrap();
+    while nodes[0].consensus.add_lane(12, member(2)).await.is_err() {
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+
+    assert_applies(&node, index, "tea", "499").await;
+    assert_eq!(node.value("milk").as_deref(), Some("129"));
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_log_that_contradicts_committed_entries_is_refused_until_the_next_epoch() {
+    // Each node commits alone, as a voter and its clone would.
+    let (_store, nodes) = start_nodes(2, stable_voters).await;
+    nodes[1].consensus.create_group(member(2)).await.unwrap();
+    let index = commit(&nodes[..1], "milk=1").await;
+    wait_until(&nodes[0].consensus, "it has committed", |s| {
+        s.committed >= index
+    })
+    .await;
+    commit(&nodes[1..], "milk=2").await;
+
+    add(&nodes[1..], 1).await;
+    let noticed = async {
+        while !nodes[1].consensus.has_diverged() {
+            tokio::time::sleep(Duration::from_millis(5)).await;
+        }
+    };
+    tokio::time::timeout(DEADLINE, noticed).await.unwrap();
+    assert_eq!(nodes[0].consensus.fatal_error(), None);
+
+    let epoch = begin_epoch(&nodes[1]).await;
+    assert_all_join(&nodes, epoch, "2").await;
+    assert!(!nodes[1].consensus.has_diverged());
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -608,7 +658,7 @@ async fn begin_epoch(node: &Node) -> Epoch {
     let epoch = node.consensus.newest_epoch().next(node.id as u32);
     let proposal = format!("founder={}", node.id).into_bytes();
     node.consensus
-        .begin_epoch(epoch, Default::default(), proposal)
+        .begin_epoch(member(node.id), epoch, Default::default(), proposal)
         .await
         .unwrap();
     wait_until_applied(node, epoch.base() + 1).await;
@@ -697,7 +747,7 @@ async fn the_higher_of_two_concurrent_epochs_wins() {
     assert_all_join(&nodes, higher, "2").await;
     let late = nodes[2]
         .consensus
-        .begin_epoch(lower, Default::default(), Vec::new())
+        .begin_epoch(member(3), lower, Default::default(), Vec::new())
         .await;
     assert!(late.unwrap_err().to_string().contains("newer epoch"));
     assert_all_join(&nodes, higher, "2").await;
@@ -753,7 +803,7 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
             tokio::time::timeout(
                 limit,
                 node.consensus
-                    .begin_epoch(epoch, Default::default(), proposal()),
+                    .begin_epoch(member(node.id), epoch, Default::default(), proposal()),
             )
             .await,
         );
@@ -761,7 +811,7 @@ async fn an_epoch_that_is_interrupted_at_any_point_is_completed() {
         node = store.start(1).await.unwrap();
         if *node.consensus.watch_applied_index().borrow() < epoch.base() {
             node.consensus
-                .begin_epoch(epoch, Default::default(), proposal())
+                .begin_epoch(member(node.id), epoch, Default::default(), proposal())
                 .await
                 .unwrap();
         }

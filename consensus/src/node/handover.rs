@@ -9,7 +9,6 @@ use openraft::ChangeMembers;
 use providers::timeout;
 use tokio::sync::watch;
 
-use super::lost_log::LogCondition;
 use super::{Consensus, Inner, has_begun};
 
 impl Consensus {
@@ -45,7 +44,7 @@ impl Consensus {
         if lineage.is_provisional() && !failpoints::is("first-to-open-rewrites-history") {
             let end = self.history_end();
             let mut gate = self.inner.liveness.gate.lock();
-            let is_current = Epoch::of(end) == gate.newest && gate.log == LogCondition::Intact;
+            let is_current = Epoch::of(end) == gate.newest;
 
             if is_current
                 && epoch > gate.newest

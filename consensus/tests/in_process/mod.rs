@@ -221,8 +221,13 @@ impl Store {
     /// Starts a node. If another node was using its data directory, waits for the directory to be released
     /// first.
     pub async fn start(&self, id: NodeId) -> Result<Node, ConsensusError> {
+        self.start_as(id, id).await
+    }
+
+    /// Starts the lane `id`, whose node takes `unused_id` if its log is new.
+    pub async fn start_as(&self, id: NodeId, unused_id: NodeId) -> Result<Node, ConsensusError> {
         let disk = self.disk(id).await;
-        let mut config = ConsensusConfig::new("a store".to_owned(), id);
+        let mut config = ConsensusConfig::new("a store".to_owned(), unused_id);
         (self.configure)(&mut config);
         let (state, _) = StateDb::open(disk.clone())?;
         let reader = state.reader();
@@ -253,7 +258,7 @@ impl Store {
         })
     }
 
-    async fn disk(&self, id: NodeId) -> SharedDisk {
+    pub async fn disk(&self, id: NodeId) -> SharedDisk {
         loop {
             match FileDisk::new(self.data_dir(id)) {
                 Ok(disk) => return Arc::new(disk),
