@@ -47,6 +47,15 @@ pub struct RaftStatus {
     pub failed: Option<String>,
 }
 
+impl RaftStatus {
+    /// Whether a node of `lane` is a voter.
+    pub fn has_voter(&self, lane: ledger::LaneId) -> bool {
+        self.members
+            .iter()
+            .any(|(node, member)| member.lane == lane && self.voters.contains(node))
+    }
+}
+
 /// openraft's metrics channels. `all` is updated after every message, even if nothing has changed.
 /// `group` and `log` are updated only when their values change, which is rare on a follower.
 pub struct Metrics {

@@ -106,6 +106,18 @@ async fn a_lane_whose_state_is_stuck_starts_sells_and_says_so() {
     store.lanes[0].sign_in().await;
     store.lanes[0].stop();
     execute_sql("CREATE TRIGGER stuck BEFORE INSERT ON kv BEGIN SELECT raise(FAIL, 'stuck'); END");
+
+    // The lane has restarted itself as often as it may, so it keeps running with its Raft node stopped.
+    let now_ms = std::time::UNIX_EPOCH
+        .elapsed()
+        .expect("a clock")
+        .as_millis();
+    let history = format!(r#"{{"repairs":[],"restarts_ms":{:?}}}"#, [now_ms; 5]);
+    node::wait_until_released(&dir).await;
+    let disk = storage::FileDisk::new(dir.clone()).expect("a disk");
+    storage::write_checked(&disk, "repairs.json", history.as_bytes()).expect("a write");
+    drop(disk);
+
     // The state fails after the first start. The second start has committed entries to replay.
     for _ in 0..2 {
         let mut lane = start_lane(&dir, &[]).await;

@@ -4,7 +4,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use ledger::{
-    Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc, Incarnation, Outcome, Proposal, sign_entries,
+    Ed25519LaneKey, Entry, EntryBody, Fact, Head, Hlc, Outcome, Proposal, SignedHead, sign_entries,
 };
 use mesh::{LaneKey, Mesh};
 use model::{Event, SaleEvent};
@@ -62,14 +62,11 @@ impl Thief {
         let (mesh, peer) = start_peer(key, addresses).await;
         let stream = mesh.open(&peer, StreamClass::Replication).await;
         let lane = identity(stolen).lane;
+        let signer = Ed25519LaneKey::from_secret(secret).expect("a key");
         let hello = Hello {
             lane,
-            incarnation: Incarnation(7),
-            nonce: 0,
             timestamp: Hlc::default(),
-            started: Some(head(stolen, lane)),
-            uptime_ms: 0,
-            founded: None,
+            started: SignedHead::sign(identity(stolen).store, lane, head(stolen, lane), &signer),
         };
         let stream = stream.expect("the stolen key is a member's");
         Thief {
@@ -86,9 +83,7 @@ impl Thief {
     /// Repeats a request until the lane has accepted the thief as the stolen lane's new process.
     async fn send(&mut self, request: LaneRequest) -> LaneResponse {
         let attempt = async || {
-            if let LaneResponse::Hello(answer) = self.call(LaneRequest::Hello(self.hello)).await {
-                self.hello.nonce = answer.nonce;
-            }
+            self.call(LaneRequest::Hello(self.hello)).await;
             self.call(request.clone()).await
         };
         wait_for("the lane accepts the request", attempt, |response| {

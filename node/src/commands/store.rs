@@ -17,9 +17,6 @@ use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile};
 use crate::production::{HttpHqConnector, SystemRandom, open_key};
 use crate::report::Report;
 
-/// The Raft node id of the lane that creates a store.
-const FOUNDER_NODE: u64 = 1;
-
 #[derive(Debug, Subcommand)]
 pub enum StoreCommand {
     /// Create a new store, with its first lane in DIR.
@@ -107,7 +104,6 @@ pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Ide
         lane: LaneId(SystemRandom.next_id()),
         lane_name,
         number: 1,
-        node: FOUNDER_NODE,
         hq: None,
         founding: true,
         certificate: None,

@@ -199,10 +199,9 @@ impl StoreFixture {
     fn write_lane_file(&self, lane: usize) {
         let text = format!(
             "format = 1\nstore = \"{}\"\nstore_name = \"Corner shop\"\nlane = \"{}\"\n\
-             lane_name = \"Lane\"\nnumber = {}\nnode = {}\n",
+             lane_name = \"Lane\"\nnumber = {}\n",
             self.store,
             self.lane_id(lane),
-            lane + 1,
             lane + 1,
         );
         fs::create_dir_all(self.dir(lane)).unwrap();

@@ -27,7 +27,7 @@ pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
 pub use cluster::certificate::{Admission, Certificate, LaneKeys, SuccessionCause};
 pub use cluster::enrollment::StoreEnrollment;
 pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause};
-pub use cluster::membership::{Departure, DepartureReason, FENCED_INCARNATIONS_KEPT, Incarnation};
+pub use cluster::membership::{Departure, DepartureReason, Incarnation};
 pub use cluster::opening::Lineage;
 pub use cluster::order::{AppliedOrder, ReplayOrder};
 pub use cluster::restoration::Restoration;
@@ -40,7 +40,7 @@ pub use exceptions::{Settlement, Subject};
 pub use history::sealed_receipts::{SealedDayPart, receipts_in};
 pub use history::segments::SegmentRef;
 pub use journal::authenticity::{
-    AuthenticatedEntries, authenticate_entries, end_at_signature, sign_entries,
+    AuthenticatedEntries, SignedHead, authenticate_entries, end_at_signature, sign_entries,
     take_unsigned_tails, thin_signatures,
 };
 pub use journal::counting::{CountedReceipts, ReceiptHash};

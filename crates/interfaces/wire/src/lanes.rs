@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{AppliedOrder, Certificate, Entry, Epoch, Head, Hlc, Incarnation, LaneId, Seq};
+use ledger::{AppliedOrder, Certificate, Entry, Epoch, Head, Hlc, LaneId, Seq, SignedHead};
 use model::{ApprovalRequest, Approver};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
@@ -74,10 +74,6 @@ pub enum LaneRequest {
     /// between members. If the sender has left the store, this is the only request
     /// that gets a response.
     Hello(Hello),
-    /// Asks which incarnation of `lane` the peer considers active.
-    WhichIncarnation {
-        lane: LaneId,
-    },
     /// Announces the sender's pending approval request. `None` withdraws it.
     RequestApproval(Option<Box<ApprovalRequest>>),
     /// Approves the request with this id. The sending lane has verified the approver's PIN.
@@ -126,7 +122,8 @@ pub enum LaneRequest {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RelayedRequest {
     pub lane: LaneId,
-    pub incarnation: Incarnation,
+    /// Identifies the sender's process. See [`Hello::started`].
+    pub started: Head,
     /// The peer ids of the sender and of each lane that has forwarded the request.
     pub path: Vec<String>,
     /// The recipient's peer id.
@@ -186,9 +183,7 @@ pub enum LaneResponse {
     Refused {
         reason: String,
     },
-    Hello(HelloResponse),
-    /// The lane's current incarnation, or `None` if the responder knows of no live one.
-    Incarnation(Option<SeenIncarnation>),
+    Hello(Box<HelloResponse>),
     /// The approval request is being displayed.
     ApprovalShown,
     /// The result of an approval. If the approved command was not executed, `refused` holds a message for the
@@ -230,43 +225,14 @@ pub struct ForwardedPrintJob {
     pub document: ByteBuf,
 }
 
-/// An incarnation of a lane, as observed by a peer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SeenIncarnation {
-    pub incarnation: Incarnation,
-    /// Whether the responding lane has accepted this incarnation. If not, the incarnation is a candidate that
-    /// is still being checked.
-    pub active: bool,
-}
-
 /// A lane's identity and status. It is sent at the start of every stream, and to every peer once per second.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hello {
     pub lane: LaneId,
-    pub incarnation: Incarnation,
-    /// The nonce from the recipient's last response, or 0 if there was none. Echoing it proves that the
-    /// sending process was still running after that response.
-    pub nonce: u64,
     /// The latest timestamp of the sender's hybrid logical clock.
     pub timestamp: Hlc,
-    /// The head of the sender's journal just after this incarnation journaled its startup, or `None` if the
-    /// sender is only probing.
-    ///
-    /// Peers use it to detect a process that started from an old disk image while another machine continued
-    /// the journal.
-    pub started: Option<Head>,
-    /// How long this incarnation has been running, or 0 if the sender does not say. Of two incarnations that
-    /// started from the same journal position, peers accept the one that has been running longer.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    pub uptime_ms: u64,
-    /// The last epoch that this incarnation started, if any. Peers that have yet to join that epoch prefer this
-    /// incarnation, because no other one can lead it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub founded: Option<Epoch>,
-}
-
-fn is_zero(value: &u64) -> bool {
-    *value == 0
+    /// The head of the sender's journal just after this process journaled its start. It identifies the process.
+    pub started: SignedHead,
 }
 
 /// A lane's estimate of the current time.
@@ -286,19 +252,12 @@ pub struct HelloResponse {
     /// The responder's state, unless it cannot be read.
     pub state: Option<StateDigest>,
     pub verdict: MembershipVerdict,
-    /// A value to echo in the next [`Hello`]. An incarnation never issues the same nonce twice.
-    pub nonce: u64,
     /// The responding lane's applied log index.
     pub applied: u64,
     /// The latest timestamp of the responding lane's hybrid logical clock.
     pub timestamp: Hlc,
-    /// The responding incarnation.
-    pub incarnation: Incarnation,
-    /// Whether the responding lane has accepted the sender's incarnation. It accepts only one incarnation of
-    /// each lane.
-    pub active: bool,
-    /// The [`Hello::started`] value of the responding incarnation.
-    pub started: Head,
+    /// The [`Hello::started`] value of the responding process.
+    pub started: SignedHead,
     /// The responder's current time. It is `None` if the responder distrusts its clock or got the time from
     /// other machines.
     pub time: Option<TimeReport>,
@@ -310,12 +269,8 @@ pub enum MembershipVerdict {
     Member,
     /// The sender has left the store. `reason` is a human-readable explanation.
     Left { reason: String },
-    /// Two processes are running from clones of the same disk. The other one stays active, and the sender
-    /// must stop.
-    Cloned,
-    /// The sender's journal has forked from the store's, because a clone of its disk has been running. This
-    /// is sent only in response to a [`Hello`] that includes `started`.
-    Forked,
+    /// Another process has written this entry as the sender's lane, so the responder ignores the sender.
+    Overtaken(Box<SignedHead>),
 }
 
 /// A lane and its last known addresses.

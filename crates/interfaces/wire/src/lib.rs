@@ -34,7 +34,7 @@ pub use hq::{
 pub use lanes::{
     ClusterReport, ForwardedPrintJob, Frame, Heads, Hello, HelloResponse, JoinRefusal, JoinRequest,
     JoinWelcome, LaneContact, LaneRequest, LaneResponse, MembershipVerdict, RelayedRequest,
-    SeenIncarnation, StateDigest, TimeReport, peek_request_id,
+    StateDigest, TimeReport, peek_request_id,
 };
 pub use packed::PackedEntries;
 pub use publications::{

@@ -8,7 +8,7 @@ use std::fmt::Debug;
 
 use catalog::{Record, Role};
 use expect_test::expect_file;
-use ledger::{Entry, EntryHash, Epoch, Head, Hlc, Incarnation, LaneId, StoreId};
+use ledger::{Entry, EntryHash, Epoch, Head, Hlc, LaneId, SignedHead, StoreId};
 use model::{ApprovalRequest, Approver, LocalTime};
 use proptest::prelude::*;
 use serde::Serialize;
@@ -19,8 +19,8 @@ use wire::{
     ChunkHash, ForwardedPrintJob, Frame, Hello, HelloResponse, HqAck, HqBatch, HqChunk,
     HqChunkSource, HqFork, HqJournal, HqJournals, HqLane, HqManifest, HqPublication, HqReceipt,
     HqReceiptResponse, HqRoster, HqSyncReport, JoinRefusal, JoinRequest, JoinWelcome, LaneContact,
-    LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, MembershipVerdict, PackedEntries,
-    SeenIncarnation, WIRE_FORMAT, WireError, decode, encode, peek_request_id,
+    LaneRequest, LaneResponse, MESSAGE_BYTES_MAX, MembershipVerdict, PackedEntries, WIRE_FORMAT,
+    WireError, decode, encode, peek_request_id,
 };
 
 const LANE: LaneId = LaneId([0xa0; 16]);
@@ -28,6 +28,10 @@ const STORE: StoreId = StoreId([0x5a; 16]);
 const TIMESTAMP: Hlc = Hlc {
     wall_ms: 1_795_773_600_000,
     counter: 3,
+};
+const STARTED: SignedHead = SignedHead {
+    head: HEAD,
+    signature: ledger::LaneSignature([9; 64]),
 };
 
 fn epoch() -> Epoch {
@@ -60,12 +64,8 @@ fn requests() -> Vec<LaneRequest> {
     };
     let hello = Hello {
         lane: LANE,
-        incarnation: Incarnation(u64::MAX),
-        nonce: 4711,
         timestamp: TIMESTAMP,
-        started: Some(HEAD),
-        uptime_ms: 1_500,
-        founded: Some(ledger::Epoch::FIRST.next(2)),
+        started: STARTED,
     };
     let approver = Approver {
         employee: "102".into(),
@@ -96,14 +96,6 @@ fn requests() -> Vec<LaneRequest> {
             addresses: contact().addresses,
         },
         LaneRequest::Hello(hello),
-        // A hello from a lane that is only probing.
-        LaneRequest::Hello(Hello {
-            started: None,
-            uptime_ms: 0,
-            founded: None,
-            ..hello
-        }),
-        LaneRequest::WhichIncarnation { lane: LANE },
         LaneRequest::RequestApproval(Some(Box::new(approval()))),
         LaneRequest::RequestApproval(None),
         LaneRequest::Approve {
@@ -146,7 +138,7 @@ fn requests() -> Vec<LaneRequest> {
 fn relayed() -> wire::RelayedRequest {
     wire::RelayedRequest {
         lane: LANE,
-        incarnation: Incarnation(42),
+        started: HEAD,
         path: vec!["12D3KooW".to_owned()],
         to: "12D3KooX".to_owned(),
         timeout_ms: 170,
@@ -197,8 +189,7 @@ fn verdicts() -> Vec<MembershipVerdict> {
     vec![
         MembershipVerdict::Member,
         MembershipVerdict::Left { reason },
-        MembershipVerdict::Cloned,
-        MembershipVerdict::Forked,
+        MembershipVerdict::Overtaken(Box::new(STARTED)),
     ]
 }
 
@@ -214,7 +205,7 @@ fn responses() -> Vec<LaneResponse> {
         proof: [8; 32],
     };
     let hello_response = |verdict| {
-        LaneResponse::Hello(HelloResponse {
+        LaneResponse::Hello(Box::new(HelloResponse {
             lane: LANE,
             cluster: cluster_report(),
             state: Some(wire::StateDigest {
@@ -222,21 +213,14 @@ fn responses() -> Vec<LaneResponse> {
                 hash: 0x5e1f,
             }),
             verdict,
-            nonce: 4712,
             applied: 90_000,
             timestamp: TIMESTAMP,
             time: Some(wire::TimeReport {
                 unix_ms: TIMESTAMP.wall_ms,
                 is_confirmed: false,
             }),
-            incarnation: Incarnation(42),
-            active: true,
-            started: HEAD,
-        })
-    };
-    let seen = SeenIncarnation {
-        incarnation: Incarnation(42),
-        active: true,
+            started: STARTED,
+        }))
     };
     let mut responses = vec![
         LaneResponse::Raft(vec![1, 2, 3].into()),
@@ -260,7 +244,6 @@ fn responses() -> Vec<LaneResponse> {
         LaneResponse::Refused {
             reason: "That is not understood.".to_owned(),
         },
-        LaneResponse::Incarnation(Some(seen)),
         LaneResponse::ApprovalShown,
         LaneResponse::Approved {
             refused: Some("That is not asked for any more.".to_owned()),

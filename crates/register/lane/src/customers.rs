@@ -10,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::channel::oneshot;
-use ledger::{CustomerRecord, Epoch, Incarnation, StoreView};
+use ledger::{CustomerRecord, Epoch, Head, StoreView};
 use providers::{PeerId, SharedDisk, timeout};
 use replica::Tasks;
 use serde::de::DeserializeOwned;
@@ -36,7 +36,7 @@ pub struct Directory {
     /// The peers that have had the same records as this lane at some moment since this process started.
     matched: watch::Sender<BTreeSet<PeerId>>,
     /// The process of each peer that last offered its records.
-    offerers: watch::Sender<BTreeMap<PeerId, Incarnation>>,
+    offerers: watch::Sender<BTreeMap<PeerId, Head>>,
     /// The peers that have restarted with other records than this lane's, and may have lost what they were sent.
     restarted: watch::Sender<BTreeSet<PeerId>>,
     /// Whether this process found the database damaged.

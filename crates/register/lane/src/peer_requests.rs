@@ -52,7 +52,7 @@ impl replica::Application for PeerRequests {
                 Err(reason) => refused(reason),
             },
             LaneRequest::Customers(offer) => {
-                let received = gossip::receive(&self.core, &peer, lane, offer);
+                let received = gossip::receive(&self.core, &peer, offer);
                 received.await.map_or_else(refused, LaneResponse::Customers)
             }
             LaneRequest::OfficeAccess(call) => {

@@ -133,6 +133,8 @@ pub async fn start(
         name: task.parts.core.identity.lane_name.clone(),
         release: release.to_owned(),
         supports,
+        incarnation: task.parts.core.replica.incarnation(),
+        node: task.parts.core.replica.node_id(),
     };
     let (head_out, head) = watch::channel(None);
     task.unwritten_start = Some((started, head_out));

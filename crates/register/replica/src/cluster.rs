@@ -22,16 +22,16 @@ pub mod transport;
 
 use std::sync::Arc;
 
-use consensus::{Consensus, ConsensusConfig, ConsensusError};
-use ledger::Head;
+use consensus::{Consensus, ConsensusConfig};
+use ledger::{Head, SignedHead};
 use storage::StateDb;
-use tokio::sync::{mpsc, watch};
+use tokio::sync::watch;
 use wire::Hello;
 
 use crate::host::Application;
 use crate::host::JournalWriter;
 use crate::repair::divergence;
-use crate::repair::raft_log::found_again_if_needed;
+use crate::repair::raft_log::{self, found_again_if_needed};
 use crate::replication::fork_rescue;
 use crate::replication::hybrid_clock::HybridClock;
 use crate::replication::journal_mirror::JournalMirror;
@@ -41,8 +41,8 @@ use crate::{Core, Identity, LaneError, new_incarnation};
 use address_book::AddressBook;
 use bootstrap::create_store;
 use custody::{Custodian, Custody};
-use heartbeat::{FencingPoll, Heartbeat, MembershipFault, PeerAcceptance};
-use incarnations::{FencingCheck, IncarnationRegistry};
+use heartbeat::{Heartbeat, MembershipFault};
+use incarnations::{ForkCheck, IncarnationRegistry};
 use members::MembershipTracker;
 use propose::Proposer;
 use relay::Router;
@@ -54,10 +54,8 @@ use transport::RaftTransport;
 pub struct Participant {
     pub core: Core,
     pub were_customers_damaged: bool,
-    /// Publishes the journal head once this process has journaled its start. No peer is contacted before
-    /// then.
-    started: watch::Sender<Option<Head>>,
-    fencing_checks: mpsc::Receiver<FencingCheck>,
+    /// Set once this process has journaled its start. No peer is contacted before then.
+    hello: watch::Sender<Option<Hello>>,
     admissions: watch::Receiver<u64>,
     defer_elections: bool,
 }
@@ -75,23 +73,30 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
     let state = db.reader();
     let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
     let incarnation = new_incarnation(providers.random.as_ref());
-    let (incarnations, fencing_checks) = track_incarnations(parts, incarnation, &journal, &state);
-    let (started, started_seen) = watch::channel(None);
+    let incarnations = Arc::new(IncarnationRegistry::new(
+        clock.clone(),
+        fork_check(&identity, &journal),
+    ));
+    let hello = watch::Sender::new(None);
     let introduction = Introduction {
-        hello: first_hello(identity.lane, incarnation, &hybrid_clock),
-        started: started_seen,
+        hello: hello.subscribe(),
         incarnations: incarnations.clone(),
     };
     let rpc = RpcClient::with_introduction(network.clone(), clock.clone(), introduction);
     let address_book = Arc::new(AddressBook::open(disk.clone(), network.clone()));
-    let me = (network.local_peer(), identity.lane, incarnation);
-    let router = Router::new(rpc.clone(), clock.clone(), me);
+    let router = Router::new(rpc.clone(), clock.clone(), network.local_peer());
     let custody = Custody::open(disk.clone(), state.applied_index()?)?;
-    let config = consensus_config(&identity, &db, &address_book, &custody)?;
+    let config = consensus_config(&identity, incarnation, &address_book, &custody);
     let (admitted, admissions) = watch::channel(0);
     let consensus = start_consensus(parts, config, db, &router, &hybrid_clock, admitted).await?;
     let defer_elections = consensus.defers_elections();
-    let proposer = Proposer::new(consensus.clone(), router.clone(), parts, &identity);
+    let proposer = Proposer::new(
+        consensus.clone(),
+        router.clone(),
+        custody.clone(),
+        parts,
+        &identity,
+    );
     found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
     finish_setup(&mut identity, parts, &consensus, &proposer).await?;
     let (customers, quarantined) = storage::CustomerDb::open(disk)?;
@@ -133,37 +138,26 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
     Ok(Participant {
         core,
         were_customers_damaged,
-        started,
-        fencing_checks,
+        hello,
         admissions,
         defer_elections,
     })
 }
 
-fn track_incarnations(
-    parts: &ReplicaDeps,
-    own: ledger::Incarnation,
-    journal: &storage::Journal,
-    state: &storage::StateReader,
-) -> (Arc<IncarnationRegistry>, mpsc::Receiver<FencingCheck>) {
-    let fork_check = Box::new(fork_rescue::new_fork_check(journal.clone(), state.clone()));
-    IncarnationRegistry::new(parts.providers.clock.clone(), own, fork_check)
-}
+fn fork_check(identity: &Identity, journal: &storage::Journal) -> ForkCheck {
+    let journal = journal.clone();
+    let admission = identity.certificate.as_ref().map(|it| &it.admission);
+    let predecessor = admission
+        .filter(|it| it.succession.is_some())
+        .map(|it| it.sponsor);
 
-fn first_hello(
-    lane: ledger::LaneId,
-    incarnation: ledger::Incarnation,
-    hybrid_clock: &HybridClock,
-) -> Hello {
-    Hello {
-        lane,
-        incarnation,
-        nonce: 0,
-        timestamp: hybrid_clock.latest_timestamp(),
-        started: None,
-        uptime_ms: 0,
-        founded: None,
-    }
+    // This machine has given way to its predecessor, so its own branch is no reason to stop that lane too.
+    Box::new(move |lane, started| {
+        if predecessor == Some(lane) {
+            return None;
+        }
+        fork_rescue::prove_fork(&journal, lane, started)
+    })
 }
 
 /// Creates the store, if `identity` shows that this step is still pending.
@@ -211,19 +205,19 @@ async fn start_consensus(
 
 fn consensus_config(
     identity: &Identity,
-    state: &StateDb,
+    incarnation: ledger::Incarnation,
     address_book: &AddressBook,
     custody: &Custody,
-) -> Result<ConsensusConfig, ConsensusError> {
-    let mut config = ConsensusConfig::new(identity.store.to_string(), identity.node);
+) -> ConsensusConfig {
+    // Every JSON parser reads 53 bits exactly.
+    let unused_id = (incarnation.0 >> 11).max(1);
     let promises = custody.promises();
+
+    let mut config = ConsensusConfig::new(identity.store.to_string(), unused_id);
     config.newest_epoch = promises.newest;
-    let voters = consensus::read_voters(state)?;
-    let is_only_voter = voters.len() == 1 && voters.contains(&identity.node);
-    let has_peers = !address_book.members().is_empty();
-    config.defer_elections = (is_only_voter && has_peers) || promises.deposited.is_some();
-    config.defer_if_only_voter = has_peers;
-    Ok(config)
+    config.defer_elections = promises.deposited.is_some();
+    config.defer_if_only_voter = !address_book.members().is_empty();
+    config
 }
 
 /// The parts of the lane that the cluster tasks need in order to serve peers and report membership faults.
@@ -250,7 +244,15 @@ pub fn start(
         register,
         fault,
     } = deps;
-    participant.started.send_replace(Some(started));
+
+    let lane = core.identity.lane;
+    let started = SignedHead::sign(core.identity.store, lane, started, core.key.as_ref());
+    participant.hello.send_replace(Some(Hello {
+        lane,
+        timestamp: core.hybrid_clock.latest_timestamp(),
+        started,
+    }));
+
     let handlers = RpcHandlers {
         core: core.clone(),
         application,
@@ -265,22 +267,17 @@ pub fn start(
     };
     tasks.spawn(members.run(participant.admissions));
     tasks.spawn(introductions::run(core.clone(), fault.clone()));
-    let (acceptance, received) = watch::channel(PeerAcceptance::NoResponse);
+    let (is_accepted, received) = watch::channel(false);
     let heartbeat_task = Heartbeat {
         core: core.clone(),
         started,
         fault: fault.clone(),
-        acceptance,
+        is_accepted,
         digests: watch::Sender::default(),
     };
     let digests = heartbeat_task.digests.subscribe();
     tasks.spawn(divergence::run(core.clone(), digests, fault.subscribe()));
     tasks.spawn(heartbeat_task.run());
-    let fencing_poll = FencingPoll {
-        since: core.clock.monotonic_time(),
-        core: core.clone(),
-    };
-    tasks.spawn(fencing_poll.run(participant.fencing_checks));
     if participant.defer_elections {
         tasks.spawn(heartbeat::enable_elections_when_accepted(
             core.clone(),
@@ -309,6 +306,7 @@ fn start_custody(
 ) {
     let core = || core.clone();
     tasks.spawn(opening::run(core(), fault.clone()));
+    tasks.spawn(raft_log::run(core(), fault.clone()));
     let custodian = Custodian {
         core: core(),
         fault,

@@ -201,6 +201,10 @@ impl Replica {
         self.core.incarnation
     }
 
+    pub fn node_id(&self) -> u64 {
+        self.core.consensus.node_id()
+    }
+
     pub fn watch_fault(&self) -> watch::Receiver<Option<MembershipFault>> {
         self.fault.subscribe()
     }
@@ -232,8 +236,9 @@ impl Replica {
         self.core.router.is_relayed(peer)
     }
 
-    pub fn live_incarnation(&self, lane: LaneId) -> Option<Incarnation> {
-        Some(self.core.incarnations.live_incarnation(lane)?.incarnation)
+    /// Returns the journal head at which a peer's running process started.
+    pub fn live_process(&self, peer: &PeerId) -> Option<Head> {
+        self.core.incarnations.live_process(peer)
     }
 
     /// Opens an invitation that lets one new lane join the store.

@@ -20,8 +20,6 @@ pub struct Identity {
     pub lane_name: String,
     /// The lane's number, starting at 1. It is printed on receipts.
     pub number: u32,
-    /// Raft node id.
-    pub node: u64,
     /// Whether this lane created the store but has not yet written the store's first log entry.
     #[serde(default)]
     pub founding: bool,

@@ -26,6 +26,8 @@ const SHOWN_FOR_MS: u64 = 12 * 60 * 60 * 1000;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The most restarts in one window. If restarting does not help, the lane sells as well as it can in between.
 const RESTARTS_MAX: usize = 5;
+/// The pause between restarts of a stopped Raft node, which doubles with each one.
+const RESTART_PAUSE_MS: u64 = 2_000;
 const RESTART_WINDOW_MS: u64 = 10 * 60 * 1000;
 
 #[derive(Default, Serialize, Deserialize)]
@@ -80,6 +82,16 @@ impl RepairLog {
         (!recent.is_empty()).then(|| recent.join(". "))
     }
 
+    /// Whether the last restart was long enough ago. A disk that fails for a few seconds must not use up all restarts.
+    fn has_backed_off(&self, now_ms: u64) -> bool {
+        let history = lock(&self.history);
+        let pause_ms = RESTART_PAUSE_MS << history.restarts_ms.len().min(RESTARTS_MAX);
+        history
+            .restarts_ms
+            .last()
+            .is_none_or(|at_ms| at_ms.abs_diff(now_ms) >= pause_ms)
+    }
+
     fn claim_restart(&self, now_ms: u64) -> bool {
         let mut history = lock(&self.history);
         (history.restarts_ms).retain(|at_ms| at_ms.abs_diff(now_ms) < RESTART_WINDOW_MS);
@@ -107,9 +119,6 @@ impl Core {
 pub fn start(core: &Core, tasks: &mut Tasks) {
     scrub::collect_notes(core);
     tasks.spawn(scrub::run(core.clone()));
-    if core.consensus.has_lost_log() {
-        tasks.spawn(raft_log::recover(core.clone()));
-    }
 }
 
 /// Whether a lane that failed to start has found damage that its next start can repair.
@@ -129,6 +138,13 @@ pub async fn restart_needed(core: &Core) -> String {
             && core.repairs.claim_restart(core.clock.wall_ms())
         {
             return damage.to_string();
+        }
+
+        if let Some(reason) = core.consensus.fatal_error()
+            && core.repairs.has_backed_off(core.clock.wall_ms())
+            && core.repairs.claim_restart(core.clock.wall_ms())
+        {
+            return reason;
         }
     }
 }

@@ -458,8 +458,9 @@ impl<'a> Attempt<'a> {
             needs_enrollment: hq.is_some() && deps.hq_code.is_none(),
             lanes: self.describe_lanes(),
         };
+        let epoch = Epoch::of(record.node);
         let identity = founding::identity(header.store, &header.store_name, record, hq);
-        founding::adopt_identity(&deps.disk, &deps.clock, &identity).await?;
+        founding::adopt_identity(&deps.disk, &deps.clock, &identity, epoch).await?;
         deps.disk.remove(RESTORING_FILE)?;
         (deps.progress)(100);
         Ok(summary)

@@ -43,6 +43,8 @@ pub fn lane_started(name: String) -> Fact {
         name,
         release: env!("CARGO_PKG_VERSION").to_owned(),
         supports: CLUSTER_VERSION,
+        incarnation: ledger::Incarnation(1),
+        node: 0,
     }
 }
 

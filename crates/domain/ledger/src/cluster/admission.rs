@@ -10,9 +10,8 @@ use crate::state::overlay::Overlay;
 use crate::state::store::{LANE_COUNT_KEY, STORE_KEY, counter, row};
 use crate::{
     AccessGrant, Admission, Certificate, Decision, Departure, DepartureReason, Entry, Epoch,
-    EpochCause, ExceptionKind, FENCED_INCARNATIONS_KEPT, Head, Incarnation, InvitationId,
-    InvitationRecord, LaneRecord, Outcome, Settlement, StoreRecord, StoreView, Subject, Table,
-    TableError,
+    EpochCause, ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Outcome,
+    Settlement, StoreRecord, StoreView, Subject, Table, TableError,
 };
 
 /// The rule name recorded when a machine replaces its previous lane.
@@ -353,56 +352,5 @@ impl Rules<'_, '_> {
             }
             _ => Ok(()),
         }
-    }
-
-    pub(crate) fn fence(
-        &mut self,
-        lane: LaneId,
-        active: Incarnation,
-        fenced: Incarnation,
-    ) -> Result<Outcome, TableError> {
-        let Some(mut record) = StoreView::new(self.tables).lane(lane)? else {
-            return refused("This store has no such lane.");
-        };
-
-        if record.fenced.contains(&fenced) {
-            return Ok(Outcome::Done);
-        }
-        if active == fenced || record.fenced.contains(&active) || record.confirmed.contains(&fenced)
-        {
-            return refused("The conflict between these incarnations has already been resolved.");
-        }
-
-        remember_incarnation(&mut record.fenced, fenced);
-        if !record.confirmed.contains(&active) {
-            remember_incarnation(&mut record.confirmed, active);
-        }
-        debug_assert!(
-            !record.fenced.contains(&active),
-            "the confirmed incarnation keeps running"
-        );
-
-        let copied = exception::LaneCopied {
-            number: record.number,
-            name: &record.name,
-            successor: record.number,
-        };
-        let copied = copied.note();
-        self.put_row(Table::Lane, &lane.0, &record)?;
-        self.raise_exception(ExceptionKind::LaneCloned, Some(lane), None, copied)?;
-
-        self.record_decision(Decision::Fenced {
-            lane,
-            active,
-            fenced,
-        })?;
-        Ok(Outcome::Done)
-    }
-}
-
-fn remember_incarnation(incarnations: &mut Vec<Incarnation>, incarnation: Incarnation) {
-    incarnations.push(incarnation);
-    if incarnations.len() > FENCED_INCARNATIONS_KEPT {
-        incarnations.remove(0);
     }
 }

@@ -278,7 +278,7 @@ impl Rules<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    /// Raises an exception for a lane that a manager or an automatic repair continued without in `epoch`.
+    /// Raises an exception for a lane that a manager continued without in `epoch`.
     pub(crate) fn report_missing(
         &mut self,
         lane: LaneId,
@@ -303,11 +303,7 @@ impl Rules<'_, '_> {
         } else {
             let number = record.number;
             let name = &record.name;
-            let note = if by == model::SYSTEM_EMPLOYEE_ID {
-                exception::RepairUnconfirmed { number, name }.note()
-            } else {
-                exception::LaneMissing { number, name, by }.note()
-            };
+            let note = exception::LaneMissing { number, name, by }.note();
             Some(self.raise_exception(ExceptionKind::LaneMissing, Some(lane), None, note)?)
         };
 

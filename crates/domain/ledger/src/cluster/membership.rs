@@ -1,8 +1,7 @@
 //! Types that describe store membership: departures and process incarnations.
 //!
 //! Invariants: node ids and lane numbers are never reused. A lane that has left is never readmitted under its
-//! old id, but its earlier sales are ingested like any others. If two processes claim the same lane, the one
-//! that was confirmed first is never fenced in favor of the other.
+//! old id, but its earlier sales are ingested like any others.
 
 use std::collections::BTreeSet;
 
@@ -13,9 +12,6 @@ use serde::{Deserialize, Serialize};
 /// was cloned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 pub struct Incarnation(pub u64);
-
-/// The number of fenced incarnations remembered per lane.
-pub const FENCED_INCARNATIONS_KEPT: usize = 16;
 
 /// Records when and why a lane left the store.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

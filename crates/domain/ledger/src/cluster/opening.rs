@@ -73,7 +73,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the members that have not joined the current epoch, if it is provisional.
-    pub(crate) fn absent_since_opening(&self) -> Result<BTreeSet<LaneId>, TableError> {
+    pub fn absent_since_opening(&self) -> Result<BTreeSet<LaneId>, TableError> {
         let Some(Provisional { joined, .. }) = self.provisional()? else {
             return Ok(BTreeSet::new());
         };

@@ -10,8 +10,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::{LaneId, StoreId};
+use serde::{Deserialize, Serialize};
 
-use crate::{Entry, EntryHash, LaneSigner, LaneVerifier, Seq};
+use crate::{Entry, EntryHash, Head, LaneSignature, LaneSigner, LaneVerifier, Seq};
 
 /// The limits on a span that a lane signs. A span of one entry may have more bytes.
 const SPAN_ENTRIES_MAX: usize = 200;
@@ -23,6 +24,35 @@ const SEARCH_ENTRIES_MAX: usize = 1_000;
 fn entry_digest(store: StoreId, lane: LaneId, seq: Seq, hash: EntryHash) -> [u8; 32] {
     let fields = [&store.0[..], &lane.0, &seq.to_be_bytes(), &hash.0].concat();
     blake3::derive_key("lanemesh journal entry", &fields)
+}
+
+/// The proof that a lane's key has written the journal that ends at `head`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SignedHead {
+    pub head: Head,
+    /// The signature of the last entry.
+    pub signature: LaneSignature,
+}
+
+impl SignedHead {
+    pub fn sign(store: StoreId, lane: LaneId, head: Head, signer: &dyn LaneSigner) -> SignedHead {
+        let signature = signer.sign(&head_digest(store, lane, head));
+        SignedHead { head, signature }
+    }
+
+    pub fn is_signed_by(
+        &self,
+        store: StoreId,
+        lane: LaneId,
+        peer: &str,
+        verifier: &dyn LaneVerifier,
+    ) -> bool {
+        verifier.verify(peer, &head_digest(store, lane, self.head), &self.signature)
+    }
+}
+
+fn head_digest(store: StoreId, lane: LaneId, head: Head) -> [u8; 32] {
+    entry_digest(store, lane, head.next_seq.saturating_sub(1), head.hash)
 }
 
 impl Entry {

@@ -18,6 +18,10 @@ pub enum Fact {
         release: String,
         /// The newest cluster version that the lane supports. See [`crate::CLUSTER_VERSION`].
         supports: u16,
+        /// Makes this entry differ from the one that a clone of the disk writes.
+        incarnation: crate::Incarnation,
+        /// The id of the lane's Raft node.
+        node: u64,
     },
     /// The lane's process shut down cleanly.
     LaneClosed,

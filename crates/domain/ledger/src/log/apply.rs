@@ -125,11 +125,6 @@ impl Rules<'_, '_> {
                 incoming,
                 outgoing,
             } => self.transfer(*day, incoming, outgoing),
-            Proposal::Fence {
-                lane,
-                active,
-                fenced,
-            } => self.fence(*lane, *active, *fenced),
         }
     }
 
@@ -283,10 +278,11 @@ impl Rules<'_, '_> {
                 }
 
                 match body.fact {
-                    Fact::LaneStarted { supports, .. } => {
+                    Fact::LaneStarted { supports, node, .. } => {
                         self.resume_trading(entry.lane)?;
                         lane.closed = false;
                         lane.supports = supports;
+                        lane.node = node;
                         self.put_row(Table::Lane, &lane.lane.0, lane)?;
                         self.raise_cluster_version()?;
                     }

@@ -6,7 +6,7 @@ use model::{LaneId, StoreId};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
-use crate::{Entry, EpochCause, Grant, Incarnation, InvitationId, Seq, ShareRequest, Transfer};
+use crate::{Entry, EpochCause, Grant, InvitationId, Seq, ShareRequest, Transfer};
 
 /// The version of the command encoding that this release writes. It is the first byte of every command.
 pub const COMMAND_FORMAT: u8 = 1;
@@ -60,12 +60,6 @@ pub enum Proposal {
     },
     /// Ends the replay. This is refused while entries that the closing record names are missing.
     EndReplay,
-    /// Fences the second of two processes that claimed the same lane at the same time.
-    Fence {
-        lane: LaneId,
-        active: Incarnation,
-        fenced: Incarnation,
-    },
     /// Requests shares of limited resources for a lane. `entries` are applied first, because they may add to
     /// a requested resource, for example by loading a gift card.
     Claim {

@@ -13,8 +13,8 @@ use serde::{Deserialize, Serialize};
 use crate::log::apply::{Rules, refused};
 use crate::state::store::{encode, row};
 use crate::{
-    Departure, DepartureReason, Epoch, ExceptionKey, Incarnation, LaneRecord, Outcome, Seq,
-    Settlement, StoreView, Table, TableError, Transfer,
+    Departure, DepartureReason, Epoch, ExceptionKey, LaneRecord, Outcome, Seq, Settlement,
+    StoreView, Table, TableError, Transfer,
 };
 
 const UNJOURNALED_KEY: &[u8] = b"unjournaled-decisions";
@@ -24,11 +24,6 @@ pub enum Decision {
     Departed {
         lane: LaneId,
         departure: Departure,
-    },
-    Fenced {
-        lane: LaneId,
-        active: Incarnation,
-        fenced: Incarnation,
     },
     Settled {
         exception: ExceptionKey,
@@ -169,11 +164,6 @@ impl Rules<'_, '_> {
     pub(crate) fn restore(&mut self, decision: &Decision) -> Result<(), TableError> {
         match decision {
             Decision::Departed { lane, departure } => self.retire(*lane, departure),
-            Decision::Fenced {
-                lane,
-                active,
-                fenced,
-            } => self.fence(*lane, *active, *fenced).map(drop),
             Decision::Settled {
                 exception,
                 settlement,

@@ -11,7 +11,7 @@ use model::{
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{Departure, Head, Incarnation, Seq};
+use crate::{Departure, Head, Seq};
 
 /// Identifies an invitation. It is the first part of the displayed code.
 pub type InvitationId = u32;
@@ -37,7 +37,7 @@ pub struct LaneRecord {
     pub name: String,
     /// The peer id derived from the lane's public key.
     pub peer: String,
-    /// The lane's Raft node id, which is the log index of its admission.
+    /// The Raft node id that the lane last started with, or 0 before its first start.
     pub node: u64,
     pub head: Head,
     /// The lane whose data directory this one continues.
@@ -55,13 +55,6 @@ pub struct LaneRecord {
     pub supports: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub departure: Option<Departure>,
-    /// The last [`crate::FENCED_INCARNATIONS_KEPT`] incarnations that were found running on a clone of this
-    /// lane's disk.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub fenced: Vec<Incarnation>,
-    /// The incarnations that were allowed to keep running when a clone was fenced.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub confirmed: Vec<Incarnation>,
 }
 
 impl LaneRecord {
@@ -83,8 +76,6 @@ impl LaneRecord {
             closed: false,
             supports,
             departure: None,
-            fenced: Vec::new(),
-            confirmed: Vec::new(),
         }
     }
 

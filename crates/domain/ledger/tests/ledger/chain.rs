@@ -11,6 +11,8 @@ fn journal() -> Journal {
         name: "Lane 1".to_owned(),
         release: "0.1.0".to_owned(),
         supports: ledger::CLUSTER_VERSION,
+        incarnation: ledger::Incarnation(1),
+        node: 7,
     });
     journal.sell(DAY, &[("1", 1000, 100)]);
     journal.write(Fact::LaneClosed);
@@ -165,7 +167,7 @@ proptest! {
             seq,
             prev: EntryHash::compute(name.as_bytes()),
             hlc: Hlc { wall_ms, counter },
-            fact: Fact::LaneStarted { name, release: String::new(), supports: ledger::CLUSTER_VERSION },
+            fact: Fact::LaneStarted { name, release: String::new(), supports: ledger::CLUSTER_VERSION, incarnation: ledger::Incarnation(1), node: 7 },
         };
         let entry = Entry::from_body(&body);
         prop_assert_eq!(entry.timestamp().unwrap(), body.hlc);

@@ -270,6 +270,8 @@ fn a_restart_discards_the_parts_of_an_unfinished_change_set_only() {
         name,
         release,
         supports: 1,
+        incarnation: ledger::Incarnation(1),
+        node: 7,
     });
     let id = *a
         .store

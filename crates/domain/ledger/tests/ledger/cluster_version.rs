@@ -15,6 +15,8 @@ fn lane_started(supports: u16) -> Fact {
         name: "Lane".to_owned(),
         release: "0.1.0".to_owned(),
         supports,
+        incarnation: ledger::Incarnation(1),
+        node: 7,
     }
 }
 

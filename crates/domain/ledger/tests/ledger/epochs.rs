@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use ledger::{
-    DepartureReason, Epoch, EpochCause, ExceptionKind, Fact, Incarnation, LaneId, Outcome,
-    Proposal, ShareRequest, StoreId, Transfer,
+    DepartureReason, Epoch, EpochCause, ExceptionKind, Fact, LaneId, Outcome, Proposal,
+    ShareRequest, StoreId, Transfer,
 };
 use model::{CartId, LimitedResource, Reservation, Share, ShareId, Tender};
 
@@ -105,15 +105,9 @@ pub fn enrollment(revision: u32, host: &str) -> ledger::StoreEnrollment {
 /// The journal is that of lane `b`, where the manager acted.
 pub fn store_with_decisions() -> (TestStore, Journal) {
     let mut store = TestStore::with_lanes("abc");
-    let fence = Proposal::Fence {
-        lane: lane('b'),
-        active: Incarnation(1),
-        fenced: Incarnation(2),
-    };
     for command in [
         invite(9, 1_000),
         admit(9, 'd', 0),
-        fence,
         transfer(Some(500)),
         transfer(None),
         transfer(Some(700)),
@@ -124,6 +118,11 @@ pub fn store_with_decisions() -> (TestStore, Journal) {
     }
 
     let mut journal = Journal::for_lane('b');
+    let wrong_clock = Fact::ClockCorrected {
+        machine_ms: 0,
+        now_ms: fixed_time().unix_ms,
+    };
+    store.ingest_fact(&mut journal, wrong_clock);
     for decision in [retire('c', DepartureReason::Retired), store.settlement(1)] {
         store.ingest_fact(&mut journal, Fact::Decided(decision));
     }
@@ -185,7 +184,7 @@ fn decisions_are_restored_from_a_journal_or_from_the_closing_record() {
             for letter in ['b', 'c', 'd'] {
                 assert_eq!(lane_record(&founder, letter), lane_record(&store, letter));
             }
-            assert_eq!(founder.exceptions(), [(ExceptionKind::LaneCloned, None)]);
+            assert_eq!(founder.exceptions(), store.exceptions());
             assert_eq!(founder.view().open_exception_count().unwrap(), 0);
             // Head office repeats the transfer, which must not be credited again.
             founder.apply(&transfer(Some(700)));

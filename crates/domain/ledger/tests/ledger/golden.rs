@@ -7,7 +7,7 @@ use catalog::{
     Department, Recall, Record, Settings, TaxCategory, TaxHoliday, TaxPart, TaxThreshold, Tier,
 };
 use expect_test::expect_file;
-use ledger::{CommandError, DepartureReason, Entry, Fact, Incarnation, Outcome, Proposal};
+use ledger::{CommandError, DepartureReason, Entry, Fact, Outcome, Proposal};
 use money::Rate;
 use testkit::golden::{assert_all_variants, format_line, variant_name};
 
@@ -57,21 +57,14 @@ fn commands() {
 
 fn all_commands() -> Vec<Proposal> {
     let mut commands = creation_commands("ab");
-    commands.extend([
-        Proposal::Ingest {
-            entries: vec![Entry {
-                lane: lane('a'),
-                seq: 1,
-                bytes: vec![1, 2, 3],
-                signature: Some(ledger::LaneSignature([4; 64])),
-            }],
-        },
-        Proposal::Fence {
+    commands.extend([Proposal::Ingest {
+        entries: vec![Entry {
             lane: lane('a'),
-            active: Incarnation(7),
-            fenced: Incarnation(u64::MAX),
-        },
-    ]);
+            seq: 1,
+            bytes: vec![1, 2, 3],
+            signature: Some(ledger::LaneSignature([4; 64])),
+        }],
+    }]);
     commands.extend(reservation_commands());
     commands.extend(epoch_commands());
     commands.push(Proposal::Enroll(crate::epochs::enrollment(1, "a")));

@@ -1,8 +1,8 @@
 //! Tests for creating the store, managing its lanes, and advancing the head office cursor.
 
 use ledger::{
-    Decision, Departure, DepartureReason, Entry, ExceptionKind, FENCED_INCARNATIONS_KEPT, Fact,
-    Incarnation, InvitationId, LaneRecord, Outcome, Proposal,
+    Decision, Departure, DepartureReason, Entry, ExceptionKind, Fact, InvitationId, LaneRecord,
+    Outcome, Proposal,
 };
 
 use crate::fixtures::{
@@ -176,6 +176,8 @@ fn a_lane_is_marked_closed_until_its_next_start() {
         name: "Lane 1".to_owned(),
         release: "0.1.0".to_owned(),
         supports: ledger::CLUSTER_VERSION,
+        incarnation: ledger::Incarnation(1),
+        node: 7,
     };
     for (fact, closed) in [
         (started.clone(), false),
@@ -184,46 +186,8 @@ fn a_lane_is_marked_closed_until_its_next_start() {
     ] {
         store.ingest(&[journal.write(fact)]);
         assert_eq!(lane_record(&store, 'a').closed, closed);
+        assert_eq!(lane_record(&store, 'a').node, 7);
     }
-}
-
-#[test]
-fn the_first_confirmed_incarnation_stays_active() {
-    let mut store = TestStore::with_lanes("a");
-    let fence = |active, fenced| Proposal::Fence {
-        lane: lane('a'),
-        active: Incarnation(active),
-        fenced: Incarnation(fenced),
-    };
-    assert_eq!(store.apply(&fence(1, 2)), Outcome::Done);
-    assert_eq!(store.apply(&fence(1, 2)), Outcome::Done);
-    // These reports are refused. They either conflict with the first report or name the same incarnation as
-    // both active and fenced.
-    for (active, fenced) in [(2, 1), (3, 1), (2, 3), (4, 4)] {
-        assert_refused(
-            &store.apply(&fence(active, fenced)),
-            "already been resolved",
-        );
-    }
-    assert_eq!(store.apply(&fence(1, 5)), Outcome::Done);
-    assert_eq!(
-        lane_record(&store, 'a').fenced,
-        [Incarnation(2), Incarnation(5)]
-    );
-    let kinds: Vec<ExceptionKind> = store
-        .exceptions()
-        .into_iter()
-        .map(|(kind, _)| kind)
-        .collect();
-    assert_eq!(kinds, [ExceptionKind::LaneCloned; 2]);
-    for run in 100..200 {
-        store.apply(&fence(1, run));
-    }
-    assert_eq!(
-        lane_record(&store, 'a').fenced.len(),
-        FENCED_INCARNATIONS_KEPT
-    );
-    assert_eq!(lane_record(&store, 'a').confirmed, [Incarnation(1)]);
 }
 
 #[test]

@@ -1127,6 +1127,8 @@ pub fn facts() -> Vec<Fact> {
         name: "Lane 1".to_owned(),
         release: "0.1.0".to_owned(),
         supports: 1,
+        incarnation: ledger::Incarnation(1),
+        node: 7,
     };
     let entry = Entry::from_body(&body(1, started.clone()));
     let events = events().into_iter();

@@ -93,6 +93,8 @@ impl Chain {
                     name,
                     release,
                     supports: 1,
+                    incarnation: ledger::Incarnation(1),
+                    node: 7,
                 },
             );
         }

@@ -10,7 +10,6 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use ledger::LaneId;
 use providers::{PeerId, StreamClass};
 use storage::{CUSTOMER_BUCKETS, StorageError};
 use wire::{
@@ -167,10 +166,10 @@ async fn send_wanted(
 }
 
 /// Compares a peer's summary with this lane's. A restart can be too quick for the poll to notice it.
-fn compare(core: &Core, peer: &PeerId, lane: LaneId, summary: u64) -> CustomerOfferReply {
+fn compare(core: &Core, peer: &PeerId, summary: u64) -> CustomerOfferReply {
     let directory = &core.customers;
     let mut has_restarted = false;
-    if let Some(live) = core.replica.live_incarnation(lane) {
+    if let Some(live) = core.replica.live_process(peer) {
         directory.offerers.send_modify(|all| {
             let before = all.insert(peer.clone(), live);
             // An earlier process may have died before its first offer.
@@ -191,12 +190,11 @@ fn compare(core: &Core, peer: &PeerId, lane: LaneId, summary: u64) -> CustomerOf
 pub async fn receive(
     core: &Core,
     peer: &PeerId,
-    lane: LaneId,
     offer: CustomerOffer,
 ) -> Result<CustomerOfferReply, StorageError> {
     let db = &core.customers.db;
     Ok(match offer {
-        CustomerOffer::Summary(summary) => compare(core, peer, lane, summary),
+        CustomerOffer::Summary(summary) => compare(core, peer, summary),
         CustomerOffer::Digests(digests) => {
             let mut wanted = Vec::new();
             for (id, digest) in digests.into_iter().take(CUSTOMERS_PER_MESSAGE_MAX) {

@@ -56,10 +56,15 @@ impl Core {
         let newest = self.replica.newest_epoch();
         let is_unknown = newest != ledger::Epoch::FIRST && raft.applied <= newest.base();
         let is_in_doubt = is_unknown || missing.is_some_and(|lanes| !lanes.is_empty());
+        // The epoch that repairs diverged states has no lineage, but no manager has accepted its risk either.
+        let is_unjoined = is_in_doubt
+            && store
+                .defer_error(store.absent_since_opening())
+                .is_some_and(|lanes| !lanes.is_empty());
 
         sale::Reservations::from_shares(shares, self.replica.is_offline(raft))
             .at_accepted_risk(is_in_doubt && !failpoints::is("missing-lane-risk-not-capped"))
-            .provisional(self.replica.lineage().is_provisional())
+            .provisional(self.replica.lineage().is_provisional() || is_unjoined)
     }
 }
 

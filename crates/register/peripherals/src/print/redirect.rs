@@ -179,7 +179,6 @@ impl PrintRedirector {
                 }
                 Ok(LaneResponse::Refused { reason }) => return Some(reason),
                 Ok(_) => return why(unsent::OTHER_VERSION),
-                Err(RpcError::NotAccepted(_)) => return why(unsent::JUST_STARTED),
                 Err(error) => {
                     if may_have_arrived(&error) {
                         outcomes.insert(job.number, None);
@@ -229,8 +228,6 @@ impl PrintRedirector {
 fn may_have_arrived(error: &RpcError) -> bool {
     match error {
         RpcError::Timeout(..) | RpcError::Network(NetworkError::Closed(_)) => true,
-        RpcError::Network(_) | RpcError::Busy(_) | RpcError::NotAccepted(_) | RpcError::Wire(_) => {
-            false
-        }
+        RpcError::Network(_) | RpcError::Busy(_) | RpcError::Wire(_) => false,
     }
 }

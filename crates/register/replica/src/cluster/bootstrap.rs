@@ -35,7 +35,7 @@ pub async fn create_store(
 }
 
 /// Returns this lane's Raft membership record.
-fn local_member(identity: &Identity, network: &SharedNetwork) -> Member {
+pub fn local_member(identity: &Identity, network: &SharedNetwork) -> Member {
     Member {
         lane: identity.lane,
         peer: network.local_peer().0,

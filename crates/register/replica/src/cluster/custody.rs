@@ -26,7 +26,6 @@ use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::opening::Standing;
 use crate::cluster::replay;
 use crate::lock;
-use crate::repair::raft_log::replace_outdated_voter;
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::{Core, LaneError};
 
@@ -156,17 +155,13 @@ impl Custody {
             .any(|(applied, _)| *applied > index && Epoch::of(*applied) == Epoch::of(index))
     }
 
-    /// Whether a voter has applied less than this lane, and disagrees with it about who votes.
-    pub fn has_outdated_voter(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> bool {
+    /// Counts the peers whose states are newer than that of the lane `me`. Peer ids break a tie.
+    pub fn count_newer_peers(&self, me: &PeerId, applied: u64) -> usize {
         let peers = lock(&self.peers);
-        let ours = voter_numbers(raft, lanes);
-        let voters = lanes.iter().filter(|lane| ours.contains(&lane.number));
-        voters
-            .filter_map(|lane| peers.get(&PeerId(lane.peer.clone())))
-            .any(|(applied, report)| {
-                *applied < raft.applied
-                    && report.voters.as_ref().is_some_and(|theirs| *theirs != ours)
-            })
+        peers
+            .iter()
+            .filter(|(peer, (theirs, _))| (*theirs, *peer) > (applied, me))
+            .count()
     }
 
     /// Whether head office knows of an entry beyond `index`, in the same epoch.
@@ -185,12 +180,13 @@ impl Custody {
         lock(&self.witness).voters.iter().any(is_unknown)
     }
 
-    pub fn peers_with_quorum(&self) -> Vec<PeerId> {
+    /// Returns a peer that is part of a quorum in `epoch`.
+    pub fn peer_with_quorum(&self, epoch: Epoch) -> Option<PeerId> {
         let peers = lock(&self.peers);
         let working = peers
             .iter()
-            .filter(|(_, (_, report))| report.voters.is_none());
-        working.map(|(peer, _)| peer.clone()).collect()
+            .find(|(_, (_, report))| report.voters.is_none() && report.epoch == epoch);
+        working.map(|(peer, _)| peer.clone())
     }
 
     /// Waits until this lane may lead the store as its only voter.
@@ -214,9 +210,18 @@ impl Core {
     pub(crate) fn can_lead_alone(&self, raft: &RaftStatus) -> bool {
         raft.voters.iter().eq([&raft.me])
             && raft.failed.is_none()
-            && !self.consensus.has_lost_log()
+            && !self.is_log_rolled_back(raft)
             && Epoch::of(raft.applied) >= self.consensus.newest_epoch()
             && self.custody.promises().deposited.is_none()
+    }
+
+    /// Whether this lane has started as the only voter, but others are ahead. Nothing is committed without that voter,
+    /// so its disk must be an older copy.
+    pub(crate) fn is_log_rolled_back(&self, raft: &RaftStatus) -> bool {
+        let last = raft.last_log.max(raft.applied);
+        self.consensus.defers_elections()
+            && raft.voters.iter().eq([&raft.me])
+            && (self.custody.is_peer_ahead_of(last) || self.custody.is_witness_ahead_of(last))
     }
 
     /// Returns this lane's part of a hello response.
@@ -392,7 +397,7 @@ impl Core {
 }
 
 fn voter_numbers(raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {
-    let voters = lanes.iter().filter(|lane| raft.voters.contains(&lane.node));
+    let voters = lanes.iter().filter(|lane| raft.has_voter(lane.lane));
     voters.map(|lane| lane.number).collect()
 }
 
@@ -578,12 +583,8 @@ impl Custodian {
     pub async fn watch(self) {
         let core = &self.core;
         let mut worked_at = core.clock.monotonic_time();
-        let mut outdated_since = None;
         loop {
             core.record_newest_epoch();
-            if self.fault.borrow().is_none() {
-                outdated_since = replace_outdated_voter(core, outdated_since).await;
-            }
             let raft = core.raft_status();
             let now = core.clock.monotonic_time();
             let status = core.custody.status.borrow().clone();
@@ -600,7 +601,6 @@ impl Custodian {
                 }
                 if stuck_for >= STUCK_DELAY && waiting_for.is_empty() {
                     waiting_for = self.absent_voters(&raft, &lanes, true);
-                    self.repeat_interrupted_epoch(&raft, &lanes).await;
                 }
             }
             core.custody
@@ -611,28 +611,6 @@ impl Custodian {
                 URGENT_REVIEW_INTERVAL
             };
             core.clock.sleep(pause).await;
-        }
-    }
-
-    /// Starts another epoch if this lane announced one and crashed before it began, or if a copy that the peers
-    /// ignore announced it. Nobody can lead such an epoch.
-    ///
-    /// No manager is needed if every lane is present, because then no journal is missing.
-    async fn repeat_interrupted_epoch(&self, raft: &RaftStatus, lanes: &[LaneRecord]) {
-        let core = &self.core;
-        let newest = self.core.consensus.newest_epoch();
-        // A lane that answers but is not accepted has forked, and only a working store can tell it so.
-        let is_present = |lane: &LaneRecord| {
-            lane.lane == core.identity.lane
-                || core.can_reach(lane)
-                || core.custody.has_answered(&PeerId(lane.peer.clone()))
-        };
-        if newest.founder() == core.identity.number
-            && raft.applied < newest.base()
-            && lanes.iter().filter(|lane| lane.is_member()).all(is_present)
-            && let Err(error) = replay::force_epoch(core, model::SYSTEM_EMPLOYEE_ID).await
-        {
-            tracing::warn!(%error, "failed to start an epoch");
         }
     }
 

@@ -33,13 +33,12 @@ const FILES_TO_ARCHIVE: [&str; 9] = [
 ];
 /// Marker files that are deleted when a lane rejoins. Otherwise the new lane would report the quarantined
 /// files as missing.
-const FILES_TO_DELETE: [&str; 7] = [
+const FILES_TO_DELETE: [&str; 6] = [
     storage::JOURNAL_REBUILD_FILE,
     crate::repair::journal::END_FILE,
     crate::cluster::custody::CUSTODY_FILE,
     "raft.db.status",
     "store.db.status",
-    "raft.lost",
     JOINING_FILE,
 ];
 /// How long to wait for a lane's response to a join request.
@@ -230,7 +229,6 @@ fn finish_join(
         lane,
         lane_name: admission.name.clone(),
         number: admission.number,
-        node: 0,
         hq: welcome.hq,
         founding: false,
         certificate: Some(*welcome.certificate),

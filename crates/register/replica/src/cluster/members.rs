@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use consensus::Member;
 use futures::future::join_all;
-use ledger::{Head, LaneId, LaneRecord, StoreView};
+use ledger::{Head, LaneId, LaneRecord, StoreView, SuccessionCause};
 use providers::{Announcement, Discovery, PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
@@ -222,17 +222,9 @@ impl MembershipTracker {
             .address_book
             .set_former_members(peers(false).filter(|peer| !listed.contains(peer)).collect());
         self.core.address_book.add_members(listed);
-        for record in lanes {
-            self.core
-                .incarnations
-                .set_fenced(record.lane, &record.fenced);
-        }
         let own = lanes
             .iter()
             .find(|lane| lane.lane == self.core.identity.lane);
-        if own.is_some_and(|own| own.fenced.contains(&self.core.incarnation)) {
-            publish_fault(&self.fault, MembershipFault::Cloned);
-        }
         if let Some(own) = own {
             self.compare_journals(own.head);
         }
@@ -242,7 +234,10 @@ impl MembershipTracker {
     /// rather than from its own journal.
     fn compare_journals(&self, applied: Head) {
         match has_foreign_entries(&self.core.journal, self.core.identity.lane, applied) {
-            Ok(true) => publish_fault(&self.fault, MembershipFault::Forked),
+            Ok(true) => publish_fault(
+                &self.fault,
+                MembershipFault::Doubted(SuccessionCause::Overtaken),
+            ),
             Ok(false) => {}
             Err(error) => {
                 tracing::error!(%error, "failed to compare this lane's journal with the store")
@@ -250,45 +245,37 @@ impl MembershipTracker {
         }
     }
 
-    /// Performs the leader's duties for lanes that join and leave.
+    /// Makes the Raft group hold exactly the node that each member last started with, if this lane is the leader.
     async fn reconcile_group(&self, lanes: &[LaneRecord]) {
-        self.admit_to_group(lanes).await;
-        self.remove_from_group(lanes).await;
-    }
-
-    /// Removes lanes that have left the store from the Raft group.
-    async fn remove_from_group(&self, lanes: &[LaneRecord]) {
-        for lane in lanes.iter().filter(|lane| !lane.is_member()) {
-            let status = self.core.consensus.watch_status().borrow().clone();
-            if !status.is_leader || !status.members.contains_key(&lane.node) {
-                continue;
-            }
-            match self.core.consensus.remove_lane(lane.node).await {
-                Ok(()) => tracing::info!(lane = lane.name, "removed a lane from the Raft group"),
-                Err(error) => {
-                    tracing::warn!(lane = lane.name, %error, "failed to remove a lane from the Raft group");
-                }
-            }
-        }
-    }
-
-    /// Adds every admitted lane to the Raft group, if this lane is the leader.
-    async fn admit_to_group(&self, lanes: &[LaneRecord]) {
-        let status = self.core.consensus.watch_status().borrow().clone();
+        let consensus = &self.core.consensus;
+        let status = self.core.raft_status();
         if !status.is_leader {
             return;
         }
-        for lane in lanes.iter().filter(|lane| lane.is_member()) {
-            if status.members.contains_key(&lane.node) {
+
+        // The leader's own start may not have been applied yet.
+        let has_node = |lane: &LaneRecord| lane.node != 0 && lane.lane != self.core.identity.lane;
+        for lane in lanes {
+            if !lane.is_member() || !has_node(lane) || status.members.contains_key(&lane.node) {
                 continue;
             }
+
             let member = Member {
                 lane: lane.lane,
                 peer: lane.peer.clone(),
                 name: lane.name.clone(),
             };
-            if let Err(error) = self.core.consensus.add_lane(lane.node, member).await {
+            if let Err(error) = consensus.add_lane(lane.node, member).await {
                 tracing::warn!(lane = lane.name, %error, "failed to add a lane to the Raft group");
+            }
+        }
+
+        for (node, member) in &status.members {
+            let lane = lanes.iter().find(|lane| lane.lane == member.lane);
+            let is_gone = lane
+                .is_some_and(|lane| !lane.is_member() || (has_node(lane) && lane.node != *node));
+            if is_gone && let Err(error) = consensus.remove_lane(*node).await {
+                tracing::warn!(lane = member.name, %error, "failed to remove a node from the Raft group");
             }
         }
     }

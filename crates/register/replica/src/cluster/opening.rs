@@ -174,8 +174,7 @@ impl Opener {
         let custody = core.custody.status.borrow().clone();
         let waited = now.saturating_sub(self.worked_at);
         let must_act = is_senior || custody.is_vote_stranded;
-        let is_able =
-            standing.own(core).is_some() && raft.failed.is_none() && !core.consensus.has_lost_log();
+        let is_able = standing.own(core).is_some() && raft.failed.is_none();
         // A lane that opens later may bring news of an epoch whose voters are off. The opening then starts over.
         let is_overtaken = standing.lineage.is_provisional() && Epoch::of(raft.applied) < newest;
         let may_open = self.has_just_opened || is_overtaken || standing.is_day_over;

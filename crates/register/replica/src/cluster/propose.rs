@@ -3,13 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use consensus::{Consensus, ProposeError};
-use ledger::{LaneId, LaneSigner, Outcome, Proposal, StoreId};
+use consensus::{Consensus, ProposeError, RaftStatus};
+use ledger::{Epoch, LaneId, LaneSigner, Outcome, Proposal, StoreId};
 use providers::{PeerId, SharedClock, StreamClass};
 use serde_bytes::ByteBuf;
 use wire::{LaneRequest, LaneResponse};
 
 use crate::Identity;
+use crate::cluster::custody::Custody;
 use crate::cluster::relay::Router;
 use crate::start::ReplicaDeps;
 
@@ -38,6 +39,7 @@ pub enum ProposeFailure {
 pub struct Proposer {
     consensus: Consensus,
     router: Arc<Router>,
+    custody: Arc<Custody>,
     clock: SharedClock,
     store: StoreId,
     lane: LaneId,
@@ -48,12 +50,14 @@ impl Proposer {
     pub fn new(
         consensus: Consensus,
         router: Arc<Router>,
+        custody: Arc<Custody>,
         parts: &ReplicaDeps,
         identity: &Identity,
     ) -> Proposer {
         Proposer {
             consensus,
             router,
+            custody,
             clock: parts.providers.clock.clone(),
             store: identity.store,
             lane: identity.lane,
@@ -83,6 +87,11 @@ impl Proposer {
                 Ok(Some(outcome)) => return Ok(outcome),
                 Ok(None) => {}
                 Err(failure) => return Err(failure),
+            }
+            if matches!(command, Proposal::Ingest { .. })
+                && let Some(outcome) = Box::pin(self.offer_from_outside(&payload)).await
+            {
+                return Ok(outcome);
             }
             if self.clock.monotonic_time() >= deadline {
                 return Err(ProposeFailure::NoQuorum);
@@ -130,9 +139,33 @@ impl Proposer {
             }
         }
     }
-}
 
-impl Proposer {
+    /// Finds the leader through a peer, if this node is not in the newest epoch's group. The leader contacts it only
+    /// after applying the entry that names its id.
+    async fn offer_from_outside(&self, payload: &[u8]) -> Option<Outcome> {
+        let newest = self.consensus.newest_epoch();
+        let is_inside = |raft: &RaftStatus| {
+            Epoch::of(raft.term) >= newest && raft.members.contains_key(&raft.me)
+        };
+        if is_inside(&self.consensus.watch_status().borrow()) {
+            return None;
+        }
+
+        let mut peer = self.custody.peer_with_quorum(newest)?;
+        for _ in 0..2 {
+            let request = LaneRequest::Propose(ByteBuf::from(payload.to_vec()));
+            let response =
+                self.router
+                    .call(&peer, StreamClass::Replication, request, ATTEMPT_TIMEOUT);
+            match response.await.ok()? {
+                LaneResponse::Proposed(outcome) => return decode(&outcome),
+                LaneResponse::NotLeader { leader } => peer = PeerId(leader?),
+                _ => break,
+            }
+        }
+        None
+    }
+
     /// Completes once a lane other than `peer` is known to be the leader.
     async fn wait_for_other_leader(&self, peer: &PeerId) {
         let mut status = self.consensus.watch_status();

@@ -10,7 +10,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use ledger::{Incarnation, LaneId};
 use providers::{PeerId, SharedClock, StreamClass};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse, RelayedRequest};
@@ -80,17 +79,13 @@ pub fn is_relayable(request: &LaneRequest) -> bool {
 pub struct Router {
     rpc: Arc<RpcClient>,
     clock: SharedClock,
-    me: (PeerId, LaneId, Incarnation),
+    me: PeerId,
     /// Notifies its subscribers whenever a link breaks.
     links: watch::Sender<Links>,
 }
 
 impl Router {
-    pub fn new(
-        rpc: Arc<RpcClient>,
-        clock: SharedClock,
-        me: (PeerId, LaneId, Incarnation),
-    ) -> Arc<Router> {
+    pub fn new(rpc: Arc<RpcClient>, clock: SharedClock, me: PeerId) -> Arc<Router> {
         Arc::new(Router {
             rpc,
             clock,
@@ -135,7 +130,7 @@ impl Router {
     pub fn detours(&self, members: &BTreeSet<PeerId>) -> BTreeMap<String, Option<u8>> {
         let links = self.links.borrow();
         let has_link = |peer: &PeerId| links.0.contains_key(peer) && !links.is_broken(peer);
-        let others = members.iter().filter(|peer| **peer != self.me.0);
+        let others = members.iter().filter(|peer| **peer != self.me);
         others
             .filter(|peer| !has_link(peer))
             .map(|peer| {
@@ -170,9 +165,13 @@ impl Router {
             response = self.call_directly(peer, class, request.clone(), limit) => return response,
         }
         failpoints::sometimes!("a request is relayed");
+        let hello = self
+            .rpc
+            .own_hello()
+            .ok_or_else(|| RpcError::Busy(peer.clone()))?;
         let relayed = RelayedRequest {
-            lane: self.me.1,
-            incarnation: self.me.2,
+            lane: hello.lane,
+            started: hello.started.head,
             path: Vec::new(),
             to: peer.0.clone(),
             timeout_ms: u32::try_from(limit.as_millis()).unwrap_or(u32::MAX),
@@ -217,7 +216,7 @@ impl Router {
         let may_detour = relayed.path.len() + 1 < usize::from(HOPS_MAX);
         let next = self.links.borrow().next_hop(&to, &relayed.path);
         let next = if may_detour { next.unwrap_or(to) } else { to };
-        relayed.path.push(self.me.0.0.clone());
+        relayed.path.push(self.me.0.clone());
         let limit = Duration::from_millis(relayed.timeout_ms.into()).min(FORWARD_TIMEOUT_MAX);
         let request = LaneRequest::Relay(relayed);
         self.rpc.call(&next, class, request, limit).await

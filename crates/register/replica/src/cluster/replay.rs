@@ -11,6 +11,7 @@ use ledger::{
 };
 use providers::timeout;
 
+use crate::cluster::bootstrap::local_member;
 use crate::cluster::peer_order::collect_orders;
 use crate::host::JournalWriter;
 use crate::replication::backfill::fetch_journal;
@@ -52,8 +53,10 @@ pub async fn begin_epoch(core: &Core, epoch: Epoch, cause: EpochCause) -> Result
         _ => ledger::Lineage::default(),
     };
     let proposal = core.proposer.sign(&Proposal::BeginEpoch(cause));
-    core.consensus.begin_epoch(epoch, lineage, proposal).await?;
-    core.incarnations.set_founded_epoch(epoch);
+    let me = local_member(&core.identity, &core.network);
+    core.consensus
+        .begin_epoch(me, epoch, lineage, proposal)
+        .await?;
     core.record_newest_epoch();
     Ok(())
 }
@@ -305,27 +308,35 @@ pub async fn collect_journals(core: &Core, lanes: &[LaneRecord], limit: Duration
 /// been collected. Every other lane counts as missing until it has joined the epoch, because any of them may
 /// get the old vote before it hears of the new epoch.
 pub async fn force_epoch(core: &Core, by: &str) -> Result<bool, LaneError> {
-    force_epoch_if(core, by, || !core.raft_status().has_quorum).await
+    let cause = |lanes: &[LaneRecord]| {
+        if core.raft_status().has_quorum {
+            return None;
+        }
+
+        let others = lanes
+            .iter()
+            .filter(|lane| lane.is_member() && lane.lane != core.identity.lane);
+        Some(EpochCause::Manager {
+            by: by.to_owned(),
+            missing: others.map(|lane| lane.lane).collect(),
+        })
+    };
+    force_epoch_if(core, cause).await
 }
 
-/// Like [`force_epoch`], but `is_needed` decides whether to go ahead once the journals have been collected.
+/// Collects the journals and then starts an epoch, unless `cause` returns `None` by then.
 pub async fn force_epoch_if(
     core: &Core,
-    by: &str,
-    is_needed: impl Fn() -> bool,
+    cause: impl FnOnce(&[LaneRecord]) -> Option<EpochCause>,
 ) -> Result<bool, LaneError> {
     let lanes = core.known_lanes()?;
     collect_journals(core, &lanes, COLLECT_TIMEOUT).await;
+
     let is_closing = core.custody.transfer.write().await;
-    if *is_closing || !is_needed() {
-        return Ok(false);
+    match cause(&lanes) {
+        Some(cause) if !*is_closing => begin_epoch(core, core.next_epoch(), cause)
+            .await
+            .map(|()| true),
+        _ => Ok(false),
     }
-    let members = lanes.iter().filter(|lane| lane.is_member());
-    let others = members.filter(|lane| lane.lane != core.identity.lane);
-    let cause = EpochCause::Manager {
-        by: by.to_owned(),
-        missing: others.map(|lane| lane.lane).collect(),
-    };
-    let epoch = core.next_epoch();
-    begin_epoch(core, epoch, cause).await.map(|()| true)
 }

@@ -4,16 +4,15 @@
 //! requests can be in flight at once. If a stream breaks, its requests fail and the next request opens a new
 //! stream. This layer never retries.
 //!
-//! A running lane introduces itself on every stream. Most requests may be sent only to members. Such a
-//! request is held until the remote process has identified itself and [`crate::cluster::incarnations`] has
-//! decided whether to accept that process. If the process is not accepted, the request fails.
+//! A running lane introduces itself on every stream. The first response identifies the remote process, and later
+//! responses count only while [`crate::cluster::incarnations`] accepts that process.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex};
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
-use ledger::{Head, Incarnation, LaneId};
+use ledger::Head;
 use providers::{
     FrameSink, FrameSource, NetworkError, PeerId, SharedClock, SharedNetwork, StreamClass, timeout,
 };
@@ -27,9 +26,7 @@ use crate::lock;
 const PENDING_MAX: usize = 1024;
 /// After a failed dial, requests to that lane fail immediately for this long.
 const REDIAL_DELAY: Duration = Duration::from_millis(200);
-/// How often to check whether the remote process has been accepted, while requests are waiting for that
-/// decision.
-const POLL_INTERVAL: Duration = Duration::from_millis(50);
+const WRONG_PROCESS: &str = "it is connected to a process of that lane that is not accepted";
 
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum RpcError {
@@ -39,8 +36,6 @@ pub enum RpcError {
     Timeout(PeerId, Duration),
     #[error("too many requests to {0} are in flight")]
     Busy(PeerId),
-    #[error("the process that answers as {0} has not been accepted as that lane")]
-    NotAccepted(PeerId),
     #[error(transparent)]
     Wire(#[from] WireError),
 }
@@ -54,10 +49,8 @@ struct Call {
 
 /// The data that a running lane needs to introduce itself and to decide which processes it accepts.
 pub struct Introduction {
-    pub hello: Hello,
-    /// The journal head just after this incarnation recorded its startup in the journal. Nothing is sent
-    /// until this is set.
-    pub started: watch::Receiver<Option<Head>>,
+    /// Nothing is sent until this is set, which happens once the process has journaled its start.
+    pub hello: watch::Receiver<Option<Hello>>,
     pub incarnations: Arc<IncarnationRegistry>,
 }
 
@@ -109,9 +102,14 @@ impl RpcClient {
             .map_err(|_| RpcError::Busy(peer.clone()))?;
         match timeout(self.clock.as_ref(), limit, answered).await {
             Some(Ok(result)) => result,
-            Some(Err(_)) => Err(NetworkError::Closed("the link was shut down".to_owned()).into()),
+            Some(Err(_)) => Err(closed("the link was shut down").into()),
             None => Err(RpcError::Timeout(peer.clone(), limit)),
         }
+    }
+
+    /// Returns the hello with which this process introduces itself, once it has one.
+    pub(crate) fn own_hello(&self) -> Option<Hello> {
+        *self.introduction.as_ref()?.hello.borrow()
     }
 
     fn link(&self, peer: &PeerId, class: StreamClass) -> mpsc::Sender<Call> {
@@ -151,69 +149,50 @@ struct Link {
     next_id: u64,
 }
 
-/// The identity of the process at the other end of a stream, as far as it is known.
-enum RemoteIdentity {
-    /// The identity is not checked.
-    Unchecked,
-    Requested(oneshot::Receiver<Result<LaneResponse, RpcError>>),
-    Known(LaneId, Incarnation, Head),
-    /// The remote process did not identify itself.
-    Unknown,
+/// The process at the other end of a stream.
+struct Remote {
+    peer: PeerId,
+    incarnations: Arc<IncarnationRegistry>,
+    started: OnceLock<Head>,
 }
 
-impl RemoteIdentity {
-    /// Waits for the remote process to identify itself. Never completes unless the state is `Requested`.
-    async fn resolve(&mut self) -> RemoteIdentity {
-        let RemoteIdentity::Requested(answer) = self else {
-            return std::future::pending().await;
+impl Remote {
+    /// Whether the process is accepted, or `None` if it has not identified itself.
+    fn is_accepted(&self) -> Option<bool> {
+        Some(self.incarnations.accepts(&self.peer, *self.started.get()?))
+    }
+
+    /// Whether `response` may be used. A hello always may, because it can prove that this lane was overtaken.
+    fn admit(&self, response: &LaneResponse) -> bool {
+        let LaneResponse::Hello(hello) = response else {
+            return self.is_accepted() == Some(true);
         };
-        match answer.await {
-            Ok(Ok(LaneResponse::Hello(hello_response))) => RemoteIdentity::Known(
-                hello_response.lane,
-                hello_response.incarnation,
-                hello_response.started,
-            ),
-            _ => RemoteIdentity::Unknown,
-        }
+
+        self.incarnations
+            .introduce(&self.peer, hello.lane, hello.started);
+        self.started.get_or_init(|| hello.started.head);
+        true
     }
 }
 
-/// The reason a stream is no longer used.
-enum CloseReason {
-    Lost,
-    WrongIncarnation(NetworkError),
-}
-
-/// Whether a request may be sent.
-enum SendPermission {
-    Granted,
-    /// No decision has been made yet.
-    Pending,
-    Denied,
-}
-
-/// Whether a request may be sent to a process that has not been identified yet.
-fn is_open_to_all(request: &LaneRequest) -> bool {
-    matches!(
-        request,
-        LaneRequest::Hello(_) | LaneRequest::WhichIncarnation { .. } | LaneRequest::Join(_)
-    )
+fn closed(reason: &str) -> NetworkError {
+    NetworkError::Closed(reason.to_owned())
 }
 
 impl Link {
     async fn run(mut self) {
-        while let Some(first) = self.calls.recv().await {
+        let mut next = self.calls.recv().await;
+        while let Some(first) = next.take() {
             match self.network.open(&self.peer, self.class).await {
-                Ok(stream) => {
-                    let ended = self.drive_stream(first, stream.sink, stream.source).await;
-                    if let CloseReason::WrongIncarnation(error) = ended {
-                        self.fail_until_redial(&error).await;
-                    }
-                }
+                Ok(stream) => next = self.drive_stream(first, stream.sink, stream.source).await,
                 Err(error) => {
                     let _ = first.reply.send(Err(error.clone().into()));
                     self.fail_until_redial(&error).await;
                 }
+            }
+
+            if next.is_none() {
+                next = self.calls.recv().await;
             }
         }
     }
@@ -234,160 +213,70 @@ impl Link {
     }
 
     /// Writes requests until the stream ends. A separate task reads the responses, so that writing never
-    /// blocks reading.
+    /// blocks reading. Returns a request that needs a new stream, because another process has replaced the remote one.
     async fn drive_stream(
         &mut self,
         first: Call,
         mut sink: Box<dyn FrameSink>,
         source: Box<dyn FrameSource>,
-    ) -> CloseReason {
+    ) -> Option<Call> {
         let in_flight: InFlight = Arc::default();
-        let (ended, mut end) = oneshot::channel();
-        providers::spawn(read_responses(source, in_flight.clone(), ended));
-        let mut remote = RemoteIdentity::Unchecked;
-        let mut next = Some(first);
-        let mut held = VecDeque::new();
+        let mut remote = None;
+        let mut sent = Ok(());
         if let Some(introduction) = self.introduction.clone() {
-            let mut started = introduction.started.clone();
-            let Ok(started) = started.wait_for(Option::is_some).await.map(|head| *head) else {
-                return CloseReason::Lost;
+            let mut hello = introduction.hello.clone();
+            let hello = (*hello.wait_for(Option::is_some).await.ok()?)?;
+            let call = Call {
+                request: LaneRequest::Hello(hello),
+                reply: oneshot::channel().0,
             };
-            let (reply, answered) = oneshot::channel();
-            let request = LaneRequest::Hello(Hello {
-                started,
-                ..introduction.hello
-            });
-            remote = RemoteIdentity::Requested(answered);
-            held.extend(next.replace(Call { request, reply }));
+            sent = self.send(call, sink.as_mut(), &in_flight).await;
+
+            remote = Some(Arc::new(Remote {
+                peer: self.peer.clone(),
+                incarnations: introduction.incarnations.clone(),
+                started: OnceLock::new(),
+            }));
         }
+
+        let (ended, mut end) = oneshot::channel();
+        providers::spawn(read_responses(
+            source,
+            remote.clone(),
+            in_flight.clone(),
+            ended,
+        ));
+        if sent.is_ok() {
+            sent = self.send(first, sink.as_mut(), &in_flight).await;
+        }
+
+        let mut unsent = None;
         let error = loop {
-            let call = match next.take() {
-                Some(call) => Some(call),
-                None => tokio::select! {
-                    biased;
-                    error = &mut end => {
-                        break error.unwrap_or(NetworkError::Closed("reader ended".to_owned()));
-                    }
-                    known = remote.resolve() => {
-                        self.record_identity(&known);
-                        remote = known;
-                        None
-                    }
-                    () = self.clock.sleep(POLL_INTERVAL), if !held.is_empty() => None,
-                    call = self.calls.recv() => match call {
-                        Some(call) => Some(call),
-                        None => break NetworkError::Closed("shut down".to_owned()),
-                    },
-                },
-            };
-            let sink = sink.as_mut();
-            let sent = self.send_or_hold(call, &mut held, &remote, sink, &in_flight);
-            if let Err(error) = sent.await {
+            if let Err(error) = sent {
                 break error;
             }
-            if self.is_wrong_incarnation(&remote) {
-                let reason = "it is connected to another process of that lane";
-                break NetworkError::Closed(reason.to_owned());
+
+            let call = tokio::select! {
+                biased;
+                error = &mut end => break error.unwrap_or_else(|_| closed("reader ended")),
+                call = self.calls.recv() => call,
+            };
+            let Some(call) = call else {
+                break closed("shut down");
+            };
+
+            if remote.as_deref().and_then(Remote::is_accepted) == Some(false) {
+                unsent = Some(call);
+                break closed(WRONG_PROCESS);
             }
+            sent = self.send(call, sink.as_mut(), &in_flight).await;
         };
-        fail_all(&in_flight, held, &error);
-        if self.is_wrong_incarnation(&remote) {
-            return CloseReason::WrongIncarnation(error);
-        }
-        CloseReason::Lost
-    }
 
-    /// Sends `call` immediately if it does not require an accepted peer. Otherwise, adds it to `held` and
-    /// sends any held calls that are now allowed.
-    async fn send_or_hold(
-        &mut self,
-        call: Option<Call>,
-        held: &mut VecDeque<Call>,
-        remote: &RemoteIdentity,
-        sink: &mut dyn FrameSink,
-        in_flight: &InFlight,
-    ) -> Result<(), NetworkError> {
-        match call {
-            Some(call) if is_open_to_all(&call.request) => self.send(call, sink, in_flight).await,
-            call => {
-                held.extend(call);
-                self.send_held(held, remote, sink, in_flight).await
-            }
+        let unanswered = std::mem::take(&mut *lock(&in_flight));
+        for reply in unanswered.into_values() {
+            let _ = reply.send(Err(error.clone().into()));
         }
-    }
-
-    /// Returns whether this lane accepts a different incarnation of the remote lane than the one on this
-    /// stream.
-    fn is_wrong_incarnation(&self, remote: &RemoteIdentity) -> bool {
-        match (self.introduction.as_deref(), remote) {
-            (
-                Some(Introduction { incarnations, .. }),
-                RemoteIdentity::Known(lane, incarnation, _),
-            ) => incarnations
-                .live_incarnation(*lane)
-                .is_some_and(|seen| seen.active && seen.incarnation != *incarnation),
-            _ => false,
-        }
-    }
-
-    fn record_identity(&self, remote: &RemoteIdentity) {
-        if let (Some(introduction), RemoteIdentity::Known(lane, incarnation, started)) =
-            (&self.introduction, remote)
-        {
-            introduction
-                .incarnations
-                .record_response(*lane, *incarnation, *started);
-        }
-    }
-
-    fn permission(&self, remote: &RemoteIdentity) -> SendPermission {
-        let Some(Introduction { incarnations, .. }) = self.introduction.as_deref() else {
-            return SendPermission::Granted;
-        };
-        match remote {
-            RemoteIdentity::Unchecked => SendPermission::Granted,
-            RemoteIdentity::Requested(_) => SendPermission::Pending,
-            RemoteIdentity::Known(lane, incarnation, _)
-                if incarnations.accepts(*lane, *incarnation) =>
-            {
-                SendPermission::Granted
-            }
-            RemoteIdentity::Known(lane, incarnation, _)
-                if incarnations.is_pending(*lane, *incarnation) =>
-            {
-                SendPermission::Pending
-            }
-            RemoteIdentity::Known(..) | RemoteIdentity::Unknown => SendPermission::Denied,
-        }
-    }
-
-    /// Sends the requests that were waiting for the remote process to be accepted, if they are now allowed.
-    async fn send_held(
-        &mut self,
-        held: &mut VecDeque<Call>,
-        remote: &RemoteIdentity,
-        sink: &mut dyn FrameSink,
-        in_flight: &InFlight,
-    ) -> Result<(), NetworkError> {
-        // Free the slots of callers that have stopped waiting.
-        held.retain(|call| !call.reply.is_closed());
-        while let Some(call) = held.pop_front() {
-            match self.permission(remote) {
-                SendPermission::Granted => self.send(call, sink, in_flight).await?,
-                SendPermission::Pending if held.len() < PENDING_MAX => {
-                    held.push_front(call);
-                    return Ok(());
-                }
-                SendPermission::Pending => {
-                    let _ = call.reply.send(Err(RpcError::Busy(self.peer.clone())));
-                }
-                SendPermission::Denied => {
-                    let refusal = RpcError::NotAccepted(self.peer.clone());
-                    let _ = call.reply.send(Err(refusal));
-                }
-            }
-        }
-        Ok(())
+        unsent
     }
 
     async fn send(
@@ -424,16 +313,9 @@ impl Link {
     }
 }
 
-/// Fails all in-flight and held requests with `error`.
-fn fail_all(in_flight: &InFlight, held: VecDeque<Call>, error: &NetworkError) {
-    let in_flight = std::mem::take(&mut *lock(in_flight)).into_values();
-    for answer in in_flight.chain(held.into_iter().map(|call| call.reply)) {
-        let _ = answer.send(Err(error.clone().into()));
-    }
-}
-
 async fn read_responses(
     mut source: Box<dyn FrameSource>,
+    remote: Option<Arc<Remote>>,
     in_flight: InFlight,
     ended: oneshot::Sender<NetworkError>,
 ) {
@@ -441,18 +323,22 @@ async fn read_responses(
         match source.recv().await {
             Ok(Some(frame)) => match Frame::decode(&frame) {
                 Ok(Frame::Response { id, response }) => {
+                    if remote
+                        .as_ref()
+                        .is_some_and(|remote| !remote.admit(&response))
+                    {
+                        break closed(WRONG_PROCESS);
+                    }
                     if let Some(caller) = lock(&in_flight).remove(&id) {
                         let _ = caller.send(Ok(response));
                     }
                 }
                 Ok(Frame::Request { .. }) => {
-                    break NetworkError::Closed(
-                        "received a request instead of a response".to_owned(),
-                    );
+                    break closed("received a request instead of a response");
                 }
                 Err(error) => break NetworkError::Closed(error.to_string()),
             },
-            Ok(None) => break NetworkError::Closed("the other side closed it".to_owned()),
+            Ok(None) => break closed("the other side closed it"),
             Err(error) => break error,
         }
     };

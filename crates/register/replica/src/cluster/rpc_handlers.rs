@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use consensus::{ProposeError, VoteRelease};
-use ledger::{Admission, Entry, Head, LaneId, LaneRecord, Outcome, Proposal, StoreView};
+use ledger::{Admission, Entry, LaneId, LaneRecord, Outcome, Proposal, SignedHead, StoreView};
 use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
 use storage::StateReader;
@@ -17,22 +17,16 @@ use wire::{
 };
 
 use crate::Core;
-use crate::cluster::incarnations::{IncarnationConflict, StreamGuard};
 use crate::cluster::introductions;
 use crate::cluster::invitation::{Side, compute_proof, proof_matches};
 use crate::cluster::peer_order::read_order;
 use crate::cluster::relay::is_relayable;
-use crate::cluster::rpc_server::RequestHandler;
 use crate::host::Application;
 use crate::repair::divergence::read_digest;
 use crate::replication::download::{PAGE_BYTES_MAX, Source};
 
 /// How long to wait for a commit when admitting a lane.
 const ADMIT_TIMEOUT: Duration = Duration::from_secs(10);
-
-/// How long to wait for a commit when fencing a cloned lane. After a timeout, the next hello triggers a
-/// retry.
-const FENCE_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// The reason given for a refused join. It is the same for wrong, used and expired codes, so that it reveals
 /// nothing to an attacker.
@@ -45,7 +39,7 @@ pub struct RpcHandlers {
     pub core: Core,
     pub application: Arc<dyn Application>,
     /// The journal head just after this process recorded its startup in the journal.
-    pub started: Head,
+    pub started: SignedHead,
     pub records: LaneRecordCache,
 }
 
@@ -113,83 +107,48 @@ fn refused(reason: impl ToString) -> LaneResponse {
     }
 }
 
-fn verdict(core: &Core, hello: &Hello, record: Option<&LaneRecord>) -> MembershipVerdict {
-    match record {
-        // The sender was admitted by another lane, and its record has not been replicated to this lane yet.
-        None => MembershipVerdict::Member,
-        Some(record) if record.fenced.contains(&hello.incarnation) => MembershipVerdict::Cloned,
-        Some(LaneRecord {
-            departure: Some(left),
-            ..
-        }) => MembershipVerdict::Left {
-            reason: left.reason.description().localize(core.locale()).to_owned(),
-        },
-        Some(_) => MembershipVerdict::Member,
-    }
-}
-
-impl RequestHandler for RpcHandlers {
-    type Caller = StreamGuard;
-
-    fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<StreamGuard>) {
+impl RpcHandlers {
+    pub fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> LaneResponse {
+        let core = &self.core;
         let record = match self.records.get(hello.lane) {
             Ok(record) => record,
-            Err(reason) => return (refused(reason), None),
+            Err(reason) => return refused(reason),
         };
+        // There is no record if this lane has not applied the sender's admission yet.
         let record = record.as_deref();
-        // A peer may send hellos only for its own lane. Otherwise it could pose as a clone and get another
-        // lane fenced.
         if record.is_some_and(|record| record.peer != peer.0) {
-            return (refused("this is not your lane"), None);
+            return refused("this is not your lane");
         }
-        if let Some(record) = record {
-            self.core
-                .incarnations
-                .set_fenced(record.lane, &record.fenced);
-        }
-        self.core.hybrid_clock.observe(hello.timestamp);
-        let applied = *self.core.consensus.watch_applied_index().borrow();
-        if let Some(epoch) = hello.founded
-            && record.is_some_and(|record| record.is_member() && record.number == epoch.founder())
-            && applied < epoch.base()
-            && epoch >= self.core.consensus.newest_epoch()
-        {
-            let registry = &self.core.incarnations;
-            registry.prefer_founder(hello.lane, hello.incarnation, epoch);
-        }
-        let result = self.core.incarnations.record_hello(hello);
-        if let Some(conflict) = result.conflict {
-            self.resolve_conflict(hello, conflict, record);
-        }
-        let hello_response = HelloResponse {
-            lane: self.core.identity.lane,
-            cluster: self.core.cluster_report(),
-            state: self.records.digest(),
-            verdict: if self
-                .core
-                .incarnations
-                .is_forked(hello.lane, hello.incarnation)
-            {
-                MembershipVerdict::Forked
+
+        core.hybrid_clock.observe(hello.timestamp);
+        let verdict =
+            if let Some(proof) = core.incarnations.introduce(peer, hello.lane, hello.started) {
+                MembershipVerdict::Overtaken(Box::new(proof))
+            } else if let Some(left) = record.and_then(|record| record.departure.as_ref()) {
+                let reason = left.reason.description().localize(core.locale()).to_owned();
+                MembershipVerdict::Left { reason }
             } else {
-                verdict(&self.core, hello, record)
-            },
-            nonce: result.ticket,
+                MembershipVerdict::Member
+            };
+
+        let applied = *core.consensus.watch_applied_index().borrow();
+        LaneResponse::Hello(Box::new(HelloResponse {
+            lane: core.identity.lane,
+            cluster: core.cluster_report(),
+            state: self.records.digest(),
+            verdict,
             applied,
-            timestamp: self.core.hybrid_clock.latest_timestamp(),
-            incarnation: self.core.incarnation,
-            active: result.accepted,
-            time: self.core.time.time_report(),
+            timestamp: core.hybrid_clock.latest_timestamp(),
+            time: core.time.time_report(),
             started: self.started,
-        };
-        let pass = StreamGuard::new(&self.core.incarnations, hello.lane, hello.incarnation);
-        (LaneResponse::Hello(hello_response), Some(pass))
+        }))
     }
 
-    async fn handle_request(
-        self: Arc<Self>,
+    /// Handles one request. `caller` is `None` until the peer has introduced itself on this stream.
+    pub async fn handle_request(
+        &self,
         peer: PeerId,
-        caller: Option<Arc<StreamGuard>>,
+        caller: Option<Hello>,
         class: StreamClass,
         lane_request: LaneRequest,
     ) -> LaneResponse {
@@ -214,9 +173,6 @@ impl RequestHandler for RpcHandlers {
             (StreamClass::Join, _) | (_, LaneRequest::Join(_) | LaneRequest::Hello(_)) => {
                 refused("this request is not allowed on this stream")
             }
-            (_, LaneRequest::WhichIncarnation { lane }) => {
-                LaneResponse::Incarnation(self.core.incarnations.live_incarnation(lane))
-            }
             // A lane checks its own journal before it writes the entry that introduces its process.
             (_, LaneRequest::Entries { lane, from })
                 if caller.is_none() && self.is_lane_of(&peer, lane) =>
@@ -227,30 +183,23 @@ impl RequestHandler for RpcHandlers {
                 let Some(caller) = caller else {
                     return refused("the caller must identify itself first");
                 };
-                let registry = &self.core.incarnations;
-                let lane = caller.lane;
-                let is_gossip = matches!(lane_request, LaneRequest::Contacts { .. });
-                if (is_gossip && registry.is_contender(lane, caller.incarnation))
-                    || registry.wait_until_accepted(lane, caller.incarnation).await
-                {
-                    match lane_request {
-                        LaneRequest::Relay(relayed) => {
-                            Box::pin(self.relay(&peer, &caller, class, relayed)).await
-                        }
-                        direct => {
-                            self.handle_peer_request(peer, caller.lane, class, direct)
-                                .await
-                        }
+                if !self.core.incarnations.accepts(&peer, caller.started.head) {
+                    return refused("another process of your lane is active");
+                }
+
+                match lane_request {
+                    LaneRequest::Relay(relayed) => {
+                        Box::pin(self.relay(&peer, &caller, class, relayed)).await
                     }
-                } else {
-                    refused("another process of your lane is active")
+                    direct => {
+                        self.handle_peer_request(peer, caller.lane, class, direct)
+                            .await
+                    }
                 }
             }
         }
     }
-}
 
-impl RpcHandlers {
     async fn handle_peer_request(
         &self,
         peer: PeerId,
@@ -298,12 +247,12 @@ impl RpcHandlers {
     async fn relay(
         &self,
         peer: &PeerId,
-        caller: &StreamGuard,
+        caller: &Hello,
         class: StreamClass,
         relayed: Box<RelayedRequest>,
     ) -> LaneResponse {
         let core = &self.core;
-        let is_own = (relayed.lane, relayed.incarnation) == (caller.lane, caller.incarnation);
+        let is_own = (relayed.lane, relayed.started) == (caller.lane, caller.started.head);
         let origin = match relayed.path.as_slice() {
             [only] if *only == peer.0 && is_own => peer.clone(),
             [first, .., last] if *last == peer.0 => PeerId(first.clone()),
@@ -312,8 +261,7 @@ impl RpcHandlers {
         if !is_relayable(&relayed.request) || core.address_book.has_left(&origin) {
             return refused("this request cannot be relayed");
         }
-        let seen = core.incarnations.live_incarnation(relayed.lane);
-        if seen.is_some_and(|seen| seen.active && seen.incarnation != relayed.incarnation) {
+        if core.incarnations.is_superseded(&origin, relayed.started) {
             return refused("another process of your lane is active");
         }
         if relayed.to != core.network.local_peer().0 {
@@ -332,34 +280,6 @@ impl RpcHandlers {
         };
         let release = self.core.consensus.release_vote(record.node).await;
         LaneResponse::Agreed(release == VoteRelease::Released)
-    }
-
-    /// Proposes a log entry that keeps one of a lane's two incarnations and fences the other.
-    fn resolve_conflict(
-        &self,
-        hello: &Hello,
-        conflict: IncarnationConflict,
-        record: Option<&LaneRecord>,
-    ) {
-        let IncarnationConflict { keep, fence } = conflict;
-        if record.is_none_or(|record| record.fenced.contains(&fence)) {
-            return;
-        }
-        let proposer = self.core.proposer.clone();
-        let lane = hello.lane;
-        providers::spawn(async move {
-            let command = Proposal::Fence {
-                lane,
-                active: keep,
-                fenced: fence,
-            };
-            match proposer.propose(&command, FENCE_TIMEOUT).await {
-                Ok(outcome) => {
-                    tracing::warn!(?outcome, "lane {} is running twice", lane.short());
-                }
-                Err(error) => tracing::warn!(%error, "lane {} is running twice", lane.short()),
-            }
-        });
     }
 
     fn is_lane_of(&self, peer: &PeerId, lane: LaneId) -> bool {

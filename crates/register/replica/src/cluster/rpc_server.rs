@@ -1,6 +1,5 @@
 //! Serves requests from other lanes. The network has already authenticated the sender.
 
-use std::future::Future;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -8,35 +7,19 @@ use providers::{FrameSource, Incoming, PeerId, SharedNetwork, StreamClass};
 use tokio::sync::{Semaphore, mpsc};
 use wire::{Frame, Hello, LaneRequest, LaneResponse};
 
+use crate::cluster::rpc_handlers::RpcHandlers;
+
 /// The maximum number of concurrent requests per stream. Further requests are not read until one finishes.
 const CONCURRENT_REQUESTS_MAX: usize = 64;
 
-/// Handles requests from other lanes.
-pub trait RequestHandler: Send + Sync + 'static {
-    /// The identity of the remote process, kept for the lifetime of the stream.
-    type Caller: Send + Sync + 'static;
-
-    /// Handles a hello, in which a peer identifies its lane and incarnation.
-    fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> (LaneResponse, Option<Self::Caller>);
-
-    /// Handles one request. `caller` is `None` until the peer has introduced itself.
-    fn handle_request(
-        self: Arc<Self>,
-        peer: PeerId,
-        caller: Option<Arc<Self::Caller>>,
-        class: StreamClass,
-        request: LaneRequest,
-    ) -> impl Future<Output = LaneResponse> + Send;
-}
-
 /// Accepts and serves streams until the network shuts down.
-pub async fn serve<A: RequestHandler>(network: SharedNetwork, handler: Arc<A>) {
+pub async fn serve(network: SharedNetwork, handler: Arc<RpcHandlers>) {
     while let Some(incoming) = network.accept().await {
         providers::spawn(serve_stream(incoming, handler.clone()));
     }
 }
 
-async fn serve_stream<A: RequestHandler>(incoming: Incoming, handler: Arc<A>) {
+async fn serve_stream(incoming: Incoming, handler: Arc<RpcHandlers>) {
     let Incoming {
         peer,
         class,
@@ -61,15 +44,15 @@ async fn serve_stream<A: RequestHandler>(incoming: Incoming, handler: Arc<A>) {
     }
 }
 
-async fn read_requests<A: RequestHandler>(
+async fn read_requests(
     mut source: Box<dyn FrameSource>,
     peer: PeerId,
     class: StreamClass,
-    handler: Arc<A>,
+    handler: Arc<RpcHandlers>,
     responses: mpsc::Sender<Bytes>,
 ) {
     let permits = Arc::new(Semaphore::new(CONCURRENT_REQUESTS_MAX));
-    let mut caller: Option<Arc<A::Caller>> = None;
+    let mut caller: Option<Hello> = None;
     loop {
         let frame = match source.recv().await {
             Ok(Some(frame)) => frame,
@@ -101,9 +84,9 @@ async fn read_requests<A: RequestHandler>(
             && class != StreamClass::Join
         {
             // Handle a hello inline, before any later request on this stream.
-            let (answer, introduced) = handler.handle_hello(&peer, hello);
-            if let Some(introduced) = introduced {
-                caller = Some(Arc::new(introduced));
+            let answer = handler.handle_hello(&peer, hello);
+            if matches!(answer, LaneResponse::Hello(_)) {
+                caller = Some(*hello);
             }
             send(&responses, id, answer).await;
             continue;
@@ -114,7 +97,6 @@ async fn read_requests<A: RequestHandler>(
         let handler = handler.clone();
         let peer = peer.clone();
         let responses = responses.clone();
-        let caller = caller.clone();
         providers::spawn(async move {
             let answer = handler.handle_request(peer, caller, class, request).await;
             send(&responses, id, answer).await;

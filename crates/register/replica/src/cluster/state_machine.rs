@@ -11,7 +11,7 @@ use crate::replication::hybrid_clock::HybridClock;
 pub struct StoreStateMachine {
     pub hybrid_clock: Arc<HybridClock>,
     pub key: Arc<dyn LaneSigner>,
-    /// The log index of the latest invitation or admission. It is sent before the entry is visible in the state.
+    /// The log index of the latest invitation, admission or first start. It is sent before the state shows it.
     pub admissions: watch::Sender<u64>,
 }
 
@@ -36,6 +36,10 @@ impl Applier for StoreStateMachine {
                 | Proposal::Claim { entries, .. } = &signed.command
                 {
                     self.hybrid_clock.observe_entries(entries);
+                    // A lane's first start follows its certificate, and names the node to add.
+                    if entries.iter().any(|entry| entry.seq <= 2) {
+                        self.admissions.send_replace(index);
+                    }
                 }
                 apply_signed(tables, index, signed, self.key.as_ref())?
             }

@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{Epoch, TableError};
+use ledger::{Epoch, EpochCause, LaneRecord, Lineage, TableError};
 use providers::PeerId;
 use tokio::sync::watch;
 use wire::StateDigest;
@@ -30,7 +30,7 @@ const DEFERENCE_DELAY: Duration = Duration::from_secs(8);
 /// Repairs become less frequent if the states keep diverging, down to one in this time.
 const BACKOFF_MAX: Duration = Duration::from_secs(60 * 60);
 
-/// The digest of each peer that answered the last round of hellos, if that process and this one accept each other.
+/// The digest of each peer that answered the last round of hellos, if this lane accepts that process.
 pub type PeerDigests = BTreeMap<PeerId, StateDigest>;
 
 /// Returns the digest of the committed state, or `None` if the state cannot be read.
@@ -144,7 +144,7 @@ pub async fn run(
                 .count()
         };
         let equal = count(true);
-        let different = count(false);
+        let different = count(false).max(core.consensus.has_diverged().into());
         let now = core.clock.monotonic_time();
         if diverged_epoch
             .take_if(|diverged| *diverged < epoch)
@@ -171,12 +171,18 @@ pub async fn run(
             .unverified_lanes()
             .iter()
             .any(|lane| *lane != core.identity.lane);
-        let is_needed = || core.consensus.newest_epoch() == epoch && fault.borrow().is_none();
+        // The lineage is empty, so that no lane refuses the epoch for having a longer history.
+        let cause = |_: &[LaneRecord]| {
+            let is_needed = core.consensus.newest_epoch() == epoch && fault.borrow().is_none();
+            is_needed.then(|| EpochCause::Opening {
+                founder: core.identity.lane,
+                lineage: Lineage::default(),
+            })
+        };
         if now.saturating_sub(*since)
             >= backoff + repair_delay(&core, &peers, different > equal + 1, *holds_fork)
             && !failpoints::is("divergence-not-repaired")
-            && let Err(error) =
-                Box::pin(force_epoch_if(&core, model::SYSTEM_EMPLOYEE_ID, is_needed)).await
+            && let Err(error) = Box::pin(force_epoch_if(&core, cause)).await
         {
             tracing::warn!(%error, "failed to repair diverged states");
         }

@@ -1,24 +1,26 @@
-//! Replaces a lost Raft log. The lane sells in the meantime, as it does whenever it has no quorum.
+//! Starts an epoch when the store's lanes are all present but cannot elect a leader.
 //!
-//! The leader readmits the lane if the store works without it. Otherwise, the lane starts a new epoch once every
-//! lane is present, because no journal is missing then. Without them, that is a manager's decision as usual. If the
-//! lane has lost its state too, or runs from an image that predates its vote, a peer starts that epoch.
+//! The cause does not matter. A voter may have lost its log, run from an older copy or appointed a successor, or the
+//! founder of an epoch may have crashed. The epoch is provisional until every member has joined it.
 
 use std::time::Duration;
 
-use consensus::{Consensus, Member};
-use ledger::{LaneId, LaneRecord};
+use consensus::Consensus;
+use ledger::{EpochCause, LaneRecord};
 use storage::Journal;
+use tokio::sync::watch;
 
 use crate::cluster::address_book::AddressBook;
 use crate::cluster::custody::Custody;
-use crate::cluster::replay::force_epoch;
-use crate::cluster::transport::RaftTransport;
-use crate::{Core, Identity, LaneError};
+use crate::cluster::opening::Standing;
+use crate::cluster::replay::force_epoch_if;
+use crate::{Core, Identity, LaneError, MembershipFault};
 
-const RETRY_INTERVAL: Duration = Duration::from_millis(500);
-/// How long the other lanes get to elect a leader.
-const LEADER_TIMEOUT: Duration = Duration::from_secs(8);
+const POLL_INTERVAL: Duration = Duration::from_millis(500);
+/// How long the lanes get to elect a leader.
+const LEADER_TIMEOUT: Duration = Duration::from_secs(10);
+/// How much longer a lane waits for each peer with a newer state.
+const TURN_DELAY: Duration = Duration::from_secs(2);
 
 /// Makes a lane that has no peer, and nothing left but its journal, create its store again. Fails if the store
 /// once had other lanes.
@@ -29,10 +31,7 @@ pub fn found_again_if_needed(
     address_book: &AddressBook,
     custody: &Custody,
 ) -> Result<(), LaneError> {
-    if !consensus.has_lost_log()
-        || *consensus.watch_applied_index().borrow() > 0
-        || !address_book.members().is_empty()
-    {
+    if identity.founding || !consensus.started_blank() || !address_book.members().is_empty() {
         return Ok(());
     }
     if identity.number != 1 || !journal.heads().keys().eq([&identity.lane]) {
@@ -43,84 +42,102 @@ pub fn found_again_if_needed(
     Ok(identity.write(&custody.disk)?)
 }
 
-pub async fn recover(core: Core) {
-    let transport = RaftTransport(core.router.clone());
-    let mut leaderless_since = core.clock.monotonic_time();
-    while core.consensus.has_lost_log() {
-        core.clock.sleep(RETRY_INTERVAL).await;
-        let mut peers = core.address_book.members();
-        peers.remove(&core.network.local_peer());
-        for peer in core.custody.peers_with_quorum() {
-            // The transport needs only the peer id.
-            let member = Member {
-                lane: LaneId([0; 16]),
-                peer: peer.0,
-                name: String::new(),
-            };
-            leaderless_since = core.clock.monotonic_time();
-            if core
-                .consensus
-                .request_readmission(&transport, &member)
-                .await
-            {
-                break;
-            }
-        }
-        let lanes = core.lanes().unwrap_or_default();
+/// Runs until the lane closes, leaves the store or doubts its identity.
+pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
+    let mut epoch = core.consensus.newest_epoch();
+    let mut stuck_since = core.clock.monotonic_time();
+
+    while fault.borrow().is_none() {
+        core.clock.sleep(POLL_INTERVAL).await;
         let now = core.clock.monotonic_time();
-        let is_other = |lane: &LaneRecord| lane.is_member() && lane.lane != core.identity.lane;
-        let is_alone = peers.is_empty() && !lanes.iter().any(is_other);
-        if !are_all_present(&core, &lanes) {
-            leaderless_since = now;
-        } else if core.consensus.has_lost_log()
-            && (is_alone || now.saturating_sub(leaderless_since) >= patience(&core))
-            && let Err(error) = force_epoch(&core, model::SYSTEM_EMPLOYEE_ID).await
-        {
-            tracing::warn!(%error, "failed to replace the Raft log");
+        let before = std::mem::replace(&mut epoch, core.consensus.newest_epoch());
+        let is_quiet = before == epoch && core.custody.transfer.try_read().is_ok();
+
+        let delay = if is_quiet { repair_delay(&core) } else { None };
+        let Some(delay) = delay else {
+            stuck_since = now;
+            continue;
+        };
+        if now < stuck_since + delay {
+            continue;
         }
+
+        let cause = |_: &[LaneRecord]| {
+            if core.consensus.newest_epoch() != epoch
+                || repair_delay(&core).is_none()
+                || fault.borrow().is_some()
+            {
+                return None;
+            }
+
+            let lineage = Standing::refresh(&core).ok()?.lineage;
+            Some(EpochCause::Opening {
+                founder: core.identity.lane,
+                lineage: lineage.forked_at(core.consensus.history_end()),
+            })
+        };
+        if let Err(error) = Box::pin(force_epoch_if(&core, cause)).await {
+            tracing::warn!(%error, "failed to restore the store's quorum");
+        }
+        stuck_since = core.clock.monotonic_time();
     }
-    super::scrub::collect_notes(&core);
 }
 
-/// Starts an epoch if the store has no quorum because a voter has forgotten who votes. Call this periodically.
-/// `since` is the result of the previous call: the time at which this lane first noticed that.
-pub async fn replace_outdated_voter(core: &Core, since: Option<Duration>) -> Option<Duration> {
+/// Returns how long this lane waits before it starts an epoch, or `None` if it has no reason or no right to.
+fn repair_delay(core: &Core) -> Option<Duration> {
+    let newest = core.consensus.newest_epoch();
     if core.consensus.watch_status().borrow().has_quorum {
         return None;
     }
-    let lanes = core.lanes().ok()?;
-    let is_needed = core.custody.has_outdated_voter(&core.raft_status(), &lanes)
-        && core.custody.peers_with_quorum().is_empty()
-        && are_all_present(core, &lanes);
-    let now = core.clock.monotonic_time();
-    let since = is_needed.then(|| since.unwrap_or(now))?;
-    if now.saturating_sub(since) < patience(core) {
-        return Some(since);
+
+    let raft = core.raft_status();
+    let is_claiming = core.custody.status.borrow().is_claiming;
+    let is_disk_full = *core.consensus.watch_rejected_writes().borrow() > 0;
+    let is_able = raft.applied > 0 && raft.failed.is_none() && !is_disk_full;
+    if !is_able || is_claiming || core.custody.peer_with_quorum(newest).is_some() {
+        return None;
     }
-    if let Err(error) = Box::pin(force_epoch(core, model::SYSTEM_EMPLOYEE_ID)).await {
-        tracing::warn!(%error, "failed to replace an outdated voter");
+
+    let lanes = core.known_lanes().ok()?;
+    if !are_all_present(core, &lanes, &core.lanes().ok()?) {
+        return None;
     }
-    None
+
+    let is_alone = lanes.iter().filter(|lane| lane.is_member()).count() == 1;
+    let turn = core
+        .custody
+        .count_newer_peers(&core.network.local_peer(), raft.applied);
+    if is_alone && turn == 0 && !raft.voters.contains(&raft.me) {
+        return Some(Duration::ZERO);
+    }
+    Some(LEADER_TIMEOUT + TURN_DELAY * turn as u32)
 }
 
-/// Returns how long this lane waits before it starts an epoch. If several could, the lowest number goes first.
-fn patience(core: &Core) -> Duration {
-    LEADER_TIMEOUT + 2 * RETRY_INTERVAL * core.identity.number
-}
+/// Whether this lane is a member, and reaches all the others. A successor stands in for its predecessor until its
+/// admission is among the `committed` lanes, because it may be the same machine.
+fn are_all_present(core: &Core, lanes: &[LaneRecord], committed: &[LaneRecord]) -> bool {
+    let is_own = |lane: &LaneRecord| lane.lane == core.identity.lane;
+    if committed.is_empty() || !lanes.iter().any(|lane| is_own(lane) && lane.is_member()) {
+        return false;
+    }
 
-/// Whether `lanes` includes this lane, and every other member is reachable.
-fn are_all_present(core: &Core, lanes: &[LaneRecord]) -> bool {
-    let members = lanes.iter().filter(|lane| lane.is_member());
-    let (own, others): (Vec<_>, Vec<_>) = members.partition(|lane| lane.lane == core.identity.lane);
-    // The state may be too old to list every lane that the address book knows.
-    let mut peers = core.address_book.members();
-    peers.remove(&core.network.local_peer());
-    // The address book may be too old as well. A lane without peers can only learn more by replaying its journal.
-    let is_list_outdated = !others.is_empty()
-        && peers.len() <= others.len()
-        && core.custody.has_witness_seen_other_voters(lanes);
-    !own.is_empty()
-        && !is_list_outdated
-        && others.iter().all(|lane| core.can_reach(lane))
-        && peers.iter().all(|peer| core.custody.has_answered(peer))
+    // The state may be too old to list every lane that the address book knows, and both may be too old to list the
+    // voters. A lane without peers can only learn more by replaying its journal.
+    let mut unlisted = core.address_book.members();
+    unlisted.retain(|peer| lanes.iter().all(|lane| lane.peer != peer.0));
+    let has_peers = lanes.iter().any(|lane| lane.is_member() && !is_own(lane));
+    if has_peers && unlisted.is_empty() && core.custody.has_witness_seen_other_voters(lanes) {
+        return false;
+    }
+
+    let is_new = |lane: &LaneRecord| committed.iter().all(|known| known.lane != lane.lane);
+    let is_present = |lane: &LaneRecord| {
+        is_own(lane)
+            || core.can_reach(lane)
+            || lanes
+                .iter()
+                .any(|heir| heir.predecessor == Some(lane.lane) && is_new(heir))
+    };
+    lanes.iter().filter(|lane| lane.is_member()).all(is_present)
+        && unlisted.iter().all(|peer| core.custody.has_answered(peer))
 }

@@ -33,7 +33,7 @@ impl Core {
         let peer = PeerId(lane.peer.clone());
         lane.is_member()
             && self.network.connected_peers().contains(&peer)
-            && self.incarnations.live_incarnation(lane.lane).is_some()
+            && self.incarnations.live_process(&peer).is_some()
     }
 
     /// Whether a peer was heard from in the last few seconds, directly or through another lane.

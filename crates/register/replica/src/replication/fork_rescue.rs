@@ -9,13 +9,13 @@
 //! journal ([`Fact::Salvaged`](ledger::Fact::Salvaged)) and only then deletes the branch. The branch's sales
 //! therefore reach all lanes and head office. They count once, and are flagged for review.
 //!
-//! This module never salvages the lane's own journal. A lane whose journal differs from the store's reports
-//! [`MembershipFault::Forked`](crate::cluster::heartbeat::MembershipFault) and must rejoin.
+//! This module never salvages the lane's own journal. A lane whose journal differs from the store's appoints
+//! a successor.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, StoreView, TableError};
+use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, SignedHead, StoreView, TableError};
 use storage::{Journal, StateReader, StorageError};
 
 use crate::host::JournalWriter;
@@ -81,51 +81,18 @@ pub fn has_foreign_entries(
     }
 }
 
-/// Returns a function that detects a forked journal. The function compares an incarnation's starting head
-/// with the store's entry at that position, if this lane has applied that entry.
-pub fn new_fork_check(
-    journal: Journal,
-    state: StateReader,
-) -> impl Fn(LaneId, Head) -> bool + Send + Sync + 'static {
-    move |lane, started| match starts_on_fork(&journal, &state, lane, started) {
-        Ok(is_forked) => is_forked,
-        Err(error) => {
-            tracing::error!(lane = %lane.short(), %error, "failed to check a peer's starting position for a fork");
-            false
-        }
+/// Returns the signed end of the replica of `lane`, if that replica is known to contradict `started`.
+pub fn prove_fork(journal: &Journal, lane: LaneId, started: Head) -> Option<SignedHead> {
+    if !has_diverged(journal, lane, started).ok()? {
+        return None;
     }
-}
 
-fn starts_on_fork(
-    journal: &Journal,
-    state: &StateReader,
-    lane: LaneId,
-    started: Head,
-) -> Result<bool, BranchError> {
-    let applied = state.read(|tables| StoreView::new(tables).lane(lane))??;
-    let Some(applied) = applied.map(|record| record.head) else {
-        return Ok(false);
-    };
-    if applied.next_seq < started.next_seq || started.next_seq <= 1 {
-        return Ok(false);
-    }
-    // If the local replica matches the store, a single lookup is enough.
-    let sealed = state
-        .read(|tables| StoreView::new(tables).segments_from(lane, started.next_seq - 1, 1))??
-        .pop();
-    let proof = sealed.as_ref().map_or(applied, |segment| segment.end);
-    if journal.hash_before(lane, proof.next_seq)? == Some(proof.hash) {
-        return match has_diverged(journal, lane, started) {
-            // The process itself notices a fork that is this old, as soon as it has the store's state.
-            Err(StorageError::SegmentMissing(_)) => Ok(false),
-            diverged => Ok(diverged?),
-        };
-    }
-    if sealed.is_some() {
-        return Ok(false);
-    }
-    let found = find_applied(state, lane, &|head| Ok(head.next_seq == started.next_seq))?;
-    Ok(found.is_some_and(|head| head != started))
+    let last_seq = journal.head(lane).next_seq - 1;
+    let last = journal.read_cached(lane, last_seq, 1, 1).ok()?.pop()?;
+    Some(SignedHead {
+        head: head_after(&last),
+        signature: last.signature?,
+    })
 }
 
 /// Returns the newest position in a lane's applied, unsealed entries that satisfies `is_wanted`.

@@ -170,6 +170,8 @@ mod tests {
                     name: "Lane 2".to_owned(),
                     release: String::new(),
                     supports: CLUSTER_VERSION,
+                    incarnation: ledger::Incarnation(1),
+                    node: 7,
                 },
             });
             head = entry.check_follows(STORE, &head).unwrap();

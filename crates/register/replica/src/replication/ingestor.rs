@@ -253,7 +253,7 @@ impl Ingestor {
             let end = held[&lane].next_seq;
             let examined = std::mem::replace(&mut waiting.examined, end);
             if end - next >= DEFERRED_ENTRIES_MAX
-                || self.core.incarnations.live_incarnation(lane).is_none()
+                || self.core.incarnations.live_process(&applied.peer).is_none()
                 || (examined < end && !self.are_deferrable(lane, examined))
             {
                 waiting.deadline = waiting.deadline.min(now + PEER_GRACE_PERIOD);

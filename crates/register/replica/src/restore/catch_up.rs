@@ -15,9 +15,8 @@ use futures::StreamExt;
 use futures::future::select_all;
 use futures::stream::FuturesUnordered;
 use ledger::{Entry, Epoch, EpochCause, Fact, LaneId, Seq, StoreView, authenticate_entries};
-use providers::{DiskError, SharedDisk, StreamClass, timeout};
+use providers::{DiskError, SharedDisk, timeout};
 use storage::{Journal, read_checked, remove_checked, write_checked};
-use wire::{LaneRequest, LaneResponse};
 
 use super::founding::{self, Founder};
 use crate::cluster::address_book::AddressBook;
@@ -40,9 +39,6 @@ const STRAGGLER_TIMEOUT: Duration = Duration::from_millis(100);
 const HEDGE_DELAY: Duration = Duration::from_secs(1);
 const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
 const PAGE_TRIES_MAX: usize = 3;
-const RETRY_DELAY: Duration = Duration::from_millis(250);
-/// How long a peer may take to notice that this lane's previous process has died.
-const ORIGINAL_TIMEOUT: Duration = Duration::from_secs(6);
 
 /// Records that the directory may lack the end of its journal, so that the next start checks it thoroughly.
 pub fn mark_copied(disk: &SharedDisk) -> Result<(), DiskError> {
@@ -55,7 +51,7 @@ pub fn mark_copied(disk: &SharedDisk) -> Result<(), DiskError> {
 /// nothing until the leader readmits it, every lane is present, or a manager continues the store.
 pub fn mark_new_hardware(disk: &SharedDisk) -> Result<(), DiskError> {
     mark_copied(disk)?;
-    consensus::distrust_log(disk)
+    consensus::forget_node(disk)
 }
 
 #[derive(PartialEq)]
@@ -126,15 +122,17 @@ pub async fn open_directory(
             "this directory is a copy and head office cannot be reached: continuing as lane {}",
             identity.number
         );
+        let epoch = Epoch::of(dir.state.writer.applied_index()?);
         drop(dir);
         crate::sign_before_rejoin(disk, parts.key.as_ref())?;
         remove_checked(disk.as_ref(), BEHIND_FILE)?;
-        founding::adopt_identity(disk, &providers.clock, &identity).await?;
+        founding::adopt_identity(disk, &providers.clock, &identity, epoch).await?;
         dir = DataDir::open(parts).await?;
     }
     Ok((
         dir,
-        (verdict == Verdict::OriginalIsRunning).then_some(MembershipFault::Forked),
+        (verdict == Verdict::OriginalIsRunning)
+            .then_some(MembershipFault::Doubted(ledger::SuccessionCause::Overtaken)),
     ))
 }
 
@@ -238,14 +236,11 @@ impl JournalCheck<'_> {
         if ahead.is_empty() {
             return Ok(Verdict::UpToDate);
         }
-        if self.is_original_running(&ahead).await {
-            return Ok(Verdict::OriginalIsRunning);
-        }
         let from = self.journal.head(self.identity.lane).next_seq;
         tracing::warn!("this directory is an older copy: fetching its journal from entry {from}");
         // Once the entries are back, nothing else shows that the lane has forgotten its votes.
         mark_copied(disk)?;
-        consensus::distrust_log(disk)?;
+        consensus::forget_node(disk)?;
         // The old queue would print every recovered receipt again.
         remove_checked(disk.as_ref(), crate::PRINT_QUEUE_FILE)?;
         Custody::open(disk.clone(), 0)?.promise(|promises| promises.deposited = None);
@@ -358,28 +353,6 @@ impl JournalCheck<'_> {
         let lane = self.identity.lane;
         let downloader = self.downloader(PAGE_TRIES_MAX);
         downloader.fill(lane, Seq::MAX, sources, self).await
-    }
-
-    /// Whether a peer keeps hearing from another process of this lane.
-    async fn is_original_running(&self, sources: &[&Source]) -> bool {
-        let clock = &self.parts.providers.clock;
-        let deadline = clock.monotonic_time() + ORIGINAL_TIMEOUT;
-        for source in sources {
-            let request = || LaneRequest::WhichIncarnation {
-                lane: self.identity.lane,
-            };
-            while let Source::Peer(rpc, peer) = source
-                && let Ok(LaneResponse::Incarnation(Some(_))) = rpc
-                    .call(peer, StreamClass::Control, request(), COPY_TIMEOUT)
-                    .await
-            {
-                if clock.monotonic_time() >= deadline {
-                    return true;
-                }
-                clock.sleep(RETRY_DELAY).await;
-            }
-        }
-        false
     }
 }
 

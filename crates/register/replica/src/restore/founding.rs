@@ -23,9 +23,8 @@ const EPOCH_INTERVAL_MS: u64 = 12 * 60 * 60 * 1000;
 const SKIPPED_EPOCHS_MIN: u64 = 10;
 const SKIPPED_EPOCHS_MAX: u64 = 750;
 /// The files that belong to one lane id, and hold nothing that its journal lacks.
-const OLD_LANE_FILES: [&str; 8] = [
+const OLD_LANE_FILES: [&str; 7] = [
     "raft.db",
-    "raft.lost",
     "snapshot-0.db",
     "snapshot-1.db",
     "snapshot-2.db",
@@ -90,7 +89,7 @@ impl Founder {
                     }
                     .into());
                 }
-                Ok(consensus::seed_state(tables, epoch, record.node, member)?)
+                Ok(consensus::seed_state(tables, epoch, member)?)
             })?;
         state.writer.make_durable()?;
         Ok(record)
@@ -110,7 +109,6 @@ pub fn identity(
         lane: record.lane,
         lane_name: record.name,
         number: record.number,
-        node: record.node,
         founding: false,
         certificate: None,
         hq,
@@ -122,9 +120,10 @@ pub async fn adopt_identity(
     disk: &SharedDisk,
     clock: &SharedClock,
     identity: &Identity,
+    epoch: Epoch,
 ) -> Result<(), LaneError> {
     remove_files(disk, &OLD_LANE_FILES)?;
-    consensus::seed_log(disk.clone(), clock.clone(), Epoch::of(identity.node)).await?;
+    consensus::seed_log(disk.clone(), clock.clone(), epoch).await?;
     Ok(identity.write(disk)?)
 }
 

@@ -90,6 +90,8 @@ impl Writer {
                 name: name.to_owned(),
                 release: String::new(),
                 supports: ledger::CLUSTER_VERSION,
+                incarnation: ledger::Incarnation(1),
+                node: 7,
             },
         });
         self.head = entry.check_follows(STORE, &self.head).unwrap();
