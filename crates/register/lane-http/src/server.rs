@@ -39,8 +39,8 @@ use axum::response::sse::{Event, KeepAlive, Sse};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{self, MethodRouter};
 use catalog::{CodeRules, ImportKind, Item, ItemCode, Locale, Permission, Reference, ScannedCode};
+use futures::StreamExt;
 use futures::future::BoxFuture;
-use futures::{Stream, StreamExt};
 use i18n::{Text, missing};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
 use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
@@ -405,7 +405,7 @@ fn to_api_error(problem: LaneProblem) -> ApiError {
     ApiError(status, problem)
 }
 
-async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, Infallible>>> {
+async fn events(State(local): Shared) -> EventStream {
     let facts = BroadcastStream::new(local.lane.subscribe_events()).map(|event| match event {
         Ok(recorded) => {
             let seq = recorded.seq;
@@ -416,11 +416,23 @@ async fn events(State(local): Shared) -> Sse<impl Stream<Item = Result<Event, In
         Err(_) => Event::default().event("missed").data("{}"),
     });
     let views = WatchStream::new(local.lane.view()).map(|view| sse("view", &masked_view(&view)));
-    let all = futures::stream::select(facts, views).map(Ok);
-    Sse::new(all).keep_alive(KeepAlive::default())
+    let all = futures::stream::select(facts, views).map(Ok::<_, Infallible>);
+    EventStream(
+        Sse::new(all)
+            .keep_alive(KeepAlive::default())
+            .into_response(),
+    )
 }
 
-impl<S> DescribeResponse for Sse<S> {
+struct EventStream(Response);
+
+impl IntoResponse for EventStream {
+    fn into_response(self) -> Response {
+        self.0
+    }
+}
+
+impl DescribeResponse for EventStream {
     fn describe(operation: &mut Operation<'_>) {
         // Register the event payload schemas, which the route's summary refers to by name.
         operation.schemas.response::<LaneEvent>();
