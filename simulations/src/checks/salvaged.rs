@@ -17,7 +17,7 @@ use crate::store::{AcknowledgedSale, Store};
 /// If `entry` is a `Salvaged` fact, returns the original entry that it wraps.
 pub fn salvaged_entry(entry: &Entry) -> Option<Entry> {
     match entry.body().ok()?.fact {
-        Fact::Salvaged { entry } => Some(salvaged_entry(&entry).unwrap_or(entry)),
+        Fact::Salvaged { entry, .. } => Some(salvaged_entry(&entry).unwrap_or(entry)),
         _ => None,
     }
 }

@@ -18,7 +18,9 @@ use catalog::{EmployeeId, Reference};
 use clap::{Args, ValueEnum};
 use jiff::Timestamp;
 use lane::{Identity, LANE_FILE};
-use ledger::{CountedReceipts, Entry, Fact, Hlc, LaneId, Seq, StoreView};
+use ledger::{
+    CountedReceipts, Ed25519Verifier, Entry, Fact, Hlc, LaneId, LaneKeys, Seq, StoreView,
+};
 use model::{
     BusinessDay, Cart, DrawerEvent, Event, LineTotal, LocalTime, Register, SaleEvent, SessionEvent,
 };
@@ -127,7 +129,13 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
     let (dir, identity) = args.lane_dir()?;
     let day = day(args)?;
     let (state, journal) = open_snapshots(dir)?;
-    let numbers = numbers(state.as_ref(), &identity);
+    let records = state
+        .as_ref()
+        .and_then(|state| StoreView::new(state.tables()).lanes().ok());
+    let records = records.unwrap_or_default();
+    let mut numbers = LaneNumbers::from([(identity.lane, identity.number)]);
+    numbers.extend(records.iter().map(|lane| (lane.lane, lane.number)));
+
     let mut lanes: Vec<LaneId> = journal
         .heads()?
         .into_keys()
@@ -146,6 +154,7 @@ pub fn export(args: &ExportArgs) -> anyhow::Result<Value> {
         state: state.as_ref(),
         lanes: &lanes,
         numbers: &numbers,
+        keys: LaneKeys::of_lanes(identity.store, &records),
         day,
     };
     let mut summary = write_output(args, |out| match args.format {
@@ -215,15 +224,6 @@ fn write_output(
         "entries": count.entries,
         "unreadable": count.unreadable,
     }))
-}
-
-/// Returns the numbers of the store's lanes, or only this lane's if its state cannot be read.
-fn numbers(state: Option<&OfflineState>, identity: &Identity) -> LaneNumbers {
-    let mut numbers = LaneNumbers::from([(identity.lane, identity.number)]);
-    let lanes = state.and_then(|state| StoreView::new(state.tables()).lanes().ok());
-    let lanes = lanes.into_iter().flatten();
-    numbers.extend(lanes.map(|lane| (lane.lane, lane.number)));
-    numbers
 }
 
 /// Resolves a lane id or number.
@@ -491,6 +491,7 @@ struct Entries<'a> {
     state: Option<&'a OfflineState>,
     lanes: &'a [LaneId],
     numbers: &'a LaneNumbers,
+    keys: LaneKeys,
     day: Option<BusinessDay>,
 }
 
@@ -600,7 +601,7 @@ impl Entries<'_> {
         let mut registers: BTreeMap<LaneId, Register> = BTreeMap::new();
         let mut receipts = CountedReceipts::default();
         self.for_each(|entry, number| {
-            let Ok(body) = entry.body() else {
+            let Ok(body) = entry.verified_body(&self.keys, &Ed25519Verifier) else {
                 count.unreadable += 1;
                 return Ok(());
             };

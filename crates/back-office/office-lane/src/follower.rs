@@ -200,7 +200,10 @@ impl LaneOffice {
                     percent: percent(lacking),
                 });
             }
-            self.follower.file.apply(&entries).map_err(internal)?;
+            self.follower
+                .file
+                .apply(&lanes, &entries)
+                .map_err(internal)?;
             return Ok(working(lacking));
         }
         let read = |after| StoreView::new(&tables).entries_after(after, BATCH_ENTRIES);
@@ -208,7 +211,10 @@ impl LaneOffice {
         drop(tables);
         if let Some(batch) = batch.transpose().map_err(internal)? {
             let position = batch.last().map_or(count, |(number, _)| *number);
-            self.apply_entries(&Vec::from_iter(batch.into_iter().map(|(_, entry)| entry)))?;
+            self.apply_entries(
+                &lanes,
+                &Vec::from_iter(batch.into_iter().map(|(_, entry)| entry)),
+            )?;
             walk.position = position;
             match self.follower.lacking(&lanes)? {
                 0 => {}
@@ -223,10 +229,10 @@ impl LaneOffice {
             end: count,
             length: 0,
         };
-        self.apply_uncommitted()
+        self.apply_uncommitted(&lanes)
     }
 
-    fn apply_uncommitted(&self) -> OfficeResult<Backlog> {
+    fn apply_uncommitted(&self, lanes: &[LaneRecord]) -> OfficeResult<Backlog> {
         let heads: BTreeMap<LaneId, Head> = self.link.ask(&Message::Heads).map_err(from_fault)?;
         let cursors = self.follower.cursors()?;
         let mut backlog = Backlog::Empty;
@@ -241,7 +247,7 @@ impl LaneOffice {
                 .first()
                 .is_some_and(|first| first.check_follows(self.store, &known).is_ok())
             {
-                self.apply_entries(&entries)?;
+                self.apply_entries(lanes, &entries)?;
                 if entries.len() == BATCH_ENTRIES {
                     backlog = Backlog::Working {
                         percent: known.next_seq * 100 / head.next_seq,
@@ -252,11 +258,11 @@ impl LaneOffice {
         Ok(backlog)
     }
 
-    fn apply_entries(&self, entries: &[Entry]) -> OfficeResult<()> {
+    fn apply_entries(&self, lanes: &[LaneRecord], entries: &[Entry]) -> OfficeResult<()> {
         if entries.len() < BATCH_ENTRIES {
             self.records.observe(entries);
         }
-        self.follower.file.apply(entries).map_err(internal)
+        self.follower.file.apply(lanes, entries).map_err(internal)
     }
 }
 

@@ -53,6 +53,7 @@ pub use journal::lane_key::{
     Ed25519LaneKey, Ed25519Verifier, LaneSignature, LaneSigner, LaneVerifier, peer_id_of,
     public_key_of,
 };
+pub use journal::salvage::SalvageProof;
 pub use log::apply::apply;
 pub use log::cluster_version::{CLUSTER_VERSION, Gate};
 pub use log::command::{COMMAND_FORMAT, CommandError, Outcome, Proposal};

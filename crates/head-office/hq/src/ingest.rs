@@ -51,9 +51,9 @@ impl HeadOffice {
         mut batch: PreparedBatch,
         now_ms: u64,
     ) -> Result<HqAck, HqError> {
-        if !batch.rejected.is_empty() {
+        if !batch.rejected.is_empty() || !batch.entries.invalid.is_empty() {
             let keys = self.load_journal_keys(batch.header.store).await?;
-            if keys.peers != batch.keys.peers {
+            if keys.lanes.peers != batch.keys.lanes.peers {
                 batch = PreparedBatch::new(batch.header, &keys)?;
             }
         }
@@ -369,12 +369,12 @@ impl<'a> Ingestion<'a> {
         self.apply(store, &batch.entries, &placed.new_from, upload.now_ms)?;
         for entry in &batch.rejected {
             // Without a key, the entry may be authentic. The store sends it again after a report of its lane.
-            if batch.keys.peers.contains_key(&entry.lane) {
+            if batch.keys.lanes.peers.contains_key(&entry.lane) {
                 self.quarantine(store, entry, NOT_SIGNED, false, upload.now_ms)?;
             }
         }
         for (lane, head) in &batch.header.committed {
-            self.switch_branch(store, *lane, *head, upload.now_ms)?;
+            self.switch_branch(&batch.keys, *lane, *head, upload.now_ms)?;
         }
         if let Some(heartbeat) = &batch.header.heartbeat {
             health::heartbeat(self.tx, store, heartbeat, upload.now_ms)?;

@@ -5,40 +5,31 @@
 //! new enrollment code replaces the keys.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
-use ledger::{Entry, LaneId, LaneVerifier, StoreId};
+use ledger::{Entry, LaneKeys, LaneVerifier, StoreId};
+use parking_lot::Mutex;
 use wire::{HqBatch, HqLaneKey};
 
 use crate::enrollment::check_text;
 use crate::keyring::{KEYS_MAX, Keyring};
 use crate::{HeadOffice, HqError};
 
-type Peers = Arc<BTreeMap<LaneId, String>>;
-
 /// The keys of the stores that have uploaded to this process. They may be out of date, so a batch is never
 /// rejected without loading them again.
-#[derive(Default)]
-pub(crate) struct JournalKeyCache(Mutex<BTreeMap<StoreId, Peers>>);
-
-impl JournalKeyCache {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<StoreId, Peers>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
+pub(crate) type JournalKeyCache = Mutex<BTreeMap<StoreId, JournalKeys>>;
 
 /// The key of each of a store's journals.
 #[derive(Clone)]
 pub struct JournalKeys {
-    store: StoreId,
-    pub(crate) peers: Peers,
-    verifier: Arc<dyn LaneVerifier>,
+    pub(crate) lanes: Arc<LaneKeys>,
+    pub(crate) verifier: Arc<dyn LaneVerifier>,
 }
 
 impl JournalKeys {
     pub(crate) fn is_signed(&self, entry: &Entry) -> bool {
-        let peer = self.peers.get(&entry.lane);
-        peer.is_some_and(|peer| entry.is_signed_by(self.store, peer, self.verifier.as_ref()))
+        let peer = self.lanes.peers.get(&entry.lane);
+        peer.is_some_and(|peer| entry.is_signed_by(self.lanes.store, peer, self.verifier.as_ref()))
     }
 }
 
@@ -56,12 +47,13 @@ impl HeadOffice {
         let store = batch.store;
         let cached = self.key_cache.lock().get(&store).cloned();
         let keys = match cached {
-            Some(peers) => self.keys_of(store, peers),
+            Some(keys) => keys,
             None => self.load_journal_keys(store).await?,
         };
         let listed = batch.roster.iter().flat_map(|roster| &roster.lanes);
         let new = listed.take(KEYS_MAX).filter(|listed| {
-            !keys.peers.contains_key(&listed.lane) && check_text("peer id", &listed.peer).is_ok()
+            !keys.lanes.peers.contains_key(&listed.lane)
+                && check_text("peer id", &listed.peer).is_ok()
         });
         let new = Vec::from_iter(new.map(|listed| HqLaneKey {
             lane: listed.lane,
@@ -87,16 +79,12 @@ impl HeadOffice {
         for key in keys.into_values() {
             peers.entry(key.lane).or_insert(key.peer);
         }
-        let peers = Arc::new(peers);
-        self.key_cache.lock().insert(store, peers.clone());
-        Ok(self.keys_of(store, peers))
-    }
 
-    fn keys_of(&self, store: StoreId, peers: Peers) -> JournalKeys {
-        JournalKeys {
-            store,
-            peers,
+        let keys = JournalKeys {
+            lanes: Arc::new(LaneKeys { store, peers }),
             verifier: self.verifier.clone(),
-        }
+        };
+        self.key_cache.lock().insert(store, keys.clone());
+        Ok(keys)
     }
 }

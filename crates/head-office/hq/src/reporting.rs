@@ -13,7 +13,7 @@ use reports::{ReportBatch, ReportDb, ReportError, ReportScope};
 
 use crate::segments::Branch;
 use crate::sql::{SqlValue, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, JournalKeys};
 
 /// The limits of one transaction. They are small, because on SQLite it shares the only writer with uploads.
 const STEP_ENTRIES_MAX: usize = 1_000;
@@ -64,7 +64,8 @@ enum Step {
     Rebuild,
 }
 
-fn plan(tx: &Tx<'_>, store: StoreId) -> Result<Step, HqError> {
+fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step, HqError> {
+    let store = keys.lanes.store;
     let cursors = tx.reports(|db| reports::cursors(db, store))?;
     let select = "SELECT lane, next_seq, hash FROM lane WHERE store = $1";
     let mut lanes = tx.query(select, params![store], |row| {
@@ -101,7 +102,7 @@ fn plan(tx: &Tx<'_>, store: StoreId) -> Result<Step, HqError> {
     }
     Ok(Step::Apply {
         has_more: (entries.len() as u64) < lag,
-        batch: ReportBatch::new(store, entries),
+        batch: ReportBatch::new(&keys.lanes, keys.verifier.as_ref(), entries),
     })
 }
 
@@ -123,7 +124,8 @@ impl HeadOffice {
 
     /// Takes one step, and returns whether the store needs another.
     async fn project_store(&self, store: StoreId) -> Result<bool, HqError> {
-        let step = self.read(move |tx| plan(tx, store)).await?;
+        let keys = self.load_journal_keys(store).await?;
+        let step = self.read(move |tx| plan(tx, &keys)).await?;
         let write = self.write(move |tx| {
             tx.reports(|db| match &step {
                 Step::Apply { batch, has_more } => Ok(!batch.apply(db)? || *has_more),

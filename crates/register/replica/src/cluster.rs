@@ -103,7 +103,13 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
     let were_customers_damaged = quarantined.is_some();
     quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
     let sources = (journal.clone(), state.clone(), customers.clone());
-    let tentative = TentativeReader::start(identity.lane, sources, clock.clone(), disk)?;
+    let tentative = TentativeReader::start(
+        identity.lane,
+        parts.key.clone(),
+        sources,
+        clock.clone(),
+        disk,
+    )?;
     let core = Core {
         lane_keys: Arc::new(ledger::LaneKeys::of_lanes(identity.store, &[]).into()),
         identity: Arc::new(identity),

@@ -21,8 +21,8 @@ use std::time::Duration;
 
 use futures::channel::oneshot;
 use ledger::{
-    Certificate, Entry, Epoch, Journals, LaneId, LaneRecord, Row, Seq, StoreView, Table,
-    TableError, Tables, TentativeBook, TentativeState, TentativeTables,
+    Certificate, Entry, Epoch, Journals, LaneId, LaneRecord, LaneVerifier, Row, Seq, StoreView,
+    Table, TableError, Tables, TentativeBook, TentativeState, TentativeTables,
 };
 use model::BusinessDay;
 use providers::{SharedClock, SharedDisk, timeout};
@@ -53,6 +53,7 @@ pub struct TentativeReader(Arc<Shared>);
 
 struct Shared {
     own: LaneId,
+    verifier: Arc<dyn LaneVerifier>,
     journal: Journal,
     state: StateReader,
     /// The customer directory, which readers see as [`Table::Customer`].
@@ -72,6 +73,7 @@ struct Shared {
 /// Pending entries, applied on top of the committed state as of `applied_index`.
 #[derive(Clone)]
 struct Overlay {
+    verifier: Arc<dyn LaneVerifier>,
     applied_index: u64,
     state: TentativeState,
     /// Whether the committed state listed this lane.
@@ -84,14 +86,16 @@ impl TentativeReader {
     /// Applies all pending entries, however long that takes, and starts the worker.
     pub fn start(
         own: LaneId,
+        verifier: Arc<dyn LaneVerifier>,
         (journal, state, customers): (Journal, StateReader, CustomerDb),
         clock: SharedClock,
         disk: &SharedDisk,
     ) -> Result<TentativeReader, LaneError> {
         let (open, closed) = oneshot::channel();
-        let overlay = Overlay::build(own, &journal, &state)?;
+        let overlay = Overlay::build(own, &verifier, &journal, &state)?;
         let reader = TentativeReader(Arc::new(Shared {
             own,
+            verifier,
             journal,
             state,
             customers,
@@ -165,7 +169,7 @@ impl Shared {
         let own = self.own;
         let mut overlay = self.overlay();
         if overlay.is_stale(applied_index) {
-            let fresh = Overlay::empty(self.own, applied_index, applied)?;
+            let fresh = Overlay::empty(self.own, &self.verifier, applied_index, applied)?;
             let is_quick = pending(journal, &fresh.state, |_| true) <= inline_limit(journal);
             // The old overlay is unusable if it lacks this lane's entries, or if this lane has been admitted since.
             // It is also unusable in a new epoch, whose state may lack entries that the overlay builds on.
@@ -195,6 +199,7 @@ impl Shared {
                 // They are few enough for a reader to apply, and most readers do not need them.
                 *self.overlay() = Arc::new(Overlay::empty(
                     self.own,
+                    &self.verifier,
                     tables.applied_index,
                     tables.applied,
                 )?);
@@ -203,7 +208,7 @@ impl Shared {
             tables.overlay().map(|_| tables.is_behind())
         })??;
         if is_behind {
-            let overlay = Overlay::build(self.own, &self.journal, &self.state)?;
+            let overlay = Overlay::build(self.own, &self.verifier, &self.journal, &self.state)?;
             *self.overlay() = Arc::new(overlay);
         }
         Ok(())
@@ -251,10 +256,16 @@ fn pending(journal: &Journal, state: &TentativeState, counts: impl Fn(LaneId) ->
 }
 
 impl Overlay {
-    fn empty(own: LaneId, applied_index: u64, applied: &dyn Tables) -> Result<Overlay, TableError> {
+    fn empty(
+        own: LaneId,
+        verifier: &Arc<dyn LaneVerifier>,
+        applied_index: u64,
+        applied: &dyn Tables,
+    ) -> Result<Overlay, TableError> {
         let state = TentativeState::new(applied)?;
         let is_admitted = StoreView::new(applied).lane(own)?.is_some();
         Ok(Overlay {
+            verifier: verifier.clone(),
             applied_index,
             state,
             is_admitted,
@@ -274,9 +285,14 @@ impl Overlay {
     }
 
     /// Builds an overlay from the current committed state and every pending entry.
-    fn build(own: LaneId, journal: &Journal, state: &StateReader) -> Result<Overlay, LaneError> {
+    fn build(
+        own: LaneId,
+        verifier: &Arc<dyn LaneVerifier>,
+        journal: &Journal,
+        state: &StateReader,
+    ) -> Result<Overlay, LaneError> {
         let overlay = state.read_with_index(|applied_index, applied| {
-            let mut overlay = Overlay::empty(own, applied_index, applied)?;
+            let mut overlay = Overlay::empty(own, verifier, applied_index, applied)?;
             overlay.apply_pending(journal, applied, own)?;
             overlay.apply_replicas(journal, applied, own);
             Ok::<_, TableError>(overlay)
@@ -302,12 +318,16 @@ impl Overlay {
                 // The state is catching up with entries that the store has sealed.
                 break;
             }
-            let entries = entries.map_err(|error| unreadable(&error))?;
+            let entries = entries.map_err(TableError::unreadable)?;
             if entries.is_empty() {
                 break;
             }
-            self.state
-                .apply(applied, &JournalLookup(journal), &entries)?;
+            self.state.apply(
+                applied,
+                &JournalLookup(journal),
+                self.verifier.as_ref(),
+                &entries,
+            )?;
         }
         Ok(())
     }
@@ -334,14 +354,7 @@ struct JournalLookup<'a>(&'a Journal);
 impl Journals for JournalLookup<'_> {
     fn entry(&self, lane: LaneId, seq: Seq) -> Result<Option<Entry>, TableError> {
         let read = self.0.read(lane, seq, 1, PAGE_BYTES);
-        Ok(read.map_err(|error| unreadable(&error))?.pop())
-    }
-}
-
-fn unreadable(error: &StorageError) -> TableError {
-    TableError {
-        action: "read",
-        reason: error.to_string(),
+        Ok(read.map_err(TableError::unreadable)?.pop())
     }
 }
 
@@ -447,17 +460,10 @@ impl Tables for LaneTables<'_> {
         }
     }
 
-    fn set(&mut self, _: Table, _: &[u8], _: Option<&[u8]>) -> Result<(), TableError> {
-        Err(TableError {
-            action: "written",
-            reason: "it is tentative".to_owned(),
-        })
-    }
-
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
         if table == Table::Customer {
             let rows = self.reader.customers.scan(from, limit);
-            rows.map_err(|error| unreadable(&error))
+            rows.map_err(TableError::unreadable)
         } else if table.is_committed_only() {
             self.applied.scan(table, from, limit)
         } else if table.is_reference() {
@@ -535,7 +541,14 @@ mod tests {
                 state.reader(),
                 CustomerDb::open(&disk).unwrap().0,
             );
-            let reader = TentativeReader::start(lane, sources, clock, &disk).unwrap();
+            let reader = TentativeReader::start(
+                lane,
+                Arc::new(ledger::Ed25519Verifier),
+                sources,
+                clock,
+                &disk,
+            )
+            .unwrap();
             let mut fixture = Fixture {
                 reader,
                 journal,

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use ledger::{CLUSTER_VERSION, Entry, EntryHash};
+use ledger::{CLUSTER_VERSION, Ed25519Verifier, Entry, EntryHash, LaneKeys, LaneRecord};
 use model::{LaneId, StoreId};
 use parking_lot::{Mutex, RwLock};
 use rusqlite::{Connection, ErrorCode};
@@ -155,8 +155,10 @@ impl ReportFile {
     }
 
     /// See [`ReportBatch::apply`]. Any order of journals works, but timestamp order is the fastest.
-    pub fn apply(&self, entries: &[Entry]) -> Result<()> {
-        let batch = ReportBatch::new(self.store, entries.to_vec());
+    /// Salvaged receipts are verified with the keys of `lanes`.
+    pub fn apply(&self, lanes: &[LaneRecord], entries: &[Entry]) -> Result<()> {
+        let keys = LaneKeys::of_lanes(self.store, lanes);
+        let batch = ReportBatch::new(&keys, &Ed25519Verifier, entries.to_vec());
         let _writing = self.writing.lock();
         self.transact("BEGIN IMMEDIATE", |db| {
             let before = pruning::first_kept_day(db, self.store)?;

@@ -5,7 +5,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{CountedReceipts, Entry, EntryBody, Fact, Head, ReceiptHash, RecordChange};
+use ledger::{
+    CountedReceipts, Entry, EntryBody, Fact, Head, LaneKeys, LaneVerifier, ReceiptHash,
+    RecordChange,
+};
 use model::{LaneId, StoreId};
 
 use crate::db::{Columns, Result, insert, key_text, query_each};
@@ -22,13 +25,13 @@ pub struct ReportBatch {
 
 impl ReportBatch {
     /// The entries of each journal must be in order.
-    pub fn new(store: StoreId, entries: Vec<Entry>) -> ReportBatch {
+    pub fn new(keys: &LaneKeys, verifier: &dyn LaneVerifier, entries: Vec<Entry>) -> ReportBatch {
         let decode = |entry: Entry| {
-            let body = entry.body().ok();
+            let body = entry.verified_body(keys, verifier).ok();
             (entry, body)
         };
         ReportBatch {
-            store,
+            store: keys.store,
             entries: entries.into_iter().map(decode).collect(),
         }
     }

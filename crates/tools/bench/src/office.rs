@@ -178,13 +178,16 @@ async fn start_lane(dir: &Path, history: &PastSales, receipts: u64) -> anyhow::R
     print_stage(&format!("deriving reports from {receipts} receipts"));
     let file = ReportFile::open(&dir.join("reports.db"), id, "")?;
     let mut journal = PastJournal::new(id);
-    file.apply(&history.deliveries(&mut journal, YEAR_DAYS))?;
+    file.apply(&[], &history.deliveries(&mut journal, YEAR_DAYS))?;
     let started = Instant::now();
     for first in (0..receipts).step_by(BATCH_RECEIPTS as usize) {
         let numbers = first..receipts.min(first + BATCH_RECEIPTS);
-        file.apply(&Vec::from_iter(numbers.map(|number| {
-            history.sale(&mut journal, number, receipts, YEAR_DAYS)
-        })))?;
+        file.apply(
+            &[],
+            &Vec::from_iter(
+                numbers.map(|number| history.sale(&mut journal, number, receipts, YEAR_DAYS)),
+            ),
+        )?;
     }
     let rate = receipts as f64 / started.elapsed().as_secs_f64();
     drop(file);

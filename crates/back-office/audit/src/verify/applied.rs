@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use catalog::ItemId;
 use ledger::{
-    Entry, Epoch, ExceptionKind, LaneId, LaneRecord, ReservationTotals, Rows, StateHash, StoreView,
-    Table, TableError, Tables, compute_hash, recent_hashes, stored_hash,
+    Entry, Epoch, ExceptionKind, LaneId, LaneKeys, LaneRecord, ReservationTotals, Rows, StateHash,
+    StoreView, Table, TableError, Tables, compute_hash, recent_hashes, stored_hash,
 };
 
 use storage::SegmentId;
@@ -73,6 +73,7 @@ pub fn check_state(
     let tally = EntryTally::in_currency(view.fixed_currency()?)
         .with_duplicate_lanes(audit.duplicate_lanes());
     let mut state_check = StateCheck {
+        keys: audit.lane_keys(),
         audit,
         location,
         holder,
@@ -96,6 +97,7 @@ pub fn check_state(
 }
 
 struct StateCheck<'a> {
+    keys: LaneKeys,
     audit: &'a mut Audit,
     location: &'a str,
     holder: LaneId,
@@ -283,7 +285,7 @@ impl StateCheck<'_> {
                 );
             }
         }
-        let counted = self.tally.add_entry(entry);
+        let counted = self.tally.add_entry(entry, &self.keys);
         let is_sale = !matches!(counted, TallyEffect::NoSale);
         if let TallyEffect::Duplicate(id) = counted {
             let message = format!("Receipt {id} is counted twice.");

@@ -55,14 +55,18 @@ impl Authorship {
 }
 
 impl Audit {
+    pub fn lane_keys(&self) -> LaneKeys {
+        let records = Vec::from_iter(self.authorship.records.values().cloned());
+        LaneKeys::of_lanes(self.store, &records)
+    }
+
     /// Checks the certificate in a journal's first entry, and learns the key of a lane that no state lists yet.
     pub fn check_certificate(&mut self, location: &str, entry: &Entry) {
         let Some(certificate) = entry.certificate() else {
             return;
         };
         let admission = &certificate.admission;
-        let records = Vec::from_iter(self.authorship.records.values().cloned());
-        let mut keys = LaneKeys::of_lanes(self.store, &records);
+        let mut keys = self.lane_keys();
 
         if keys.learn(&certificate, &Ed25519Verifier) {
             self.authorship

@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::ItemId;
-use ledger::{CountedReceipts, DayFigures, DayTotals, Entry, EntryError, Fact, LaneId};
+use ledger::{
+    CountedReceipts, DayFigures, DayTotals, Ed25519Verifier, Entry, EntryError, Fact, LaneId,
+    LaneKeys,
+};
 use model::{BusinessDay, Event, Receipt, ReceiptId, SaleEvent};
 use money::{Currency, Money};
 
@@ -67,8 +70,8 @@ impl EntryTally {
         currencies.is_some_and(|(own, found)| own != found)
     }
 
-    pub fn add_entry(&mut self, entry: &Entry) -> TallyEffect {
-        let Ok(body) = entry.body() else {
+    pub fn add_entry(&mut self, entry: &Entry, keys: &LaneKeys) -> TallyEffect {
+        let Ok(body) = entry.verified_body(keys, &Ed25519Verifier) else {
             self.unreadable += 1;
             return TallyEffect::NoSale;
         };

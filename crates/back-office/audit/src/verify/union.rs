@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use hq::StoredEntry;
-use ledger::{LaneId, Seq};
+use ledger::{LaneId, LaneKeys, Seq};
 
 use super::audit::{Audit, HEAD_OFFICE_REMEDY, format_entry_range};
 use super::chain::{Chain, ChainFault};
@@ -55,6 +55,7 @@ pub fn check_head_office(
 }
 
 struct HeadOfficeCheck<'a> {
+    keys: LaneKeys,
     audit: &'a mut Audit,
     hq: &'a HqReader,
     chains: BTreeMap<LaneId, Chain>,
@@ -137,7 +138,7 @@ impl HeadOfficeCheck<'_> {
             self.report_chain_fault(lane, &broken);
         }
         self.audit.check_certificate(self.hq.name(), &entry);
-        let counted = self.tally.add_entry(&entry);
+        let counted = self.tally.add_entry(&entry, &self.keys);
         let is_sale = !matches!(counted, TallyEffect::NoSale);
         if let TallyEffect::Duplicate(id) = counted {
             let message = format!("Receipt {id} is duplicated. {HEAD_OFFICE_REMEDY}");

@@ -12,10 +12,7 @@ use model::{Event, LaneId, Receipt, SaleEvent, Tender};
 use serde::{Deserialize, Serialize};
 
 use crate::state::store::encode;
-use crate::{Entry, EntryBody, Fact};
-
-/// The maximum number of times that an entry can be salvaged from a journal that itself forks.
-const NESTING_MAX: usize = 8;
+use crate::{EntryBody, Fact};
 
 /// Identifies a sale and the value that it moved. It omits what differs when two machines finish one sale, such as
 /// the time, the barcode and the change. If they took different payments, both receipts count.
@@ -47,22 +44,6 @@ impl ReceiptHash {
     }
 }
 
-impl Entry {
-    /// Returns this salvaged entry as its lane wrote it, without any further wrappers, unless it is invalid.
-    pub(crate) fn unwrap_salvaged(&self) -> Option<(Entry, EntryBody)> {
-        let mut entry = self.clone();
-        for _ in 0..NESTING_MAX {
-            let body = entry.body().ok()?;
-            if let Fact::Salvaged { entry: inner } = body.fact {
-                entry = inner;
-            } else {
-                return (body.lane == entry.lane).then_some((entry, body));
-            }
-        }
-        None
-    }
-}
-
 impl EntryBody {
     /// Returns the receipt, if this entry completes a sale.
     pub fn receipt(&self) -> Option<&Receipt> {
@@ -79,12 +60,9 @@ impl EntryBody {
         Some(ReceiptHash::of(self.lane, self.receipt()?))
     }
 
-    /// Returns the original entry, if this one salvages a receipt.
+    /// Returns the original entry, if this one salvages a receipt. See [`crate::Entry::verified_body`].
     pub fn salvaged_sale(&self) -> Option<EntryBody> {
-        let Fact::Salvaged { entry } = &self.fact else {
-            return None;
-        };
-        let (_, original) = entry.unwrap_salvaged()?;
+        let original = self.fact.salvaged_original()?.body;
         original.receipt().is_some().then_some(original)
     }
 }

@@ -5,7 +5,7 @@ use model::{Event, ShareId, StatusChange};
 use money::InvalidData;
 use serde::{Deserialize, Serialize};
 
-use crate::{ChangeSet, Entry, Revision, Seq};
+use crate::{ChangeSet, Entry, Revision, SalvageProof, Seq};
 
 /// The content of a journal entry.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,7 +50,7 @@ pub enum Fact {
     /// An entry from a forked journal, written by a clone of a lane's disk. A lane that held a replica of the
     /// entry preserves it here unchanged, so that it is not lost with the clone. A receipt among such entries
     /// counts. See [`crate::CountedReceipts`].
-    Salvaged { entry: Entry },
+    Salvaged { entry: Entry, proof: SalvageProof },
     /// A decision that was made at this lane, or by the store while this lane was the leader.
     Decided(crate::Decision),
     /// The lane has joined `epoch`, which was started without it.
@@ -80,12 +80,14 @@ impl Fact {
                 set.credentials.clear();
                 set.rejected = None;
             }
-            Fact::Salvaged { entry }
+            Fact::Salvaged { entry, proof } => {
+                proof.following.clear();
                 if entry
                     .body()
-                    .is_ok_and(|body| body.fact.clone().redacted() != body.fact) =>
-            {
-                entry.bytes.clear();
+                    .is_ok_and(|body| body.fact.clone().redacted() != body.fact)
+                {
+                    entry.bytes.clear();
+                }
             }
             _ => {}
         }

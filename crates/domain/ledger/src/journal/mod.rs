@@ -6,3 +6,4 @@ pub(crate) mod entry;
 pub(crate) mod fact;
 pub(crate) mod journal_mark;
 pub(crate) mod lane_key;
+pub(crate) mod salvage;

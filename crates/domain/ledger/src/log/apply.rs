@@ -8,8 +8,9 @@ use model::{Event, SaleEvent, SessionEvent};
 use crate::reference::book::RecordScope;
 use crate::state::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode};
 use crate::{
-    Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord, Outcome,
-    Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError, Tables,
+    Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord,
+    LaneVerifier, Outcome, Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError,
+    Tables,
 };
 
 /// Applies the command at log position `index`, trusting its contents. Lanes use [`crate::apply_signed`].
@@ -19,17 +20,21 @@ pub fn apply(
     index: u64,
     command: &Proposal,
 ) -> Result<Outcome, TableError> {
-    apply_rule(tables, index, |rules| rules.apply(command))
+    apply_rule(tables, index, None, |rules| rules.apply(command))
 }
 
 /// Runs the rule for log position `index` atomically, and updates the state hash.
 pub(crate) fn apply_rule(
     tables: &mut dyn Tables,
     index: u64,
+    verifier: Option<&dyn LaneVerifier>,
     rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<Outcome, TableError>,
 ) -> Result<Outcome, TableError> {
     let mut hashed = HashedTables::new(tables)?;
-    let outcome = Rules::new(&mut hashed, index).isolate(rule)?;
+    let mut rules = Rules::new(&mut hashed, index);
+    rules.verifier = verifier;
+
+    let outcome = rules.isolate(rule)?;
     hashed.save_hash(index)?;
     outcome.map_or_else(
         || refused(format!("Nothing was changed: {RULE_FAILED}.")),
@@ -41,6 +46,8 @@ pub(crate) struct Rules<'a, 'b> {
     pub tables: &'a mut (dyn Tables + 'b),
     pub index: u64,
     pub scope: RecordScope,
+    /// Checks salvaged entries. `None` trusts them.
+    pub verifier: Option<&'a dyn LaneVerifier>,
 }
 
 impl<'a, 'b> Rules<'a, 'b> {
@@ -49,6 +56,7 @@ impl<'a, 'b> Rules<'a, 'b> {
             tables,
             index,
             scope: RecordScope::All,
+            verifier: None,
         }
     }
 
@@ -319,7 +327,7 @@ impl Rules<'_, '_> {
     fn apply_fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<(), TableError> {
         match fact {
             Fact::Register { event, .. } => self.apply_event(entry, global, event),
-            Fact::Salvaged { entry: original } => self.apply_salvaged(entry, original),
+            Fact::Salvaged { entry: wrapped, .. } => self.apply_salvaged(entry, wrapped, fact),
             Fact::ClockCorrected { machine_ms, now_ms } => {
                 self.report_wrong_clock(entry, *machine_ms, *now_ms)
             }

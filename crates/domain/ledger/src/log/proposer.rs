@@ -107,7 +107,7 @@ pub fn apply_signed(
     signed: SignedProposal,
     verifier: &dyn LaneVerifier,
 ) -> Result<Outcome, TableError> {
-    apply_rule(tables, index, |rules| {
+    apply_rule(tables, index, Some(verifier), |rules| {
         if let Some(reason) = rules.check_proposer(&signed, verifier)? {
             return refused(reason);
         }

@@ -53,6 +53,7 @@ impl Rules<'_, '_> {
             tables: &mut overlay,
             index: self.index,
             scope: self.scope,
+            verifier: self.verifier,
         };
         let result = contain_panic(|| rule(&mut rules));
 

@@ -8,11 +8,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use i18n::exception;
 use model::{Event, Receipt, ReceiptId};
 
+use crate::journal::salvage::{Original, UNPROVEN};
 use crate::log::apply::Rules;
 use crate::state::store::{cloned_receipt_key, encode, row, salvaged_key};
 use crate::{
-    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, ReceiptHash, StoreView, Subject,
-    Table, TableError,
+    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys, ReceiptHash, StoreView,
+    Subject, Table, TableError,
 };
 
 /// The salvaged receipts with one number. Each lists the receipts of its own branch that it returns or voids. Those
@@ -34,19 +35,48 @@ impl Rules<'_, '_> {
         Ok(is_new)
     }
 
-    /// Applies `entry`, which salvages `wrapped`.
+    /// Returns whether the named lane wrote a salvaged entry. If so, admits that lane unless it is known already.
+    fn accept_original(&mut self, original: &Original) -> Result<bool, TableError> {
+        let (Some(verifier), Some(record)) = (self.verifier, self.store()?) else {
+            return Ok(true);
+        };
+        let store = StoreView::new(self.tables);
+        let keys = LaneKeys::of_lanes(record.store, &store.lanes()?);
+        if !original.is_authentic(keys, verifier) {
+            return Ok(false);
+        }
+
+        if store.lane(original.entry.lane)?.is_none()
+            && let Some(certificate) = &original.proof.certificate
+        {
+            self.admit_certified(certificate)?;
+        }
+        Ok(true)
+    }
+
+    /// Applies `entry`, whose `fact` salvages `wrapped`.
     pub(crate) fn apply_salvaged(
         &mut self,
         entry: &Entry,
         wrapped: &Entry,
+        fact: &Fact,
     ) -> Result<(), TableError> {
-        if !self.mark_salvaged(entry, wrapped)? {
-            return Ok(());
-        }
-        let Some((original, body)) = wrapped.unwrap_salvaged() else {
-            return Ok(());
+        let Some(original) = fact.salvaged_original() else {
+            return self.mark_salvaged(entry, wrapped).map(drop);
         };
-        if original != *wrapped && !self.mark_salvaged(entry, &original)? {
+        // A copy without a proof is not marked, because it would hide the one that has a proof.
+        if !self.accept_original(&original)? {
+            return self.quarantine(entry, UNPROVEN);
+        }
+
+        let Original {
+            entry: original,
+            body,
+            ..
+        } = original;
+        let is_new = self.mark_salvaged(entry, &original)?;
+        self.mark_salvaged(entry, wrapped)?;
+        if !is_new {
             return Ok(());
         }
 

@@ -18,7 +18,10 @@ use crate::state::store::{
     ENTRY_COUNT_KEY, EXCEPTION_COUNT_KEY, LISTING_ROWS_MAX, STORE_KEY, decode, encode,
     parse_day_key, row,
 };
-use crate::{DayTotal, Entry, LaneRecord, Outcome, Row, Seq, StoreView, Table, TableError, Tables};
+use crate::{
+    DayTotal, Entry, LaneRecord, LaneVerifier, Outcome, Row, Seq, StoreView, Table, TableError,
+    Tables,
+};
 
 /// Pending entries are numbered above this value, so they never collide with the global sequence numbers of
 /// applied entries.
@@ -83,6 +86,7 @@ impl TentativeState {
         &mut self,
         applied: &dyn Tables,
         journals: &dyn Journals,
+        verifier: &dyn LaneVerifier,
         entries: &[Entry],
     ) -> Result<(), TableError> {
         for entries in entries.chunk_by(|one, next| one.lane == next.lane) {
@@ -90,8 +94,8 @@ impl TentativeState {
             let applied_next = record.map_or(0, |record| record.head.next_seq);
             let known = entries.partition_point(|entry| entry.seq < applied_next);
             let (known, pending) = entries.split_at(known);
-            self.ingest(applied, journals, known, ApplyScope::OverlayOnly)?;
-            self.ingest(applied, journals, pending, ApplyScope::All)?;
+            self.ingest(applied, journals, verifier, known, ApplyScope::OverlayOnly)?;
+            self.ingest(applied, journals, verifier, pending, ApplyScope::All)?;
         }
         Ok(())
     }
@@ -100,6 +104,7 @@ impl TentativeState {
         &mut self,
         applied: &dyn Tables,
         journals: &dyn Journals,
+        verifier: &dyn LaneVerifier,
         entries: &[Entry],
         scope: ApplyScope,
     ) -> Result<(), TableError> {
@@ -117,6 +122,7 @@ impl TentativeState {
             tables: &mut over,
             index: 0,
             scope: RecordScope::Shared,
+            verifier: Some(verifier),
         };
         let outcome = rules.ingest(entries)?;
 

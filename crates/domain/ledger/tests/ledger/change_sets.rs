@@ -464,7 +464,7 @@ fn a_redacted_fact_contains_no_secrets() {
     };
     assert!(has(&a.journal.entries[0], "argon2") && has(&a.journal.entries[1], "argon2"));
     for entry in a.journal.entries.clone() {
-        for fact in [entry.body().unwrap().fact, Fact::Salvaged { entry }] {
+        for fact in [entry.body().unwrap().fact, Fact::salvage(&[entry], None)] {
             let shown = a.journal.write(fact.redacted());
             assert!(!has(&shown, "argon2"));
         }

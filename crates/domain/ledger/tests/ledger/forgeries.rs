@@ -3,13 +3,16 @@
 use catalog::{Employee, Record, Reference, Role};
 use ledger::{
     DepartureReason, Ed25519Verifier, Entry, EpochCause, ExceptionKind, Fact, JournalMark,
-    LaneSignature, Outcome, Proposal, SignedProposal, StoreId, apply_signed, authenticate_entries,
-    end_at_signature, sign_entries, thin_signatures,
+    LaneKeys, LaneSignature, Outcome, Proposal, SalvageProof, SignedProposal, StoreId, StoreView,
+    Tables, TentativeState, apply_signed, authenticate_entries, end_at_signature, sign_entries,
+    thin_signatures,
 };
 
 use crate::fixtures::{
-    DAY, Journal, STORE, TestStore, creation_commands, employee, invite, lane, signing_key as key,
+    DAY, Journal, STORE, TestStore, admission, creation_commands, employee, invite, lane,
+    signing_key as key,
 };
+use crate::tentative::LocalJournals;
 
 /// Returns `entries`, which are from one journal, signed with the key of the lane `signer`.
 pub fn signed(signer: char, entries: &[Entry]) -> Vec<Entry> {
@@ -309,5 +312,121 @@ fn a_journal_mark_is_read_as_it_is_printed() {
     assert_eq!(mark.lines().join("\n ").to_uppercase().parse(), Ok(mark));
     for wrong in ["", "3-2", &text[..text.len() - 2], &text[2..]] {
         assert!(wrong.parse::<JournalMark>().is_err(), "{wrong}");
+    }
+}
+
+fn receipts(tables: &dyn Tables) -> u64 {
+    let totals = StoreView::new(tables).daily_totals().unwrap();
+    totals.iter().map(|(_, _, total)| total.receipts).sum()
+}
+
+/// Checks how many of the sales that lane `c` salvages count, wherever they are counted.
+fn check_salvage(before: &TestStore, label: &str, facts: Vec<Fact>, expected: u64) {
+    let mut journal = Journal::for_lane('c');
+    for fact in facts {
+        journal.write(fact);
+    }
+    let entries = signed('c', &journal.entries);
+
+    let keys = LaneKeys::of_lanes(STORE, &before.view().lanes().unwrap());
+    let valid = entries
+        .iter()
+        .flat_map(|entry| entry.verified_body(&keys, &Ed25519Verifier));
+    assert_eq!(valid.count() as u64, expected, "{label}");
+
+    let held = LocalJournals::default();
+    let mut pending = TentativeState::new(&before.tables).unwrap();
+    pending
+        .apply(&before.tables, &held, &Ed25519Verifier, &entries)
+        .unwrap();
+    assert_eq!(
+        receipts(&pending.as_tables(&before.tables, &held)),
+        expected,
+        "{label}"
+    );
+
+    let count = entries.len() as u64;
+    let replay = Proposal::Replay {
+        entries: entries.clone(),
+        proof: Vec::new(),
+    };
+    for command in [Proposal::Ingest { entries }, replay] {
+        let mut store = SignedStore(before.clone());
+        store.propose('c', &command);
+        assert_eq!(store.applied('c'), count, "{label}");
+        assert_eq!(receipts(&store.0.tables), expected, "{label}");
+
+        let mut raised = store.0.exceptions();
+        raised.retain(|(kind, _)| *kind == ExceptionKind::Quarantined);
+        assert_eq!(raised.len() as u64, count - expected, "{label}");
+    }
+}
+
+#[test]
+fn a_salvaged_sale_counts_only_if_its_lane_signed_it() {
+    let salvage = |branch: &[Entry]| Fact::salvage(branch, None);
+    let nested = |fact| salvage(&[Journal::for_lane('a').write(fact)]);
+
+    let unsigned = sales('b', 2).entries;
+    let genuine = signed('b', &unsigned);
+    let mut other_store = unsigned.clone();
+    sign_entries(StoreId([1; 16]), lane('b'), &key('b'), &mut other_store);
+    let relabeled = Entry {
+        lane: lane('c'),
+        ..unsigned[0].clone()
+    };
+    let invented = Fact::Salvaged {
+        entry: Journal::for_lane('b').sell(DAY, &[("tv", 1000, 900)]),
+        proof: SalvageProof {
+            following: genuine[1..].to_vec(),
+            certificate: None,
+        },
+    };
+
+    let stolen = signed('c', &unsigned);
+    let mut other_key = admission('c', 'b');
+    other_key.peer = key('c').peer().to_owned();
+    let other_key = other_key.sign(&key('c'), None);
+
+    let unknown = signed('d', &sales('d', 1).entries);
+    let certified = |signer| {
+        Fact::salvage(
+            &unknown,
+            Some(&admission('a', 'd').sign(&key(signer), None)),
+        )
+    };
+
+    let store = SignedStore::new();
+    for (label, facts, expected) in [
+        (
+            "a whole span",
+            vec![salvage(&genuine), salvage(&genuine[1..])],
+            2,
+        ),
+        ("salvaged again", vec![nested(salvage(&genuine))], 1),
+        ("a certified lane", vec![certified('a')], 1),
+        (
+            "first without a proof",
+            vec![salvage(&unsigned), salvage(&genuine)],
+            1,
+        ),
+        ("the thief's key", vec![salvage(&stolen)], 0),
+        ("another store", vec![salvage(&other_store)], 0),
+        (
+            "another lane's label",
+            vec![salvage(&signed('c', &[relabeled]))],
+            0,
+        ),
+        ("another entry's proof", vec![invented], 0),
+        ("a nested forgery", vec![nested(salvage(&stolen))], 0),
+        (
+            "a second key",
+            vec![Fact::salvage(&stolen, Some(&other_key))],
+            0,
+        ),
+        ("an unknown lane", vec![salvage(&unknown)], 0),
+        ("a forged certificate", vec![certified('c')], 0),
+    ] {
+        check_salvage(&store.0, label, facts, expected);
     }
 }

@@ -206,7 +206,7 @@ fn a_sale_on_a_clone_raises_one_exception() {
         let mut journal = Journal::for_lane(letter);
         let branch = copy.entries[1..].iter().chain(&copy.entries[2..]);
         for entry in branch.cloned() {
-            journal.write(Fact::Salvaged { entry });
+            journal.write(Fact::salvage(&[entry], None));
         }
         let entries = journal.entries;
         store.ingest(&entries);
@@ -229,7 +229,7 @@ fn salvaging_a_sale_that_was_counted_raises_no_exception() {
     original.sell(DAY, &[("1", 1000, 100)]);
     let mut entries = original.entries;
     let entry = entries[0].clone();
-    entries.push(Journal::for_lane('b').write(Fact::Salvaged { entry }));
+    entries.push(Journal::for_lane('b').write(Fact::salvage(&[entry], None)));
     store.ingest(&entries);
     assert!(store.exceptions().is_empty());
 }

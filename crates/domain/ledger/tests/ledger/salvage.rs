@@ -16,7 +16,7 @@ fn printed(receipt: Receipt) -> Entry {
 }
 
 fn salvaged_by(letter: char, entry: Entry) -> Entry {
-    Journal::for_lane(letter).write(Fact::Salvaged { entry })
+    Journal::for_lane(letter).write(Fact::salvage(&[entry], None))
 }
 
 fn kinds(store: &TestStore) -> Vec<ExceptionKind> {
@@ -119,7 +119,7 @@ fn a_salvaged_return_is_charged_only_to_the_sale_that_it_refunded() {
     let check = |salvaged: &[Entry], journaled: &[Entry], expected: Option<i64>| {
         let (mut store, _, mut b) = two_lanes();
         for entry in salvaged.iter().cloned() {
-            store.ingest_fact(&mut b, Fact::Salvaged { entry });
+            store.ingest_fact(&mut b, Fact::salvage(&[entry], None));
         }
         store.ingest(journaled);
         let record = store.view().receipt("1-000001").unwrap().unwrap();

@@ -1155,7 +1155,7 @@ pub fn facts() -> Vec<Fact> {
             reason: "the disk was full".to_owned(),
             since_ms: 1_795_773_500_000,
         },
-        Fact::Salvaged { entry },
+        Fact::salvage(&[entry], None),
     ];
     facts.extend(change_facts());
     facts.extend(events.map(|event| Fact::Register {

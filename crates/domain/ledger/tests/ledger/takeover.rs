@@ -203,7 +203,7 @@ impl Sale {
     /// Makes lane `c` salvage every entry of a forked journal.
     fn salvage(&mut self, fork: Journal) {
         for entry in fork.entries {
-            let fact = Fact::Salvaged { entry };
+            let fact = Fact::salvage(&[entry], None);
             self.store.ingest_fact(&mut self.journals[2], fact);
         }
     }

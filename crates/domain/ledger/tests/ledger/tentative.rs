@@ -5,7 +5,8 @@ use std::fmt::Write as _;
 
 use catalog::CustomerId;
 use ledger::{
-    Entry, Fact, Journals, LaneId, Seq, StoreView, TableError, TentativeState, TentativeTables,
+    Ed25519Verifier, Entry, Fact, Journals, LaneId, Seq, StoreView, TableError, TentativeState,
+    TentativeTables,
 };
 use model::{
     BusinessDay, CardResponse, DrawerEvent, Event, PresentedCoupon, SaleEvent, StockEvent,
@@ -23,7 +24,7 @@ const LANES: [char; 3] = ['a', 'b', 'c'];
 
 /// The journal entries available on a lane.
 #[derive(Default)]
-struct LocalJournals(BTreeMap<(LaneId, Seq), Entry>);
+pub struct LocalJournals(BTreeMap<(LaneId, Seq), Entry>);
 
 impl LocalJournals {
     fn from_entries(entries: &[Entry]) -> LocalJournals {
@@ -263,7 +264,7 @@ proptest! {
 
         // Pending entries on top of an up-to-date committed state.
         let mut state = TentativeState::new(&fixture.tables).unwrap();
-        state.apply(&fixture.tables, &held, &entries[applied..]).unwrap();
+        state.apply(&fixture.tables, &held, &Ed25519Verifier, &entries[applied..]).unwrap();
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(query_results(&StoreView::new(&tables)), expected.clone());
         prop_assert_eq!(unreplicated(&tables), pending);
@@ -271,8 +272,8 @@ proptest! {
         // The committed state advances, but every newly committed entry is already in the tentative state.
         let mut state = TentativeState::new(&before.tables).unwrap();
         let (first, rest) = entries.split_at(applied.max(taken));
-        state.apply(&before.tables, &held, first).unwrap();
-        state.apply(&fixture.tables, &held, rest).unwrap();
+        state.apply(&before.tables, &held, &Ed25519Verifier, first).unwrap();
+        state.apply(&fixture.tables, &held, &Ed25519Verifier, rest).unwrap();
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(query_results(&StoreView::new(&tables)), expected);
         prop_assert_eq!(unreplicated(&tables), pending);
@@ -281,8 +282,8 @@ proptest! {
         // yet.
         let mut state = TentativeState::new(&before.tables).unwrap();
         let (first, rest) = entries.split_at(taken);
-        state.apply(&before.tables, &held, first).unwrap();
-        state.apply(&fixture.tables, &held, rest).unwrap();
+        state.apply(&before.tables, &held, &Ed25519Verifier, first).unwrap();
+        state.apply(&fixture.tables, &held, &Ed25519Verifier, rest).unwrap();
         let tables = state.as_tables(&fixture.tables, &held);
         prop_assert_eq!(totals(&StoreView::new(&tables)), totals(&after.view()));
         prop_assert_eq!(unreplicated(&tables), pending);
@@ -305,7 +306,9 @@ fn points_and_receipts_match_after_a_full_return_and_a_merge() {
     let before = store();
     let held = LocalJournals::from_entries(&entries);
     let mut state = TentativeState::new(&before.tables).unwrap();
-    state.apply(&before.tables, &held, &entries).unwrap();
+    state
+        .apply(&before.tables, &held, &Ed25519Verifier, &entries)
+        .unwrap();
     let mut after = before.clone();
     after.ingest(&entries);
     let check = |store: &StoreView<'_>| {
@@ -334,7 +337,9 @@ fn a_conflict_raises_an_exception_only_once_committed() {
     let mut fixture = store();
     let held = LocalJournals::from_entries(&spent);
     let mut state = TentativeState::new(&fixture.tables).unwrap();
-    state.apply(&fixture.tables, &held, &spent).unwrap();
+    state
+        .apply(&fixture.tables, &held, &Ed25519Verifier, &spent)
+        .unwrap();
     let count = |store: &StoreView<'_>| {
         (
             store.exception_count().unwrap(),
@@ -367,7 +372,12 @@ fn ignores_forked_and_unknown_journals() {
         (Some(2), Some(1))
     );
     state
-        .apply(&fixture.tables, &held, &[foreign, unknown])
+        .apply(
+            &fixture.tables,
+            &held,
+            &Ed25519Verifier,
+            &[foreign, unknown],
+        )
         .unwrap();
     assert_eq!((state.next(lane('a')), state.next(lane('z'))), (None, None));
     let tables = state.as_tables(&fixture.tables, &held);

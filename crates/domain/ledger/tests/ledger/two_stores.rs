@@ -643,7 +643,7 @@ fn a_number_that_a_clone_also_issued_needs_the_barcode_or_a_manager() {
         **receipt = cloned.clone();
     }
     let entry = shop.journal.clone().write(register_fact(event));
-    shop.write(Fact::Salvaged { entry });
+    shop.write(Fact::salvage(&[entry], None));
 
     assert_refused!(
         chain.submit(A, &format!("scan {}", cloned.barcode())),

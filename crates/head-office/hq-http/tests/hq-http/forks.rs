@@ -259,8 +259,18 @@ async fn a_salvaged_sale_counts_once_whichever_branch_arrives_first() {
     let chosen = real.committed[1].clone();
     let unsalvaged = real.clone();
     for entry in [lost.clone(), chosen, lost] {
-        real.commit(1, Fact::Salvaged { entry });
+        let mut span = [entry];
+        ledger::sign_entries(real.store, real.lane(0), &real.key(real.lane(0)), &mut span);
+        real.commit(1, Fact::salvage(&span, None));
     }
+
+    // It also makes up a sale, which does not count.
+    let mut thief = base.clone();
+    thief.sell(0, DAY, 10_000);
+    let forged = &mut thief.committed[1..];
+    ledger::sign_entries(real.store, real.lane(0), &real.key(real.lane(1)), forged);
+    real.commit(1, Fact::salvage(forged, None));
+
     let mut only_salvaged = real.clone();
     only_salvaged.committed.remove(1);
     only_salvaged.lanes[0].1 = base.lanes[0].1;

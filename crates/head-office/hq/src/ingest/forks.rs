@@ -5,9 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use ledger::{
-    CountedReceipts, DayTotal, Entry, EntryBody, Epoch, Head, LaneId, ReceiptHash, Seq, StoreId,
-};
+use ledger::{CountedReceipts, DayTotal, Entry, EntryBody, Epoch, Head, LaneId, ReceiptHash, Seq};
 use model::{BusinessDay, Event, SaleEvent};
 use serde::{Deserialize, Serialize};
 use wire::HqFork;
@@ -16,7 +14,7 @@ use super::prepare::{PreparedEntries, posted_event};
 use super::{Ingestion, Journal, NewEntry, salvaged};
 use crate::segments::Branch;
 use crate::sql::{Tx, params};
-use crate::{ForkSummary, HqError, feeds, health, sharing};
+use crate::{ForkSummary, HqError, JournalKeys, feeds, health, sharing};
 
 /// The maximum number of forks that can be started in one journal.
 const FORKS_MAX: usize = 16;
@@ -247,12 +245,13 @@ impl Ingestion<'_> {
     /// Returns and coupons on the old branch stay recorded, because those customers did get their money.
     pub(super) fn switch_branch(
         &mut self,
-        store: StoreId,
+        keys: &JournalKeys,
         lane: LaneId,
         (epoch, committed): (Epoch, Head),
         now_ms: u64,
     ) -> Result<(), HqError> {
         let tx = self.tx;
+        let store = keys.lanes.store;
         let Some(journal) = self.journals.get_mut(&(store, lane)) else {
             return Ok(());
         };
@@ -280,7 +279,7 @@ impl Ingestion<'_> {
 
         let promoted = main.fork(fork.id);
         promoted.for_each_page(tx, (base.next_seq, Seq::MAX), |page| {
-            let entries = PreparedEntries::new(store, page)?;
+            let entries = PreparedEntries::new(keys, page)?;
             let placed = self.place(store, &entries, now_ms)?;
             self.save_journals()?;
             self.apply(store, &entries, &placed.new_from, now_ms)

@@ -29,7 +29,7 @@ pub(super) fn posted_event(body: &EntryBody) -> Option<(&Event, BusinessDay)> {
 /// A batch that is ready to be committed. Preparing is pure and takes most of an upload's processor time, so
 /// it can run on any thread.
 pub struct PreparedBatch {
-    /// The batch. It keeps its entries only if some were rejected, so that it can be prepared again.
+    /// The batch. It keeps its entries only if some were rejected or invalid, so that it can be prepared again.
     pub(super) header: HqBatch,
     pub(super) entries: PreparedEntries,
     /// The first entry of each journal that no valid signature covers.
@@ -47,11 +47,13 @@ impl PreparedBatch {
         let entries = batch.entries.unpack(batch.store);
         let entries = entries.map_err(|error| HqError::BadBatch(error.to_string()))?;
         let checked = ledger::authenticate_entries(entries, |entry| keys.is_signed(entry));
-        if checked.rejected.is_empty() {
+        let entries = PreparedEntries::new(keys, checked.authentic)?;
+
+        if checked.rejected.is_empty() && entries.invalid.is_empty() {
             batch.entries = PackedEntries::default();
         }
         Ok(PreparedBatch {
-            entries: PreparedEntries::new(batch.store, checked.authentic)?,
+            entries,
             rejected: checked.rejected.into_values().collect(),
             keys: keys.clone(),
             header: batch,
@@ -87,7 +89,8 @@ pub(super) struct PreparedEntries {
 }
 
 impl PreparedEntries {
-    pub fn new(store: StoreId, entries: Vec<Entry>) -> Result<PreparedEntries, HqError> {
+    pub fn new(keys: &JournalKeys, entries: Vec<Entry>) -> Result<PreparedEntries, HqError> {
+        let store = keys.lanes.store;
         let mut prepared = PreparedEntries::default();
         let mut run = Vec::<Entry>::new();
         let mut heads = Vec::new();
@@ -96,7 +99,7 @@ impl PreparedEntries {
         let mut latest: BTreeMap<LaneId, Hlc> = BTreeMap::new();
         let mut timed = Vec::with_capacity(entries.len());
         for entry in entries {
-            let body = entry.body();
+            let body = entry.verified_body(&keys.lanes, keys.verifier.as_ref());
             if let (Some(last), Some(head)) = (run.last(), heads.last())
                 && !(last.lane == entry.lane
                     && fits_segment(run.len() + 1, bytes + entry.bytes.len())

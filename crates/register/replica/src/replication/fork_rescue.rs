@@ -6,7 +6,7 @@
 //!
 //! The other branch is detected by comparing hashes at the same sequence numbers. A lane may hold that branch
 //! as a replica, or as its old journal after rejoining. That lane copies the entries unchanged into its own
-//! journal ([`Fact::Salvaged`](ledger::Fact::Salvaged)) and only then deletes the branch. The branch's sales
+//! journal ([`Fact::Salvaged`]) and only then deletes the branch. The branch's sales
 //! therefore reach all lanes and head office. They count once, and are flagged for review.
 //!
 //! This module never salvages the lane's own journal. A lane whose journal differs from the store's appoints
@@ -15,7 +15,9 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use ledger::{ENTRY_BYTES_MAX, Entry, Head, LaneId, SignedHead, StoreView, TableError};
+use ledger::{
+    ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, SignedHead, StoreView, TableError, end_at_signature,
+};
 use storage::{Journal, StateReader, StorageError};
 
 use crate::host::JournalWriter;
@@ -24,7 +26,7 @@ use crate::{Core, LaneError};
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of applied entries read at once.
 const PAGE_ENTRIES: u64 = 500;
-/// The maximum number of entries salvaged in one commit.
+/// The maximum number of entries salvaged in one commit, unless their span is longer.
 const SALVAGE_ENTRIES_MAX: usize = 100;
 const SALVAGE_BYTES_MAX: usize = 1024 * 1024;
 /// The space reserved for the entry that wraps a salvaged entry.
@@ -240,33 +242,44 @@ impl ForkRescue {
     /// Copies the replica's entries after `common` into this lane's own journal, skipping those that were
     /// already salvaged.
     async fn salvage(&self, lane: LaneId, common: Head, end: Head) -> Result<(), BranchError> {
+        let journal = &self.core.journal;
+        let read = |from| journal.read(lane, from, SALVAGE_ENTRIES_MAX, SALVAGE_BYTES_MAX);
+        // If the first entry has been sealed and is not here, its lane has long been known.
+        let first = journal.read(lane, 1, 1, 1).unwrap_or_default();
+        let certificate = first.first().and_then(Entry::certificate);
+
         let mut next = common.next_seq;
         while next < end.next_seq {
-            let page =
-                self.core
-                    .journal
-                    .read(lane, next, SALVAGE_ENTRIES_MAX, SALVAGE_BYTES_MAX)?;
+            let mut page = end_at_signature(read(next)?, read)?;
+            if page.is_empty() {
+                // Unsigned entries do not count, but they are kept for a manager to review.
+                page = read(next)?;
+            }
             let Some(last) = page.last() else {
                 return Ok(());
             };
             next = last.seq + 1;
-            let is_too_large = |e: &&Entry| e.bytes.len() + WRAPPER_BYTES_MAX > ENTRY_BYTES_MAX;
-            if let Some(entry) = page.iter().find(is_too_large) {
-                return Err(BranchError::TooLarge(Box::new(entry.clone())));
+
+            let mut facts = Vec::new();
+            for (at, entry) in page.iter().enumerate() {
+                let is_salvaged = self
+                    .core
+                    .state
+                    .read(|tables| StoreView::new(tables).is_salvaged(entry.hash()))??;
+                if is_salvaged {
+                    continue;
+                }
+
+                let fact = Fact::salvage(&page[at..], certificate.as_ref());
+                let bytes = wire::encode(&fact).map_or(usize::MAX, |encoded| encoded.len());
+                if bytes > ENTRY_BYTES_MAX - WRAPPER_BYTES_MAX {
+                    return Err(BranchError::TooLarge(Box::new(entry.clone())));
+                }
+                facts.push(fact);
             }
-            let salvaged: Vec<bool> = self.core.state.read(|tables| {
-                let store = StoreView::new(tables);
-                let hashes = page.iter().map(Entry::hash);
-                let salvaged = hashes.map(|hash| store.is_salvaged(hash));
-                salvaged.collect::<Result<_, _>>()
-            })??;
-            let new = page.into_iter().zip(salvaged).filter(|(_, known)| !known);
-            let new: Vec<Entry> = new.map(|(entry, _)| entry).collect();
-            if !new.is_empty() {
-                let facts = new
-                    .into_iter()
-                    .map(|entry| ledger::Fact::Salvaged { entry });
-                let salvaged = self.register.write_facts(facts.collect()).await;
+
+            if !facts.is_empty() {
+                let salvaged = self.register.write_facts(facts).await;
                 salvaged.ok_or(BranchError::Closing)??;
             }
         }

@@ -13,7 +13,7 @@ use reports::{
     OutageSubject, ReceiptClass, ReceiptCriteria, ReportFilter, RowRange, SalesGroup, SalesRow,
     TrailCriteria,
 };
-use testkit::journals::{self, DAY, TestStore, usd};
+use testkit::journals::{self, DAY, TestStore, admission, signing_key, usd};
 use testkit::register::Lane;
 use testkit::scenario::{self, ScenarioTarget};
 
@@ -222,7 +222,7 @@ fn an_import_in_several_parts_sets_costs() {
     shop.write(0, Fact::ChangeSet(Box::new(set)));
     shop.run(1, 101, "scan roll / cash");
     let file = TempReports::of(&shop.entries[..1]);
-    file.file.apply(&shop.entries).unwrap();
+    file.file.apply(&[], &shop.entries).unwrap();
     assert_eq!(
         file.query(|db, all| reports::sales_total(db, all, Currency::USD))
             .margin_permille(),
@@ -236,15 +236,21 @@ fn a_salvaged_receipt_is_added_once_in_any_order() {
     let mut copy = shop.journals[0].clone();
     let lost = copy.sell(DAY, &[("roll", 1000, 700)]);
     let chosen = shop.journals[0].sell(DAY, &[("roll", 1000, 100)]);
-    let salvaged = [lost.clone(), chosen.clone(), lost]
-        .map(|entry| shop.journals[1].write(Fact::Salvaged { entry }));
+    let forged = copy.sell(DAY, &[("roll", 1000, 5000)]);
+    let copies = [(&lost, 'a'), (&chosen, 'a'), (&forged, 'b'), (&lost, 'a')];
+    let salvaged = copies.map(|(entry, signer)| {
+        let mut span = [entry.clone()];
+        ledger::sign_entries(copy.store, copy.lane, &signing_key(signer), &mut span);
+        shop.journals[1].write(Fact::salvage(&span, None))
+    });
+    let lanes = [admission('a', 'a').record(ledger::CLUSTER_VERSION)];
 
-    for at in [0, 3] {
+    for at in [0, 4] {
         let mut entries = salvaged.to_vec();
         entries.insert(at, chosen.clone());
         let file = TempReports::of(&shop.entries);
         for batch in entries.chunks(1) {
-            file.file.apply(batch).unwrap();
+            file.file.apply(&lanes, batch).unwrap();
         }
         let total = file.query(|db, all| reports::sales_total(db, all, Currency::USD));
         assert_eq!(total.net.minor(), 800);

@@ -21,9 +21,9 @@ fn the_order_and_size_of_batches_do_not_matter() {
         let reports = TempReports::of(&[]);
         for entries in order.map(|journal| &shop.journals[journal].entries) {
             // Entries after a gap are ignored, and so are repeated ones.
-            reports.file.apply(&entries[1..]).unwrap();
+            reports.file.apply(&[], &entries[1..]).unwrap();
             for batch in entries.chunks(size) {
-                reports.file.apply(&[batch, batch].concat()).unwrap();
+                reports.file.apply(&[], &[batch, batch].concat()).unwrap();
             }
         }
         assert_same(&reports.everything(), &expected);
@@ -45,7 +45,7 @@ fn a_damaged_or_outdated_file_is_rebuilt() {
         // Damage to one table shows only when that table is read.
         let _ = file.read(&mut |db| drop(crate::shop::everything(db, &crate::shop::SCOPE)));
         assert_eq!(file.cursors().unwrap().len(), journals_kept);
-        file.apply(&shop.entries).unwrap();
+        file.apply(&[], &shop.entries).unwrap();
         assert_same(
             &TempReports {
                 file,
@@ -82,7 +82,7 @@ fn pruning_old_lines_keeps_totals_and_stock() {
     }
     let reports = TempReports::of(&shop.journals[0].entries);
     // This delivery is older than the pruned lines.
-    reports.file.apply(&shop.journals[1].entries).unwrap();
+    reports.file.apply(&[], &shop.journals[1].entries).unwrap();
 
     let roll = "roll".into();
     let all = reports::RowRange::ALL;

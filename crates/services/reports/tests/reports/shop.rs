@@ -141,7 +141,7 @@ impl TempReports {
     pub fn of(entries: &[Entry]) -> TempReports {
         let dir = tempfile::tempdir().unwrap();
         let file = ReportFile::open(&dir.path().join("reports.db"), STORE, "Shop").unwrap();
-        file.apply(entries).unwrap();
+        file.apply(&[], entries).unwrap();
         TempReports { file, dir }
     }
 

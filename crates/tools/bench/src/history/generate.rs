@@ -222,8 +222,11 @@ pub async fn write(
     }
     let reports = ReportFile::open(&dir.join("reports.db"), id, "")?;
     let (batches, queue) = mpsc::sync_channel::<Vec<Entry>>(1);
-    let reporting =
-        std::thread::spawn(move || queue.iter().try_for_each(|batch| reports.apply(&batch)));
+    let reporting = std::thread::spawn(move || {
+        queue
+            .iter()
+            .try_for_each(|batch| reports.apply(&[], &batch))
+    });
     for day in 1..=days {
         let end_ms = first_ms + day * DAY_MS;
         store.trade(
