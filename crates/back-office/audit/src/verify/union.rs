@@ -43,6 +43,7 @@ pub fn check_head_office(
     store: StoreActivity,
 ) -> anyhow::Result<()> {
     let mut hq_check = HeadOfficeCheck {
+        keys: audit.lane_keys(),
         tally: EntryTally::default().with_duplicate_lanes(audit.duplicate_lanes()),
         audit,
         hq,
