@@ -237,6 +237,33 @@ pub fn copy_dir(from: &Path, to: &Path) {
     ));
 }
 
+/// Copies a lane's directory so that the lane cannot tell, as a disk image does.
+pub fn clone_disk(from: &Path, to: &Path) {
+    copy_dir(from, to);
+    std::fs::remove_file(to.join("place.json")).expect("the directory is bound");
+}
+
+/// Starts a lane that must continue as a new one, and follows it through its restart.
+pub async fn start_successor(launcher: &Launcher, dir: &Path) -> Lane {
+    let old = identity(dir);
+    let mut lane = Lane::launch(launcher, dir, &[])
+        .await
+        .expect("the lane starts");
+
+    let connect = async || {
+        let client = lane_http::LaneClient::from_dir(dir).ok()?;
+        lane.client = client.with_authorization(sample::manager_credentials());
+        Some(lane.client.view().await.ok()?.lane_number)
+    };
+    wait_for("a new number", connect, |number| {
+        number.is_some_and(|number| number != old.number)
+    })
+    .await;
+
+    assert_eq!(identity(dir).lane_name, old.lane_name);
+    lane
+}
+
 /// Sets the size limit for a lane's files, such as `1:` or `unlimited:`.
 pub fn limit_files(lane: &Lane, limit: &str) {
     let pid = lane.process.pid().to_string();

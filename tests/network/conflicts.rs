@@ -1,7 +1,5 @@
-//! Tests assorted faults: a leader with a full disk, a wrong clock, a replaced lane, a cloned disk, and
+//! Tests assorted faults: a leader with a full disk, a wrong clock, a replaced lane, and
 //! changes on both sides of a partition.
-
-use api::Mode;
 
 use super::store::{LanStore, count_exceptions, open_exceptions, wait_for_exception};
 use crate::common::*;
@@ -171,29 +169,11 @@ async fn conflicting_changes_during_a_partition_are_resolved_and_reported() {
 
 #[tokio::test]
 #[ignore = "needs root; run with --include-ignored"]
-async fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
+async fn a_new_lane_exports_the_receipts_of_a_lost_one() {
     let Some(mut store) = LanStore::start_with_kettles().await else {
         return;
     };
-    let mut receipts = vec![store.lanes[2].complete_sale("scan kettle / cash").await.id];
-    store.lanes[2].stop();
-    let original = store.lanes[2].dir.clone();
-    let copy = store.lanes[2].dir.with_file_name("copy");
-    copy_dir(&original, &copy);
-    let host = store.lan.add_host();
-    // Start the clone right after the original has made a sale.
-    store.lanes[2].restart().await;
-    receipts.push(store.lanes[2].complete_sale("scan kettle / cash").await.id);
-    let clone_lane = Lane::launch(&host.launcher(&[]), &copy, &["--moved"])
-        .await
-        .unwrap();
-    clone_lane
-        .wait_for_status("the clone is stopped", |status| {
-            matches!(status.mode, Mode::Stopped { .. })
-        })
-        .await;
-    receipts.push(store.lanes[2].complete_sale("scan kettle / cash").await.id);
-    drop((clone_lane, host));
+    let receipts = vec![store.lanes[2].complete_sale("scan kettle / cash").await.id];
     store.wait_settled().await;
 
     // Lose lane 3 permanently, and replace it with a new lane that has never held a replica of lane 3's
@@ -204,37 +184,8 @@ async fn a_cloned_disk_is_fenced_and_a_new_lane_exports_every_receipt() {
     store.add_lane(4, overrides::FAST).await;
     let new = &store.lanes[2];
     wait_until("the new lane counts the receipts", async || {
-        new.total("receipts", Some(3)).await == 3
+        new.total("receipts", Some(3)).await == 1
     })
     .await;
     assert_eq!(receipts, new.journaled_receipts());
-}
-
-#[tokio::test]
-#[ignore = "needs root; run with --include-ignored"]
-async fn the_original_outlives_a_clone_of_its_disk_after_a_crash() {
-    let Some(mut store) = LanStore::start_with_kettles().await else {
-        return;
-    };
-    let host = store.lan.add_host();
-    let copy = store.lanes[2].dir.with_file_name("copy");
-    // Both processes start from the same journal position, while the peers still accept the killed one.
-    store.lanes[2].process.kill();
-    let original = &mut store.lanes[2];
-    copy_dir(&original.dir, &copy);
-    original.restart().await;
-    original.complete_sale("scan kettle / cash").await;
-    let clone_lane = Lane::launch(&host.launcher(&[]), &copy, &["--moved"])
-        .await
-        .unwrap();
-    wait_until("the clone stops", async || {
-        let mode = original.status().await.mode;
-        assert!(!matches!(mode, Mode::Stopped { .. }), "{mode:?}");
-        matches!(clone_lane.status().await.mode, Mode::Stopped { .. })
-    })
-    .await;
-    original.complete_sale("scan kettle / cash").await;
-    drop((clone_lane, host));
-    store.assert_consistent().await;
-    assert_eq!(store.lanes[0].total("receipts", Some(3)).await, 2);
 }

@@ -33,7 +33,7 @@ impl SpaceLimit {
             "mount",
             &["-t", "tmpfs", "-o", "size=64m", "tmpfs", path_str(dir)],
         );
-        copy_dir(&away, dir);
+        clone_disk(&away, dir);
         mounted.then(|| SpaceLimit::Disk {
             mount: dir.to_owned(),
         })
@@ -137,9 +137,7 @@ async fn a_lane_with_a_full_disk_stops_and_resumes_when_space_is_freed() {
     store.lanes[2].stop();
     let dir = store.lane_dir(3);
     let space = SpaceLimit::mount_small_disk(&dir);
-    // A copied data directory is rejected unless it is marked as moved.
-    let moved = ["--moved"];
-    store.lanes[2] = Lane::start(&launcher_via(&IGNORE_XFSZ), &dir, &moved).await;
+    store.lanes[2] = Lane::start(&launcher_via(&IGNORE_XFSZ), &dir, &[]).await;
     store.wait_connected().await;
     let space = space.unwrap_or_else(|| {
         testkit::notice("cannot mount a disk here: limiting the file size instead");
@@ -176,7 +174,7 @@ async fn a_lane_starts_on_a_full_disk_and_resumes_when_space_is_freed() {
     let Some(space) = SpaceLimit::mount_small_disk(&dir) else {
         return testkit::skip("permission to mount a disk");
     };
-    store.lanes[1].reopen(&["--moved"]).await;
+    store.lanes[1].reopen(&[]).await;
     store.lanes[1].sign_in().await;
     for is_clean in [true, false] {
         let lane = &mut store.lanes[1];

@@ -436,41 +436,6 @@ async fn a_lane_opens_alone_after_a_night_at_the_wall_switch() {
     assert!(pay_with_card(&store.lanes[0], "GC-1").await.is_err());
 }
 
-#[tokio::test]
-#[ignore = "slow; run with --include-ignored"]
-async fn a_copied_directory_does_not_start_and_a_cloned_disk_is_fenced() {
-    let mut store = start_store(3, true).await;
-    sell_at_every_lane(&store, 1).await;
-    let original = store.lanes[1].dir.clone();
-    store.lanes[1].stop();
-    let copy = original.with_file_name("copy-of-lane-2");
-    copy_dir(&original, &copy);
-    store.lanes[1].restart().await;
-    sell_and_replicate(&store.lanes[1], 1).await;
-
-    let (code, refused) = run_json(&["lane", path_str(&copy)]);
-    let error = refused["error"].as_str().expect("words");
-    assert_eq!(code, 1, "{refused}");
-    assert_contains!(error, "a copy of a lane's data directory");
-
-    // Force the copied lane to start with `--moved`. This has the same effect as cloning the whole disk.
-    let mut clone_lane = start_lane(&copy, &["--moved"]).await;
-    clone_lane
-        .wait_for_status("the clone is stopped", |status| {
-            let words = "ran as this register with a copy of its disk";
-            matches!(&status.mode, Mode::Stopped { reason } if reason.contains(words))
-        })
-        .await;
-    let refused = clone_lane.try_execute(scan(ITEM)).await;
-    assert!(
-        matches!(refused, Err(api::LaneProblem::Stopped { .. })),
-        "{refused:?}"
-    );
-    sell_at_every_lane(&store, 1).await;
-    clone_lane.stop();
-    store.assert_complete().await;
-}
-
 /// Kills a voter that is not the leader, and returns its lane number.
 async fn kill_a_voter(store: &mut Store) -> u32 {
     let status = store.lanes[store.leader_index().await].status().await;

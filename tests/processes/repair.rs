@@ -241,6 +241,20 @@ async fn a_lane_without_peers_gets_its_journal_back_from_head_office() {
         .for_each(|file| xor(&lane.dir.join(file), 3, BURST));
     lane.check_recovers(&files).await;
     lane.store.assert_verified();
+
+    // Without a clean shutdown, more than one damaged page can hide the end of the journal.
+    lane.stop();
+    fs::remove_file(lane.dir.join("journal.end")).expect("a clean shutdown");
+    for page in 0..3 {
+        xor(&lane.dir.join("journal.db"), page * 4096 + 3, BURST);
+    }
+    let store = &mut lane.store;
+    store.lanes[0] = start_successor(&store.launcher, &lane.dir).await;
+    store.lanes[0].sign_in().await;
+    store.lanes[0].sell(ITEM).await;
+    store.wait_connected().await;
+    store.assert_complete().await;
+    assert_eq!(store.receipt_count().await, 3);
 }
 
 /// `LANEMESH_BIT_FLIPS` sets the number of flips, and `LANEMESH_SEED` varies them.

@@ -1,6 +1,6 @@
-//! Tests restores after the loss of every lane, and lanes that start from an older copy of their directory.
+//! Tests restores after the loss of every lane, and lanes that start from a copy of their directory.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use api::Mode;
 use model::Refusal;
@@ -69,7 +69,7 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
 }
 
 /// Sells 4.00 at the last lane, copies it, sells 100.00 twice, stops it, and puts the copy back.
-async fn roll_back(store: &mut Store, is_in_place: bool) -> PathBuf {
+async fn roll_back(store: &mut Store, put_back: fn(&Path, &Path)) -> PathBuf {
     let last = store.lanes.len() - 1;
     let dir = store.lanes[last].dir.clone();
     let old = store.path("old");
@@ -83,70 +83,61 @@ async fn roll_back(store: &mut Store, is_in_place: bool) -> PathBuf {
     store.lanes.remove(last).stop();
     // A leftover log would bring the newer sales back into the copy.
     assert!(!dir.join("journal.db-wal").exists(), "an unclean exit");
-    if !is_in_place {
-        std::fs::rename(&dir, dir.with_extension("gone")).expect("a move");
-    }
-    copy_dir(&old, &dir);
+    put_back(&old, &dir);
     dir
 }
 
-fn check_catching_up(lanes: usize, options: &[&str]) {
-    block_on(async {
-        let mut store = open_store(lanes, lanes == 1).await;
-        let dir = roll_back(&mut store, options.is_empty()).await;
-        let lane = start_lane(&dir, options).await;
-        for number in 4..14 {
-            assert_eq!(sell(&lane, "4.00").await, format!("{lanes}-{number:06}"));
-        }
-        wait_for_exception(&lane, "Receipts recovered: 2.").await;
-        store.lanes.push(lane);
-        assert_total(&store, 24_400).await;
-    });
-}
-
-#[test]
-#[ignore = "slow; run with --include-ignored"]
-fn an_older_copy_catches_up_from_head_office() {
-    check_catching_up(1, &["--moved"]);
-}
-
-#[test]
-#[ignore = "slow; run with --include-ignored"]
-fn an_older_copy_in_the_same_place_catches_up_from_a_peer() {
-    check_catching_up(2, &[]);
+/// Returns the id of a receipt of a lane that has taken a random number.
+fn series_receipt(lane: &Lane, receipt: u32) -> String {
+    let number = identity(&lane.dir).number;
+    assert!(model::RECEIPT_SERIES.contains(&number), "{number}");
+    format!("{number}-{receipt:06}")
 }
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
-async fn an_older_copy_catches_up_from_a_peer_that_got_its_sales_only_through_raft() {
-    let mut store = open_store(3, false).await;
-    store.wait_replicated().await;
-    store.lanes.remove(1).stop();
-    let dir = roll_back(&mut store, false).await;
-    let peer = start_lane(&store.lane_dir(2), &[]).await;
-    peer.wait_caught_up_with(&store.lanes[0]).await;
-    store.lanes[0].process.kill();
-    let lane = start_lane(&dir, &["--moved"]).await;
-    assert_eq!(sell(&lane, "4.00").await, "3-000004");
-}
+async fn a_copy_takes_over_the_open_sale_and_sells_beside_its_original() {
+    let mut store = open_store(2, true).await;
+    run(&store.lanes[1], "sell thing at 4.00").await;
+    store.lanes[1].stop();
+    copy_dir(&store.lane_dir(2), &store.lane_dir(3));
 
-#[tokio::test]
-#[ignore = "slow; run with --include-ignored"]
-async fn an_older_copy_that_cannot_reach_head_office_becomes_a_new_lane() {
-    let mut store = open_store(1, true).await;
-    let dir = roll_back(&mut store, true).await;
-    store.hq_process().kill();
-    store.lanes.push(start_lane(&dir, &[]).await);
-    let first = sell(&store.lanes[0], "30.00").await;
-    let number = first.strip_suffix("-000001").expect("a new sequence");
-    assert_ne!(number, "1");
-    // An ordinary restart keeps the number.
-    store.lanes[0].restart().await;
+    let copy = start_successor(&launcher(), &store.lane_dir(3)).await;
+    wait_for_exception(&copy, "lane-cloned").await;
     assert_eq!(
-        sell(&store.lanes[0], "10.00").await,
-        format!("{number}-000002")
+        run(&copy, "take over 2 / cash").await,
+        series_receipt(&copy, 1)
     );
-    wait_for_exception(&store.lanes[0], "continues on register").await;
+    store.lanes.push(copy);
+
+    let original = &mut store.lanes[1];
+    original.restart().await;
+    original
+        .wait_for_view("the sale has moved", |view| view.register.cart.is_none())
+        .await;
+    assert_eq!(sell(original, "10.00").await, "2-000001");
+    assert_total(&store, 1_400).await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn an_older_copy_of_the_only_lane_replaces_it_and_recovers_its_sales() {
+    let mut store = open_store(1, true).await;
+    let dir = roll_back(&mut store, copy_dir).await;
+    store.hq_process().kill();
+
+    let mut lane = start_successor(&launcher(), &dir).await;
+    assert_eq!(sell(&lane, "30.00").await, series_receipt(&lane, 1));
+    // An ordinary restart keeps the number.
+    lane.restart().await;
+    assert_eq!(sell(&lane, "10.00").await, series_receipt(&lane, 2));
+
+    wait_for_exception(&lane, "lane-cloned").await;
+    succeed(&with_manager_auth(&["retire", path_str(&dir), "1"]));
+    lane.wait_for_status("the question is answered", |status| status.exceptions == 0)
+        .await;
+
+    store.lanes.push(lane);
     store.start_hq().await;
     assert_total(&store, 24_400).await;
 }
@@ -156,7 +147,7 @@ async fn an_older_copy_that_cannot_reach_head_office_becomes_a_new_lane() {
 async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
     let mut store = open_store(2, true).await;
     run(&store.lanes[1], "sell 20160 no GC-1 / cash").await;
-    let dir = roll_back(&mut store, true).await;
+    let dir = roll_back(&mut store, clone_disk).await;
     run(&store.lanes[0], "sell thing at 20.00 / with gift-card GC-1").await;
     store.wait_uploaded().await;
     store.lanes[0].stop();
@@ -174,8 +165,7 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
     store.lanes[0]
         .wait_for_status("the store is open", is_connected)
         .await;
-    join(&store.lanes[0], &dir, &["--again"]).await;
-    store.lanes.push(start_lane(&dir, &[]).await);
+    store.lanes.push(start_successor(&launcher(), &dir).await);
 
     let exceptions = async || succeed(&["exceptions", path_str(&store.lanes[0].dir)]);
     wait_for("both exceptions", exceptions, |text| {
@@ -226,14 +216,17 @@ fn interrupt(store: &Store, restore: &[&str]) {
 
 /// Pays 3.00 with gift cards, and sells one of 25.00.
 async fn check_approvals(lane: &Lane) {
-    wait_for_exception(lane, "continues on register 11").await;
+    wait_for_exception(lane, "continues on register").await;
     run(lane, "sell thing at 1.00").await;
     let refused = lane.refusal("with gift-card GC-1").await;
     assert!(
         matches!(refused, Refusal::RestoreRiskNeeded { .. }),
         "{refused:?}"
     );
-    assert_eq!(run(lane, "risk with gift-card GC-1").await, "11-000001");
+    assert_eq!(
+        run(lane, "risk with gift-card GC-1").await,
+        series_receipt(lane, 1)
+    );
     run(
         lane,
         "sell 20160 no GC-2 / cash / sell thing at 1.00 / with gift-card GC-2",
@@ -295,7 +288,10 @@ async fn a_destroyed_store_is_restored_with_the_newer_sales_from_head_office() {
     let code = destroy(&mut store);
     succeed(&[&base[..], &["--from-hq", "--hq-code", &code]].concat());
     store.lanes.push(start_lane(&dir, &[]).await);
-    assert_eq!(sell(&store.lanes[0], "1.00").await, "21-000001");
+    assert_eq!(
+        sell(&store.lanes[0], "1.00").await,
+        series_receipt(&store.lanes[0], 1)
+    );
     assert_total(&store, 16_100).await;
 }
 
@@ -325,13 +321,19 @@ async fn head_office_and_an_old_lane_add_their_sales_after_a_restore() {
         "--without-hq",
     ]);
     store.lanes.push(start_lane(&dir, &[]).await);
-    assert_eq!(sell(&store.lanes[0], "3.00").await, "11-000001");
-    wait_for_exception(&store.lanes[0], "continues on register 11").await;
+    assert_eq!(
+        sell(&store.lanes[0], "3.00").await,
+        series_receipt(&store.lanes[0], 1)
+    );
+    wait_for_exception(&store.lanes[0], "continues on register").await;
     succeed(&with_manager_auth(&["enroll", path_str(&dir), &code]));
     assert_total(&store, 10_300).await;
 
     std::fs::rename(old.with_extension("gone"), &old).expect("a move");
-    join(&store.lanes[0], &old, &["--again"]).await;
+    let before = identity(&old);
+    assert_eq!(run_json(&["join", path_str(&old), "--code", "wrong"]).0, 1);
+    assert_eq!(identity(&old), before);
+    join(&store.lanes[0], &old, &[]).await;
     store.lanes.push(start_lane(&old, &[]).await);
     assert_total(&store, 12_300).await;
 }

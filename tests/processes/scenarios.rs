@@ -27,9 +27,7 @@ const STORE_FILES: [&str; 7] = [
 /// store.
 const LANE_NUMBER: u32 = 1;
 
-/// The options for starting a lane. `--moved` is needed because each scenario's lane starts from a copy of a
-/// prepared data directory.
-const LANE_OPTIONS: [&str; 2] = ["--no-mdns", "--moved"];
+const LANE_OPTIONS: [&str; 1] = ["--no-mdns"];
 
 struct LaneRegister<'a> {
     lane: &'a Lane,
@@ -118,7 +116,7 @@ fn create_template(dir: &Path) {
 
 /// Runs a scenario on a fresh lane, and returns any differences between the expected and actual results.
 fn run_on_a_lane(template: &Path, dir: &Path, scenario: &SaleScript) -> Vec<String> {
-    copy_dir(template, dir);
+    clone_disk(template, dir);
     let mut lane = block_on(async {
         let lane = start_lane(dir, &LANE_OPTIONS).await;
         // Wait until the lane is the leader. Until then it is offline, and refuses any action that could

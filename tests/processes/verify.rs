@@ -174,7 +174,7 @@ fn the_text_report_lists_the_checks_and_what_to_do() {
     for part in [
         "  NO        35  journal entries in unbroken hash chains",
         "lane-2/journal.db\n  Entry 2 of lane 1 (11111111) is missing.",
-        "lanemesh join --again",
+        "lanemesh join",
         "One problem was found.",
     ] {
         assert!(text.contains(part), "{part} in {text}");

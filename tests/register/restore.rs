@@ -38,6 +38,6 @@ fn a_new_register_restores_the_store_and_sells() {
     window
         .key("F12")
         .key("F12")
-        .wait_for("11-000001")
+        .wait_for("-000001")
         .screenshot("restore-sale");
 }

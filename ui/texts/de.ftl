@@ -156,6 +156,8 @@ resolution-no-issue = Geprüft, in Ordnung
 resolution-corrected = Korrigiert
 resolution-keep-store-version = Stand der Filiale behalten
 resolution-use-head-office-version = Stand der Zentrale übernehmen
+resolution-retire-old-register = Ja, die alte stilllegen
+resolution-keep-both-registers = Nein, beide behalten
 resolution-written-off = Ausgebucht
 yes = Ja
 

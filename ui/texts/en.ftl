@@ -165,6 +165,8 @@ resolution-no-issue = Reviewed, no issue
 resolution-corrected = Corrected
 resolution-keep-store-version = Keep store version
 resolution-use-head-office-version = Use head office version
+resolution-retire-old-register = Yes, retire the old one
+resolution-keep-both-registers = No, keep both
 resolution-written-off = Written off
 yes = Yes
 

@@ -156,6 +156,8 @@ resolution-no-issue = Revisado, correcto
 resolution-corrected = Corregido
 resolution-keep-store-version = Mantener la de la tienda
 resolution-use-head-office-version = Aceptar la de la central
+resolution-retire-old-register = Sí, retirar la antigua
+resolution-keep-both-registers = No, mantener ambas
 resolution-written-off = Dado por perdido
 yes = Sí
 

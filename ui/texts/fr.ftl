@@ -156,6 +156,8 @@ resolution-no-issue = Vérifié, conforme
 resolution-corrected = Corrigé
 resolution-keep-store-version = Garder celle du magasin
 resolution-use-head-office-version = Prendre celle du siège
+resolution-retire-old-register = Oui, retirer l'ancienne
+resolution-keep-both-registers = Non, garder les deux
 resolution-written-off = Passé en perte
 yes = Oui
 

@@ -1,23 +1,25 @@
 //! `lanemesh join`: joins a store as a new lane.
 
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use anyhow::bail;
 use clap::Args;
-use lane::{Identity, InvitationCode, JoinDeps, LANE_FILE, join, reset_for_rejoin};
+use lane::{Identity, InvitationCode, JoinDeps, JoinError, LANE_FILE, join};
 use providers::SharedDisk;
 use serde_json::json;
 use storage::FileDisk;
 use wire::LaneContact;
 
-use crate::production::{BINDING_FILE, DirCheck, LaneEnvironment, NetworkOptions, parse_peer};
+use crate::production::{
+    LaneEnvironment, NetworkOptions, parse_peer, prepare_identity, staging_dir,
+};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
 pub struct JoinArgs {
-    /// The data directory for the new lane.
+    /// The data directory for the new lane. If it holds a lane of the same store, the new lane replaces that one
+    /// and keeps its sales.
     pub dir: PathBuf,
     /// The code shown by `lanemesh invite`.
     #[arg(long)]
@@ -25,10 +27,6 @@ pub struct JoinArgs {
     /// The lane's name.
     #[arg(long, default_value = "Lane")]
     pub lane_name: String,
-    /// Replace the damaged lane in the data directory: join as a new lane and replicate the entries that
-    /// remain in the old journal. The old databases are moved aside.
-    #[arg(long)]
-    pub again: bool,
     /// The time to spend searching for the store's lanes, in seconds.
     #[arg(long, default_value_t = 30)]
     pub wait: u64,
@@ -57,9 +55,33 @@ pub fn run(args: JoinArgs) -> anyhow::Result<Report> {
 
 /// Joins the store and leaves the data directory ready to run.
 pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
+    let disk: SharedDisk = Arc::new(FileDisk::new(&args.dir)?);
+    lane::discard_unfinished_restore(&disk)?;
+    if disk.read(LANE_FILE)?.is_none() {
+        drop(disk);
+        return join_in(&args.dir, args).await;
+    }
+
+    let identity = join_again(args, Identity::read(&disk).ok().as_ref()).await?;
+    prepare_identity(&args.dir, &disk)?;
+    Ok(identity)
+}
+
+/// Joins as a new lane, which replaces `old` at the directory's next start. A failure leaves `old` as it is.
+pub async fn join_again(args: &JoinArgs, old: Option<&Identity>) -> anyhow::Result<Identity> {
+    let staging = staging_dir(&args.dir);
+    let joined = join_in(&staging, args).await?;
+
+    if old.is_some_and(|old| old.store != joined.store) {
+        let reason = "this directory contains a lane of another store: choose an empty directory";
+        return Err(JoinError::Refused(reason.to_owned()).into());
+    }
+    Ok(joined)
+}
+
+async fn join_in(dir: &Path, args: &JoinArgs) -> anyhow::Result<Identity> {
     super::reject_card_data(&args.lane_name)?;
     let code = InvitationCode::parse(&args.code)?;
-    prepare_data_dir(args)?;
     let peers = &args.network.peers;
     let known_lanes = peers
         .iter()
@@ -71,7 +93,7 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
             })
         })
         .collect::<anyhow::Result<Vec<_>>>()?;
-    let site = LaneEnvironment::open(&args.dir, DirCheck::Original, &args.network).await?;
+    let site = LaneEnvironment::open(dir, &args.network).await?;
 
     let joined = join(JoinDeps {
         providers: site.providers.clone(),
@@ -84,23 +106,4 @@ pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
     .await;
     site.mesh.shutdown().await;
     Ok(joined?)
-}
-
-/// Prepares the data directory for a new lane.
-fn prepare_data_dir(args: &JoinArgs) -> anyhow::Result<()> {
-    let disk: SharedDisk = Arc::new(FileDisk::new(&args.dir)?);
-    lane::discard_unfinished_restore(&disk)?;
-    if disk.read(LANE_FILE)?.is_none() {
-        return Ok(());
-    }
-    if !args.again {
-        bail!(
-            "{} already contains a lane: choose another directory, or add --again to let a \
-             damaged lane join as a new one",
-            args.dir.display()
-        );
-    }
-    crate::production::sign_old_journal(&disk)?;
-    disk.remove(BINDING_FILE)?;
-    Ok(reset_for_rejoin(&disk)?)
 }

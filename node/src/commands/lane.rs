@@ -79,22 +79,21 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
         announce(&started, json);
         running = Some(started);
     }
-    let damage = runtime.block_on(async {
+    let restart = runtime.block_on(async {
         let server = WindowServer::start(args, running).await;
         let office =
             async { super::office::supervise(server.started_lane().await, &args.dir).await };
-        let damaged = async { server.started_lane().await.restart_needed().await };
-        let damage = tokio::select! {
+        let restart = tokio::select! {
             biased;
             () = super::shutdown_requested() => None,
             () = office => None,
-            damage = damaged => Some(damage),
+            reason = server.restart_needed() => Some(reason),
         };
         server.close().await;
-        damage
+        restart
     });
-    if let Some(damage) = damage {
-        restart_process(&damage);
+    if let Some(reason) = restart {
+        restart_process(&reason);
     }
     stop_restarting();
     drop(runtime);

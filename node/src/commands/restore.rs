@@ -185,6 +185,6 @@ fn describe(summary: &RestoreSummary) -> String {
         );
     }
     lines.push("Older balances and returns need a manager's approval until the exception that reports this \
-         restore is settled.\nIf an old lane turns up, `lanemesh join --again` adds its sales.".to_owned());
+         restore is settled.\nIf an old lane turns up, `lanemesh join` adds its sales.".to_owned());
     lines.join("\n")
 }

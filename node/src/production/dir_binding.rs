@@ -1,75 +1,29 @@
-//! Binds a lane's data directory to its location, so that a file-by-file copy of it refuses to start.
+//! Detects that a lane's data directory was copied, or that its disk is in another computer.
 //!
-//! Two processes with the same key and journal would act as one lane with two conflicting histories. To
-//! detect a copy, the lane records the identity of an empty file: its inode number and creation time.
-//! Copying creates a new file, whereas moving the directory within its file system does not. Device numbers
-//! are ignored, because some machines reassign them on every boot.
+//! The lane records the inode number and creation time of an empty *anchor* file. Copying creates a new file,
+//! whereas moving the directory within its file system does not. A directory counts as a copy only if every
+//! available attribute differs, because some file systems have unstable inode numbers.
 //!
-//! A directory counts as a copy only if every available attribute differs. Some file systems have unstable
-//! inode numbers, and a false alarm would keep a lane from selling.
+//! The anchor is renamed at every start, so an older copy that is written over the directory adds a second one.
 //!
-//! A block-level clone of the whole disk has the same files, so the lane also records the computer's permanent MAC
-//! addresses. If all of them have changed, the disk was cloned or moved, or the network adapter was replaced. The
-//! lane cannot tell which, so it sells but gives up its vote. Without such addresses, only peers detect a clone.
+//! A block-level clone has the same files, so the lane also records the computer's permanent MAC addresses. Without
+//! such addresses, only peers and head office detect a clone.
 
 use std::collections::BTreeSet;
-use std::fs::Metadata;
-use std::path::Path;
+use std::fs::{self, Metadata};
+use std::io;
+use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use clap::Args;
-use platform::files::{change_time, inode};
-use platform::machine::permanent_mac_addresses;
-use providers::{DiskError, SharedDisk};
+use ledger::SuccessionCause;
+use platform::files::inode;
+use providers::{DiskError, Random, SharedDisk};
 use serde::{Deserialize, Serialize};
 
-/// An empty file that is never rewritten, not even by a repair.
-const ANCHOR_FILE: &str = "place.anchor";
+use super::SystemRandom;
 
-/// The file that records the identity of the anchor file when the directory was bound.
+const ANCHOR_EXTENSION: &str = "anchor";
 pub const BINDING_FILE: &str = "place.json";
-
-/// Specifies whether a data directory is expected to be in its original location.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum DirCheck {
-    #[default]
-    Original,
-    /// The user has confirmed that the directory was moved here and that the old copy is no longer in use.
-    Moved,
-}
-
-#[derive(Clone, Copy, Debug, Default, Args)]
-pub struct MovedArg {
-    /// Confirm that the data directory was moved here from another disk and that the old copy will never be
-    /// used again. Only needed once.
-    #[arg(long)]
-    moved: bool,
-}
-
-impl From<MovedArg> for DirCheck {
-    fn from(arg: MovedArg) -> DirCheck {
-        if arg.moved {
-            DirCheck::Moved
-        } else {
-            DirCheck::Original
-        }
-    }
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum DirBindingError {
-    #[error(transparent)]
-    Disk(#[from] DiskError),
-    #[error(
-        "this directory is a copy of a lane's data directory, and two registers must not \
-         run as the same lane. Nothing was changed. If the lane was moved here and the old \
-         directory will never be started again, add --moved once. To make this machine a new \
-         lane, run `lanemesh invite` on one of the store's lanes, then run `lanemesh join` \
-         here with another directory. An older copy catches up from head office or another lane. \
-         Without either it would reuse receipt numbers, so use `lanemesh restore` instead"
-    )]
-    Copied,
-}
 
 /// The contents of [`BINDING_FILE`].
 #[derive(PartialEq, Serialize, Deserialize)]
@@ -82,14 +36,10 @@ struct Binding {
 /// The attributes that distinguish one file from another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 struct FileIdentity {
-    /// The format version. This release reads and writes version 1.
-    format: u32,
     /// The inode number, if the file system has them.
     inode: Option<u64>,
     /// The creation time in milliseconds since the Unix epoch, if the file system records it.
     created_ms: Option<u64>,
-    /// The time of the inode's last change. It shows that a copy may have been written over the directory.
-    changed: Option<(i64, i64)>,
 }
 
 impl FileIdentity {
@@ -97,9 +47,7 @@ impl FileIdentity {
         let created = metadata.created().ok();
         let created = created.and_then(|created| created.duration_since(UNIX_EPOCH).ok());
         FileIdentity {
-            format: 1,
             inode: inode(metadata),
-            changed: change_time(metadata),
             created_ms: created.and_then(|since| u64::try_from(since.as_millis()).ok()),
         }
     }
@@ -117,59 +65,66 @@ impl FileIdentity {
     }
 }
 
-/// Checks that `dir` is in its original location, and binds it if it is not bound yet.
-pub fn check(dir: &Path, disk: &SharedDisk, dir_check: DirCheck) -> Result<(), DirBindingError> {
-    bind(dir, disk, dir_check, permanent_mac_addresses())
+fn find_anchors(dir: &Path) -> io::Result<Vec<PathBuf>> {
+    let mut anchors = Vec::new();
+    for entry in dir.read_dir()? {
+        let path = entry?.path();
+        if path.extension().is_some_and(|it| it == ANCHOR_EXTENSION) {
+            anchors.push(path);
+        }
+    }
+    Ok(anchors)
 }
 
-fn bind(
+/// Binds `dir` to its location and to this computer. If it was bound elsewhere, its identity is doubted first.
+pub fn bind(
     dir: &Path,
     disk: &SharedDisk,
-    dir_check: DirCheck,
     mac_addresses: BTreeSet<String>,
-) -> Result<(), DirBindingError> {
-    if disk.read(ANCHOR_FILE)?.is_none() {
-        disk.write(ANCHOR_FILE, &[])?;
-    }
+) -> Result<(), DiskError> {
     let failed = |source| DiskError {
-        action: "stat",
-        file: ANCHOR_FILE.to_owned(),
+        action: "check the location of",
+        file: dir.display().to_string(),
         source,
     };
-    let metadata = std::fs::metadata(dir.join(ANCHOR_FILE)).map_err(failed)?;
-    let anchor = FileIdentity::from_metadata(&metadata);
+
+    let name = format!("{}.{ANCHOR_EXTENSION}", hex::encode(SystemRandom.next_id()));
+    let mut other_anchors = find_anchors(dir).map_err(failed)?;
+    match other_anchors.pop() {
+        Some(anchor) => fs::rename(anchor, dir.join(&name)).map_err(failed)?,
+        None => disk.write(&name, &[])?,
+    }
+    let metadata = fs::metadata(dir.join(&name)).map_err(failed)?;
     let mut found = Binding {
-        anchor,
+        anchor: FileIdentity::from_metadata(&metadata),
         mac_addresses,
     };
-    let bound = storage::read_checked(disk.as_ref(), BINDING_FILE)?;
+
     // A binding file that cannot be parsed is no evidence of a copy, so it is overwritten.
-    if let Some(bound) = bound.and_then(|bytes| serde_json::from_slice::<Binding>(&bytes).ok()) {
-        let is_copy = bound.anchor.is_different_file(anchor);
-        let is_expected = dir_check == DirCheck::Moved;
-        if is_copy && !is_expected {
-            return Err(DirBindingError::Copied);
-        }
-        // The network adapter may be unplugged, or its driver may not be loaded yet.
-        if found.mac_addresses.is_empty() {
-            found.mac_addresses.clone_from(&bound.mac_addresses);
-        }
-        if bound == found {
-            return Ok(());
-        }
+    let bound = storage::read_checked(disk.as_ref(), BINDING_FILE)?;
+    let bound = bound.and_then(|bytes| serde_json::from_slice::<Binding>(&bytes).ok());
+    if let Some(bound) = &bound {
+        let is_copy = !other_anchors.is_empty() || bound.anchor.is_different_file(found.anchor);
         let is_new_hardware = !bound.mac_addresses.is_empty()
+            && !found.mac_addresses.is_empty()
             && bound.mac_addresses.is_disjoint(&found.mac_addresses);
-        if is_new_hardware && !is_expected && disk.read(lane::LANE_FILE)?.is_some() {
-            tracing::warn!(
-                "this disk last ran in another computer: the lane will not vote until the store has accepted it"
-            );
-            lane::mark_new_hardware(disk)?;
-        } else if is_copy || is_new_hardware || bound.anchor.changed != anchor.changed {
-            lane::mark_copied(disk)?;
+
+        if is_copy || is_new_hardware {
+            lane::doubt_identity(disk, SuccessionCause::Copied)?;
+        } else {
+            // An adapter may be missing only because its driver is not loaded yet.
+            found.mac_addresses.extend(bound.mac_addresses.clone());
         }
     }
-    let mark = serde_json::to_vec(&found).unwrap_or_default();
-    Ok(storage::write_checked(disk.as_ref(), BINDING_FILE, &mark)?)
+
+    for anchor in other_anchors {
+        fs::remove_file(anchor).map_err(failed)?;
+    }
+    if bound.as_ref() != Some(&found) {
+        let bytes = serde_json::to_vec(&found).expect("plain data always encodes");
+        storage::write_checked(disk.as_ref(), BINDING_FILE, &bytes)?;
+    }
+    Ok(())
 }
 
 #[cfg(test)]
@@ -180,12 +135,7 @@ mod tests {
 
     #[test]
     fn files_differ_only_if_all_known_attributes_differ() {
-        let mark = |(inode, created_ms)| FileIdentity {
-            format: 1,
-            inode,
-            created_ms,
-            changed: None,
-        };
+        let mark = |(inode, created_ms)| FileIdentity { inode, created_ms };
         let check = |bound, found, expected| {
             assert_eq!(
                 mark(bound).is_different_file(mark(found)),
@@ -203,54 +153,55 @@ mod tests {
         check((Some(1), None), (None, Some(20)), false);
     }
 
+    /// Returns whether the lane doubts its identity after a start. Each character is one MAC address.
+    fn start(dir: &Path, addresses: &str) -> bool {
+        if !dir.exists() {
+            crate::commands::store::create(dir, "Shop".to_owned(), "Lane".to_owned()).unwrap();
+        }
+        let disk: SharedDisk = Arc::new(FileDisk::new(dir).unwrap());
+        bind(dir, &disk, addresses.chars().map(String::from).collect()).unwrap();
+        lane::is_identity_doubted(&disk)
+    }
+
     #[test]
-    fn a_lane_gives_up_its_vote_if_every_mac_address_changes() {
-        // Each start is a string with one character for each address.
-        for (starts, dir_check, loses_vote) in [
-            (&["ab", "bc", "c"][..], DirCheck::Original, false),
-            (&["", "a", "", "a"], DirCheck::Original, false),
-            (&["a", "b"], DirCheck::Moved, false),
-            (&["ab", "cd"], DirCheck::Original, true),
-            (&["a", "", "b"], DirCheck::Original, true),
+    fn only_a_computer_with_no_known_mac_address_is_new() {
+        for (earlier, last, is_new) in [
+            (&["ab", "bc"][..], "c", false),
+            (&["ab", "a"], "b", false),
+            (&["", "a", ""], "a", false),
+            (&["ab"], "cd", true),
+            (&["a", ""], "b", true),
         ] {
-            let dir = tempfile::tempdir().unwrap();
-            let disk: SharedDisk = Arc::new(FileDisk::new(dir.path()).unwrap());
-            disk.write(lane::LANE_FILE, &[]).unwrap();
-            for addresses in starts {
-                let addresses = addresses.chars().map(String::from).collect();
-                bind(dir.path(), &disk, dir_check, addresses).unwrap();
-            }
-            assert_eq!(
-                dir.path().join("raft.lost").exists(),
-                loses_vote,
-                "{starts:?}"
-            );
+            let root = tempfile::tempdir().unwrap();
+            let dir = root.path().join("lane");
+            assert!(!earlier.iter().any(|addresses| start(&dir, addresses)));
+            assert_eq!(start(&dir, last), is_new, "{earlier:?} {last}");
         }
     }
 
     #[test]
     fn distinguishes_a_copied_directory_from_a_moved_one() {
         let root = tempfile::tempdir().unwrap();
-        let open = |name: &str, dir_check| {
-            let dir = root.path().join(name);
-            let disk: SharedDisk = Arc::new(FileDisk::new(&dir).unwrap());
-            check(&dir, &disk, dir_check)
-        };
         let path = |name: &str| root.path().join(name);
-        open("lane", DirCheck::Original).unwrap();
-        open("lane", DirCheck::Original).unwrap();
-        std::fs::rename(path("lane"), path("renamed")).unwrap();
-        open("renamed", DirCheck::Original).unwrap();
+        let copy = |from: &str, to: &str| {
+            fs::create_dir_all(path(to)).unwrap();
+            for file in path(from).read_dir().unwrap().flatten() {
+                fs::copy(file.path(), path(to).join(file.file_name())).unwrap();
+            }
+        };
+
+        assert!(!start(&path("lane"), ""));
+        fs::rename(path("lane"), path("renamed")).unwrap();
+        assert!(!start(&path("renamed"), ""));
+
         // File timestamps come from a clock that ticks only every few milliseconds.
         std::thread::sleep(std::time::Duration::from_millis(30));
-        std::fs::create_dir(path("copy")).unwrap();
-        for file in [ANCHOR_FILE, BINDING_FILE] {
-            std::fs::copy(path("renamed").join(file), path("copy").join(file)).unwrap();
-        }
-        let refused = open("copy", DirCheck::Original).unwrap_err();
-        assert!(matches!(refused, DirBindingError::Copied));
-        open("copy", DirCheck::Moved).unwrap();
-        open("copy", DirCheck::Original).unwrap();
-        open("renamed", DirCheck::Original).unwrap();
+        copy("renamed", "copy");
+        copy("renamed", "older");
+        assert!(start(&path("copy"), ""));
+        assert!(!start(&path("renamed"), ""));
+
+        copy("older", "renamed");
+        assert!(start(&path("renamed"), ""));
     }
 }

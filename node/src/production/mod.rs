@@ -11,6 +11,7 @@ pub(crate) mod flight_folder;
 mod head_office;
 mod logs;
 mod mail;
+mod next_lane;
 mod printer;
 mod restart;
 mod scale;
@@ -41,10 +42,10 @@ use tokio::task::AbortHandle;
 
 pub use backup_media::SystemBackupMedia;
 pub use device_manager::DeviceManager;
-pub use dir_binding::{BINDING_FILE, DirBindingError, DirCheck, MovedArg};
 pub use discovery::CombinedDiscovery;
 pub use head_office::HttpHqConnector;
 pub use logs::to_files as log_to_files;
+pub use next_lane::{prepare_identity, staging_dir};
 pub use printer::EscposPrinter;
 pub use restart::{
     PANIC_EXIT_CODE, RestartBackoff, restart_on_panic, restart_process, stop_restarting,
@@ -124,8 +125,6 @@ pub enum StartError {
     #[error(transparent)]
     Disk(#[from] DiskError),
     #[error(transparent)]
-    DirBinding(#[from] DirBindingError),
-    #[error(transparent)]
     Mesh(#[from] MeshError),
     #[error(transparent)]
     Lane(#[from] LaneError),
@@ -152,16 +151,12 @@ pub struct LaneEnvironment {
 
 impl LaneEnvironment {
     /// Opens a data directory and its key, creating them if necessary, and starts the network. A copy of a
-    /// lane's directory is rejected before any of its data is used.
-    pub async fn open(
-        dir: &Path,
-        dir_check: DirCheck,
-        options: &NetworkOptions,
-    ) -> Result<LaneEnvironment, StartError> {
+    /// lane's directory becomes a new lane first.
+    pub async fn open(dir: &Path, options: &NetworkOptions) -> Result<LaneEnvironment, StartError> {
         let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
         let random = Arc::new(SystemRandom);
+        prepare_identity(dir, &disk)?;
         let key = open_key(&disk)?;
-        dir_binding::check(dir, &disk, dir_check)?;
         let peer = key.peer_id();
         let mesh = start_mesh(&key, &disk, options).await?;
         if let Some(file) = &options.unplug_file {
@@ -201,15 +196,6 @@ pub fn open_key(disk: &SharedDisk) -> Result<LaneKey, StartError> {
 /// Returns a lane's mesh key in the form that signs its journal.
 pub fn signing_key(key: &LaneKey) -> ledger::Ed25519LaneKey {
     ledger::Ed25519LaneKey::from_secret(&key.to_bytes()).expect("a mesh key is an Ed25519 key")
-}
-
-/// Signs the journal of a lane that is about to rejoin with a new key, unless its key is lost.
-pub fn sign_old_journal(disk: &SharedDisk) -> Result<(), LaneError> {
-    let stored = storage::read_checked(disk.as_ref(), KEY_FILE)?;
-    match stored.and_then(|secret| ledger::Ed25519LaneKey::from_secret(&secret)) {
-        Some(key) => Ok(lane::sign_before_rejoin(disk, &key)?),
-        None => Ok(()),
-    }
 }
 
 /// Returns the peer ids that `file` lists, one per line, or `None` if there is no such file.
@@ -296,8 +282,6 @@ pub struct LaneOptions {
     #[arg(long, value_name = "DEVICE")]
     pub scale: Option<ScaleAddress>,
     #[command(flatten)]
-    pub moved: MovedArg,
-    #[command(flatten)]
     pub network: NetworkOptions,
 }
 
@@ -313,7 +297,7 @@ pub struct RunningLane {
 
 /// Starts the lane in a data directory.
 pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane, StartError> {
-    let env = LaneEnvironment::open(dir, options.moved.into(), &options.network).await?;
+    let env = LaneEnvironment::open(dir, &options.network).await?;
     let disk = env.providers.disk.clone();
     let identity = Identity::read(&disk).map_err(LaneError::from)?;
     let port = options.api_port.unwrap_or(0);

@@ -244,7 +244,7 @@ fn a_restore_can_be_repeated_after_a_power_cut_at_any_operation() -> anyhow::Res
 }
 
 #[test]
-fn a_restore_reports_damage_and_never_takes_the_same_number_twice() -> anyhow::Result<()> {
+fn a_restore_reports_damage_and_skips_more_lane_numbers_each_time() -> anyhow::Result<()> {
     let blobs = Arc::new(MemoryBlobs::default());
     let older = back_up(&blobs, 3)?;
     let older_blobs = blobs.list()?;
@@ -255,7 +255,14 @@ fn a_restore_reports_damage_and_never_takes_the_same_number_twice() -> anyhow::R
         }
         let device = SimDevice::new(SimRng::new(1));
         let it = restore(&device, &blobs, None)?;
-        Ok(((it.number, it.damaged_backups, it.missing_segments), device))
+        Ok((
+            (
+                vault(&blobs).last_claimed_number()?,
+                it.damaged_backups,
+                it.missing_segments,
+            ),
+            device,
+        ))
     };
     assert_eq!(check(&|_| false)?.0, (11, 0, 0));
     let (summary, device) = check(&|name| name.starts_with("c-") && !older_blobs.contains(name))?;

@@ -733,6 +733,7 @@ impl FakeLaneState {
                 headline: "A balance was overspent".to_owned(),
                 details: "Gift card G-1 was overspent.".to_owned(),
                 blocks_publication: false,
+                predecessor: None,
             }])),
             Query::Settle { .. } => Ok(QueryReply::Settled),
             Query::Print { receipt, .. } => {
@@ -939,6 +940,7 @@ impl FakeLaneState {
             hq: self.hq.clone(),
             printer: self.printer.clone(),
             waiting_for: self.waiting_for.clone(),
+            has_left: false,
             warnings: self.warnings.clone(),
         }
     }

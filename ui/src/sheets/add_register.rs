@@ -15,8 +15,8 @@ const DONE: &str = "done";
 #[derive(Clone, Default)]
 pub struct AddRegisterSheet {
     stage: Stage,
-    /// The highest lane number when the code was requested. Numbers are never reused.
-    last_number: u32,
+    /// The numbers of the lanes that the store had when the code was requested.
+    known: Vec<u32>,
 }
 
 #[derive(Clone, Default)]
@@ -36,7 +36,7 @@ enum Stage {
 impl AddRegisterSheet {
     fn request_code(&mut self, cx: &mut SheetContext<'_>) {
         let lanes = cx.model.view.iter().flat_map(|view| &view.status.lanes);
-        self.last_number = lanes.map(|lane| lane.number).max().unwrap_or_default();
+        self.known = lanes.map(|lane| lane.number).collect();
         self.stage = Stage::Requesting;
         cx.query("invite", Query::Invite);
     }
@@ -117,7 +117,7 @@ impl Sheet for AddRegisterSheet {
             SheetEvent::Timer if is_inviting => self.stage = Stage::Expired,
             SheetEvent::ViewChanged | SheetEvent::Resumed if is_inviting => {
                 let mut lanes = cx.model.view.iter().flat_map(|view| &view.status.lanes);
-                if let Some(new) = lanes.find(|lane| lane.number > self.last_number) {
+                if let Some(new) = lanes.find(|lane| !self.known.contains(&lane.number)) {
                     self.stage = Stage::Joined(new.name.clone());
                 }
             }

@@ -25,6 +25,11 @@ const VERSIONS: &[(&str, &str)] = &[
     ("ours", "resolution-keep-store-version"),
     ("theirs", "resolution-use-head-office-version"),
 ];
+/// The answers to the question whether a computer replaces the register that it was copied from.
+const REPLACEMENTS: &[(&str, &str)] = &[
+    ("retire", "resolution-retire-old-register"),
+    ("keep", "resolution-keep-both-registers"),
+];
 
 /// The maximum number of exceptions on the page. More appear as these are resolved.
 const ROWS_MAX: usize = 100;
@@ -78,6 +83,8 @@ fn row_id(exception: &OpenException) -> String {
 fn resolve_form(model: &Model, exception: &OpenException) -> FormSheet {
     let (label, options) = if exception.blocks_publication {
         ("prompt-version", VERSIONS)
+    } else if exception.predecessor.is_some() {
+        ("prompt-decision", REPLACEMENTS)
     } else {
         ("prompt-decision", DECISIONS)
     };
@@ -86,6 +93,7 @@ fn resolve_form(model: &Model, exception: &OpenException) -> FormSheet {
         .map(|(value, id)| (*value, model.localize(id)));
     let decision = SheetField::choice(DECISION, model.localize(label), labeled).required();
     let number = exception.number;
+    let predecessor = exception.predecessor;
     let field = decision.clone();
     let build = move |_: &Model, values: &FieldValues| {
         let label = field.display_value(values);
@@ -96,6 +104,11 @@ fn resolve_form(model: &Model, exception: &OpenException) -> FormSheet {
                 None => label,
             },
             accept_published: values.text(DECISION) == "theirs",
+            retire: if values.text(DECISION) == "retire" {
+                predecessor
+            } else {
+                None
+            },
         })
     };
     let resolve = model.localize("exceptions-resolve");

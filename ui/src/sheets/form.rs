@@ -1,6 +1,6 @@
 //! A sheet with a few fields and one button that submits them.
 
-use api::Query;
+use api::{Query, QueryReply};
 use model::Command;
 
 use crate::sheet::{
@@ -130,6 +130,9 @@ impl Sheet for FormSheet {
                     cx.set(&pin.id, "");
                     cx.focus(&pin.id);
                 }
+            }
+            SheetEvent::Reply(_, QueryReply::SetupFailed(fault)) => {
+                super::store_fields::show_fault(cx, fault);
             }
             SheetEvent::Done(..) | SheetEvent::Reply(..) => {
                 if let Some(message) = self.done_message.take() {

@@ -4,12 +4,14 @@ use api::{LaneView, OpenSaleLocation, PeerStatus, Query, QueryReply, SuspendedSa
 use lucide_icons::Icon;
 use model::{CartCommand, Command, ItemCommand};
 
+use super::form::{FormSheet, Submission};
+use super::store_fields::CODE;
 use crate::commands::{Action, command_info};
 use crate::numbers::format_total;
 use crate::registers::RegisterCondition;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    TableCell, TableColumn, TableRow, Tone,
+    SheetField, TableCell, TableColumn, TableRow, Tone,
 };
 use crate::state::Model;
 use crate::status::{StatusLevel, head_office_text, printer_warning, status_text};
@@ -62,7 +64,7 @@ impl RegistersSheet {
             _ => None,
         };
         TableRow::new()
-            .cell(lane.number.to_string())
+            .cell(api::lane_badge(lane.number, &lane.name))
             .cell(lane.name.as_str())
             .cell(TableCell::toned(model.localize(state), tone))
             .cell(summary.unwrap_or("".into()))
@@ -97,6 +99,27 @@ fn condition_blocks(model: &Model, view: &LaneView) -> Vec<PageBlock> {
     blocks
 }
 
+fn rejoin_form(model: &Model) -> FormSheet {
+    let build = |_: &Model, values: &FieldValues| {
+        // The register keeps its name.
+        Submission::Query(Query::Join {
+            code: values.text(CODE).to_owned(),
+            lane_name: String::new(),
+            language: catalog::Language::default(),
+        })
+    };
+    FormSheet::new(
+        model.localize("join-title"),
+        model.localize("join-submit"),
+        build,
+    )
+    .block(PageBlock::text(super::store_fields::where_to_get_a_code(
+        model,
+    )))
+    .block(SheetField::text(CODE, model.localize("join-code")).required())
+    .returning_to_sale()
+}
+
 impl Sheet for RegistersSheet {
     fn page(&self, model: &Model, _: &FieldValues) -> Page {
         let mut page = Page::new(model.localize("action-registers"));
@@ -114,6 +137,9 @@ impl Sheet for RegistersSheet {
             |id, action| SheetButton::new(id, model.localize(command_info(action).label_id));
         if model.is_waiting_for_lanes() {
             page = page.button(button("continue", Action::ContinueWithoutLanes).icon(Icon::Unplug));
+        }
+        if view.status.has_left {
+            page = page.button(SheetButton::new("rejoin", model.localize("join-submit")));
         }
         page.scans()
             .subtitle(&view.store_name)
@@ -134,6 +160,7 @@ impl Sheet for RegistersSheet {
                 cx.close();
                 cx.perform(Action::ContinueWithoutLanes);
             }
+            SheetEvent::Pressed("rejoin") => cx.open(rejoin_form(cx.model)),
             SheetEvent::Pressed("devices") => {
                 cx.close();
                 cx.perform(Action::Devices);

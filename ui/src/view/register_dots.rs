@@ -32,7 +32,7 @@ pub fn show(c: &mut Canvas<'_>, rect: Rect, status: &LaneStatus, slots: usize) -
         draw_dot(
             c,
             center(slot),
-            &lane.number.to_string(),
+            &api::lane_badge(lane.number, &lane.name),
             RegisterCondition::of(lane),
         );
     }

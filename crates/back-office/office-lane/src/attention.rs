@@ -73,7 +73,17 @@ impl AttentionHost for LaneOffice {
                     .filter(|it| it.settled.is_none())
                 {
                     let held_back = store.held_back_records(record.number)?;
-                    items.push(describe(cx, record, !held_back.is_empty()));
+                    let mut item = describe(cx, record, !held_back.is_empty());
+                    if let Some(lane) = record.predecessor()
+                        && let Some(predecessor) = store.lane(lane)?
+                    {
+                        // Retiring needs an approval at a register, which the lane's own page asks for.
+                        item.link = Some(format!("/lanes/view?number={}", predecessor.number));
+                        item.detail =
+                            format!("{} {}", item.detail, t!(cx, "attention-retire-hint"));
+                        item.decisions = vec![("keep".to_owned(), t!(cx, "attention-keep-both"))];
+                    }
+                    items.push(item);
                 }
             }
             Ok(items)

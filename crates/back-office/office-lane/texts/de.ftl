@@ -33,7 +33,9 @@ access-warning-chrome = Andere Browser: Wählen Sie „Erweitert“ und dann „
 access-warning-safari = Safari: Wählen Sie „Details einblenden“ und dann „öffne diese Website“.
 
 attention-dismiss = Ausblenden
+attention-keep-both = Nein, beide behalten
 attention-keep-ours = Version der Filiale behalten
+attention-retire-hint = Öffnen Sie zum Stilllegen die Details.
 attention-settled = Das wurde bereits geklärt.
 attention-use-theirs = Version der Zentrale verwenden
 

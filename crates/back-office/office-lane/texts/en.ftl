@@ -33,7 +33,9 @@ access-warning-chrome = Other browsers: choose “Advanced”, then “Proceed�
 access-warning-safari = Safari: choose “Show Details”, then “visit this website”.
 
 attention-dismiss = Dismiss
+attention-keep-both = No, keep both
 attention-keep-ours = Keep the store’s version
+attention-retire-hint = To retire it, open the details.
 attention-settled = This has already been resolved.
 attention-use-theirs = Use head office’s version
 

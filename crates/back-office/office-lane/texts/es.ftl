@@ -33,7 +33,9 @@ access-warning-chrome = Otros navegadores: elija «Configuración avanzada» y l
 access-warning-safari = Safari: elija «Mostrar detalles» y luego «visitar este sitio web».
 
 attention-dismiss = Descartar
+attention-keep-both = No, mantener ambas
 attention-keep-ours = Mantener la versión de la tienda
+attention-retire-hint = Para retirarla, abra los detalles.
 attention-settled = Esto ya se ha resuelto.
 attention-use-theirs = Usar la versión de la central
 

@@ -33,7 +33,9 @@ access-warning-chrome = Autres navigateurs : choisissez « Paramètres avancés 
 access-warning-safari = Safari : choisissez « Afficher les détails », puis « consulter ce site web ».
 
 attention-dismiss = Ignorer
+attention-keep-both = Non, garder les deux
 attention-keep-ours = Garder la version du magasin
+attention-retire-hint = Pour la retirer, ouvrez les détails.
 attention-settled = Ce point a déjà été résolu.
 attention-use-theirs = Utiliser la version du siège
 

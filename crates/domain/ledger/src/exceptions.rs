@@ -57,6 +57,17 @@ pub(crate) fn with_amount_at_stake(message: Note, amount: Option<Money>) -> Note
     }
 }
 
+impl crate::ExceptionRecord {
+    /// Returns the old lane, if this exception asks whether its successor replaces it.
+    pub fn predecessor(&self) -> Option<LaneId> {
+        if self.kind == ExceptionKind::LaneCloned {
+            self.lane
+        } else {
+            None
+        }
+    }
+}
+
 impl ExceptionKind {
     pub fn headline(self) -> Text {
         match self {
@@ -101,7 +112,6 @@ impl ExceptionKind {
             Self::LateReceipts => headline::DAY_CLOSED_WITHOUT,
             Self::ClockWrong => headline::CLOCK_WRONG,
             Self::Restored => headline::RESTORED,
-            Self::CaughtUp => headline::CAUGHT_UP,
         }
     }
 }

@@ -26,7 +26,7 @@ pub use accounting::day_reports::{sales_by_line, sum_item_sales};
 pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
 pub use cluster::certificate::{Admission, Certificate, LaneKeys, SuccessionCause};
 pub use cluster::enrollment::StoreEnrollment;
-pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause};
+pub use cluster::epochs::{ClosingRecord, Epoch, EpochCause, short_lane_number};
 pub use cluster::membership::{Departure, DepartureReason, Incarnation};
 pub use cluster::opening::Lineage;
 pub use cluster::order::{AppliedOrder, ReplayOrder};

@@ -91,7 +91,9 @@ pub use price::{
     TaxTotal, Totals,
 };
 pub use receipt::{Receipt, ReceiptDetail};
-pub use receipt_code::{BASE32_ALPHABET, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket};
+pub use receipt_code::{
+    BASE32_ALPHABET, RECEIPT_SERIES, ReceiptCode, STORE_CREDIT_PREFIX, is_receipt_or_ticket,
+};
 pub use refund::{RefundMethod, RefundOption};
 pub use refusal::{Reason, Refusal};
 pub use refused_scan::{REFUSED_SCANS_MAX, RefusedScan};

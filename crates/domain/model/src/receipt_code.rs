@@ -14,6 +14,10 @@
 
 use crate::{Receipt, StoreId};
 
+/// The numbers that a lane takes at random when it cannot ask the store for the next one. No payment card's number
+/// starts with 7, so a receipt's code is never mistaken for one.
+pub const RECEIPT_SERIES: std::ops::Range<u32> = 700_000..800_000;
+
 /// Crockford's base 32 alphabet, which omits letters that look like digits.
 pub const BASE32_ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const MARK_CHARS: usize = 4;
@@ -128,7 +132,10 @@ impl<'a> ReceiptCode<'a> {
             return None;
         }
         let (lane, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
-        let lane = lane.parse::<u16>().ok()?;
+        let lane = lane.parse::<u32>().ok()?;
+        if lane > u32::from(u16::MAX) && !RECEIPT_SERIES.contains(&lane) {
+            return None;
+        }
         let kind = rest.chars().next()?.to_ascii_uppercase();
         let (number, rest) =
             rest[1..].split_at(rest.len().checked_sub(1 + MARK_CHARS + SECRET_CHARS)?);
@@ -230,6 +237,10 @@ mod tests {
         };
         check("1R1AK7QF9XW2M4TB", Some(("1-000042", Some("K7QF"))));
         check("12gygj0k7qf9xw2m4tb", Some(("12-1000000", Some("k7qf"))));
+        check(
+            "712345R1AK7QF9XW2M4TB",
+            Some(("712345-000042", Some("K7QF"))),
+        );
         check("1-000042", Some(("1-000042", None)));
         check("12-1000042-K7QF", Some(("12-1000042", Some("K7QF"))));
         check("12-1000042-k7qf", Some(("12-1000042", Some("k7qf"))));

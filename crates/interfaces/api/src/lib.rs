@@ -48,7 +48,7 @@ pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, ReportFigures, Sto
 pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
 pub use setup::{NewStore, SetupFault, StoreDetails, StoreTax, is_name};
 pub use staff::{AccessNotice, EmployeeEdit, EmployeeSummary, RecoveryCode};
-pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus};
+pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};
 pub use tenders::{CardTerminalKind, PaymentTypes, TenderOptions};
 pub use view::LaneView;

@@ -100,6 +100,8 @@ pub enum Query {
         decision: String,
         /// Whether to apply head office's change, if this exception is blocking one.
         accept_published: bool,
+        /// The [`OpenException::predecessor`] to retire, which settles the exception.
+        retire: Option<model::LaneId>,
     },
     /// Prints a receipt or a gift receipt.
     Print {
@@ -364,6 +366,8 @@ pub struct OpenException {
     pub details: String,
     /// Whether a change from head office is waiting for this decision.
     pub blocks_publication: bool,
+    /// The lane to retire if the manager confirms that its successor replaces it.
+    pub predecessor: Option<model::LaneId>,
 }
 
 /// A customer in search results.

@@ -141,6 +141,8 @@ pub struct LaneStatus {
     /// The numbers of the absent lanes that the store needs in order to commit. If they cannot be switched
     /// on, a manager can continue without them. This is empty while the store works.
     pub waiting_for: Vec<u32>,
+    /// Whether this lane has left the store, and needs a code to join it again.
+    pub has_left: bool,
     pub hq: HqStatus,
     /// `None` if the lane has no printer and no queued print jobs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -148,6 +150,16 @@ pub struct LaneStatus {
     /// Human-readable warnings about features that do not work on this machine, and about the fallbacks used
     /// instead.
     pub warnings: Vec<String>,
+}
+
+/// Returns a label that fits in a dot: the lane's number, or the end of its name if that number is a random series.
+pub fn lane_badge(number: u32, name: &str) -> String {
+    if !model::RECEIPT_SERIES.contains(&number) {
+        return number.to_string();
+    }
+
+    let last_word = name.rsplit([' ', '-']).next().unwrap_or_default();
+    last_word.chars().take(2).collect()
 }
 
 impl LaneStatus {

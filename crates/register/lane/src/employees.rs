@@ -98,7 +98,7 @@ impl Lane {
     /// not assign the same id.
     fn next_employee_id(&self, all: &[Employee]) -> EmployeeId {
         let taken: BTreeSet<&str> = all.iter().map(|one| one.id.0.as_str()).collect();
-        let lane = self.identity().number;
+        let lane = ledger::short_lane_number(self.identity().number);
         let mut ids = (1..=taken.len() + 1).map(|index| format!("{lane}{index:02}"));
         let id = ids.find(|id| !taken.contains(id.as_str()));
         EmployeeId(id.expect("there are more candidates than employees"))

@@ -141,7 +141,8 @@ impl Lane {
 /// Returns an item with an unused number. The number contains the lane's number, so lanes that cannot reach
 /// each other never choose the same one. It usually has seven digits, which no barcode or PLU code has.
 fn blank_item(ctx: &Context<'_>) -> Item {
-    let numbers = (1..=u32::MAX).map(|count| format!("9{:02}{count:04}", ctx.lane_number));
+    let lane = ledger::short_lane_number(ctx.lane_number);
+    let numbers = (1..=u32::MAX).map(|count| format!("9{lane:02}{count:04}"));
     let mut unused = numbers.filter(|number| sale::unused_item_code(number, false, ctx).is_ok());
     Item {
         id: ItemId(unused.next().unwrap_or_default()),

@@ -81,8 +81,9 @@ pub use register::{LaneEvent, PinCheck, PinHash};
 pub use replica::{
     EnrollAttempt, EnrollError, HqConnector, INVITATION_MINUTES, Identity, IdentityError,
     InvitationCode, JoinDeps, JoinError, LANE_FILE, LaneError, LaneTimeouts, MembershipFault,
-    ProposeFailure, RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore,
-    is_repair_pending, join, mark_copied, mark_new_hardware, reset_for_rejoin, sign_before_rejoin,
+    ProposeFailure, RestoreDeps, RestoreError, appoint_successor, check_restorable,
+    discard_unfinished_restore, doubt_identity, is_identity_doubted, is_repair_pending, join,
+    reset_for_rejoin, sign_before_rejoin,
 };
 pub use replies::LookupError;
 pub use reports::XReport;

@@ -97,6 +97,20 @@ impl Lane {
             Query::PrintReport { report } => self.print_report(report).await?,
             Query::Exceptions => self.exceptions()?,
             Query::Settle {
+                retire: Some(lane), ..
+            } => {
+                let manager = self.require_role(Role::Manager)?.employee.0;
+                let outcome = self
+                    .retire_lane(lane, &manager)
+                    .await
+                    .map_err(unavailable)?;
+                if let ledger::Outcome::Refused { reason } = outcome {
+                    return Err(unavailable(reason));
+                }
+                QueryReply::Settled
+            }
+            Query::Settle {
+                retire: None,
                 number,
                 decision,
                 accept_published,
@@ -333,6 +347,7 @@ impl Lane {
                     number: record.number,
                     headline: record.kind.headline().localize(locale).to_owned(),
                     details: record.message.localize(locale),
+                    predecessor: record.predecessor(),
                     blocks_publication: !store.held_back_records(record.number)?.is_empty(),
                 })
             })

@@ -33,11 +33,14 @@ impl Lane {
         })
     }
 
-    /// Completes with the reason once the lane has to be closed and started again to repair a database.
+    /// Completes with the reason once the lane has to be closed and started again.
     pub fn restart_needed(&self) -> BoxFuture<'_, String> {
         Box::pin(async move {
             let core = &self.shared.core;
             let reason = core.replica.restart_needed().await;
+            if crate::is_identity_doubted(&self.providers().disk) {
+                return reason;
+            }
 
             let mut register = self.shared.register.state.clone();
             let is_idle = register.wait_for(|state| state.register.cart.is_none());

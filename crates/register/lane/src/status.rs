@@ -397,6 +397,7 @@ impl ViewBuilder {
             hq,
             printer,
             waiting_for: custody.waiting_for,
+            has_left: matches!(*self.parts.fault.borrow(), Some(MembershipFault::Left(_))),
             warnings,
         }
     }

@@ -52,7 +52,7 @@ pub async fn leave(
     hq_sync: &watch::Receiver<Option<HqSync>>,
 ) {
     // A vote that was left at End of day stays at head office, unless this lane can take it back now.
-    if core.consensus.is_frozen() {
+    if core.consensus.is_frozen() && fault.borrow().is_none() {
         core.reclaim_vote().await;
     }
     // No vote is claimed from now on, and a claim in progress is completed first.

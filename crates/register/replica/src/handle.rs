@@ -18,7 +18,8 @@ use crate::cluster::{self, ClusterDeps, Participant, invitation, replay};
 use crate::replication::backfill::Backfill;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::replication::{self, absent_lanes};
-use crate::restore::catch_up;
+use crate::start::DataDir;
+use crate::succession::{self, evidence};
 use crate::{
     Application, Core, CustodyStatus, FlushSignal, HqSlot, HqSync, HqTarget, HybridClock, Identity,
     InvitationCode, LaneClock, LaneError, MANAGER_TIMEOUT, MembershipFault, OwnJournal,
@@ -68,7 +69,12 @@ impl OpenedReplica {
         let Replica { mirror, fault, .. } = self.replica;
         let register = host.journal;
 
-        catch_up::report(&core, &register).await;
+        tasks.spawn(succession::record_doubt(core.clone(), fault.subscribe()));
+        tasks.spawn(evidence::watch_head_office(
+            core.clone(),
+            host.hq_sync.clone(),
+            fault.clone(),
+        ));
         tasks.spawn(clock::report(core.clone(), register.clone()));
         repair::start(&core, tasks);
 
@@ -119,7 +125,7 @@ impl Replica {
     /// Opens the data directory, repairs it if necessary, and starts the Raft node.
     pub fn open(mut parts: ReplicaDeps) -> BoxFuture<'static, Result<OpenedReplica, LaneError>> {
         Box::pin(async move {
-            let (dir, fault) = Box::pin(catch_up::open_directory(&parts)).await?;
+            let dir = Box::pin(DataDir::open(&parts)).await?;
             parts.providers.clock = dir.time.clone();
             let participant = cluster::connect(&parts, dir).await?;
 
@@ -127,7 +133,7 @@ impl Replica {
             let replica = Replica {
                 core: Arc::new(core.clone()),
                 mirror: JournalMirror::new(&core, FlushSignal::new(core.clock.clone())),
-                fault: watch::Sender::new(fault),
+                fault: watch::Sender::new(None),
             };
             Ok(OpenedReplica {
                 replica,
@@ -171,7 +177,13 @@ impl Replica {
 
     /// Completes with the reason once the lane has to be closed and started again.
     pub fn restart_needed(&self) -> BoxFuture<'_, String> {
-        Box::pin(repair::restart_needed(&self.core))
+        Box::pin(async move {
+            tokio::select! {
+                biased;
+                reason = succession::restart_needed(&self.core, self.watch_fault()) => reason,
+                reason = repair::restart_needed(&self.core) => reason,
+            }
+        })
     }
 
     /// Gives up this lane's vote and stops its Raft node. The register must have been told to close.

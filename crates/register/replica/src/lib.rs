@@ -18,6 +18,7 @@ mod replication;
 mod restore;
 mod start;
 mod store_time;
+mod succession;
 mod tentative;
 mod timeouts;
 
@@ -48,11 +49,11 @@ pub use replication::hybrid_clock::HybridClock;
 pub use replication::journal_mirror::{ReplicaWatch, has_majority_of_copies};
 pub use replication::signed_entries::sign_before_rejoin;
 pub use restore::{
-    RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore, mark_copied,
-    mark_new_hardware, restore_store,
+    RestoreDeps, RestoreError, check_restorable, discard_unfinished_restore, restore_store,
 };
 pub use start::{ReplicaDeps, Tasks};
 pub use store_time::StoreTime;
+pub use succession::{appoint_successor, doubt_identity, is_identity_doubted};
 pub use tentative::pending_changes::PendingChanges;
 pub use tentative::{LaneTables, TentativeReader};
 pub use timeouts::LaneTimeouts;
@@ -78,19 +79,8 @@ pub enum LaneError {
     Entry(#[from] ledger::EntryError),
     #[error(transparent)]
     Table(#[from] TableError),
-    #[error(
-        "this lane cannot continue under its old identity: {reason}. Everything it had \
-         replicated is safe on the other lanes. Let it join again as a new lane: run \
-         `lanemesh invite` on another lane and `lanemesh join DIR --again --code CODE` here; \
-         the entries still in its journal will then be replicated too"
-    )]
-    Damaged { reason: String },
-    #[error(
-        "journal.db is incomplete, and the missing entries may be on a lane that cannot be reached. \
-         Switch on the other registers: this lane keeps trying. If they are lost, run \
-         `lanemesh join DIR --again --code CODE` here, or restore the store from a backup"
-    )]
-    AwaitingJournal,
+    #[error("this lane cannot keep its number, and continues as a new lane. Its sales are kept")]
+    IdentityDoubted,
     #[error(
         "store.db and its snapshot are both damaged, and the store has no other lane. Its sales are \
          kept, and `lanemesh export` can read them. Run `lanemesh restore` with a new directory"

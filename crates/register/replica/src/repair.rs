@@ -124,8 +124,8 @@ pub fn start(core: &Core, tasks: &mut Tasks) {
 /// Whether a lane that failed to start has found damage that its next start can repair.
 pub fn is_repair_pending(disk: &SharedDisk, error: &LaneError) -> bool {
     match error {
-        LaneError::AwaitingJournal => true,
-        LaneError::Damaged { .. } | LaneError::Outdated { .. } => false,
+        LaneError::IdentityDoubted => true,
+        LaneError::Outdated { .. } => false,
         _ => (scrub::DATABASES.iter()).any(|file| storage::is_suspect(&**disk, file)),
     }
 }

@@ -6,7 +6,6 @@
 //! Invariant: a marker file is written first and the identity file last. A directory with the marker and no
 //! identity holds only copies, so the next attempt may erase it. No other directory is ever erased.
 
-pub mod catch_up;
 mod founding;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -29,9 +28,7 @@ use sync::{HqLink, HqLinkError};
 use wire::{HqBatch, HqLaneKey, HqLaneKeys, HqStoreProfile};
 
 use crate::replication::download::{Downloader, Sink, Source};
-use crate::{EnrollAttempt, EnrollError, HqConnector, LANE_FILE, LaneError};
-pub use catch_up::{mark_copied, mark_new_hardware};
-use founding::{Founder, local_time, remove_files};
+use crate::{EnrollAttempt, EnrollError, HqConnector, Identity, LANE_FILE, LaneError, StoreTime};
 
 /// Marks an unfinished restore, and holds the new lane's id. Head office accepts an enrollment code again only
 /// from the same lane.
@@ -39,7 +36,6 @@ const RESTORING_FILE: &str = "restoring";
 const DATABASES: [&str; 4] = ["journal.db", "store.db", "customers.db", "raft.db"];
 const HQ_TIMEOUT: Duration = Duration::from_secs(60);
 const PAGE_SEGMENTS: usize = 256;
-const PAGE_ENTRIES: usize = 2_000;
 
 /// Makes the lane in a stopped directory back up to a destination.
 type AddDestination = fn(&SharedDisk, BackupDestination) -> Result<(), BackupError>;
@@ -160,6 +156,25 @@ pub fn discard_unfinished_restore(disk: &SharedDisk) -> Result<(), DiskError> {
         remove_files(disk, &crate::SECRET_FILES)?;
     }
     disk.remove(RESTORING_FILE)
+}
+
+/// Removes files together with their companions.
+fn remove_files(disk: &SharedDisk, files: &[&str]) -> Result<(), DiskError> {
+    for file in files {
+        for suffix in [
+            ".status.copy",
+            ".status",
+            ".copy",
+            "-broken",
+            "-journal",
+            "-wal",
+            "-shm",
+            "",
+        ] {
+            disk.remove(&format!("{file}{suffix}"))?;
+        }
+    }
+    Ok(())
 }
 
 fn is_receipt(fact: &Fact) -> bool {
@@ -400,7 +415,6 @@ impl<'a> Attempt<'a> {
     ) -> Result<RestoreSummary, RestoreError> {
         let deps = self.deps;
         let header = &self.manifest.header;
-        let mut last_number = deps.vault.last_claimed_number()?;
         let indexes = generations.iter().map(|it| it.header.applied_index);
         let mut last_index = indexes.max().unwrap_or(0);
         let mut hq = header.hq.clone();
@@ -419,22 +433,12 @@ impl<'a> Attempt<'a> {
             };
             let record = deps.ask(link.witness(header.store, query)).await?;
             last_index = last_index.max(record.index);
-            last_number = record.voters.into_iter().fold(last_number, u32::max);
             witness = Some(link);
         }
-        let founder = Founder {
-            lane: self.lane,
-            name: deps.lane_name.clone(),
-            peer: deps.peer.0.clone(),
-            last_number,
-            number_offset: 0,
-            last_epoch: Epoch::of(last_index),
-            known_lanes: self.lanes.values().cloned().collect(),
-            copied_at: header.created_at,
-            now_ms: deps.clock.wall_ms(),
-        };
-        let record = founder.take_over(&mut self.state)?;
-        // Both records keep a second restore from taking the same number. The first also ends the old epoch.
+
+        let lane_count = self.next_lane_count()?;
+        let record = self.found_epoch(Epoch::of(last_index), lane_count)?;
+        // This report ends the old epoch.
         if let Some(link) = witness {
             let report = WitnessRequest::Report {
                 index: record.node,
@@ -443,7 +447,7 @@ impl<'a> Attempt<'a> {
             deps.ask(link.witness(header.store, report)).await?;
         }
         if deps.source != BackupDestination::HeadOffice
-            && let Err(error) = deps.vault.claim_number(record.number)
+            && let Err(error) = deps.vault.claim_number(lane_count)
         {
             tracing::warn!(%error, "cannot record the new lane's number beside the backup");
         }
@@ -458,9 +462,26 @@ impl<'a> Attempt<'a> {
             needs_enrollment: hq.is_some() && deps.hq_code.is_none(),
             lanes: self.describe_lanes(),
         };
-        let epoch = Epoch::of(record.node);
-        let identity = founding::identity(header.store, &header.store_name, record, hq);
-        founding::adopt_identity(&deps.disk, &deps.clock, &identity, epoch).await?;
+
+        consensus::seed_log(
+            deps.disk.clone(),
+            deps.clock.clone(),
+            Epoch::of(record.node),
+        )
+        .await
+        .map_err(LaneError::from)?;
+        let identity = Identity {
+            format: 1,
+            store: header.store,
+            store_name: header.store_name.clone(),
+            lane: record.lane,
+            lane_name: record.name,
+            number: record.number,
+            founding: false,
+            certificate: None,
+            hq,
+        };
+        identity.write(&deps.disk).map_err(LaneError::from)?;
         deps.disk.remove(RESTORING_FILE)?;
         (deps.progress)(100);
         Ok(summary)
@@ -478,15 +499,25 @@ impl<'a> Attempt<'a> {
         Ok(())
     }
 
+    fn last_entry_time(&self, lane: LaneId) -> Option<model::LocalTime> {
+        let last = (self.journal.head(lane).next_seq - 1).max(1);
+        let entry = self.journal.read(lane, last, 1, 1).ok()?.pop()?;
+        let unix_ms = entry.timestamp().ok()?.wall_ms;
+
+        let settings = self
+            .state
+            .reader
+            .read(|tables| StoreView::new(tables).settings())
+            .ok()?;
+        Some(StoreTime::default().local_time(unix_ms, &settings.time_zone))
+    }
+
     fn describe_lanes(&self) -> Vec<RestoredJournal> {
         let mut lanes = Vec::from_iter(self.lanes.values().filter(|lane| lane.is_member()).map(
-            |lane| {
-                RestoredJournal {
-                    number: lane.number,
-                    name: lane.name.clone(),
-                    known_until: founding::last_entry_ms(&self.journal, lane.lane)
-                        .map(|ms| local_time(&self.state, ms)),
-                }
+            |lane| RestoredJournal {
+                number: lane.number,
+                name: lane.name.clone(),
+                known_until: self.last_entry_time(lane.lane),
             },
         ));
         lanes.sort_by_key(|lane| lane.number);

@@ -6,12 +6,12 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use consensus::LogLimits;
-use ledger::StoreView;
+use ledger::{StoreView, SuccessionCause};
 use providers::{AbortHandle, Discovery, Providers};
 use storage::{Journal, StateDb, StateReader};
 
 use crate::clock::{LaneClock, last_event_time_ms};
-use crate::replication::fork_rescue;
+use crate::succession::{doubt_identity, evidence, read_doubt};
 use crate::{HqConnector, Identity, LaneError, LaneTimeouts, SegmentBackups};
 
 /// The dependencies needed to open a replica.
@@ -73,6 +73,11 @@ impl DataDir {
     pub async fn open(parts: &ReplicaDeps) -> Result<DataDir, LaneError> {
         let disk = &parts.providers.disk;
         let identity = Identity::read(disk)?;
+        if read_doubt(disk, identity.lane)?.is_some() {
+            return Err(LaneError::IdentityDoubted);
+        }
+        crate::discard_unfinished_restore(disk)?;
+
         let (journal, _) = Journal::open(disk.clone(), identity.store)?;
         let (state, state_damaged) = StateDb::open(disk.clone())?;
         state_damaged.inspect(|quarantined| quarantined.leave_note(&**disk));
@@ -84,44 +89,17 @@ impl DataDir {
             journal,
             state,
         };
+
         Box::pin(crate::repair::journal::rebuild_if_needed(parts, &mut dir)).await?;
-        refuse_lost_journal(&dir.identity, &dir.journal, &reader)?;
+        if Box::pin(evidence::is_overtaken(parts, &mut dir)).await? {
+            doubt_identity(disk, SuccessionCause::Overtaken)?;
+            return Err(LaneError::IdentityDoubted);
+        }
+
         let last_ms = last_event_time_ms(&dir.journal, dir.identity.lane)?;
         dir.time = LaneClock::new(parts.providers.clock.clone(), last_ms);
         Ok(dir)
     }
-}
-
-/// Refuses to start if the journal lacks entries that the store already has. The lane would otherwise reuse
-/// their sequence numbers.
-fn refuse_lost_journal(
-    identity: &Identity,
-    journal: &Journal,
-
-    state: &StateReader,
-) -> Result<(), LaneError> {
-    let applied = state.read(|tables| StoreView::new(tables).lane(identity.lane))??;
-    let applied_next = applied.as_ref().map_or(1, |record| record.head.next_seq);
-    let held_next = journal.head(identity.lane).next_seq;
-    if held_next < applied_next {
-        let reason = format!(
-            "its journal ends at entry {}, but the store has its entries up to {}",
-            held_next - 1,
-            applied_next - 1
-        );
-        return Err(LaneError::Damaged { reason });
-    }
-    if let Some(applied) = applied
-        && fork_rescue::has_foreign_entries(journal, identity.lane, applied.head)?
-    {
-        let reason = format!(
-            "the store's entry {} for this lane differs from its journal: another machine \
-             worked with a copy of this disk",
-            applied.head.next_seq - 1
-        );
-        return Err(LaneError::Damaged { reason });
-    }
-    Ok(())
 }
 
 /// Refuses to start if this release is older than the store's cluster version. An older release cannot read

@@ -9,7 +9,7 @@ pub struct LaneTimeouts {
     /// How often to check for offline card payments to submit, including those of other lanes.
     pub offline_cards_poll: Duration,
     /// How long a lane must be offline before another lane submits card payments on its behalf. The delay is
-    /// multiplied by the submitting lane's number, so lane 1 goes first.
+    /// multiplied by the submitting lane's place among the members, so the lowest number goes first.
     pub adopt_cards_after: Duration,
     /// How long a starting lane waits to hear whether its directory is an older copy. Zero disables the check.
     pub journal_check: Duration,

@@ -193,16 +193,36 @@ fn justification(align: Align) -> [u8; 3] {
     [ESC, b'a', n]
 }
 
+/// Returns the data of a Code 128 barcode and its number of characters. Code set B covers all text. Code set C packs
+/// a six-digit lane number into three characters, so that the barcodes of its receipts fit on the paper.
+fn barcode_data(code: &str) -> (Vec<u8>, usize) {
+    let text = code.as_bytes();
+    if text.iter().position(|byte| !byte.is_ascii_digit()) != Some(6) {
+        return ([b"{B".as_slice(), text].concat(), text.len());
+    }
+
+    let (lane, rest) = text.split_at(6);
+    let mut data = b"{C".to_vec();
+    data.extend(
+        lane.chunks(2)
+            .map(|pair| (pair[0] - b'0') * 10 + (pair[1] - b'0')),
+    );
+    data.extend(b"{B");
+    data.extend(rest);
+    (data, 4 + rest.len())
+}
+
 /// Prints a Code 128 barcode. If it is too wide for the paper, prints a QR code and the text instead.
 fn print_barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
     let is_encodable = code.bytes().all(|b| matches!(b, 0x20..=0x7A));
+    let (data, characters) = barcode_data(code);
     // Compute the width, including the start, check and stop characters. Each character is 11 modules wide,
     // except for the stop character, which is 13. A module is 2 dots wide.
-    let dots = 2 * (11 * (code.len() + 3) + 2);
+    let dots = 2 * (11 * (characters + 3) + 2);
     // The print head can be up to one column wider than a row of text.
     let max_dots = usize::from(COLUMN_DOTS) * (roll.columns + 1);
     let length = if is_encodable && dots <= max_dots {
-        u8::try_from(code.len() + 2).ok()
+        u8::try_from(data.len()).ok()
     } else {
         None
     };
@@ -222,10 +242,9 @@ fn print_barcode(out: &mut Vec<u8>, code: &str, roll: Roll, has_qr: bool) {
     out.extend(BARCODE_HEIGHT);
     out.extend(BARCODE_WIDTH);
     out.extend(BARCODE_TEXT_BELOW);
-    // GS k 73 n: Code 128. "{B" selects code set B, which covers all characters in a receipt id.
+    // GS k 73 n: Code 128.
     out.extend([GS, b'k', 73, length]);
-    out.extend(b"{B");
-    out.extend(code.bytes());
+    out.extend(data);
     out.push(LF);
 }
 
@@ -282,6 +301,7 @@ mod tests {
         check("123456789012345678901", Roll::WIDTH_80_MM, false);
         check("12345678901234", Roll::WIDTH_58_MM, true);
         check("123456789012345", Roll::WIDTH_58_MM, false);
+        check("712345RZZZK7QF9XW2M4TB", Roll::WIDTH_80_MM, true);
         check("1{2", Roll::WIDTH_80_MM, false);
         check("é", Roll::WIDTH_80_MM, false);
     }

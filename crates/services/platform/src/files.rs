@@ -77,11 +77,3 @@ pub fn inode(metadata: &Metadata) -> Option<u64> {
         _ => None,
     }
 }
-
-/// Returns the Unix time of the inode's last change in seconds and nanoseconds, or `None` on Windows.
-pub fn change_time(metadata: &Metadata) -> Option<(i64, i64)> {
-    cfg_select! {
-        unix => Some((metadata.ctime(), metadata.ctime_nsec())),
-        _ => None,
-    }
-}

@@ -74,8 +74,8 @@ pub fn has_serial_port(root: &Path, name: &str) -> bool {
     kind.is_ok_and(|kind| kind.trim() != "0")
 }
 
-/// Returns the MAC addresses that manufacturers gave to this computer's network adapters. Virtual interfaces are
-/// left out, as are addresses that are random or set by software.
+/// Returns the MAC addresses that manufacturers gave to this computer's network adapters. Virtual interfaces and
+/// USB adapters are left out, as are addresses that are random or set by software.
 pub fn permanent_mac_addresses() -> BTreeSet<String> {
     mac_addresses_in(Path::new("/sys/class/net"))
 }
@@ -88,7 +88,8 @@ fn mac_addresses_in(interfaces: &Path) -> BTreeSet<String> {
 
         let is_permanent = path.join("device").exists() && read("addr_assign_type").trim() == "0";
         let address = read("address").trim().to_owned();
-        if is_permanent && address.contains(|c| c != '0' && c != ':') {
+        let bus = fs::read_link(path.join("device/subsystem")).unwrap_or_default();
+        if is_permanent && !bus.ends_with("usb") && address.contains(|c| c != '0' && c != ':') {
             addresses.insert(address);
         }
     }
@@ -116,6 +117,14 @@ mod tests {
             )
             .unwrap();
             fs::write(path.with_file_name("address"), format!("{address}\n")).unwrap();
+        }
+        #[cfg(unix)]
+        {
+            let adapter = root.path().join("usb0");
+            fs::create_dir_all(adapter.join("device")).unwrap();
+            fs::write(adapter.join("addr_assign_type"), "0").unwrap();
+            fs::write(adapter.join("address"), "00:00:5e:00:53:04").unwrap();
+            std::os::unix::fs::symlink("../bus/usb", adapter.join("device/subsystem")).unwrap();
         }
         assert_eq!(
             Vec::from_iter(mac_addresses_in(root.path())),

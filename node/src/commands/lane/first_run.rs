@@ -13,7 +13,7 @@ use lane_http::pins;
 use ledger::{LaneRecord, StoreView};
 
 use super::LaneArgs;
-use crate::commands::join::{JoinArgs, join_store};
+use crate::commands::join::{JoinArgs, join_again, join_store};
 use crate::commands::{restore, store};
 use crate::production::{RunningLane, start_lane};
 
@@ -74,7 +74,6 @@ pub async fn join_lane(
         dir: args.dir.clone(),
         code,
         lane_name,
-        again: false,
         wait: JOIN_TIMEOUT_S,
         network: args.options.network.clone(),
     };
@@ -82,6 +81,24 @@ pub async fn join_lane(
         join_store(&join).await.map_err(join_fault)?;
     }
     start(args).await
+}
+
+/// Joins the store again on behalf of a running lane that has left it. This takes effect at the next start.
+pub async fn rejoin_lane(args: &LaneArgs, old: &Lane, code: String) -> Result<(), SetupFault> {
+    InvitationCode::parse(&code).map_err(|_| SetupFault::JoinCode)?;
+
+    let mut join = JoinArgs {
+        dir: args.dir.clone(),
+        code,
+        lane_name: old.identity().lane_name.clone(),
+        wait: JOIN_TIMEOUT_S,
+        network: args.options.network.clone(),
+    };
+    // The old lane still has its port.
+    join.network.port = None;
+
+    let joined = join_again(&join, Some(old.identity())).await;
+    joined.map(drop).map_err(join_fault)
 }
 
 pub async fn set_up_store(lane: &Lane, new: NewStore) -> Result<QueryReply, SetupFault> {

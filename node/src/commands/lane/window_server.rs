@@ -13,7 +13,7 @@ use lane::Lane;
 use model::{CardEvent, Event, SaleEvent, TrainingEvent};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
-use tokio::sync::{Mutex, watch};
+use tokio::sync::{Mutex, Notify, watch};
 use tokio::task::{JoinHandle, JoinSet};
 
 use super::{LaneArgs, first_run};
@@ -22,6 +22,8 @@ use crate::production::RunningLane;
 
 /// The pause after a failure to accept a connection.
 const ACCEPT_RETRY_DELAY: Duration = Duration::from_millis(100);
+/// The time that a reply gets to reach the window before the lane restarts.
+const REPLY_DELAY: Duration = Duration::from_millis(500);
 
 /// Accepts connections from checkout windows. Owns the running lane until the server is closed.
 pub struct WindowServer {
@@ -35,6 +37,7 @@ struct Host {
     /// setup is finished, so no `FirstRunFinished` update is needed.
     setup_requested: AtomicBool,
     restore_percent: Arc<AtomicU8>,
+    rejoined: Notify,
     lane: watch::Sender<Option<Lane>>,
     /// Locked while a lane is being created, so that it is created only once.
     running: Mutex<Option<RunningLane>>,
@@ -48,6 +51,7 @@ impl WindowServer {
             args: args.clone(),
             setup_requested: AtomicBool::new(false),
             restore_percent: Arc::default(),
+            rejoined: Notify::new(),
             lane: watch::Sender::new(running.as_ref().map(|running| running.lane.clone())),
             running: Mutex::new(running),
         });
@@ -68,6 +72,18 @@ impl WindowServer {
             }
             // The sender lives as long as this server.
             let _ = started.changed().await;
+        }
+    }
+
+    /// Completes with the reason once the lane has to be closed and started again.
+    pub async fn restart_needed(&self) -> String {
+        let lane = self.started_lane().await;
+        tokio::select! {
+            reason = lane.restart_needed() => reason,
+            () = self.host.rejoined.notified() => {
+                tokio::time::sleep(REPLY_DELAY).await;
+                "this register has joined the store again".to_owned()
+            }
         }
     }
 
@@ -227,6 +243,11 @@ impl Host {
         })
     }
 
+    fn needs_to_rejoin(&self) -> bool {
+        self.lane()
+            .is_ok_and(|lane| lane.view().borrow().status.has_left)
+    }
+
     async fn handle_query(&self, query: Query) -> Result<QueryReply, LaneProblem> {
         match query {
             Query::MachineTimeZone => {
@@ -236,6 +257,13 @@ impl Host {
                 .set_up(*new)
                 .await
                 .unwrap_or_else(QueryReply::SetupFailed)),
+            Query::Join { code, .. } if self.needs_to_rejoin() => {
+                if let Err(fault) = first_run::rejoin_lane(&self.args, &self.lane()?, code).await {
+                    return Ok(QueryReply::SetupFailed(fault));
+                }
+                self.rejoined.notify_one();
+                Ok(QueryReply::Joined)
+            }
             Query::Join {
                 code,
                 lane_name,

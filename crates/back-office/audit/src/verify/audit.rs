@@ -12,7 +12,7 @@ use super::seen::SeenEntries;
 
 /// The advice for a journal that differs from what its lane wrote.
 pub const JOURNAL_REMEDY: &str = "Stop this lane, keep its data directory, and rejoin it as a new lane with `lanemesh \
-     join --again`.";
+     join`.";
 /// The advice for a lane whose copy of the store state is inconsistent with the log.
 pub const STATE_REMEDY: &str = "Stop this lane, move its store.db elsewhere and start it again to rebuild the state. If \
  the problem recurs, keep the data directory and report it.";

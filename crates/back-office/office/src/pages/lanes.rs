@@ -133,7 +133,7 @@ fn lane_row(cx: &Cx, lane: &LaneOverview) -> Markup {
     ];
     let note = Vec::from_iter(notes.into_iter().flatten()).join(" · ");
     let url = (!cx.site.is_head_office).then(|| format!("/lanes/view?number={}", lane.number));
-    let number = html! { span.mark { b { (lane.number) } } };
+    let number = html! { span.mark { b { (api::lane_badge(lane.number, &lane.name)) } } };
     list_row(
         &url.unwrap_or_default(),
         number,

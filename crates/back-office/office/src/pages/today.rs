@@ -248,7 +248,7 @@ fn registers(cx: &Cx, day: BusinessDay) -> OfficeResult<Markup> {
         let net = cx.number(selection.amount(net_of(&sold, &key)));
         rows.push(amount_row(
             &selection.receipts_url(&[("lane", &key)]),
-            html! { span.mark { (number) } },
+            html! { span.mark { (api::lane_badge(number, state.map_or("", |lane| &lane.name))) } },
             &title,
             note,
             net,

@@ -136,8 +136,7 @@ impl Rules<'_, '_> {
             Some(known) if known.peer != peer => return refused("This lane is already a member."),
             Some(known) if !known.is_member() => {
                 return refused(
-                    "This lane has left the store. Join again with an empty data directory, \
-                     or with --again.",
+                    "This lane has left the store. Join again with an empty data directory.",
                 );
             }
             // If the lane is already a member, return its existing number.
@@ -229,8 +228,7 @@ impl Rules<'_, '_> {
         }
 
         // The epoch's founder did not know this lane, so it could not list it as missing.
-        let is_founder =
-            Epoch::FIRST.next(record.number).founder() == Epoch::of(self.index).founder();
+        let is_founder = crate::short_lane_number(record.number) == Epoch::of(self.index).founder();
         match StoreView::new(self.tables).replay_in_progress()? {
             Some(EpochCause::Manager { by, .. }) if record.is_member() && !is_founder => {
                 self.continue_without([lane].into(), &by)

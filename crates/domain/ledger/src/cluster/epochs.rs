@@ -26,6 +26,11 @@ const MISSING_KEY: &[u8] = b"missing-lanes";
 const OFFSET_BITS: u32 = 32;
 const FOUNDER_BITS: u32 = 8;
 
+/// Returns the part of a lane's number that identifies it where there is no room for six digits, as in an epoch.
+pub fn short_lane_number(number: u32) -> u32 {
+    number % (1 << FOUNDER_BITS)
+}
+
 /// Identifies an epoch of a store. Epochs are ordered by number and then by the founder's lane number, so two
 /// lanes never start the same epoch.
 ///
@@ -64,14 +69,14 @@ impl Epoch {
         (self.0 >> FOUNDER_BITS) + 1
     }
 
-    /// Returns the number of the lane that started this epoch, or 0 for the first epoch.
+    /// Returns the short number of the lane that started this epoch, or 0 for the first epoch.
     pub fn founder(self) -> u32 {
         self.0 % (1 << FOUNDER_BITS)
     }
 
     /// Returns the epoch that the lane with the number `founder` would start after this one.
     pub fn next(self, founder: u32) -> Epoch {
-        Epoch(self.number() << FOUNDER_BITS | (founder % (1 << FOUNDER_BITS)))
+        Epoch(self.number() << FOUNDER_BITS | short_lane_number(founder))
     }
 }
 

@@ -8,10 +8,9 @@ use model::{LaneId, LimitedResource, LocalTime, Posting, gift_card_key};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::row;
+use crate::state::store::{LANE_COUNT_KEY, counter, row};
 use crate::{
-    Departure, DepartureReason, Entry, ExceptionKind, LaneRecord, Settlement, StoreView, Table,
-    TableError,
+    Departure, DepartureReason, ExceptionKind, LaneRecord, Settlement, StoreView, Table, TableError,
 };
 
 const DOUBT_KEY: &[u8] = b"restore";
@@ -19,8 +18,9 @@ const DOUBT_KEY: &[u8] = b"restore";
 /// The start of a restored store's first epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Restoration {
-    /// The new lane. Its number is higher than that of any earlier lane.
     pub founder: LaneRecord,
+    /// The next lane to join gets the number after this one.
+    pub lane_count: u32,
     /// The lanes that joined after the copy was made, as far as they are known.
     pub later_lanes: Vec<LaneRecord>,
     /// When the copy was made.
@@ -30,18 +30,22 @@ pub struct Restoration {
 #[derive(Serialize, Deserialize)]
 struct Doubt {
     exception: u64,
-    /// Lanes with a lower number predate the restore.
-    first_number: u32,
 }
 
 impl Doubt {
     /// Returns the key that marks a balance as opened after this restore.
     fn exemption_key(&self, balance: &str) -> Vec<u8> {
-        format!("restore/{}/{balance}", self.first_number).into_bytes()
+        format!("restore/{}/{balance}", self.exception).into_bytes()
     }
 }
 
 impl StoreView<'_> {
+    /// Returns the last number that the store gave to a lane.
+    pub fn lane_count(&self) -> Result<u32, TableError> {
+        let count = counter(self.tables, LANE_COUNT_KEY)?;
+        Ok(u32::try_from(count).unwrap_or(u32::MAX))
+    }
+
     fn open_doubt(&self) -> Result<Option<Doubt>, TableError> {
         Ok(match row::<Doubt>(self.tables, Table::Meta, DOUBT_KEY)? {
             Some(doubt) if self.is_exception_open(doubt.exception)? => Some(doubt),
@@ -70,7 +74,9 @@ impl StoreView<'_> {
                 let lane = receipt
                     .split_once('-')
                     .and_then(|(lane, _)| lane.parse::<u32>().ok());
-                Ok(lane.is_none_or(|lane| lane < doubt.first_number))
+                // Every lane from before the restore has left the store.
+                let is_new = |it: &LaneRecord| it.is_member() && Some(it.number) == lane;
+                Ok(!self.lanes()?.iter().any(is_new))
             }
             _ => Ok(false),
         }
@@ -84,6 +90,7 @@ impl Rules<'_, '_> {
     ) -> Result<(), TableError> {
         let Restoration {
             founder,
+            lane_count,
             later_lanes,
             copied_at,
         } = restoration;
@@ -96,6 +103,8 @@ impl Rules<'_, '_> {
                 })?;
             }
         }
+
+        self.put_row(Table::Meta, LANE_COUNT_KEY, &u64::from(*lane_count))?;
 
         let lost = Departure::new(
             DepartureReason::Lost,
@@ -119,14 +128,7 @@ impl Rules<'_, '_> {
         let exception =
             self.raise_exception(ExceptionKind::Restored, Some(founder.lane), None, note)?;
 
-        self.put_row(
-            Table::Meta,
-            DOUBT_KEY,
-            &Doubt {
-                exception,
-                first_number: founder.number,
-            },
-        )
+        self.put_row(Table::Meta, DOUBT_KEY, &Doubt { exception })
     }
 
     /// Exempts from doubt the balances that a new lane is about to open with these postings.
@@ -143,26 +145,11 @@ impl Rules<'_, '_> {
             let store = StoreView::new(self.tables);
             if let Some(doubt) = store.open_doubt()?
                 && store.credit_minor(&key)?.is_none()
-                && store
-                    .lane(lane)?
-                    .is_some_and(|lane| lane.number >= doubt.first_number)
+                && store.lane(lane)?.is_some_and(|lane| lane.is_member())
             {
                 self.put_row(Table::OpenedSinceRestore, &doubt.exemption_key(&key), &true)?;
             }
         }
         Ok(())
-    }
-
-    pub(crate) fn report_caught_up(
-        &mut self,
-        entry: &Entry,
-        receipts: u64,
-    ) -> Result<(), TableError> {
-        let lane = self.lane_number(entry.lane)?;
-        self.raise_for_entry(
-            ExceptionKind::CaughtUp,
-            Some(entry),
-            exception::CaughtUp { lane, receipts }.note(),
-        )
     }
 }

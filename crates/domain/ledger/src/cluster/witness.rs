@@ -119,7 +119,7 @@ impl Promises {
     /// Returns the lineage with which the lane `number` restarts in `epoch`. If it crashed before it had recorded
     /// another lane's epoch, that epoch counts as provisional, so that no lane gives up its history for it.
     pub fn lineage_in(&self, epoch: Epoch, number: u32) -> Lineage {
-        if epoch == self.newest || epoch.founder() == epoch.next(number).founder() {
+        if epoch == self.newest || epoch.founder() == crate::short_lane_number(number) {
             self.lineage.clone()
         } else {
             Lineage::default().forked_at(0)

@@ -64,9 +64,6 @@ pub enum Fact {
     /// The machine's clock was wrong. It read `machine_ms` when other machines or a person gave the time as
     /// `now_ms`.
     ClockCorrected { machine_ms: u64, now_ms: u64 },
-    /// The lane started from an older copy of its data. Head office or a peer returned the rest of its journal,
-    /// which had this many receipts.
-    CaughtUp { receipts: u64 },
 }
 
 impl Fact {

@@ -309,7 +309,6 @@ impl Rules<'_, '_> {
                     | Fact::ChangeSetDue { .. }
                     | Fact::SellingResumed { .. }
                     | Fact::Rejoined { .. }
-                    | Fact::CaughtUp { .. }
                     | Fact::Salvaged { .. } => {}
                 }
 
@@ -331,7 +330,6 @@ impl Rules<'_, '_> {
             Fact::ClockCorrected { machine_ms, now_ms } => {
                 self.report_wrong_clock(entry, *machine_ms, *now_ms)
             }
-            Fact::CaughtUp { receipts } => self.report_caught_up(entry, *receipts),
             Fact::Rejoined { epoch } => self.record_rejoin(entry, *epoch),
             Fact::SharesReturned { shares } => self.return_shares(entry.lane, shares),
             Fact::ChangePart(_)

@@ -321,8 +321,6 @@ pub enum ExceptionKind {
     ClockWrong,
     /// The store continues from a backup. Older balances need a manager's approval until this is settled.
     Restored,
-    /// A lane started from an older copy of its data, and fetched the rest of its journal.
-    CaughtUp,
 }
 
 /// A problem that needs a manager's attention, either because no rule could resolve it or because the

@@ -456,6 +456,7 @@ fn a_card_that_is_sold_after_a_restore_is_never_in_doubt() {
     };
     store.begin_epoch(EpochCause::Restore(Box::new(Restoration {
         founder,
+        lane_count: 11,
         later_lanes: Vec::new(),
         copied_at: fixed_time(),
     })));

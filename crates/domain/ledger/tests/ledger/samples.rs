@@ -1166,7 +1166,6 @@ pub fn facts() -> Vec<Fact> {
     facts.push(Fact::Admitted(crate::fixtures::sample_certificate()));
     let epoch = ledger::Epoch::FIRST.next(2);
     facts.push(Fact::Rejoined { epoch });
-    facts.push(Fact::CaughtUp { receipts: 2 });
     facts.push(Fact::Decided(ledger::Decision::ContinuedWithout {
         epoch,
         lanes: [crate::fixtures::lane('b')].into(),

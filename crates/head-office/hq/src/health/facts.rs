@@ -211,10 +211,13 @@ impl StoreFacts {
     }
 
     /// Returns the lanes that have not been retired. A lane that is newer than the heartbeat is a member,
-    /// because lane numbers only grow.
+    /// because lane numbers only grow. A random number says nothing about a lane's age.
     pub fn members(&self) -> impl Iterator<Item = &HeldLane> {
         let newest = self.heartbeat.as_ref().and_then(|it| it.lanes.keys().max());
-        let is_new = move |lane: &HeldLane| newest.is_none_or(|newest| lane.number > *newest);
+        let is_new = move |lane: &HeldLane| {
+            let is_random = model::RECEIPT_SERIES.contains(&lane.number);
+            newest.is_none_or(|newest| lane.number > *newest && !is_random)
+        };
         let lanes = self.lanes.iter();
         lanes.filter(move |lane| is_new(lane) || self.reported(lane).is_some())
     }

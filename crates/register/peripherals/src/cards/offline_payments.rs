@@ -94,10 +94,11 @@ impl OfflinePaymentQueue {
                 let since = self.offline_since.get(&record.lane).copied();
                 away.insert(record.lane, since.unwrap_or(now));
             }
-            let patience = services
-                .timeouts
-                .adopt_cards_after
-                .saturating_mul(services.identity.number);
+
+            let is_before =
+                |lane: &&LaneRecord| lane.is_member() && lane.number < services.identity.number;
+            let turn = store.lanes()?.iter().filter(is_before).count() as u32 + 1;
+            let patience = services.timeouts.adopt_cards_after.saturating_mul(turn);
             let long = away
                 .iter()
                 .filter(|(_, since)| now.saturating_sub(**since) >= patience);

@@ -91,6 +91,15 @@ impl Custody {
         }))
     }
 
+    /// Makes a stopped directory forget the vote that its lane left at head office.
+    pub fn forget_deposit(disk: &SharedDisk) -> Result<(), DiskError> {
+        let mut promises = Custody::open(disk.clone(), 0)?.promises();
+        promises.deposited = None;
+
+        let bytes = serde_json::to_vec(&promises).expect("plain data always encodes");
+        storage::write_checked(disk.as_ref(), CUSTODY_FILE, &bytes)
+    }
+
     pub fn promises(&self) -> Promises {
         lock(&self.promises).clone()
     }
@@ -176,7 +185,7 @@ impl Custody {
 
     /// Whether head office names a voter that is not among `lanes`.
     pub fn has_witness_seen_other_voters(&self, lanes: &[LaneRecord]) -> bool {
-        let is_unknown = |voter: &u32| lanes.iter().all(|lane| lane.number != *voter);
+        let is_unknown = |voter: &u32| find_voter(*voter, lanes).is_none();
         lock(&self.witness).voters.iter().any(is_unknown)
     }
 
@@ -319,10 +328,10 @@ impl Core {
             (raft.applied, voter_numbers(raft, lanes)),
         ]);
         let current = known.filter(|(index, _)| Epoch::of(*index) == newest);
-        current
-            .max_by_key(|(index, _)| *index)
-            .unwrap_or_default()
-            .1
+        let (_, voters) = current.max_by_key(|(index, _)| *index).unwrap_or_default();
+
+        let full_number = |voter| find_voter(voter, lanes).map_or(voter, |lane| lane.number);
+        voters.into_iter().map(full_number).collect()
     }
 
     fn is_present(&self, number: u32, lanes: &[LaneRecord]) -> bool {
@@ -394,6 +403,13 @@ impl Core {
             .filter(|claimed| claimed.index == index)
             .cloned()
     }
+}
+
+/// Finds a voter by its number. The founder of an epoch may be known only by its short number.
+fn find_voter(voter: u32, lanes: &[LaneRecord]) -> Option<&LaneRecord> {
+    lanes
+        .iter()
+        .find(|lane| lane.number == voter || ledger::short_lane_number(lane.number) == voter)
 }
 
 fn voter_numbers(raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {

@@ -45,25 +45,13 @@ impl MembershipFault {
         let rejoin = membership::REJOIN.localize(locale);
         match self {
             MembershipFault::Left(why) => membership::Left { why, rejoin }.localize(locale),
-            MembershipFault::Doubted(_) => membership::Forked { rejoin }.localize(locale),
+            MembershipFault::Doubted(_) => membership::DOUBTED.localize(locale).to_owned(),
         }
     }
 
-    /// Whether this process must stop talking to its peers, because it no longer represents this lane.
-    pub fn stops_communication(&self) -> bool {
-        self.stops_selling()
-    }
-
-    /// Whether this process must stop selling, because another machine holds the same reservations.
+    /// Whether this process must stop selling and talking to its peers, because it no longer represents its lane.
     pub fn stops_selling(&self) -> bool {
         matches!(self, MembershipFault::Doubted(_))
-    }
-
-    fn severity(&self) -> u8 {
-        match self {
-            MembershipFault::Doubted(_) => 1,
-            MembershipFault::Left(_) => 0,
-        }
     }
 }
 
@@ -93,7 +81,7 @@ impl Heartbeat {
                 .fault
                 .borrow()
                 .iter()
-                .any(MembershipFault::stops_communication)
+                .any(MembershipFault::stops_selling)
             {
                 return;
             }
@@ -204,11 +192,7 @@ pub async fn withdraw_on_fault(
     mirror: Arc<JournalMirror>,
     mut fault: watch::Receiver<Option<MembershipFault>>,
 ) {
-    let is_out = |fault: &Option<_>| {
-        fault
-            .as_ref()
-            .is_some_and(MembershipFault::stops_communication)
-    };
+    let is_out = |fault: &Option<_>| fault.as_ref().is_some_and(MembershipFault::stops_selling);
     if fault.wait_for(is_out).await.is_err() {
         return;
     }
@@ -222,7 +206,7 @@ pub fn publish_fault(shown: &watch::Sender<Option<MembershipFault>>, fault: Memb
     shown.send_if_modified(|shown| {
         if shown
             .as_ref()
-            .is_some_and(|s| s.severity() >= fault.severity())
+            .is_some_and(|s| s.stops_selling() || !fault.stops_selling())
         {
             return false;
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use consensus::Member;
 use futures::future::join_all;
-use ledger::{Head, LaneId, LaneRecord, StoreView, SuccessionCause};
+use ledger::{LaneId, LaneRecord, StoreView, SuccessionCause};
 use providers::{Announcement, Discovery, PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
@@ -184,7 +184,7 @@ impl MembershipTracker {
         // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this
         // guard ensures that the clone does not withdraw in the middle of the update.
         let fault = self.fault.borrow();
-        if fault.iter().any(MembershipFault::stops_communication) {
+        if fault.iter().any(MembershipFault::stops_selling) {
             self.core.network.set_joining_allowed(false);
             return Ok(lanes);
         }
@@ -225,24 +225,24 @@ impl MembershipTracker {
         let own = lanes
             .iter()
             .find(|lane| lane.lane == self.core.identity.lane);
-        if let Some(own) = own {
-            self.compare_journals(own.head);
+        match own.map_or(Ok(None), |own| self.find_doubt(own)) {
+            Ok(Some(cause)) => publish_fault(&self.fault, MembershipFault::Doubted(cause)),
+            Ok(None) => {}
+            Err(error) => tracing::error!(%error, "failed to compare this lane with the store"),
         }
     }
 
-    /// Reports a fork if the entries that the store applied for this lane came from a clone of its disk
-    /// rather than from its own journal.
-    fn compare_journals(&self, applied: Head) {
-        match has_foreign_entries(&self.core.journal, self.core.identity.lane, applied) {
-            Ok(true) => publish_fault(
-                &self.fault,
-                MembershipFault::Doubted(SuccessionCause::Overtaken),
-            ),
-            Ok(false) => {}
-            Err(error) => {
-                tracing::error!(%error, "failed to compare this lane's journal with the store")
-            }
+    /// Returns the reason why this machine cannot remain the lane that the store knows as `own`, if there is one.
+    fn find_doubt(&self, own: &LaneRecord) -> Result<Option<SuccessionCause>, crate::LaneError> {
+        if has_foreign_entries(&self.core.journal, own.lane, own.head)? {
+            return Ok(Some(SuccessionCause::Overtaken));
         }
+
+        let is_duplicate = self
+            .core
+            .state
+            .read(|tables| StoreView::new(tables).has_duplicate_number(own.lane))??;
+        Ok(is_duplicate.then_some(SuccessionCause::DuplicateNumber))
     }
 
     /// Makes the Raft group hold exactly the node that each member last started with, if this lane is the leader.

@@ -78,26 +78,44 @@ pub fn note_start(core: &Core) -> Result<(), LaneError> {
         .lineage_in(newest, core.identity.number);
     core.consensus.set_lineage(newest.last_index(), lineage);
 
-    let me = core.identity.lane;
     let standing = Standing::refresh(core)?;
     let Some(own) = standing.own(core) else {
         return Ok(());
     };
 
-    // After a power cut, the close may be in the journal but not in the committed state.
-    let day = core
-        .tentative
-        .read(|tables| StoreView::new(tables).lane_day(me))??;
-    let is_day_closed = day.closed.is_some() && day.open.or(day.unclosed).or(day.sale).is_none();
-    let used_ms = last_event_time_ms(&core.journal, me)?;
-    let has_rested =
-        used_ms.is_some_and(|used_ms| core.clock.wall_ms().saturating_sub(used_ms) >= NIGHT_MS_MIN);
+    let mut is_opening = standing.is_day_over || has_been_closed(core, own)?;
 
-    let is_opening = own.closed || standing.is_day_over || is_day_closed || has_rested;
+    // Until its admission is committed, a successor opens whenever its predecessor would have, or was alone.
+    let predecessor = standing
+        .lanes
+        .iter()
+        .find(|lane| Some(lane.lane) == own.predecessor);
+    if let Some(predecessor) = predecessor
+        && own.head == ledger::Head::default()
+    {
+        let mut members = standing.lanes.iter().filter(|lane| lane.is_member());
+        let is_alone = members.all(|lane| lane.lane == own.lane || lane.lane == predecessor.lane);
+        is_opening |= is_alone || has_been_closed(core, predecessor)?;
+    }
+
     core.custody
         .status
         .send_modify(|status| status.is_opening = is_opening);
     Ok(())
+}
+
+/// Whether a lane was shut down, has closed its day, or has been idle for a night.
+fn has_been_closed(core: &Core, record: &LaneRecord) -> Result<bool, LaneError> {
+    // After a power cut, the close may be in the journal but not in the committed state.
+    let day = core
+        .tentative
+        .read(|tables| StoreView::new(tables).lane_day(record.lane))??;
+    let is_day_closed = day.closed.is_some() && day.open.or(day.unclosed).or(day.sale).is_none();
+    let used_ms = last_event_time_ms(&core.journal, record.lane)?;
+    let has_rested =
+        used_ms.is_some_and(|used_ms| core.clock.wall_ms().saturating_sub(used_ms) >= NIGHT_MS_MIN);
+
+    Ok(record.closed || is_day_closed || has_rested)
 }
 
 /// Starts an epoch whenever it is this lane's turn to. Runs until the lane closes or leaves the store.

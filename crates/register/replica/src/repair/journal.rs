@@ -5,21 +5,28 @@
 //! Otherwise it could reuse the number of a receipt that nobody else has seen.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
-use ledger::{Entry, LaneId, Seq, StoreView, take_unsigned_tails};
+use async_trait::async_trait;
+use ledger::{
+    Entry, LaneId, Seq, StoreView, SuccessionCause, authenticate_entries, take_unsigned_tails,
+};
 use providers::Disk;
 use storage::{
-    JOURNAL_REBUILD_FILE, JournalRemains, SegmentId, note_repair, read_checked, remove_checked,
-    write_checked,
+    JOURNAL_REBUILD_FILE, Journal, JournalRemains, SegmentId, note_repair, read_checked,
+    remove_checked, write_checked,
 };
 
-use crate::restore::catch_up;
+use crate::replication::download::{Downloader, Sink, Source};
 use crate::start::{DataDir, ReplicaDeps};
-use crate::{Core, LaneError};
+use crate::succession::{doubt_identity, evidence};
+use crate::{Core, Identity, LaneError};
 
 /// Holds the lane's next sequence number from a clean shutdown until the next start.
 pub const END_FILE: &str = "journal.end";
 const PAGE_ENTRIES: usize = 2_000;
+const PAGE_TIMEOUT: Duration = Duration::from_secs(10);
+const PAGE_TRIES_MAX: usize = 3;
 
 /// Records where the journal ends. The register must have stopped.
 pub fn record_end(core: &Core) {
@@ -44,27 +51,18 @@ pub async fn rebuild_if_needed(parts: &ReplicaDeps, dir: &mut DataDir) -> Result
         .read(|tables| StoreView::new(tables).lane(me))??;
     let recorded = recorded_end(disk)?;
     let held = dir.journal.head(me);
-    if let Some(remains) = JournalRemains::read(disk)? {
-        tracing::warn!(
-            "rebuilding the journal from {} readable entries",
-            remains.entries.len()
-        );
+
+    let remains = JournalRemains::read(disk)?;
+    if remains.is_some() || recorded > Some(held.next_seq) {
+        let remains = remains.unwrap_or_default();
         let seen = remains.last_seqs.get(&me).map_or(1, |last| last + 1);
         let end = recorded.max(remains.are_ends_known.then_some(seen));
-        rebuild(parts, dir, Pieces::collect(dir, remains)?, end).await?;
-        remove_checked(disk, JOURNAL_REBUILD_FILE)?;
-    } else if recorded > Some(held.next_seq) {
-        rebuild(
-            parts,
-            dir,
-            Pieces::collect(dir, JournalRemains::default())?,
-            recorded,
-        )
-        .await?;
+        rebuild(parts, dir, remains, end).await?;
     } else if applied.is_some_and(|record| held.next_seq < record.head.next_seq) {
-        Pieces::collect(dir, JournalRemains::default())?
-            .extend(&dir.journal, &dir.identity, me)
-            .await?;
+        let mut pieces = Pieces::collect(parts, dir, JournalRemains::default())?;
+        let committed = [Source::committed(&dir.state.reader)];
+        pieces.assemble(me, &committed).await?;
+
         if dir.journal.head(me) != held {
             note_repair(
                 disk,
@@ -73,6 +71,7 @@ pub async fn rebuild_if_needed(parts: &ReplicaDeps, dir: &mut DataDir) -> Result
             );
         }
     }
+
     if recorded.is_some() {
         remove_checked(disk, END_FILE)?;
     }
@@ -82,76 +81,129 @@ pub async fn rebuild_if_needed(parts: &ReplicaDeps, dir: &mut DataDir) -> Result
 async fn rebuild(
     parts: &ReplicaDeps,
     dir: &mut DataDir,
-    pieces: Pieces,
+    remains: JournalRemains,
     end: Option<Seq>,
 ) -> Result<(), LaneError> {
+    tracing::warn!(
+        "rebuilding the journal from {} readable entries",
+        remains.entries.len()
+    );
+    let disk = &parts.providers.disk;
+    let me = dir.identity.lane;
     let journal = dir.journal.clone();
-    let identity = dir.identity.clone();
-    let lanes = pieces.entries.keys().chain(pieces.segments.keys());
-    for lane in BTreeSet::from_iter(lanes.map(|(lane, _)| *lane)) {
-        pieces.extend(&journal, &identity, lane).await?;
+    let is_whole = || end.is_some_and(|end| journal.head(me).next_seq >= end);
+
+    let mut pieces = Pieces::collect(parts, dir, remains)?;
+    let committed = [Source::committed(&dir.state.reader)];
+    for lane in pieces.lanes.clone() {
+        pieces.assemble(lane, &committed).await?;
     }
-    let is_whole = || end.is_some_and(|end| journal.head(identity.lane).next_seq >= end);
-    let mut have_all_answered = true;
     if !is_whole() {
-        have_all_answered = catch_up::download_own_journal(parts, dir).await?;
-        pieces.extend(&journal, &identity, identity.lane).await?;
+        let remote = evidence::remote_sources(parts, dir)?;
+        pieces.assemble(me, &remote).await?;
     }
-    let last = journal.head(identity.lane).next_seq - 1;
-    let note = if is_whole() {
-        "was damaged, and was rebuilt with all of this lane's entries".to_owned()
-    } else if catch_up::continue_as_new_lane(parts, dir)? {
-        format!(
-            "was damaged, and anything after entry {last} was lost, so the lane took a new number"
-        )
-    } else if end.is_some() && !have_all_answered {
-        return Err(LaneError::AwaitingJournal);
-    } else {
-        let reason = format!("journal.db is damaged, and entries after {last} may have been lost");
-        return Err(LaneError::Damaged { reason });
-    };
-    note_repair(&*parts.providers.disk, "journal.db", &note);
-    Ok(())
+
+    if is_whole() {
+        note_repair(
+            &**disk,
+            "journal.db",
+            "was damaged, and was rebuilt with all of this lane's entries",
+        );
+        return Ok(remove_checked(&**disk, JOURNAL_REBUILD_FILE)?);
+    }
+
+    doubt_identity(disk, SuccessionCause::JournalLost)?;
+    let last = journal.head(me).next_seq - 1;
+    let note = format!(
+        "was damaged, and entries after {last} may have been lost, so the lane took a new number"
+    );
+    note_repair(&**disk, "journal.db", &note);
+    remove_checked(&**disk, JOURNAL_REBUILD_FILE)?;
+    Err(LaneError::IdentityDoubted)
 }
 
-/// The entries and segments on this lane's disk, by lane and first sequence number.
-#[derive(Default)]
+/// The entries and segments on this lane's disk, by lane and first sequence number, and the journal that they go in.
 struct Pieces {
+    parts: ReplicaDeps,
+    identity: Identity,
+    journal: Journal,
+    lanes: BTreeSet<LaneId>,
     /// There is more than one entry in a place if a journal has forked.
     entries: BTreeMap<(LaneId, Seq), Vec<Entry>>,
     segments: BTreeMap<(LaneId, Seq), SegmentId>,
 }
 
+#[async_trait]
+impl Sink for Pieces {
+    fn next_seq(&self, lane: LaneId) -> Seq {
+        self.journal.head(lane).next_seq
+    }
+
+    /// Verifies only this lane's entries, because all others come from the committed state.
+    async fn store(&mut self, page: Vec<Entry>) -> Result<(), LaneError> {
+        let lane = page[0].lane;
+        let me = self.parts.providers.network.local_peer();
+        let checked = authenticate_entries(page, |entry| {
+            lane != self.identity.lane
+                || entry.is_signed_by(self.identity.store, &me.0, self.parts.key.as_ref())
+        });
+
+        for entry in checked.authentic {
+            self.add(entry);
+        }
+        self.extend(lane).await
+    }
+}
+
 impl Pieces {
-    fn collect(dir: &DataDir, remains: JournalRemains) -> Result<Pieces, LaneError> {
-        let mut pieces = Pieces::default();
+    fn collect(
+        parts: &ReplicaDeps,
+        dir: &DataDir,
+        remains: JournalRemains,
+    ) -> Result<Pieces, LaneError> {
+        let mut lanes = BTreeSet::from_iter(remains.last_seqs.into_keys());
         let mut segments = Vec::new();
-        remains
-            .entries
-            .into_iter()
-            .for_each(|entry| pieces.add(entry));
         dir.state.reader.read(|tables| {
             let store = StoreView::new(tables);
-            let mut after = Some(0);
-            while let Some(global) = after {
-                let page = store.entries_after(global, PAGE_ENTRIES)?;
-                after = page.last().map(|(global, _)| *global);
-                page.into_iter().for_each(|(_, entry)| pieces.add(entry));
-            }
             for record in store.lanes()? {
-                segments.extend(
-                    store
-                        .segments_from(record.lane, 1, usize::MAX)?
-                        .iter()
-                        .map(SegmentId::from),
-                );
+                lanes.insert(record.lane);
+                let sealed = store.segments_from(record.lane, 1, usize::MAX)?;
+                segments.extend(sealed.iter().map(SegmentId::from));
             }
             Ok::<_, LaneError>(())
         })??;
         // The journal's own list takes precedence, because it names the files that this lane holds.
-        let segments = segments.into_iter().chain(remains.segments);
-        pieces.segments = segments.map(|id| ((id.lane, id.first_seq), id)).collect();
+        segments.extend(remains.segments);
+        lanes.extend(segments.iter().map(|id| id.lane));
+
+        let mut pieces = Pieces {
+            parts: parts.clone(),
+            identity: dir.identity.clone(),
+            journal: dir.journal.clone(),
+            lanes,
+            entries: BTreeMap::new(),
+            segments: segments
+                .into_iter()
+                .map(|id| ((id.lane, id.first_seq), id))
+                .collect(),
+        };
+        for entry in remains.entries {
+            pieces.add(entry);
+        }
         Ok(pieces)
+    }
+
+    /// Puts a journal together, and fills its gaps from `sources`.
+    async fn assemble(&mut self, lane: LaneId, sources: &[Source]) -> Result<(), LaneError> {
+        self.extend(lane).await?;
+
+        let downloader = Downloader {
+            hq_timeout: PAGE_TIMEOUT,
+            tries_max: PAGE_TRIES_MAX,
+            ..Downloader::new(self.identity.store, self.parts.providers.clock.clone())
+        };
+        downloader.fill(lane, Seq::MAX, sources, self).await?;
+        Ok(())
     }
 
     fn add(&mut self, entry: Entry) {
@@ -163,12 +215,10 @@ impl Pieces {
     }
 
     /// Extends a journal as far as the pieces continue it. Segments stand in for entries up to the last gap.
-    async fn extend(
-        &self,
-        journal: &storage::Journal,
-        identity: &crate::Identity,
-        lane: LaneId,
-    ) -> Result<(), LaneError> {
+    async fn extend(&self, lane: LaneId) -> Result<(), LaneError> {
+        let Pieces {
+            journal, identity, ..
+        } = self;
         let segment_at = |seq| self.segments.get(&(lane, seq)).copied();
         let first = segment_at(journal.head(lane).next_seq);
         let mut sealed = Vec::from_iter(std::iter::successors(first, |id| {

@@ -303,7 +303,9 @@ mod tests {
                 seq,
                 prev: head.hash,
                 hlc: Hlc::default(),
-                fact: Fact::CaughtUp { receipts: branch },
+                fact: Fact::Rejoined {
+                    epoch: ledger::Epoch::of(branch << 32),
+                },
             });
             entry.signature = seq.is_multiple_of(10).then_some(LaneSignature([0; 64]));
             head = entry.check_follows(STORE, &head).unwrap();

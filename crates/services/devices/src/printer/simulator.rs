@@ -240,8 +240,12 @@ fn print_next(
             3
         }
         [GS, b'k', 73, length, ref text @ ..] if text.len() >= usize::from(length) => {
-            let code = text.get(2..usize::from(length)).unwrap_or_default();
-            state.row = format!("|{}|", String::from_utf8_lossy(code));
+            let (lane, code) = match &text[..usize::from(length)] {
+                [b'{', b'C', a, b, c, rest @ ..] => (format!("{a:02}{b:02}{c:02}"), rest),
+                code => (String::new(), code),
+            };
+            let code = String::from_utf8_lossy(code.get(2..).unwrap_or_default());
+            state.row = format!("|{lane}{code}|");
             4 + usize::from(length)
         }
         [GS, b'v', b'0', 0, xl, xh, yl, yh, ref dots @ ..] => {
