@@ -33,7 +33,7 @@ async fn sell(lane: &Lane, price: &str) -> String {
 /// Joins a second lane, and sells there.
 async fn sell_at_new_lane(store: &mut Store, price: &str) -> String {
     store.join_lane(2).await;
-    store.lanes[1].wait_caught_up_with(&store.lanes[0]).await;
+    store.wait_replicated().await;
     sell(&store.lanes[1], price).await
 }
 
@@ -41,9 +41,7 @@ async fn open_store(lanes: usize, with_hq: bool) -> Store {
     let store = start_store(lanes, with_hq).await;
     let items = "item_id,description,price,tax,open_price\nthing,Thing,1.00,none,yes\n";
     store.lanes[0].import("items", items).await;
-    for lane in &store.lanes {
-        lane.wait_caught_up_with(&store.lanes[0]).await;
-    }
+    store.wait_replicated().await;
     store
 }
 
@@ -65,7 +63,9 @@ async fn wait_for_exception(lane: &Lane, text: &str) {
     })
     .await;
     lane.wait_replicated().await;
-    assert_contains!(succeed(&["exceptions", path_str(&lane.dir)]), text);
+
+    let open = async || succeed(&["exceptions", path_str(&lane.dir)]);
+    wait_for(text, open, |open| open.to_string().contains(text)).await;
 }
 
 /// Sells 4.00 at the last lane, copies it, sells 100.00 twice, stops it, and puts the copy back.
@@ -172,8 +172,8 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
         text.to_string().contains("a second computer") && text.to_string().contains("overspent")
     })
     .await;
-    assert_eq!(store.lanes[0].total("receipts", Some(2)).await, 5);
     store.assert_complete().await;
+    assert_eq!(store.lanes[0].total("receipts", Some(2)).await, 5);
 }
 
 /// Backs up the first lane, and returns the file with the recovery key.
