@@ -317,7 +317,6 @@ fn start_custody(
         core: core(),
         fault,
     };
-    tasks.spawn(custodian.clone().consult_witness());
-    tasks.spawn(custodian.watch());
+    tasks.spawn(custodian.consult_witness());
     tasks.spawn(replay::run(core(), register));
 }

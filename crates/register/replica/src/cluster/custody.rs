@@ -33,9 +33,8 @@ pub const CUSTODY_FILE: &str = "vote.json";
 const WITNESS_TIMEOUT: Duration = Duration::from_secs(3);
 /// The slowest rate at which a closing record may travel: half of a 64 kbit/s line.
 const BYTES_PER_MS_MIN: u64 = 4;
-/// How often the lane's situation is reviewed, with and without a quorum.
+/// How often a lane without a quorum asks head office for the vote.
 const REVIEW_INTERVAL: Duration = Duration::from_secs(1);
-const URGENT_REVIEW_INTERVAL: Duration = Duration::from_millis(250);
 /// How often a lane with a quorum asks head office whether an absent lane has started a newer epoch.
 const EPOCH_CHECK_INTERVAL: Duration = Duration::from_secs(10);
 /// How long a lane goes without a quorum before it names the registers to switch on. This is longer than an
@@ -341,6 +340,25 @@ impl Core {
                 .any(|lane| lane.number == number && self.can_reach(lane))
     }
 
+    /// Returns the numbers of the unreachable lanes that the store needs after it has had no quorum for `waited`.
+    pub(crate) fn absent_voters(&self, waited: Duration) -> Vec<u32> {
+        let newest = self.consensus.newest_epoch();
+        let is_working =
+            |_: &PeerId, peer: &ClusterReport| peer.voters.is_none() && peer.epoch >= newest;
+        if waited < WAITING_DELAY || self.custody.any_peer(is_working) {
+            return Vec::new();
+        }
+
+        let lanes = self.lanes().unwrap_or_default();
+        let is_absent = |number: &u32| *number > 0 && !self.is_present(*number, &lanes);
+        let mut needed = BTreeSet::from_iter(self.latest_voters(&self.raft_status(), &lanes));
+        if waited >= STUCK_DELAY && !needed.iter().any(is_absent) {
+            let members = lanes.iter().filter(|lane| lane.is_member());
+            needed.extend(members.map(|lane| lane.number));
+        }
+        needed.into_iter().filter(is_absent).collect()
+    }
+
     /// Whether enough voters are present to elect a leader. A voter that has gone on to another epoch does not count.
     pub(crate) fn reaches_majority(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> bool {
         let newest = self.consensus.newest_epoch();
@@ -417,8 +435,7 @@ fn voter_numbers(raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {
     voters.map(|lane| lane.number).collect()
 }
 
-/// The tasks that talk to the witness and keep [`CustodyStatus`] up to date.
-#[derive(Clone)]
+/// The task that talks to the witness.
 pub struct Custodian {
     pub core: Core,
     pub fault: watch::Receiver<Option<MembershipFault>>,
@@ -593,67 +610,5 @@ impl Custodian {
             replay::begin_epoch(core, epoch, EpochCause::Handover(closing)).await?;
         }
         Ok(())
-    }
-
-    /// Keeps [`CustodyStatus`] up to date.
-    pub async fn watch(self) {
-        let core = &self.core;
-        let mut worked_at = core.clock.monotonic_time();
-        loop {
-            core.record_newest_epoch();
-            let raft = core.raft_status();
-            let now = core.clock.monotonic_time();
-            let status = core.custody.status.borrow().clone();
-            let mut waiting_for = Vec::new();
-            if raft.has_quorum || core.custody.transfer.try_read().is_err() {
-                worked_at = now;
-            } else if !status.is_opening
-                && !status.is_claiming
-                && let Ok(lanes) = core.lanes()
-            {
-                let stuck_for = now.saturating_sub(worked_at);
-                if stuck_for >= WAITING_DELAY {
-                    waiting_for = self.absent_voters(&raft, &lanes, false);
-                }
-                if stuck_for >= STUCK_DELAY && waiting_for.is_empty() {
-                    waiting_for = self.absent_voters(&raft, &lanes, true);
-                }
-            }
-            core.custody
-                .update_status(|status| status.waiting_for = waiting_for);
-            let pause = if raft.has_quorum {
-                REVIEW_INTERVAL
-            } else {
-                URGENT_REVIEW_INTERVAL
-            };
-            core.clock.sleep(pause).await;
-        }
-    }
-
-    /// Returns the numbers of the unreachable lanes that the store needs, according to whoever knows most.
-    /// With `needs_all`, those are all unreachable lanes, because any of them may have claimed the vote.
-    fn absent_voters(&self, raft: &RaftStatus, lanes: &[LaneRecord], needs_all: bool) -> Vec<u32> {
-        let core = &self.core;
-        let newest = core.consensus.newest_epoch();
-        if core
-            .custody
-            .any_peer(|_, peer| peer.voters.is_none() && peer.epoch >= newest)
-        {
-            return Vec::new();
-        }
-
-        let mut needed = BTreeSet::from_iter(core.latest_voters(raft, lanes));
-        if needs_all {
-            needed.extend(
-                lanes
-                    .iter()
-                    .filter(|lane| lane.is_member())
-                    .map(|lane| lane.number),
-            );
-        }
-        needed
-            .into_iter()
-            .filter(|number| *number > 0 && !core.is_present(*number, lanes))
-            .collect()
     }
 }

@@ -52,6 +52,14 @@ impl Standing {
         })??)
     }
 
+    /// Returns the cause of a provisional epoch that starts from this state.
+    pub fn opening(&self, core: &Core) -> EpochCause {
+        EpochCause::Opening {
+            founder: core.identity.lane,
+            lineage: self.lineage.forked_at(core.consensus.history_end()),
+        }
+    }
+
     fn own(&self, core: &Core) -> Option<&LaneRecord> {
         self.lanes
             .iter()
@@ -133,13 +141,15 @@ pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
             opener.worked_at = opener.core.clock.monotonic_time();
             opener.core.clock.sleep(SEARCH_DELAY).await;
         }
+        opener.name_absent_voters();
         opener.core.clock.sleep(POLL_INTERVAL).await;
     }
-    opener
-        .core
-        .custody
-        .update_status(|status| status.is_opening = false);
-    opener.publish(None, false);
+
+    opener.core.custody.update_status(|status| {
+        status.candidacy = None;
+        status.is_opening = false;
+        status.waiting_for.clear();
+    });
 }
 
 struct Opener {
@@ -164,10 +174,25 @@ impl Opener {
         });
     }
 
+    fn name_absent_voters(&mut self) {
+        let core = &self.core;
+        let now = core.clock.monotonic_time();
+        if core.custody.transfer.try_read().is_err() {
+            self.worked_at = now;
+        }
+
+        let absent = core.absent_voters(now.saturating_sub(self.worked_at));
+        core.custody.update_status(|status| {
+            let is_expected = status.is_opening || status.is_claiming;
+            status.waiting_for = if is_expected { Vec::new() } else { absent };
+        });
+    }
+
     async fn review(&mut self) -> Result<(), LaneError> {
         let core = &self.core;
         let now = core.clock.monotonic_time();
         let is_senior = core.consensus.outranked_epoch().is_some();
+        core.record_newest_epoch();
 
         if self.works() {
             self.worked_at = now;
@@ -185,7 +210,6 @@ impl Opener {
             return Ok(());
         }
 
-        core.record_newest_epoch();
         let standing = Standing::refresh(core)?;
         let raft = core.raft_status();
         let newest = core.consensus.newest_epoch();
@@ -257,17 +281,8 @@ impl Opener {
         }
 
         failpoints::sometimes!("lanes open without the store's vote");
-        let cause = self.provisional_cause(&Standing::refresh(core)?);
+        let cause = Standing::refresh(core)?.opening(core);
         replay::begin_epoch(core, core.next_epoch(), cause).await
-    }
-
-    fn provisional_cause(&self, standing: &Standing) -> EpochCause {
-        EpochCause::Opening {
-            founder: self.core.identity.lane,
-            lineage: standing
-                .lineage
-                .forked_at(self.core.consensus.history_end()),
-        }
     }
 
     /// Takes the leader's vote into an epoch that the lanes which opened without it can join.
@@ -286,7 +301,7 @@ impl Opener {
         }
 
         let cause = if standing.lineage.is_provisional() {
-            self.provisional_cause(&standing)
+            standing.opening(core)
         } else {
             EpochCause::Reunion
         };

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use consensus::Consensus;
-use ledger::{EpochCause, LaneRecord};
+use ledger::LaneRecord;
 use storage::Journal;
 use tokio::sync::watch;
 
@@ -70,11 +70,7 @@ pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
                 return None;
             }
 
-            let lineage = Standing::refresh(&core).ok()?.lineage;
-            Some(EpochCause::Opening {
-                founder: core.identity.lane,
-                lineage: lineage.forked_at(core.consensus.history_end()),
-            })
+            Some(Standing::refresh(&core).ok()?.opening(&core))
         };
         if let Err(error) = Box::pin(force_epoch_if(&core, cause)).await {
             tracing::warn!(%error, "failed to restore the store's quorum");
