@@ -215,8 +215,9 @@ fn consensus_config(
     address_book: &AddressBook,
     custody: &Custody,
 ) -> ConsensusConfig {
-    // Every JSON parser reads 53 bits exactly.
-    let unused_id = (incarnation.0 >> 11).max(1);
+    // The id has 53 bits, which every JSON parser reads exactly. The lane's number comes first, so that ties between
+    // nodes are broken the same way in every store.
+    let unused_id = ((u64::from(identity.number % 256) << 45) | (incarnation.0 >> 19)).max(1);
     let promises = custody.promises();
 
     let mut config = ConsensusConfig::new(identity.store.to_string(), unused_id);

@@ -100,6 +100,10 @@ impl Ingestor {
                 Ok(entries) => entries,
                 Err(error) => {
                     tracing::error!(%error, "failed to read this lane's entries to offer them");
+                    // A lane that has lost its state cannot fetch a segment before its start is committed.
+                    if let Ok(sealed) = self.core.journal.base(self.core.identity.lane) {
+                        next = next.max(sealed.next_seq);
+                    }
                     self.core.clock.sleep(POLL_INTERVAL).await;
                     continue;
                 }
