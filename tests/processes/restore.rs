@@ -176,6 +176,27 @@ async fn the_sales_of_a_copied_disk_count_and_its_overspending_is_reported() {
     assert_eq!(store.lanes[0].total("receipts", Some(2)).await, 5);
 }
 
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
+async fn a_disk_image_of_the_only_lane_salvages_the_sales_at_head_office() {
+    let mut store = open_store(1, true).await;
+    let dir = roll_back(&mut store, clone_disk).await;
+    store.hq_process().kill();
+
+    let mut image = start_lane(&dir, &[]).await;
+    assert_eq!(sell(&image, "30.00").await, "1-000002");
+    image.wait_replicated().await;
+    image.stop();
+
+    store.start_hq().await;
+    store.lanes.push(start_successor(&launcher(), &dir).await);
+    wait_until("both branches count", async || {
+        store.receipt_count().await == 4
+    })
+    .await;
+    store.assert_complete().await;
+}
+
 /// Backs up the first lane, and returns the file with the recovery key.
 fn back_up(store: &Store, destination: &[&str]) -> String {
     run_backup(&store.lanes[0], destination, 0);

@@ -88,3 +88,42 @@ fn replace_lane(
     }
     Ok(joined.write(disk)?)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_interrupted_succession_ends_with_one_successor_and_its_key() {
+        for steps in 0..3 {
+            let root = tempfile::tempdir().unwrap();
+            let dir = root.path();
+            let old =
+                crate::commands::store::create(dir, "Shop".to_owned(), "Lane".to_owned()).unwrap();
+            let disk: SharedDisk = Arc::new(FileDisk::new(dir).unwrap());
+            let old_key = signing_key(&open_key(&disk).unwrap());
+            lane::doubt_identity(&disk, ledger::SuccessionCause::Copied).unwrap();
+
+            let staging: SharedDisk = Arc::new(FileDisk::new(staging_dir(dir)).unwrap());
+            let key = open_key(&staging).unwrap();
+            drop(staging);
+            if steps > 0 {
+                let clock: SharedClock = Arc::new(SystemClock::new());
+                lane::appoint_successor(&disk, &clock, &SystemRandom, &old_key, &key.peer_id())
+                    .unwrap();
+            }
+            if steps > 1 {
+                write_checked(disk.as_ref(), KEY_FILE, &key.to_bytes()).unwrap();
+            }
+
+            prepare_identity(dir, &disk).unwrap();
+            let new = Identity::read(&disk).unwrap();
+            assert_eq!(new.predecessor(), Some(old.lane));
+            assert_eq!(
+                new.certificate.unwrap().admission.peer,
+                open_key(&disk).unwrap().peer_id().0
+            );
+            assert!(!lane::is_identity_doubted(&disk) && !staging_dir(dir).exists());
+        }
+    }
+}

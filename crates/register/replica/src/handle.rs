@@ -16,6 +16,7 @@ use tokio::sync::watch;
 
 use crate::cluster::{self, ClusterDeps, Participant, invitation, replay};
 use crate::replication::backfill::Backfill;
+use crate::replication::fork_rescue::ForkRescue;
 use crate::replication::journal_mirror::JournalMirror;
 use crate::replication::{self, absent_lanes};
 use crate::start::DataDir;
@@ -33,6 +34,8 @@ pub struct Replica {
     core: Arc<Core>,
     mirror: Arc<JournalMirror>,
     fault: watch::Sender<Option<MembershipFault>>,
+    /// The lane whose branch head office must keep counting, because it has not been salvaged yet.
+    pinned: watch::Sender<Option<LaneId>>,
 }
 
 /// A replica that does not talk to its peers yet, and the services that it shares with its lane.
@@ -66,7 +69,12 @@ impl OpenedReplica {
     /// Starts the replica's tasks. Returns a channel that reports this lane's last committed sequence number.
     pub async fn start(self, host: Host, tasks: &mut Tasks) -> watch::Receiver<Seq> {
         let core = self.participant.core.clone();
-        let Replica { mirror, fault, .. } = self.replica;
+        let Replica {
+            mirror,
+            fault,
+            pinned,
+            ..
+        } = self.replica;
         let register = host.journal;
 
         tasks.spawn(succession::record_doubt(core.clone(), fault.subscribe()));
@@ -87,6 +95,11 @@ impl OpenedReplica {
         start_cluster(self.participant, self.parts, host.started, deps, tasks);
 
         let committed_seq = replication::start(&core, &mirror, &register, tasks);
+        let rescue = ForkRescue {
+            core: core.clone(),
+            register,
+        };
+        tasks.spawn(rescue.rescue_predecessor(host.hq_sync.clone(), pinned));
         let backfill = Backfill {
             core: core.clone(),
             hq_sync: host.hq_sync.clone(),
@@ -134,6 +147,7 @@ impl Replica {
                 core: Arc::new(core.clone()),
                 mirror: JournalMirror::new(&core, FlushSignal::new(core.clock.clone())),
                 fault: watch::Sender::new(None),
+                pinned: watch::Sender::new(core.identity.predecessor()),
             };
             Ok(OpenedReplica {
                 replica,
@@ -357,6 +371,11 @@ impl Replica {
 
     pub fn sign_own_entries(&self, entries: &mut [Entry]) {
         self.core.sign_own_entries(entries);
+    }
+
+    /// Whether head office may be told to switch to the store's branch of a journal.
+    pub fn may_switch_branch(&self, lane: LaneId) -> bool {
+        *self.pinned.borrow() != Some(lane)
     }
 
     pub fn refresh_head_office(&self) -> Option<HqTarget> {

@@ -137,6 +137,15 @@ pub struct HqSync {
 }
 
 impl HqSync {
+    /// Returns an entry at or before the fork, if head office counts another branch of `lane`'s journal.
+    pub(crate) fn fork_start(&self, lane: ledger::LaneId) -> Option<ledger::Seq> {
+        let status = self.uploader.status.borrow();
+        if status.problem != Some(sync::SyncProblem::Forked(lane)) {
+            return None;
+        }
+        status.missing_from.get(&lane).copied()
+    }
+
     pub fn status(&self) -> watch::Receiver<UploadStatus> {
         self.uploader.status.clone()
     }

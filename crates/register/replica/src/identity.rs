@@ -61,6 +61,11 @@ impl Identity {
         Some(admission.sign(key, None))
     }
 
+    pub fn predecessor(&self) -> Option<LaneId> {
+        let admission = &self.certificate.as_ref()?.admission;
+        admission.succession.is_some().then_some(admission.sponsor)
+    }
+
     pub fn read(disk: &SharedDisk) -> Result<Identity, IdentityError> {
         Identity::parse(
             storage::read_checked(disk.as_ref(), LANE_FILE)?.ok_or(IdentityError::NoLane)?,

@@ -67,6 +67,10 @@ impl UploadSource for LocalJournals {
     }
 
     fn committed_head(&self, lane: LaneId) -> Option<(ledger::Epoch, Head)> {
+        if !self.core.replica.may_switch_branch(lane) {
+            return None;
+        }
+
         let found = self.core.state.read_with_index(|index, tables| {
             let record = StoreView::new(tables).lane(lane).ok()??;
             Some((ledger::Epoch::of(index), record.head))

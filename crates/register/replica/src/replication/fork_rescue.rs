@@ -19,9 +19,11 @@ use ledger::{
     ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, SignedHead, StoreView, TableError, end_at_signature,
 };
 use storage::{Journal, StateReader, StorageError};
+use tokio::sync::watch;
 
+use super::download::Source;
 use crate::host::JournalWriter;
-use crate::{Core, LaneError};
+use crate::{Core, HqSync, LaneError};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of applied entries read at once.
@@ -259,30 +261,100 @@ impl ForkRescue {
                 return Ok(());
             };
             next = last.seq + 1;
-
-            let mut facts = Vec::new();
-            for (at, entry) in page.iter().enumerate() {
-                let is_salvaged = self
-                    .core
-                    .state
-                    .read(|tables| StoreView::new(tables).is_salvaged(entry.hash()))??;
-                if is_salvaged {
-                    continue;
-                }
-
-                let fact = Fact::salvage(&page[at..], certificate.as_ref());
-                let bytes = wire::encode(&fact).map_or(usize::MAX, |encoded| encoded.len());
-                if bytes > ENTRY_BYTES_MAX - WRAPPER_BYTES_MAX {
-                    return Err(BranchError::TooLarge(Box::new(entry.clone())));
-                }
-                facts.push(fact);
-            }
-
-            if !facts.is_empty() {
-                let salvaged = self.register.write_facts(facts).await;
-                salvaged.ok_or(BranchError::Closing)??;
-            }
+            self.salvage_page(&page, certificate.as_ref()).await?;
         }
         Ok(())
+    }
+
+    async fn salvage_page(
+        &self,
+        page: &[Entry],
+        certificate: Option<&ledger::Certificate>,
+    ) -> Result<(), BranchError> {
+        let mut facts = Vec::new();
+        for (at, entry) in page.iter().enumerate() {
+            let is_salvaged = self
+                .core
+                .state
+                .read(|tables| StoreView::new(tables).is_salvaged(entry.hash()))??;
+            if is_salvaged {
+                continue;
+            }
+
+            let fact = Fact::salvage(&page[at..], certificate);
+            let bytes = wire::encode(&fact).map_or(usize::MAX, |encoded| encoded.len());
+            if bytes > ENTRY_BYTES_MAX - WRAPPER_BYTES_MAX {
+                return Err(BranchError::TooLarge(Box::new(entry.clone())));
+            }
+            facts.push(fact);
+        }
+
+        if !facts.is_empty() {
+            let salvaged = self.register.write_facts(facts).await;
+            salvaged.ok_or(BranchError::Closing)??;
+        }
+        Ok(())
+    }
+
+    /// Salvages head office's branch of the predecessor's journal, if the store has committed another one. In a store
+    /// without other lanes, nobody else holds that branch. `pinned` names the predecessor until this is done.
+    pub async fn rescue_predecessor(
+        self,
+        hq_sync: watch::Receiver<Option<HqSync>>,
+        pinned: watch::Sender<Option<LaneId>>,
+    ) {
+        let Some(lane) = *pinned.borrow() else {
+            return;
+        };
+
+        loop {
+            self.core.clock.sleep(POLL_INTERVAL).await;
+            let from = hq_sync.borrow().as_ref().and_then(|hq| hq.fork_start(lane));
+            let Some(from) = from else { continue };
+
+            match self.salvage_from_head_office(lane, from).await {
+                Ok(true) => break,
+                Ok(false) => {}
+                Err(error) => tracing::warn!(%error, "failed to salvage head office's branch"),
+            }
+        }
+        pinned.send_replace(None);
+    }
+
+    /// Returns `false` if head office does not answer, or the store has not chosen a branch yet.
+    async fn salvage_from_head_office(
+        &self,
+        lane: LaneId,
+        mut from: ledger::Seq,
+    ) -> Result<bool, BranchError> {
+        let core = &self.core;
+        let lanes = core.lanes()?;
+        if lanes
+            .iter()
+            .any(|it| it.is_member() && it.lane != lane && it.lane != core.identity.lane)
+        {
+            return Ok(true);
+        }
+        if !lanes
+            .iter()
+            .any(|it| it.lane == lane && it.head == core.journal.head(lane))
+        {
+            return Ok(false);
+        }
+
+        while let Some(source) = core.hq.link().map(Source::HeadOffice)
+            && let Some(mut page) = core.downloader().page(&source, lane, from).await
+        {
+            let Some(last) = page.last().filter(|last| last.seq >= from) else {
+                return Ok(true);
+            };
+            from = last.seq.saturating_add(1);
+
+            page.retain(|entry| {
+                has_foreign_entries(&core.journal, lane, head_after(entry)).unwrap_or(false)
+            });
+            self.salvage_page(&page, None).await?;
+        }
+        Ok(false)
     }
 }

@@ -9,7 +9,6 @@ use futures::stream::FuturesUnordered;
 use ledger::{Entry, Head, LaneSigner, StoreView, SuccessionCause};
 use providers::{PeerId, timeout};
 use storage::Journal;
-use sync::SyncProblem;
 use tokio::sync::watch;
 
 use crate::cluster::address_book::AddressBook;
@@ -116,14 +115,7 @@ pub async fn watch_head_office(
     fault: watch::Sender<Option<MembershipFault>>,
 ) {
     let lane = core.identity.lane;
-    let fork_start = || {
-        let status = hq_sync.borrow().as_ref()?.status();
-        let status = status.borrow();
-        if status.problem != Some(SyncProblem::Forked(lane)) {
-            return None;
-        }
-        status.missing_from.get(&lane).copied()
-    };
+    let fork_start = || hq_sync.borrow().as_ref()?.fork_start(lane);
 
     loop {
         let was_forked = fork_start().is_some();
