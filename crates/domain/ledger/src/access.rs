@@ -9,8 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::row;
-use crate::{ChangeSet, Entry, ExceptionKind, Revision, StoreView, Subject, Table, TableError};
+use crate::{ChangeSet, Entry, ExceptionKind, Result, Revision, StoreView, Subject, Table};
 
 const CREDENTIALS_KEY: &[u8] = b"credentials";
 /// The number of back office sessions that are kept, including revoked ones. Those that expire first are
@@ -82,11 +81,11 @@ impl Credential {
 type CredentialRevisions = BTreeMap<CredentialHolder, (Revision, Option<Credential>)>;
 
 impl StoreView<'_> {
-    pub(crate) fn credential_revisions(&self) -> Result<CredentialRevisions, TableError> {
-        Ok(row(self.tables, Table::Book, CREDENTIALS_KEY)?.unwrap_or_default())
+    pub(crate) fn credential_revisions(&self) -> Result<CredentialRevisions> {
+        Ok(self.row(Table::Book, CREDENTIALS_KEY)?.unwrap_or_default())
     }
 
-    pub fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>, TableError> {
+    pub fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>> {
         let all = self.credential_revisions()?.into_iter();
         Ok(all
             .filter_map(|(holder, (_, credential))| Some((holder, credential?)))
@@ -94,7 +93,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the holder of the badge or token with this secret.
-    pub fn credential_holder(&self, secret: &str) -> Result<Option<CredentialHolder>, TableError> {
+    pub fn credential_holder(&self, secret: &str) -> Result<Option<CredentialHolder>> {
         let hash = blake3::hash(secret.as_bytes());
         let mut all = self.credentials()?.into_iter();
         Ok(all.find_map(|(holder, credential)| (hash == credential.hash).then_some(holder)))
@@ -102,9 +101,9 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn merge_credentials(&mut self, set: &ChangeSet) -> Result<(), TableError> {
+    pub(crate) fn merge_credentials(&mut self, set: &ChangeSet) -> Result<()> {
         for (holder, revision, credential) in &set.credentials {
-            let mut all = StoreView::new(self.tables).credential_revisions()?;
+            let mut all = self.view().credential_revisions()?;
             if all.get(holder).is_none_or(|(known, _)| known < revision) {
                 all.insert(holder.clone(), (*revision, credential.clone()));
 
@@ -126,8 +125,8 @@ impl Rules<'_, '_> {
         entry: &Entry,
         name: &str,
         at: LocalTime,
-    ) -> Result<(), TableError> {
-        let lane = StoreView::new(self.tables).lane(entry.lane)?;
+    ) -> Result<()> {
+        let lane = self.view().lane(entry.lane)?;
         let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
         let day = at.business_day();
         let note = exception::PinRecovered { name, day, lane }.note();
@@ -139,7 +138,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         employee: &EmployeeId,
         at: LocalTime,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let known = if WrongPins::is_placeholder(employee) {
             None
         } else {
@@ -147,7 +146,7 @@ impl Rules<'_, '_> {
         };
         let key = format!("wrong-pins/{}", known.unwrap_or_default()).into_bytes();
         let day = &at.business_day();
-        let count = match row::<(BusinessDay, u32)>(self.tables, Table::Meta, &key)? {
+        let count = match self.row::<(BusinessDay, u32)>(Table::Meta, &key)? {
             Some((on, count)) if on == *day => count.saturating_add(1),
             _ => 1,
         };
@@ -157,7 +156,7 @@ impl Rules<'_, '_> {
             return Ok(());
         }
 
-        let lane = StoreView::new(self.tables).lane(entry.lane)?;
+        let lane = self.view().lane(entry.lane)?;
         let lane = lane.map_or_else(|| entry.lane.short(), |lane| lane.name);
         let note = match known {
             Some(employee) => exception::WrongPins {

@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::reviews::Culprit;
 use crate::log::apply::Rules;
-use crate::state::store::{EXCEPTION_COUNT_KEY, counter, encode, row};
-use crate::{Entry, ExceptionKind, ExceptionRecord, Seq, StoreView, Table, TableError};
+use crate::state::store::{EXCEPTION_COUNT_KEY, counter, encode};
+use crate::{Entry, ExceptionKind, ExceptionRecord, Result, Seq, StoreView, Table};
 
 const SETTLED_KEY: &[u8] = b"exceptions-settled";
 
@@ -117,16 +117,16 @@ impl ExceptionKind {
 }
 
 impl StoreView<'_> {
-    pub(crate) fn exception(&self, number: u64) -> Result<Option<ExceptionRecord>, TableError> {
-        row(self.tables, Table::Exception, &number.to_be_bytes())
+    pub(crate) fn exception(&self, number: u64) -> Result<Option<ExceptionRecord>> {
+        self.row(Table::Exception, &number.to_be_bytes())
     }
 
-    pub fn is_exception_open(&self, number: u64) -> Result<bool, TableError> {
+    pub fn is_exception_open(&self, number: u64) -> Result<bool> {
         let record = self.exception(number)?;
         Ok(record.is_some_and(|record| record.settled.is_none()))
     }
 
-    pub fn open_exception_count(&self) -> Result<u64, TableError> {
+    pub fn open_exception_count(&self) -> Result<u64> {
         Ok(self
             .exception_count()?
             .saturating_sub(counter(self.tables, SETTLED_KEY)?))
@@ -139,7 +139,7 @@ impl Rules<'_, '_> {
         kind: ExceptionKind,
         entry: Option<&Entry>,
         message: Note,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         self.raise_exception(kind, entry.map(|e| e.lane), entry.map(|e| e.seq), message)
             .map(drop)
     }
@@ -151,7 +151,7 @@ impl Rules<'_, '_> {
         subject: Subject,
         (lane, seq): Culprit,
         message: Note,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         self.raise_about(kind, subject, Some(lane), Some(seq), message)
             .map(drop)
     }
@@ -164,7 +164,7 @@ impl Rules<'_, '_> {
         lane: Option<LaneId>,
         seq: Option<Seq>,
         message: Note,
-    ) -> Result<u64, TableError> {
+    ) -> Result<u64> {
         let subject = match lane {
             Some(lane) => Subject::of((lane, seq)),
             None => Subject::of(&message),
@@ -180,7 +180,7 @@ impl Rules<'_, '_> {
         lane: Option<LaneId>,
         seq: Option<Seq>,
         message: Note,
-    ) -> Result<u64, TableError> {
+    ) -> Result<u64> {
         let cause = if lane.is_some() {
             lane.zip(seq)
         } else {
@@ -205,16 +205,16 @@ impl Rules<'_, '_> {
     }
 
     /// Returns the position of the entry that is being applied, or that was applied last.
-    pub(crate) fn current_entry(&self) -> Result<Option<Culprit>, TableError> {
-        let global = StoreView::new(self.tables).entry_count()?;
-        let current: Option<Entry> = row(self.tables, Table::Entry, &global.to_be_bytes())?;
+    pub(crate) fn current_entry(&self) -> Result<Option<Culprit>> {
+        let global = self.view().entry_count()?;
+        let current: Option<Entry> = self.row(Table::Entry, &global.to_be_bytes())?;
         Ok(current.map(|entry| (entry.lane, entry.seq)))
     }
 
     /// Appends a follow-up note to an exception.
-    pub(crate) fn add_to_exception(&mut self, number: u64, more: Note) -> Result<(), TableError> {
+    pub(crate) fn add_to_exception(&mut self, number: u64, more: Note) -> Result<()> {
         let key = number.to_be_bytes();
-        let Some(mut record) = row::<ExceptionRecord>(self.tables, Table::Exception, &key)? else {
+        let Some(mut record) = self.row::<ExceptionRecord>(Table::Exception, &key)? else {
             return Ok(());
         };
         record.message = record.message.followed_by(more);
@@ -225,14 +225,14 @@ impl Rules<'_, '_> {
         &self,
         kind: ExceptionKind,
         lane: LaneId,
-    ) -> Result<Vec<ExceptionRecord>, TableError> {
-        let mut records = StoreView::new(self.tables).exception_list()?;
+    ) -> Result<Vec<ExceptionRecord>> {
+        let mut records = self.view().exception_list()?;
         records.retain(|record| record.kind == kind && record.lane == Some(lane));
         Ok(records)
     }
 
     /// Reports a forged entry, unless its lane has more than `earlier` such reports.
-    pub(crate) fn raise_forgery(&mut self, lane: LaneId, earlier: usize) -> Result<(), TableError> {
+    pub(crate) fn raise_forgery(&mut self, lane: LaneId, earlier: usize) -> Result<()> {
         let kind = ExceptionKind::Forged;
         if self.exceptions_about(kind, lane)?.len() <= earlier {
             let message = i18n::exception::Forged {
@@ -249,7 +249,7 @@ impl Rules<'_, '_> {
         lane: LaneId,
         seq: Seq,
         reason: &str,
-    ) -> Result<bool, TableError> {
+    ) -> Result<bool> {
         let kind = ExceptionKind::BrokenChain;
         let known = self.exceptions_about(kind, lane)?;
         if known.iter().any(|record| record.seq == Some(seq)) {
@@ -270,7 +270,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         machine_ms: u64,
         now_ms: u64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let known = self.exceptions_about(ExceptionKind::ClockWrong, entry.lane)?;
         if known.iter().any(|record| record.settled.is_none()) {
             return Ok(());
@@ -290,12 +290,8 @@ impl Rules<'_, '_> {
     }
 
     /// Marks an exception as settled, unless it already is.
-    pub(crate) fn record_settlement(
-        &mut self,
-        number: u64,
-        settlement: &Settlement,
-    ) -> Result<(), TableError> {
-        let record = StoreView::new(self.tables).exception(number)?;
+    pub(crate) fn record_settlement(&mut self, number: u64, settlement: &Settlement) -> Result<()> {
+        let record = self.view().exception(number)?;
         let Some(mut record) = record.filter(|record| record.settled.is_none()) else {
             return Ok(());
         };
@@ -306,8 +302,8 @@ impl Rules<'_, '_> {
     }
 
     /// Returns the lane number printed on receipts, for use in messages.
-    pub(crate) fn lane_number(&self, lane: LaneId) -> Result<String, TableError> {
-        let record = StoreView::new(self.tables).lane(lane)?;
+    pub(crate) fn lane_number(&self, lane: LaneId) -> Result<String> {
+        let record = self.view().lane(lane)?;
         Ok(record.map_or_else(|| lane.short(), |record| record.number.to_string()))
     }
 }

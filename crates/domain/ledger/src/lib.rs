@@ -91,3 +91,5 @@ pub use stock::{
     StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
 };
 pub use transfers::{ChainBalance, Transfer, gained_balances, is_later_portion};
+
+type Result<T, E = TableError> = std::result::Result<T, E>;

@@ -12,7 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, Paged, audit};
+use crate::{HeadOffice, HqError, Paged, Result, audit};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const TOKEN_DAYS_MAX: u32 = 366;
@@ -139,7 +139,7 @@ impl HeadOffice {
         request: HqTokenRequest,
         random: [u8; 32],
         now_ms: u64,
-    ) -> Result<IssuedHqToken, HqError> {
+    ) -> Result<IssuedHqToken> {
         check_name(&request.name)?;
         check_region(request.region.as_deref())?;
         if request.scopes.is_empty() || request.scopes.contains(&AccessScope::Admin) {
@@ -169,7 +169,7 @@ impl HeadOffice {
     }
 
     /// Returns the token with this secret, or `None` if it is unknown, expired or revoked.
-    pub async fn find_token(&self, secret: &str, now_ms: u64) -> Result<Option<HqToken>, HqError> {
+    pub async fn find_token(&self, secret: &str, now_ms: u64) -> Result<Option<HqToken>> {
         let secret = Secret::new(secret.to_owned());
         self.read(move |tx| {
             tx.query_opt(
@@ -184,7 +184,7 @@ impl HeadOffice {
     }
 
     /// Lists tokens and sessions in the order of their ids.
-    pub async fn tokens(&self, after: String, limit: usize) -> Result<Paged<HqToken>, HqError> {
+    pub async fn tokens(&self, after: String, limit: usize) -> Result<Paged<HqToken>> {
         let rows = self.read(move |tx| {
             tx.query(
                 "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
@@ -198,7 +198,7 @@ impl HeadOffice {
     }
 
     /// Revokes a token or ends a session. Repeating this changes nothing.
-    pub async fn revoke_token(&self, actor: &str, id: String, now_ms: u64) -> Result<(), HqError> {
+    pub async fn revoke_token(&self, actor: &str, id: String, now_ms: u64) -> Result<()> {
         let actor = actor.to_owned();
         self.write(move |tx| {
             let found: Option<(String, u64)> = tx.fetch_opt(
@@ -229,7 +229,7 @@ impl HeadOffice {
     }
 
     /// Returns a store's region, which is empty if it has none, or `None` if the store is not enrolled.
-    pub async fn region_of_store(&self, store: ledger::StoreId) -> Result<Option<String>, HqError> {
+    pub async fn region_of_store(&self, store: ledger::StoreId) -> Result<Option<String>> {
         self.read(move |tx| {
             let sql = "SELECT region FROM store WHERE store = $1";
             tx.fetch_opt(sql, params![store])
@@ -238,7 +238,7 @@ impl HeadOffice {
     }
 
     /// Checks that the database answers queries.
-    pub async fn check_database(&self) -> Result<(), HqError> {
+    pub async fn check_database(&self) -> Result<()> {
         self.read(|tx| tx.query("SELECT id FROM audit_head", params![], |_| Ok(())))
             .await
             .map(drop)
@@ -251,7 +251,7 @@ pub(crate) fn issue(
     secret: &Secret,
     token: HqToken,
     action: &str,
-) -> Result<IssuedHqToken, HqError> {
+) -> Result<IssuedHqToken> {
     tx.execute(
         "INSERT INTO api_token (id, hash, name, is_session, scopes, region, created_by, created_ms,
                                 expires_ms, revoked_ms)
@@ -283,7 +283,7 @@ pub(crate) fn issue(
     })
 }
 
-fn read_token(row: &SqlRow) -> Result<HqToken, HqError> {
+fn read_token(row: &SqlRow) -> Result<HqToken> {
     let scopes = row.cbor(3)?;
     let revoked_ms: u64 = row.get(8)?;
     Ok(HqToken {
@@ -305,7 +305,7 @@ pub(crate) fn optional_region(stored: String) -> Option<String> {
 }
 
 /// Checks the name of an account or a token. The alphabet keeps names unambiguous in the audit log and in URLs.
-pub(crate) fn check_name(name: &str) -> Result<(), HqError> {
+pub(crate) fn check_name(name: &str) -> Result<()> {
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || "._-@".contains(c);
     let starts_well = name.starts_with(|c: char| c.is_ascii_alphanumeric());
     if starts_well && name.len() <= NAME_CHARS_MAX && name.chars().all(is_allowed) {
@@ -318,7 +318,7 @@ pub(crate) fn check_name(name: &str) -> Result<(), HqError> {
 }
 
 /// Rejects an empty region in particular, because it would be stored as access to the whole chain.
-pub(crate) fn check_region(region: Option<&str>) -> Result<(), HqError> {
+pub(crate) fn check_region(region: Option<&str>) -> Result<()> {
     let is_valid = |region: &str| {
         (1..=NAME_CHARS_MAX).contains(&region.chars().count()) && !region.contains(char::is_control)
     };

@@ -7,7 +7,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Paged};
+use crate::{HeadOffice, Paged, Result};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct AuditRecord {
@@ -21,13 +21,7 @@ pub struct AuditRecord {
 }
 
 /// Appends a record. `detail` must not contain secrets.
-pub fn record(
-    tx: &Tx<'_>,
-    actor: &str,
-    action: &str,
-    detail: &str,
-    now_ms: u64,
-) -> Result<(), HqError> {
+pub fn record(tx: &Tx<'_>, actor: &str, action: &str, detail: &str, now_ms: u64) -> Result<()> {
     tx.execute(
         "INSERT INTO audit_head (id, number) VALUES (1, 1)
          ON CONFLICT (id) DO UPDATE SET number = audit_head.number + 1",
@@ -43,13 +37,13 @@ pub fn record(
 
 impl HeadOffice {
     /// Returns the number of the last record, which is also the number of records.
-    pub async fn audit_length(&self) -> Result<u64, HqError> {
+    pub async fn audit_length(&self) -> Result<u64> {
         let sql = "SELECT coalesce(max(number), 0) FROM audit_head";
         self.read(move |tx| tx.fetch_one(sql, params![])).await
     }
 
     /// Returns up to `limit` records that follow the record numbered `after`, oldest first.
-    pub async fn audit_log(&self, after: u64, limit: usize) -> Result<Paged<AuditRecord>, HqError> {
+    pub async fn audit_log(&self, after: u64, limit: usize) -> Result<Paged<AuditRecord>> {
         let rows = self.read(move |tx| {
             tx.query(
                 "SELECT number, at_ms, actor, action, detail FROM audit

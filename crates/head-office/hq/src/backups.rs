@@ -6,7 +6,7 @@
 use ledger::StoreId;
 
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 /// The total size of one store's vaults.
 const STORE_BYTES_MAX: i64 = 16 << 30;
@@ -15,17 +15,17 @@ const BLOB_BYTES_MIN: usize = 16 << 10;
 const NAME_BYTES_MAX: usize = 80;
 const NAMES_PER_PAGE: u64 = 5_000;
 
-fn owner(tx: &Tx<'_>, vault: &str) -> Result<Option<StoreId>, HqError> {
+fn owner(tx: &Tx<'_>, vault: &str) -> Result<Option<StoreId>> {
     let sql = "SELECT store FROM backup_vault WHERE vault = $1";
     tx.fetch_opt(sql, params![vault])
 }
 
-fn known_owner(tx: &Tx<'_>, vault: &str) -> Result<StoreId, HqError> {
+fn known_owner(tx: &Tx<'_>, vault: &str) -> Result<StoreId> {
     owner(tx, vault)?
         .ok_or_else(|| HqError::NotFound("there is no backup for this recovery key".to_owned()))
 }
 
-fn check_name(name: &str) -> Result<(), HqError> {
+fn check_name(name: &str) -> Result<()> {
     if name.len() > NAME_BYTES_MAX
         || !name
             .bytes()
@@ -47,7 +47,7 @@ impl HeadOffice {
         vault: String,
         name: String,
         contents: Vec<u8>,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         check_name(&vault).and(check_name(&name))?;
         self.write(move |tx: &Tx<'_>| {
             tx.lock_store(store)?;
@@ -76,11 +76,7 @@ impl HeadOffice {
     }
 
     /// Returns the next page of a vault's blob names. The last page is empty.
-    pub async fn backup_blob_names(
-        &self,
-        vault: String,
-        after: String,
-    ) -> Result<Vec<String>, HqError> {
+    pub async fn backup_blob_names(&self, vault: String, after: String) -> Result<Vec<String>> {
         check_name(&after)?;
         self.read(move |tx: &Tx<'_>| {
             let store = known_owner(tx, &vault)?;
@@ -91,7 +87,7 @@ impl HeadOffice {
         .await
     }
 
-    pub async fn backup_blob(&self, vault: String, name: String) -> Result<Vec<u8>, HqError> {
+    pub async fn backup_blob(&self, vault: String, name: String) -> Result<Vec<u8>> {
         check_name(&name)?;
         self.read(move |tx: &Tx<'_>| {
             let store = known_owner(tx, &vault)?;

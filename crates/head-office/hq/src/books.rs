@@ -11,13 +11,13 @@ use money::Currency;
 use crate::ingest::NewEntry;
 use crate::sharing::settlement::transfer_postings;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, OfflineHq};
+use crate::{HeadOffice, HqError, OfflineHq, Result};
 
 /// The number of trading days in one page of books.
 const BOOK_DAYS_MAX: usize = 92;
 
 /// Records the books of the days that `entries` close. If a day is closed twice, the first close is kept.
-pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     for entry in entries {
         if let Fact::Register {
             event:
@@ -58,7 +58,7 @@ fn stock_in(closed: &ClosedBooks) -> StockDayTotals {
 }
 
 /// Returns the settings with which a store last closed a day.
-fn last_settings(tx: &Tx<'_>, store: StoreId) -> Result<BookSettings, HqError> {
+fn last_settings(tx: &Tx<'_>, store: StoreId) -> Result<BookSettings> {
     let sql = "SELECT books FROM closed_books WHERE store = $1 ORDER BY day DESC LIMIT 1";
     let last = tx.fetch_opt::<Cbor<ClosedBooks>>(sql, params![store])?;
     Ok(last.map(|last| last.0.settings).unwrap_or_default())
@@ -69,7 +69,7 @@ fn books(
     store: StoreId,
     from: Option<BusinessDay>,
     to: Option<BusinessDay>,
-) -> Result<StoreBooks, HqError> {
+) -> Result<StoreBooks> {
     let sql = "SELECT name, currency FROM store WHERE store = $1";
     let found = tx.fetch_opt(sql, params![store])?;
     let (name, currency): (String, String) = found.ok_or(HqError::UnknownStore(store))?;
@@ -126,11 +126,7 @@ fn books(
     })
 }
 
-fn liabilities(
-    tx: &Tx<'_>,
-    store: StoreId,
-    to: Option<BusinessDay>,
-) -> Result<StoreLiabilities, HqError> {
+fn liabilities(tx: &Tx<'_>, store: StoreId, to: Option<BusinessDay>) -> Result<StoreLiabilities> {
     let mut owed = Liabilities::default();
     let mut from = None;
     loop {
@@ -158,7 +154,7 @@ impl HeadOffice {
         store: StoreId,
         from: Option<BusinessDay>,
         to: Option<BusinessDay>,
-    ) -> Result<StoreBooks, HqError> {
+    ) -> Result<StoreBooks> {
         self.read(move |tx: &Tx<'_>| books(tx, store, from, to))
             .await
     }
@@ -168,7 +164,7 @@ impl HeadOffice {
         &self,
         store: StoreId,
         to: Option<BusinessDay>,
-    ) -> Result<StoreLiabilities, HqError> {
+    ) -> Result<StoreLiabilities> {
         self.read(move |tx: &Tx<'_>| liabilities(tx, store, to))
             .await
     }
@@ -181,16 +177,12 @@ impl OfflineHq {
         store: StoreId,
         from: Option<BusinessDay>,
         to: Option<BusinessDay>,
-    ) -> Result<StoreBooks, HqError> {
+    ) -> Result<StoreBooks> {
         self.read(|tx| books(tx, store, from, to))
     }
 
     /// See [`HeadOffice::liabilities`].
-    pub fn liabilities(
-        &self,
-        store: StoreId,
-        to: Option<BusinessDay>,
-    ) -> Result<StoreLiabilities, HqError> {
+    pub fn liabilities(&self, store: StoreId, to: Option<BusinessDay>) -> Result<StoreLiabilities> {
         self.read(|tx| liabilities(tx, store, to))
     }
 }

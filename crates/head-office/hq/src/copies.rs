@@ -15,7 +15,7 @@ use crate::migrations::check_version;
 use crate::sql::{SqlConnection, SqlRow, SqlValue, Tx, TxMode, params};
 use crate::sqlite::{self, HQ_DATABASE, Sqlite};
 use crate::workers::write_alone;
-use crate::{HqError, MIGRATIONS, SchemaTable, migrate, schema_tables};
+use crate::{HqError, MIGRATIONS, Result, SchemaTable, migrate, schema_tables};
 
 /// The approximate size of one step.
 const STEP_BYTES: usize = 4 << 20;
@@ -26,29 +26,29 @@ const INCOMPLETE: &str = "incomplete";
 const MOVED: &str = "moved";
 
 /// Opens the SQLite database in a data directory for writing, and creates it if necessary.
-pub fn open_sqlite(disk: &SharedDisk) -> Result<Box<dyn SqlConnection>, HqError> {
+pub fn open_sqlite(disk: &SharedDisk) -> Result<Box<dyn SqlConnection>> {
     let (mut connections, _) = sqlite::open(disk)?;
     connections.writers.pop().ok_or(HqError::Closed)
 }
 
 /// Opens a snapshot of the SQLite database in a data directory, which may be in use.
-pub fn open_sqlite_snapshot(dir: &Path) -> Result<Box<dyn SqlConnection>, HqError> {
+pub fn open_sqlite_snapshot(dir: &Path) -> Result<Box<dyn SqlConnection>> {
     let database = ReadOnlyDatabase::open(dir, &HQ_DATABASE)?;
     Ok(Box::new(Sqlite::Offline(database)))
 }
 
 /// Fails if the database is an unfinished copy or has moved.
-pub(crate) fn check_in_service(connection: &dyn SqlConnection) -> Result<(), HqError> {
+pub(crate) fn check_in_service(connection: &dyn SqlConnection) -> Result<()> {
     connection.transact(TxMode::Read, &mut || {
         check_state(&Tx::new(connection), false)
     })
 }
 
-fn state(tx: &Tx<'_>) -> Result<Option<String>, HqError> {
+fn state(tx: &Tx<'_>) -> Result<Option<String>> {
     tx.fetch_opt("SELECT state FROM copy_state", params![])
 }
 
-fn check_state(tx: &Tx<'_>, may_have_moved: bool) -> Result<(), HqError> {
+fn check_state(tx: &Tx<'_>, may_have_moved: bool) -> Result<()> {
     let problem = match state(tx)?.as_deref() {
         None => return Ok(()),
         Some(MOVED) if may_have_moved => return Ok(()),
@@ -61,7 +61,7 @@ fn check_state(tx: &Tx<'_>, may_have_moved: bool) -> Result<(), HqError> {
     Err(HqError::Conflict(problem.to_owned()))
 }
 
-fn set_state(tx: &Tx<'_>, state: &str, attempt: u64) -> Result<(), HqError> {
+fn set_state(tx: &Tx<'_>, state: &str, attempt: u64) -> Result<()> {
     let upsert = "INSERT INTO copy_state (state, attempt) VALUES ($1, $2)
                   ON CONFLICT (state) DO UPDATE SET attempt = excluded.attempt";
     tx.execute(upsert, params![state, attempt]).map(drop)
@@ -80,7 +80,7 @@ pub struct DatabaseCopy<'a> {
 impl DatabaseCopy<'_> {
     /// Makes the target equal to a snapshot of the source, and returns the number of rows. The target cannot
     /// be used until [`DatabaseCopy::finish`] is called.
-    pub fn copy_rows(&self) -> Result<u64, HqError> {
+    pub fn copy_rows(&self) -> Result<u64> {
         let mut tables = schema_tables();
         tables.retain(|table| table.name != "copy_state");
         let mut rows = 0;
@@ -110,7 +110,7 @@ impl DatabaseCopy<'_> {
     }
 
     /// Puts the target in service. After a move, it first takes the source out of service.
-    pub fn finish(self) -> Result<(), HqError> {
+    pub fn finish(self) -> Result<()> {
         if self.is_move {
             write_alone(self.source, &mut |tx| set_state(tx, MOVED, self.attempt))?;
         }
@@ -119,7 +119,7 @@ impl DatabaseCopy<'_> {
 
     /// Puts a restored backup in service. Returns the numbers of the scheduled publications that were canceled
     /// because their start time has passed.
-    pub fn finish_restore(self, now_ms: u64) -> Result<Vec<u64>, HqError> {
+    pub fn finish_restore(self, now_ms: u64) -> Result<Vec<u64>> {
         let mut canceled = Vec::new();
         self.step(&mut |tx| {
             crate::customers::resume_after_restore(tx, now_ms)?;
@@ -129,7 +129,7 @@ impl DatabaseCopy<'_> {
         Ok(canceled)
     }
 
-    fn claim_target(&self, tables: &[SchemaTable]) -> Result<(), HqError> {
+    fn claim_target(&self, tables: &[SchemaTable]) -> Result<()> {
         migrate(self.target)?;
         write_alone(self.target, &mut |tx| {
             if state(tx)?.as_deref() != Some(INCOMPLETE) {
@@ -149,7 +149,7 @@ impl DatabaseCopy<'_> {
     }
 
     /// Runs one transaction on the target, unless a later attempt has taken over.
-    fn step(&self, body: &mut dyn FnMut(&Tx<'_>) -> Result<(), HqError>) -> Result<(), HqError> {
+    fn step(&self, body: &mut dyn FnMut(&Tx<'_>) -> Result<()>) -> Result<()> {
         write_alone(self.target, &mut |tx| {
             let lock = "SELECT state FROM copy_state WHERE attempt = $1 FOR UPDATE";
             if tx
@@ -164,7 +164,7 @@ impl DatabaseCopy<'_> {
         })
     }
 
-    fn copy_table(&self, table: &SchemaTable) -> Result<u64, HqError> {
+    fn copy_table(&self, table: &SchemaTable) -> Result<u64> {
         let mut after = Vec::new();
         let mut limit = 1;
         let mut count = 0;
@@ -221,7 +221,7 @@ fn read_rows(
     table: &SchemaTable,
     after: &[SqlValue],
     limit: usize,
-) -> Result<Vec<Vec<SqlValue>>, HqError> {
+) -> Result<Vec<Vec<SqlValue>>> {
     let columns = table.columns.join(", ");
     let key = table.primary_key.join(", ");
     let name = table.name;

@@ -18,7 +18,7 @@ use model::PurchaseHistory;
 use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
 
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 pub use editing::ChainCustomer;
 pub(crate) use published::PublishedCustomers;
 pub(crate) use purchases::record;
@@ -38,12 +38,12 @@ struct Stored {
     published: i64,
 }
 
-fn decode(bytes: &[u8]) -> Result<CustomerRecord, HqError> {
+fn decode(bytes: &[u8]) -> Result<CustomerRecord> {
     CustomerRecord::from_bytes(bytes)
         .map_err(|error| HqError::Database(format!("a customer is damaged: {}", error.reason)))
 }
 
-fn load(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>, HqError> {
+fn load(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
     let sql = "SELECT v.record, c.version, c.published FROM customer c
                JOIN customer_version v ON v.version = c.version WHERE c.customer = $1";
     tx.query_opt(sql, params![id.0], |row| {
@@ -57,7 +57,7 @@ fn load(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>, HqError> {
     })
 }
 
-fn position(tx: &Tx<'_>) -> Result<Option<CustomerCursor>, HqError> {
+fn position(tx: &Tx<'_>) -> Result<Option<CustomerCursor>> {
     let sql = "SELECT generation, issued FROM customer_counter";
     tx.query_opt(sql, params![], |row| {
         Ok(CustomerCursor {
@@ -69,7 +69,7 @@ fn position(tx: &Tx<'_>) -> Result<Option<CustomerCursor>, HqError> {
 
 /// Returns whether a store's cursor shows that the database was rolled back, for example with PostgreSQL's own
 /// tools. A new generation makes all stores send everything again, so a store can cause only one per hour.
-fn is_rolled_back(tx: &Tx<'_>, after: CustomerCursor, now_ms: u64) -> Result<bool, HqError> {
+fn is_rolled_back(tx: &Tx<'_>, after: CustomerCursor, now_ms: u64) -> Result<bool> {
     let is_behind = |at: CustomerCursor| at < after && now_ms >= at.generation + HOUR_MS;
     Ok(position(tx)?.is_some_and(is_behind))
 }
@@ -84,8 +84,8 @@ impl<'a> Directory<'a> {
     fn write<T>(
         tx: &'a Tx<'a>,
         now_ms: u64,
-        write: impl FnOnce(&mut Directory<'a>) -> Result<T, HqError>,
-    ) -> Result<T, HqError> {
+        write: impl FnOnce(&mut Directory<'a>) -> Result<T>,
+    ) -> Result<T> {
         let lock = "INSERT INTO customer_counter (id, generation, issued, purge_after)
                     VALUES (1, $1, 0, 0)
                     ON CONFLICT (id) DO UPDATE SET issued = customer_counter.issued";
@@ -104,7 +104,7 @@ impl<'a> Directory<'a> {
     }
 
     /// Replaces the row `old` with `record`.
-    fn save(&mut self, old: Option<&Stored>, record: &CustomerRecord) -> Result<(), HqError> {
+    fn save(&mut self, old: Option<&Stored>, record: &CustomerRecord) -> Result<()> {
         let tx = self.tx;
         let number = self.next_number();
         let id = &record.id.0;
@@ -133,7 +133,7 @@ impl<'a> Directory<'a> {
     }
 
     /// Counts an erasure or a merge. Returns `false` if the store has reached its limit.
-    fn count_removal(&self, store: StoreId, now_ms: u64) -> Result<bool, HqError> {
+    fn count_removal(&self, store: StoreId, now_ms: u64) -> Result<bool> {
         let tx = self.tx;
         let hour = now_ms / HOUR_MS;
         let sql = "SELECT removed FROM customer_removals WHERE store = $1 AND unix_hour = $2";
@@ -150,12 +150,7 @@ impl<'a> Directory<'a> {
     }
 
     /// Merges a store's record. Returns `false` if the chain uses its number for someone else.
-    fn receive(
-        &mut self,
-        store: StoreId,
-        record: &CustomerRecord,
-        now_ms: u64,
-    ) -> Result<bool, HqError> {
+    fn receive(&mut self, store: StoreId, record: &CustomerRecord, now_ms: u64) -> Result<bool> {
         let Some(old) = load(self.tx, &record.id)? else {
             self.save(None, &record.clone().into_shared(record.origin))?;
             return Ok(true);
@@ -178,7 +173,7 @@ impl<'a> Directory<'a> {
     }
 
     /// Makes all stores fetch a customer again.
-    fn announce(&mut self, id: &CustomerId) -> Result<(), HqError> {
+    fn announce(&mut self, id: &CustomerId) -> Result<()> {
         let sql = "UPDATE customer SET last_change = $2 WHERE customer = $1";
         let number = self.next_number();
         self.tx.execute(sql, params![id.0, number]).map(drop)
@@ -189,7 +184,7 @@ impl<'a> Directory<'a> {
         store: StoreId,
         request: &HqCustomerSync,
         now_ms: u64,
-    ) -> Result<Vec<CustomerId>, HqError> {
+    ) -> Result<Vec<CustomerId>> {
         if is_rolled_back(self.tx, request.after, now_ms)? {
             tracing::warn!("store {store} has customer changes that this database has lost");
             resume_after_restore(self.tx, now_ms)?;
@@ -238,7 +233,7 @@ fn read_page(
     store: StoreId,
     after: CustomerCursor,
     currency: &str,
-) -> Result<Option<HqCustomerPage>, HqError> {
+) -> Result<Option<HqCustomerPage>> {
     let Some(CustomerCursor { generation, .. }) = position(tx)? else {
         return Ok(None);
     };
@@ -285,7 +280,7 @@ fn read_page(
 
 /// Starts a new generation in a restored backup. Stores then send their records and totals again, including
 /// the erasures that the backup lacks.
-pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<(), HqError> {
+pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<()> {
     let generation = position(tx)?.map_or(0, |at| at.generation + 1).max(now_ms);
     let sql = "UPDATE customer_counter SET generation = $1";
     tx.execute(sql, params![generation]).map(drop)
@@ -305,7 +300,7 @@ impl HeadOffice {
         store: StoreId,
         request: HqCustomerSync,
         now_ms: u64,
-    ) -> Result<HqCustomerPage, HqError> {
+    ) -> Result<HqCustomerPage> {
         if request.records.len().max(request.totals.len()) > CUSTOMERS_PER_MESSAGE_MAX {
             return Err(HqError::Invalid(format!(
                 "a request may have at most {CUSTOMERS_PER_MESSAGE_MAX} customers"
@@ -334,7 +329,7 @@ impl HeadOffice {
     }
 
     /// Returns a customer's fields. Fails with [`HqError::NotFound`] if the number is unknown or erased.
-    pub async fn customer(&self, id: CustomerId) -> Result<Customer, HqError> {
+    pub async fn customer(&self, id: CustomerId) -> Result<Customer> {
         self.read(move |tx| {
             let found = load(tx, &id)?.and_then(|it| it.record.customer());
             found.ok_or_else(|| not_found(&id))
@@ -343,12 +338,7 @@ impl HeadOffice {
     }
 
     /// Erases a customer here and, as they connect, in all stores. It is safe to repeat.
-    pub async fn erase_customer(
-        &self,
-        id: CustomerId,
-        actor: &str,
-        now_ms: u64,
-    ) -> Result<(), HqError> {
+    pub async fn erase_customer(&self, id: CustomerId, actor: &str, now_ms: u64) -> Result<()> {
         let actor = actor.to_owned();
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
@@ -364,7 +354,7 @@ impl HeadOffice {
 
     /// Removes erased details from the database's log, if it may hold any. Every process calls this
     /// periodically.
-    pub async fn purge_erased_customers(&self) -> Result<(), HqError> {
+    pub async fn purge_erased_customers(&self) -> Result<()> {
         let sql = "SELECT purge_after FROM customer_counter WHERE purge_after > 0";
         let due = self.read(move |tx| tx.fetch_opt::<u64>(sql, params![]));
         let Some(number) = due.await? else {

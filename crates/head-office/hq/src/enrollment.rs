@@ -11,7 +11,7 @@ use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile};
 
 use crate::keyring::{KEYS_MAX, KeyStanding, Keyring};
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, audit, signals};
+use crate::{HeadOffice, HqError, Result, audit, signals};
 
 /// How long an enrollment code is valid.
 const CODE_LIFETIME_MS: u64 = 24 * 60 * 60 * 1000;
@@ -65,7 +65,7 @@ impl HeadOffice {
         offer: EnrollmentOffer,
         secret: &[u8],
         now_ms: u64,
-    ) -> Result<u64, HqError> {
+    ) -> Result<u64> {
         check_text("store's name", &offer.name)?;
         check_optional_text("region", &offer.region)?;
         let actor = actor.to_owned();
@@ -93,7 +93,7 @@ impl HeadOffice {
     }
 
     /// Fails unless a code with this [`hash_enrollment_secret`] was issued. This changes nothing.
-    pub async fn check_enrollment_code(&self, hash: [u8; 32]) -> Result<(), HqError> {
+    pub async fn check_enrollment_code(&self, hash: [u8; 32]) -> Result<()> {
         self.read(move |tx| find_code(tx, hash).map(drop)).await
     }
 
@@ -104,7 +104,7 @@ impl HeadOffice {
         peer: &str,
         request: HqEnrollRequest,
         now_ms: u64,
-    ) -> Result<HqEnrolled, HqError> {
+    ) -> Result<HqEnrolled> {
         let peer = peer.to_owned();
         let hash = hash_enrollment_secret(&request.secret);
         self.write(move |tx| redeem(tx, hash, &peer, &request.profile, now_ms))
@@ -118,7 +118,7 @@ impl HeadOffice {
         region: &str,
         profile: HqStoreProfile,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let offer = EnrollmentOffer {
             name: name.to_owned(),
             region: region.to_owned(),
@@ -130,7 +130,7 @@ impl HeadOffice {
 
     /// Returns the lane that holds the key `peer`. Fails with [`HqError::Unauthenticated`] unless the key
     /// currently speaks for the store.
-    pub async fn authenticate_lane(&self, store: StoreId, peer: &str) -> Result<LaneId, HqError> {
+    pub async fn authenticate_lane(&self, store: StoreId, peer: &str) -> Result<LaneId> {
         let peer = peer.to_owned();
         self.read(move |tx| authenticate(tx, store, &peer)).await
     }
@@ -142,7 +142,7 @@ impl HeadOffice {
         request: [u8; 16],
         expires_ms: u64,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let added = self.write(move |tx| {
             tx.execute(
                 "DELETE FROM seen_request WHERE store = $1 AND expires_ms < $2",
@@ -169,7 +169,7 @@ impl HeadOffice {
         peer: &str,
         lanes: HqLaneKeys,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         check_lanes(&lanes)?;
         let peer = peer.to_owned();
         let change = move |tx: &Tx<'_>, keys: &mut Keyring| {
@@ -189,7 +189,7 @@ impl HeadOffice {
         peer: &str,
         certificate: Certificate,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         for admission in certificate.admissions() {
             check_text("peer id", &admission.peer)?;
         }
@@ -213,13 +213,9 @@ impl HeadOffice {
         store: StoreId,
         action: &'static str,
         now_ms: u64,
-        change: impl Fn(&Tx<'_>, &mut Keyring) -> Result<LaneId, HqError>
-        + Clone
-        + Send
-        + Sync
-        + 'static,
-    ) -> Result<(), HqError> {
-        let apply = move |tx: &Tx<'_>| -> Result<_, HqError> {
+        change: impl Fn(&Tx<'_>, &mut Keyring) -> Result<LaneId> + Clone + Send + Sync + 'static,
+    ) -> Result<()> {
+        let apply = move |tx: &Tx<'_>| -> Result<_> {
             let before = Keyring::load(tx, store)?;
             let mut after = before.clone();
             let signer = change(tx, &mut after)?;
@@ -251,7 +247,7 @@ impl HeadOffice {
         store: StoreId,
         lane: Option<LaneId>,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let actor = actor.to_owned();
         self.write(move |tx| {
             tx.lock_store(store)?;
@@ -271,12 +267,12 @@ impl HeadOffice {
     }
 
     /// Returns an enrolled store's name and region.
-    pub async fn enrollment(&self, store: StoreId) -> Result<HqEnrolled, HqError> {
+    pub async fn enrollment(&self, store: StoreId) -> Result<HqEnrolled> {
         self.read(move |tx| enrollment(tx, store)).await
     }
 
     /// Returns a store's keys, oldest first.
-    pub async fn lane_keys(&self, store: StoreId) -> Result<Vec<LaneKeySummary>, HqError> {
+    pub async fn lane_keys(&self, store: StoreId) -> Result<Vec<LaneKeySummary>> {
         let Keyring(keys) = self.read(move |tx| Keyring::load(tx, store)).await?;
         let summaries = keys.iter().map(|(number, key)| LaneKeySummary {
             number: *number,
@@ -289,10 +285,7 @@ impl HeadOffice {
     }
 
     /// Returns the certificate that all processes share. If there is none yet, `candidate` becomes it.
-    pub async fn own_certificate(
-        &self,
-        candidate: OwnCertificate,
-    ) -> Result<OwnCertificate, HqError> {
+    pub async fn own_certificate(&self, candidate: OwnCertificate) -> Result<OwnCertificate> {
         self.write(move |tx| {
             tx.execute(
                 "INSERT INTO own_certificate (id, certificate_pem, key_pem) VALUES (1, $1, $2)
@@ -322,7 +315,7 @@ fn refuse_code(reason: &str) -> HqError {
     ))
 }
 
-fn find_code(tx: &Tx<'_>, hash: [u8; 32]) -> Result<StoredCode, HqError> {
+fn find_code(tx: &Tx<'_>, hash: [u8; 32]) -> Result<StoredCode> {
     let code = tx.query_opt(
         "SELECT name, region, for_store, expires_ms, used_store, used_peer FROM enrollment_code
          WHERE secret_hash = $1",
@@ -348,7 +341,7 @@ fn redeem(
     peer: &str,
     profile: &HqStoreProfile,
     now_ms: u64,
-) -> Result<HqEnrolled, HqError> {
+) -> Result<HqEnrolled> {
     let store = profile.store;
     // The update locks the row, so only one of several concurrent requests claims the code. Any error below
     // rolls the claim back.
@@ -383,7 +376,7 @@ fn admit(
     offer: &EnrollmentOffer,
     profile: &HqStoreProfile,
     now_ms: u64,
-) -> Result<(), HqError> {
+) -> Result<()> {
     check_optional_text("currency", &profile.currency)?;
     check_optional_text("time zone", &profile.time_zone)?;
     check_lanes(&profile.lanes)?;
@@ -419,7 +412,7 @@ fn admit(
     signals::raise(tx, store)
 }
 
-fn close_store(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<(), HqError> {
+fn close_store(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<()> {
     tx.execute(
         "UPDATE store SET revoked_ms = $1 WHERE store = $2 AND revoked_ms = 0",
         params![now_ms.max(1), store],
@@ -428,7 +421,7 @@ fn close_store(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<(), HqError> 
     tx.execute(cancel, params![store]).map(drop)
 }
 
-fn enrollment(tx: &Tx<'_>, store: StoreId) -> Result<HqEnrolled, HqError> {
+fn enrollment(tx: &Tx<'_>, store: StoreId) -> Result<HqEnrolled> {
     let select = "SELECT name, region FROM store WHERE store = $1";
     let found = tx.query_opt(select, params![store], |row| {
         Ok(HqEnrolled {
@@ -439,7 +432,7 @@ fn enrollment(tx: &Tx<'_>, store: StoreId) -> Result<HqEnrolled, HqError> {
     found.ok_or(HqError::UnknownStore(store))
 }
 
-fn authenticate(tx: &Tx<'_>, store: StoreId, peer: &str) -> Result<LaneId, HqError> {
+fn authenticate(tx: &Tx<'_>, store: StoreId, peer: &str) -> Result<LaneId> {
     let newest = tx.fetch_opt(
         "SELECT lane, standing FROM lane_key WHERE store = $1 AND peer = $2
          ORDER BY CASE WHEN standing = 'active' THEN 0 ELSE 1 END, number DESC LIMIT 1",
@@ -463,7 +456,7 @@ fn authenticate(tx: &Tx<'_>, store: StoreId, peer: &str) -> Result<LaneId, HqErr
     Err(HqError::Unauthenticated(reason.to_owned()))
 }
 
-fn check_lanes(lanes: &HqLaneKeys) -> Result<(), HqError> {
+fn check_lanes(lanes: &HqLaneKeys) -> Result<()> {
     if lanes.active.len() + lanes.retired.len() > KEYS_MAX {
         let text = format!("a store can have at most {KEYS_MAX} lanes, including retired ones");
         return Err(HqError::Invalid(text));
@@ -472,14 +465,14 @@ fn check_lanes(lanes: &HqLaneKeys) -> Result<(), HqError> {
     keys.try_for_each(|key| check_text("peer id", &key.peer))
 }
 
-fn check_optional_text(what: &str, text: &str) -> Result<(), HqError> {
+fn check_optional_text(what: &str, text: &str) -> Result<()> {
     if text.is_empty() {
         return Ok(());
     }
     check_text(what, text)
 }
 
-pub(crate) fn check_text(what: &str, text: &str) -> Result<(), HqError> {
+pub(crate) fn check_text(what: &str, text: &str) -> Result<()> {
     let is_too_long = text.chars().count() > TEXT_CHARS_MAX;
     if text.trim().is_empty() || is_too_long || text.contains(char::is_control) {
         return Err(HqError::Invalid(format!(

@@ -18,7 +18,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 const SHARDS: usize = 16;
 /// The maximum number of items at one position.
@@ -61,7 +61,7 @@ impl Feed {
 impl FromStr for Feed {
     type Err = HqError;
 
-    fn from_str(name: &str) -> Result<Feed, HqError> {
+    fn from_str(name: &str) -> Result<Feed> {
         let feed = Feed::ALL.into_iter().find(|feed| feed.name() == name);
         feed.ok_or_else(|| {
             let names = Feed::ALL.map(Feed::name).join(", ");
@@ -79,7 +79,7 @@ pub struct FeedCursor {
 
 impl FeedCursor {
     /// Parses a cursor of `feed`. Without `text`, returns the start of the feed.
-    pub fn parse(feed: Feed, text: Option<&str>) -> Result<FeedCursor, HqError> {
+    pub fn parse(feed: Feed, text: Option<&str>) -> Result<FeedCursor> {
         let parse = |text: &str| {
             let numbers = text
                 .strip_prefix(feed.name())?
@@ -126,7 +126,7 @@ type Items = BTreeMap<Feed, Vec<Item>>;
 type Positions = BTreeMap<Feed, u64>;
 
 /// Adds newly stored entries to the feeds. The store must be locked.
-pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     let mut items = Items::new();
     for entry in entries {
         for feed in lines::feeds_of(&entry.body.fact) {
@@ -144,12 +144,12 @@ pub(crate) fn record_exception(
     lane: LaneId,
     seq: Seq,
     reason: &str,
-) -> Result<(), HqError> {
+) -> Result<()> {
     let item = Item(lane, seq, Some(reason.to_owned()));
     enqueue(tx, store, &Items::from([(Feed::Exceptions, vec![item])]))
 }
 
-fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<(), HqError> {
+fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<()> {
     if items.is_empty() {
         return Ok(());
     }
@@ -161,13 +161,13 @@ fn enqueue(tx: &Tx<'_>, store: StoreId, items: &Items) -> Result<(), HqError> {
         .map(drop)
 }
 
-fn has_pending(tx: &Tx<'_>) -> Result<bool, HqError> {
+fn has_pending(tx: &Tx<'_>) -> Result<bool> {
     let sql = "SELECT shard FROM feed_pending LIMIT 1";
     Ok(tx.query_opt(sql, params![], |_| Ok(()))?.is_some())
 }
 
 /// Moves queued items to their positions. Returns whether a shard had more rows than one call handles.
-fn assign_positions(tx: &Tx<'_>) -> Result<bool, HqError> {
+fn assign_positions(tx: &Tx<'_>) -> Result<bool> {
     // Every transaction locks all shards in the same order, so two of them cannot deadlock.
     let create = "INSERT INTO feed_shard (shard, heads) VALUES ($1, $2) ON CONFLICT DO NOTHING";
     let shards = (0..SHARDS).map(|shard| params![shard, Cbor(Positions::new())]);
@@ -206,7 +206,7 @@ fn assign_positions(tx: &Tx<'_>) -> Result<bool, HqError> {
     Ok(has_more)
 }
 
-fn heads(tx: &Tx<'_>, feed: Feed) -> Result<[u64; SHARDS], HqError> {
+fn heads(tx: &Tx<'_>, feed: Feed) -> Result<[u64; SHARDS]> {
     let mut heads = [0; SHARDS];
     tx.query("SELECT shard, heads FROM feed_shard", params![], |row| {
         let positions: Positions = row.cbor(1)?;
@@ -220,11 +220,11 @@ fn heads(tx: &Tx<'_>, feed: Feed) -> Result<[u64; SHARDS], HqError> {
 
 /// Returns a number that increases whenever the feed grows. Call [`HeadOffice::advance_feeds`] first, or the
 /// latest uploads are not counted.
-pub(crate) fn head(tx: &Tx<'_>, feed: Feed) -> Result<u64, HqError> {
+pub(crate) fn head(tx: &Tx<'_>, feed: Feed) -> Result<u64> {
     Ok(heads(tx, feed)?.iter().sum())
 }
 
-fn is_in_region(tx: &Tx<'_>, store: StoreId, region: Option<&str>) -> Result<bool, HqError> {
+fn is_in_region(tx: &Tx<'_>, store: StoreId, region: Option<&str>) -> Result<bool> {
     let Some(region) = region else {
         return Ok(true);
     };
@@ -239,7 +239,7 @@ fn read_page(
     mut cursor: FeedCursor,
     region: Option<&str>,
     limit: usize,
-) -> Result<FeedPage, HqError> {
+) -> Result<FeedPage> {
     let feed = cursor.feed;
     let heads = heads(tx, cursor.feed)?;
     if cursor
@@ -283,7 +283,7 @@ fn read_page(
 
 impl HeadOffice {
     /// Assigns positions to queued items. Returns whether some are left.
-    pub(crate) async fn advance_feeds(&self) -> Result<bool, HqError> {
+    pub(crate) async fn advance_feeds(&self) -> Result<bool> {
         Ok(self.read(has_pending).await? && self.write(assign_positions).await?)
     }
 
@@ -294,7 +294,7 @@ impl HeadOffice {
         cursor: FeedCursor,
         region: Option<&str>,
         limit: usize,
-    ) -> Result<FeedPage, HqError> {
+    ) -> Result<FeedPage> {
         let has_pending = self.advance_feeds().await?;
         let region = region.map(str::to_owned);
         let read = move |tx: &Tx<'_>| read_page(tx, cursor, region.as_deref(), limit.max(1));

@@ -17,7 +17,7 @@ use wire::{Heads, HqAck, HqBatch, HqJournal, HqJournals, journals_digest};
 
 use crate::segments::{self, Branch, Segment};
 use crate::sql::{Cbor, SqlValue, Tx, params};
-use crate::{HeadOffice, HqError, feeds, health, sharing};
+use crate::{HeadOffice, HqError, Result, feeds, health, sharing};
 
 pub(crate) use forks::StoredFork;
 pub(crate) use prepare::NewEntry;
@@ -39,18 +39,14 @@ impl HeadOffice {
     ///
     /// Fails with [`HqError::BadBatch`] if the entries cannot be unpacked, and with [`HqError::UnknownStore`]
     /// if the store has not enrolled.
-    pub async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck, HqError> {
+    pub async fn ingest(&self, batch: HqBatch, now_ms: u64) -> Result<HqAck> {
         let keys = self.journal_keys(&batch).await?;
         self.ingest_prepared(PreparedBatch::new(batch, &keys)?, now_ms)
             .await
     }
 
     /// Like [`HeadOffice::ingest`], for a batch that the caller has prepared.
-    pub async fn ingest_prepared(
-        &self,
-        mut batch: PreparedBatch,
-        now_ms: u64,
-    ) -> Result<HqAck, HqError> {
+    pub async fn ingest_prepared(&self, mut batch: PreparedBatch, now_ms: u64) -> Result<HqAck> {
         if !batch.rejected.is_empty() || !batch.entries.invalid.is_empty() {
             let keys = self.load_journal_keys(batch.header.store).await?;
             if keys.lanes.peers != batch.keys.lanes.peers {
@@ -74,10 +70,7 @@ impl Upload {
 }
 
 /// Ingests a group of batches, and returns the response to each. A batch that is refused stores no entries.
-pub(crate) fn ingest_group(
-    tx: &Tx<'_>,
-    uploads: &[&Upload],
-) -> Result<Vec<Result<HqAck, HqError>>, HqError> {
+pub(crate) fn ingest_group(tx: &Tx<'_>, uploads: &[&Upload]) -> Result<Vec<Result<HqAck>>> {
     if uploads.is_empty() {
         return Ok(Vec::new());
     }
@@ -174,7 +167,7 @@ fn shorten(name: &str) -> String {
 
 impl<'a> Ingestion<'a> {
     /// Locks the stores and loads their journals.
-    fn lock(tx: &'a Tx<'a>, stores: BTreeSet<StoreId>) -> Result<Ingestion<'a>, HqError> {
+    fn lock(tx: &'a Tx<'a>, stores: BTreeSet<StoreId>) -> Result<Ingestion<'a>> {
         let keys = Vec::from_iter(stores.iter().map(|store| params![store]));
         let stores = tx.query_each(
             "SELECT store, revoked_ms, last_seen_ms FROM store WHERE store = $1 FOR UPDATE",
@@ -242,7 +235,7 @@ impl<'a> Ingestion<'a> {
     }
 
     /// Checks that the store may upload the batch, and records the names of its lanes.
-    fn admit(&mut self, batch: &PreparedBatch) -> Result<(), HqError> {
+    fn admit(&mut self, batch: &PreparedBatch) -> Result<()> {
         let store = batch.header.store;
         let locked = self.stores.get(&store);
         if locked.ok_or(HqError::UnknownStore(store))?.is_revoked {
@@ -269,7 +262,7 @@ impl<'a> Ingestion<'a> {
     }
 
     /// Records that a store has uploaded. It names itself only if it was enrolled without a name.
-    fn record_contact(&mut self, upload: &Upload) -> Result<(), HqError> {
+    fn record_contact(&mut self, upload: &Upload) -> Result<()> {
         let store = upload.store();
         let now_ms = upload.now_ms;
         let locked = self.stores.get_mut(&store);
@@ -281,7 +274,7 @@ impl<'a> Ingestion<'a> {
         health::contact(self.tx, store, previous_ms, now_ms)
     }
 
-    fn save_contacts(&mut self) -> Result<(), HqError> {
+    fn save_contacts(&mut self) -> Result<()> {
         self.tx.execute_each(
             "UPDATE store SET last_seen_ms = $2, name = CASE WHEN name = '' THEN $3 ELSE name END
              WHERE store = $1",
@@ -291,12 +284,7 @@ impl<'a> Ingestion<'a> {
     }
 
     /// Adds each run to the branch that it continues.
-    fn place(
-        &mut self,
-        store: StoreId,
-        entries: &PreparedEntries,
-        now_ms: u64,
-    ) -> Result<Placed, HqError> {
+    fn place(&mut self, store: StoreId, entries: &PreparedEntries, now_ms: u64) -> Result<Placed> {
         let mut placed = Placed::default();
         for run in &entries.runs {
             let head = self.journal(store, run.lane).head;
@@ -330,7 +318,7 @@ impl<'a> Ingestion<'a> {
         run: &Run,
         placed: &mut Placed,
         now_ms: u64,
-    ) -> Result<usize, HqError> {
+    ) -> Result<usize> {
         let tx = self.tx;
         segments::insert(tx, std::mem::take(&mut self.unsaved_segments))?;
         let journal = self.journal(store, run.lane);
@@ -363,7 +351,7 @@ impl<'a> Ingestion<'a> {
     }
 
     /// Does the rest of an upload's work, once its entries have been saved.
-    fn complete(&mut self, upload: &Upload, placed: &mut Placed) -> Result<(), HqError> {
+    fn complete(&mut self, upload: &Upload, placed: &mut Placed) -> Result<()> {
         let store = upload.store();
         let batch = &upload.batch;
         self.apply(store, &batch.entries, &placed.new_from, upload.now_ms)?;
@@ -396,7 +384,7 @@ impl<'a> Ingestion<'a> {
         entries: &PreparedEntries,
         new_from: &[usize],
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let is_new = |(run, index): (usize, usize)| index >= new_from[run];
         let valid = entries.valid.iter().zip(&entries.places);
         let new = if new_from.iter().all(|from| *from == 0) {
@@ -459,7 +447,7 @@ impl<'a> Ingestion<'a> {
     fn load_totals<'e>(
         &mut self,
         batches: impl Iterator<Item = (StoreId, &'e [NewEntry])>,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let mut missing = Vec::new();
         for (store, entries) in batches {
             for entry in entries {
@@ -490,7 +478,7 @@ impl<'a> Ingestion<'a> {
         reason: &str,
         is_stored: bool,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let bytes = (!is_stored).then_some(&entry.bytes);
         let inserted = self.tx.execute(
             "INSERT INTO quarantine (store, lane, seq, hash, reason, bytes, at_ms)
@@ -515,7 +503,7 @@ impl<'a> Ingestion<'a> {
         feeds::record_exception(self.tx, store, entry.lane, entry.seq, reason)
     }
 
-    fn save_journals(&mut self) -> Result<(), HqError> {
+    fn save_journals(&mut self) -> Result<()> {
         segments::insert(self.tx, std::mem::take(&mut self.unsaved_segments))?;
         let changed = self.journals.values_mut().filter(|known| known.is_changed);
         let rows = changed.map(|journal| {
@@ -543,7 +531,7 @@ impl<'a> Ingestion<'a> {
         Ok(())
     }
 
-    fn save_totals(&self) -> Result<(), HqError> {
+    fn save_totals(&self) -> Result<()> {
         let mut kept = Vec::new();
         let mut emptied = Vec::new();
         for key @ (store, day, lane) in &self.changed_totals {

@@ -13,7 +13,7 @@ use wire::{HqBatch, HqLaneKey};
 
 use crate::enrollment::check_text;
 use crate::keyring::{KEYS_MAX, Keyring};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, Result};
 
 /// The keys of the stores that have uploaded to this process. They may be out of date, so a batch is never
 /// rejected without loading them again.
@@ -42,8 +42,8 @@ impl HeadOffice {
     /// Returns the keys for preparing a batch. If its roster has new lanes, their keys are stored first,
     /// because a lane's entries can arrive before the report that endorses it.
     ///
-    /// Fails with [`HqError::UnknownStore`] if the batch has a roster and the store has not enrolled.
-    pub async fn journal_keys(&self, batch: &HqBatch) -> Result<JournalKeys, HqError> {
+    /// Fails with [`crate::HqError::UnknownStore`] if the batch has a roster and the store has not enrolled.
+    pub async fn journal_keys(&self, batch: &HqBatch) -> Result<JournalKeys> {
         let store = batch.store;
         let cached = self.key_cache.lock().get(&store).cloned();
         let keys = match cached {
@@ -73,7 +73,7 @@ impl HeadOffice {
         self.load_journal_keys(store).await
     }
 
-    pub(crate) async fn load_journal_keys(&self, store: StoreId) -> Result<JournalKeys, HqError> {
+    pub(crate) async fn load_journal_keys(&self, store: StoreId) -> Result<JournalKeys> {
         let Keyring(keys) = self.read(move |tx| Keyring::load(tx, store)).await?;
         let mut peers = BTreeMap::new();
         for key in keys.into_values() {

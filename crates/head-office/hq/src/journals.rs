@@ -14,7 +14,7 @@ use wire::PackedEntries;
 use crate::ingest::StoredFork;
 use crate::segments::Branch;
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, Paged, page_limit};
+use crate::{HeadOffice, HqError, Paged, Result, page_limit};
 
 /// The maximum number of entries in one page of a lane's journal.
 pub const PAGE_ENTRIES_MAX: usize = 1_000;
@@ -163,7 +163,7 @@ impl StoreListing {
     }
 
     /// Returns a field of the cursor, or `None` on the first page.
-    fn cursor<T: FromStr>(&self, field: usize) -> Result<Option<T>, HqError> {
+    fn cursor<T: FromStr>(&self, field: usize) -> Result<Option<T>> {
         let parse = |after: &String| {
             let value = after
                 .split('.')
@@ -185,8 +185,8 @@ impl StoreListing {
         &self,
         tx: &Tx<'_>,
         limit: usize,
-        mut read: impl FnMut(StoreId, bool, usize) -> Result<Vec<T>, HqError>,
-    ) -> Result<Vec<T>, HqError> {
+        mut read: impl FnMut(StoreId, bool, usize) -> Result<Vec<T>>,
+    ) -> Result<Vec<T>> {
         let cursor: Option<StoreId> = self.cursor(0)?;
         let first = cursor.max(self.store).unwrap_or(StoreId([0; 16]));
         let last = self.store.unwrap_or(StoreId([u8::MAX; 16]));
@@ -209,20 +209,20 @@ impl StoreListing {
 
 impl HeadOffice {
     /// Returns every enrolled store, sorted by id.
-    pub async fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
+    pub async fn stores(&self) -> Result<Vec<StoreSummary>> {
         self.read(|tx| stores(tx, &StoreListing::default(), usize::MAX))
             .await
     }
 
     /// Returns a page of [`HeadOffice::stores`].
-    pub async fn stores_page(&self, listing: StoreListing) -> Result<Paged<StoreSummary>, HqError> {
+    pub async fn stores_page(&self, listing: StoreListing) -> Result<Paged<StoreSummary>> {
         let limit = page_limit(listing.limit);
         let rows = self.read(move |tx| stores(tx, &listing, limit + 1)).await?;
         Ok(Paged::from_rows(rows, limit, |last| last.store.to_string()))
     }
 
     /// Returns totals ordered by store, day and lane id.
-    pub async fn totals(&self, filter: TotalsFilter) -> Result<Vec<TotalRow>, HqError> {
+    pub async fn totals(&self, filter: TotalsFilter) -> Result<Vec<TotalRow>> {
         let listing = StoreListing::of(filter.store);
         self.read(move |tx| totals(tx, &listing, filter.from, filter.to, usize::MAX))
             .await
@@ -234,7 +234,7 @@ impl HeadOffice {
         listing: StoreListing,
         from: Option<BusinessDay>,
         to: Option<BusinessDay>,
-    ) -> Result<Paged<TotalRow>, HqError> {
+    ) -> Result<Paged<TotalRow>> {
         let limit = page_limit(listing.limit);
         let rows = self
             .read(move |tx| totals(tx, &listing, from, to, limit + 1))
@@ -247,16 +247,13 @@ impl HeadOffice {
     pub async fn quarantined_entries(
         &self,
         store: Option<StoreId>,
-    ) -> Result<Vec<QuarantinedEntry>, HqError> {
+    ) -> Result<Vec<QuarantinedEntry>> {
         self.read(move |tx| quarantined(tx, &StoreListing::of(store), usize::MAX))
             .await
     }
 
     /// Returns a page of [`HeadOffice::quarantined_entries`].
-    pub async fn quarantine_page(
-        &self,
-        listing: StoreListing,
-    ) -> Result<Paged<QuarantinedEntry>, HqError> {
+    pub async fn quarantine_page(&self, listing: StoreListing) -> Result<Paged<QuarantinedEntry>> {
         let limit = page_limit(listing.limit);
         let rows = self
             .read(move |tx| quarantined(tx, &listing, limit + 1))
@@ -276,7 +273,7 @@ impl HeadOffice {
         lane: LaneId,
         from: Seq,
         limit: usize,
-    ) -> Result<EntryPage, HqError> {
+    ) -> Result<EntryPage> {
         self.fork_entries(store, lane, 0, from, limit).await
     }
 
@@ -289,7 +286,7 @@ impl HeadOffice {
         fork: i64,
         from: Seq,
         limit: usize,
-    ) -> Result<EntryPage, HqError> {
+    ) -> Result<EntryPage> {
         let branch = Branch::main(store, lane).fork(fork);
         self.read(move |tx| entry_page(tx, branch, from, limit))
             .await
@@ -302,7 +299,7 @@ impl HeadOffice {
         store: StoreId,
         lane: LaneId,
         from: Seq,
-    ) -> Result<PackedEntries, HqError> {
+    ) -> Result<PackedEntries> {
         self.read(move |tx| {
             let main = Branch::main(store, lane);
             let read = |from| main.read(tx, from, PAGE_ENTRIES_MAX, PAGE_BYTES_MAX);
@@ -322,7 +319,7 @@ pub(crate) fn entries(
     lane: LaneId,
     from: Seq,
     limit: usize,
-) -> Result<Vec<Entry>, HqError> {
+) -> Result<Vec<Entry>> {
     let read = Branch::main(store, lane).read(tx, from, limit, 16 * PAGE_BYTES_MAX)?;
     let numbered = read.into_iter().zip(from.max(1)..=Seq::MAX).take(limit);
     Ok(numbered
@@ -335,7 +332,7 @@ pub(crate) fn entry_page(
     branch: Branch,
     from: Seq,
     limit: usize,
-) -> Result<EntryPage, HqError> {
+) -> Result<EntryPage> {
     let Branch { store, lane, id } = branch;
     let select = "SELECT enrolled_ms FROM store WHERE store = $1";
     tx.query_opt(select, params![store], |_| Ok(()))?
@@ -367,7 +364,7 @@ pub(crate) fn entry_page(
     })
 }
 
-fn lane_summary(row: &SqlRow) -> Result<LaneSummary, HqError> {
+fn lane_summary(row: &SqlRow) -> Result<LaneSummary> {
     let forks: Option<Cbor<Vec<StoredFork>>> = row.get(5)?;
     Ok(LaneSummary {
         lane: row.get(0)?,
@@ -387,7 +384,7 @@ pub(crate) fn stores(
     tx: &Tx<'_>,
     listing: &StoreListing,
     limit: usize,
-) -> Result<Vec<StoreSummary>, HqError> {
+) -> Result<Vec<StoreSummary>> {
     listing.collect(tx, limit, |store, is_at_cursor, _| {
         if is_at_cursor {
             return Ok(Vec::new());
@@ -424,7 +421,7 @@ pub(crate) fn totals(
     from: Option<BusinessDay>,
     to: Option<BusinessDay>,
     limit: usize,
-) -> Result<Vec<TotalRow>, HqError> {
+) -> Result<Vec<TotalRow>> {
     if let Some((from, to)) = from.zip(to).filter(|(from, to)| from > to) {
         return Err(HqError::Invalid(format!(
             "the date range ends on {to}, before it starts on {from}: swap the dates"
@@ -465,7 +462,7 @@ pub(crate) fn quarantined(
     tx: &Tx<'_>,
     listing: &StoreListing,
     limit: usize,
-) -> Result<Vec<QuarantinedEntry>, HqError> {
+) -> Result<Vec<QuarantinedEntry>> {
     let lane = listing.cursor::<LaneId>(1)?;
     let seq = listing.cursor::<Seq>(2)?.unwrap_or(0);
     let hash = listing

@@ -15,7 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::{HqLaneKey, HqLaneKeys};
 
-use crate::HqError;
+use crate::Result;
 use crate::sql::{FromSqlValue, SqlValue, ToSqlValue, Tx, params};
 
 /// The maximum number of keys that head office keeps for one store, not counting revoked ones.
@@ -88,7 +88,7 @@ impl Key {
 pub(crate) struct Keyring(pub BTreeMap<u64, Key>);
 
 impl Keyring {
-    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<Keyring, HqError> {
+    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<Keyring> {
         let keys = tx.query(
             "SELECT number, lane, peer, standing, endorsed_by FROM lane_key WHERE store = $1",
             params![store],
@@ -106,7 +106,7 @@ impl Keyring {
     }
 
     /// Stores the differences from `before`, and returns a description of them. The store must be locked.
-    pub fn save(&self, tx: &Tx<'_>, store: StoreId, before: &Keyring) -> Result<String, HqError> {
+    pub fn save(&self, tx: &Tx<'_>, store: StoreId, before: &Keyring) -> Result<String> {
         let removed = before.0.keys().filter(|n| !self.0.contains_key(n));
         tx.execute_each(
             "DELETE FROM lane_key WHERE store = $1 AND number = $2",

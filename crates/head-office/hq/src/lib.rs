@@ -84,3 +84,5 @@ pub use signals::{RaisedSignals, SeenSignals};
 pub use stock::{AllocationRequest, SummedStock};
 pub use store_records::{ChangePosition, ScopeStore};
 pub use tables::{SchemaTable, citus_statements, schema_tables};
+
+type Result<T, E = HqError> = std::result::Result<T, E>;

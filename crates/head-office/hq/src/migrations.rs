@@ -1,7 +1,7 @@
 //! The database schema, as a list of migrations that is the same for both engines.
 
-use crate::HqError;
 use crate::sql::{SqlConnection, Tx, params};
+use crate::{HqError, Result};
 
 /// The table that lists the migrations applied to a database.
 pub(crate) const MIGRATION_TABLE: &str =
@@ -31,7 +31,7 @@ pub const MIGRATIONS: &[&str] = &[concat!(
 ///
 /// Several processes may do this at once. The one that inserts a version's row applies that version, and the
 /// others wait for the row's lock.
-pub fn migrate(connection: &dyn SqlConnection) -> Result<(), HqError> {
+pub fn migrate(connection: &dyn SqlConnection) -> Result<()> {
     crate::workers::write_alone(connection, &mut |tx| {
         tx.connection().execute_script(MIGRATION_TABLE)?;
         let current = check_version(tx)?;
@@ -46,7 +46,7 @@ pub fn migrate(connection: &dyn SqlConnection) -> Result<(), HqError> {
 }
 
 /// Returns the database's schema version. Fails if this release does not know it.
-pub(crate) fn check_version(tx: &Tx<'_>) -> Result<usize, HqError> {
+pub(crate) fn check_version(tx: &Tx<'_>) -> Result<usize> {
     let select = "SELECT coalesce(max(version), 0) FROM migration";
     let found = tx.fetch_one(select, params![])?;
     let known = MIGRATIONS.len();

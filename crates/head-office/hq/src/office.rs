@@ -10,7 +10,7 @@ use storage::QuarantinedFile;
 use crate::journal_keys::JournalKeyCache;
 use crate::sql::{SqlConnection, Tx};
 use crate::workers::{self, Queues};
-use crate::{HqError, migrate, sqlite};
+use crate::{HqError, Result, migrate, sqlite};
 
 /// Head office. Clones share the database workers, which exit when the last clone is dropped.
 #[derive(Clone)]
@@ -57,7 +57,7 @@ impl HqWorkerHandles {
 
 impl HeadOffice {
     /// Opens the SQLite database in a data directory, creating a new one if it is missing or damaged.
-    pub fn open(disk: SharedDisk) -> Result<OpenedHq, HqError> {
+    pub fn open(disk: SharedDisk) -> Result<OpenedHq> {
         let (connections, quarantined) = sqlite::open(&disk)?;
         Ok(OpenedHq {
             quarantined,
@@ -66,7 +66,7 @@ impl HeadOffice {
     }
 
     /// Like [`HeadOffice::start`], but lets `disk` spawn the workers.
-    pub fn open_with(disk: &SharedDisk, connections: HqConnections) -> Result<OpenedHq, HqError> {
+    pub fn open_with(disk: &SharedDisk, connections: HqConnections) -> Result<OpenedHq> {
         let (hq, workers) = HeadOffice::start(connections)?;
         let spawn = |worker| disk.spawn_worker("hq database", worker);
         Ok(OpenedHq {
@@ -77,7 +77,7 @@ impl HeadOffice {
     }
 
     /// Migrates the database, which blocks, and returns the workers for the caller to run.
-    pub fn start(connections: HqConnections) -> Result<(HeadOffice, Vec<HqWorker>), HqError> {
+    pub fn start(connections: HqConnections) -> Result<(HeadOffice, Vec<HqWorker>)> {
         let writer = connections.writers.first().ok_or(HqError::Closed)?;
         migrate(writer.as_ref())?;
         crate::copies::check_in_service(writer.as_ref())?;
@@ -93,8 +93,8 @@ impl HeadOffice {
     /// Runs `read` on a snapshot of the database. It does not wait for writes.
     pub async fn read<T: Send + 'static>(
         &self,
-        read: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
-    ) -> Result<T, HqError> {
+        read: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         self.queues.read(read).await
     }
 
@@ -104,8 +104,8 @@ impl HeadOffice {
     /// no effects outside the database.
     pub async fn write<T: Send + 'static>(
         &self,
-        write: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
-    ) -> Result<T, HqError> {
+        write: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         self.queues.write(write).await
     }
 }

@@ -13,7 +13,7 @@ use crate::migrations::check_version;
 use crate::segments::Branch;
 use crate::sql::Tx;
 use crate::sqlite::{HQ_DATABASE, Sqlite};
-use crate::{EntryPage, HqError, QuarantinedEntry, StoreSummary, TotalRow, TotalsFilter};
+use crate::{EntryPage, QuarantinedEntry, Result, StoreSummary, TotalRow, TotalsFilter};
 
 /// Head office's database, opened read-only.
 pub struct OfflineHq {
@@ -21,7 +21,7 @@ pub struct OfflineHq {
 }
 
 impl OfflineHq {
-    pub fn open(dir: &Path) -> Result<OfflineHq, HqError> {
+    pub fn open(dir: &Path) -> Result<OfflineHq> {
         let database = ReadOnlyDatabase::open(dir, &HQ_DATABASE)?;
         let connection = Sqlite::Offline(database);
         check_version(&Tx::new(&connection))?;
@@ -29,22 +29,22 @@ impl OfflineHq {
     }
 
     /// Runs `read` on the snapshot.
-    pub fn read<T>(&self, read: impl FnOnce(&Tx<'_>) -> Result<T, HqError>) -> Result<T, HqError> {
+    pub fn read<T>(&self, read: impl FnOnce(&Tx<'_>) -> Result<T>) -> Result<T> {
         read(&Tx::new(&self.connection))
     }
 
     /// Checks every page of the database file.
-    pub fn check_integrity(&self) -> Result<(), HqError> {
+    pub fn check_integrity(&self) -> Result<()> {
         self.connection.check_integrity()
     }
 
     /// Returns every known store with its lanes and counts, sorted by id.
-    pub fn stores(&self) -> Result<Vec<StoreSummary>, HqError> {
+    pub fn stores(&self) -> Result<Vec<StoreSummary>> {
         self.read(|tx| journals::stores(tx, &StoreListing::default(), usize::MAX))
     }
 
     /// Returns totals ordered by store, day and lane id.
-    pub fn totals(&self, filter: &TotalsFilter) -> Result<Vec<TotalRow>, HqError> {
+    pub fn totals(&self, filter: &TotalsFilter) -> Result<Vec<TotalRow>> {
         let listing = StoreListing::of(filter.store);
         self.read(|tx| journals::totals(tx, &listing, filter.from, filter.to, usize::MAX))
     }
@@ -56,15 +56,12 @@ impl OfflineHq {
         lane: LaneId,
         from: Seq,
         limit: usize,
-    ) -> Result<EntryPage, HqError> {
+    ) -> Result<EntryPage> {
         self.read(|tx| journals::entry_page(tx, Branch::main(store, lane), from, limit))
     }
 
     /// Returns the quarantined entries of one store or of all stores.
-    pub fn quarantined_entries(
-        &self,
-        store: Option<StoreId>,
-    ) -> Result<Vec<QuarantinedEntry>, HqError> {
+    pub fn quarantined_entries(&self, store: Option<StoreId>) -> Result<Vec<QuarantinedEntry>> {
         self.read(|tx| journals::quarantined(tx, &StoreListing::of(store), usize::MAX))
     }
 }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::{Secret, check_name, check_region, issue, optional_region};
 use crate::sql::{Cbor, SqlRow, params};
-use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, audit};
+use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, Result, audit};
 
 /// The name of a session that was started with the admin token. No account can have it.
 pub const ADMIN_SESSION_NAME: &str = "Administrator";
@@ -88,7 +88,7 @@ impl OperatorPassword {
     }
 
     /// Hashes a new password with a random salt. This takes 19 MiB and tens of milliseconds.
-    pub fn new(password: &str, salt: [u8; 16]) -> Result<OperatorPassword, HqError> {
+    pub fn new(password: &str, salt: [u8; 16]) -> Result<OperatorPassword> {
         if !OperatorPassword::has_valid_length(password) {
             return Err(HqError::Invalid(format!(
                 "a password must have {PASSWORD_CHARS_MIN} to {PASSWORD_CHARS_MAX} characters"
@@ -129,7 +129,7 @@ impl HeadOffice {
         account: OperatorAccount,
         credentials: OperatorCredentials,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         check_name(&account.name)?;
         check_region(account.region.as_deref())?;
         if account.role == OperatorRole::Admin && account.region.is_some() {
@@ -164,12 +164,7 @@ impl HeadOffice {
     }
 
     /// Removes an account and ends its sessions.
-    pub async fn remove_operator(
-        &self,
-        actor: &str,
-        name: String,
-        now_ms: u64,
-    ) -> Result<(), HqError> {
+    pub async fn remove_operator(&self, actor: &str, name: String, now_ms: u64) -> Result<()> {
         check_name(&name)?;
         let actor = actor.to_owned();
         self.write(move |tx| {
@@ -184,11 +179,7 @@ impl HeadOffice {
         .await
     }
 
-    pub async fn operators(
-        &self,
-        after: String,
-        limit: usize,
-    ) -> Result<Paged<OperatorAccount>, HqError> {
+    pub async fn operators(&self, after: String, limit: usize) -> Result<Paged<OperatorAccount>> {
         let rows = self.read(move |tx| {
             tx.query(
                 "SELECT name, role, region FROM account WHERE name > $1 ORDER BY name LIMIT $2",
@@ -207,7 +198,7 @@ impl HeadOffice {
         actor: &str,
         random: [u8; 32],
         now_ms: u64,
-    ) -> Result<IssuedHqToken, HqError> {
+    ) -> Result<IssuedHqToken> {
         let secret = Secret::generate(random);
         let token = HqToken {
             id: secret.id.clone(),
@@ -230,7 +221,7 @@ impl HeadOffice {
         &self,
         name: String,
         now_ms: u64,
-    ) -> Result<Option<OperatorCredentials>, HqError> {
+    ) -> Result<Option<OperatorCredentials>> {
         if check_name(&name).is_err() {
             return Ok(None);
         }
@@ -272,7 +263,7 @@ impl HeadOffice {
         totp_step: u64,
         random: [u8; 32],
         now_ms: u64,
-    ) -> Result<Option<IssuedHqToken>, HqError> {
+    ) -> Result<Option<IssuedHqToken>> {
         let secret = Secret::generate(random);
         self.write(move |tx| {
             let accepted = tx.execute(
@@ -311,7 +302,7 @@ fn delay_ms(attempts: u32) -> Option<u64> {
     Some(FIRST_DELAY_MS.saturating_mul(factor).min(DELAY_MS_MAX))
 }
 
-fn read_account(row: &SqlRow) -> Result<OperatorAccount, HqError> {
+fn read_account(row: &SqlRow) -> Result<OperatorAccount> {
     let role = row.cbor(1)?;
     Ok(OperatorAccount {
         name: row.get(0)?,

@@ -39,7 +39,7 @@ pub use withdrawal::WithdrawalOutcome;
 
 use crate::customers::PublishedCustomers;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Paged};
+use crate::{HeadOffice, HqError, Paged, Result};
 
 /// The maximum number of records in one publication.
 pub const PUBLICATION_RECORDS_MAX: usize = 250_000;
@@ -156,7 +156,7 @@ impl PublishRequest {
     }
 
     /// Returns what this request would do, and the changes to publish.
-    fn plan(&self, tx: &Tx<'_>, now_ms: u64) -> Result<(PublishOutcome, Patches), HqError> {
+    fn plan(&self, tx: &Tx<'_>, now_ms: u64) -> Result<(PublishOutcome, Patches)> {
         let stores = TargetStore::within(tx, &self.scopes)?;
         let starts_at = self.starts_at.as_deref();
         let starts_ms = starts_at.map(|text| parse_start(text, &stores, now_ms));
@@ -174,7 +174,7 @@ impl PublishRequest {
     }
 
     /// Returns the outcome of an earlier request with the same idempotency key.
-    fn earlier_outcome(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<PublishOutcome>, HqError> {
+    fn earlier_outcome(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<PublishOutcome>> {
         let Some((key, digest)) = &self.idempotency else {
             return Ok(None);
         };
@@ -209,7 +209,7 @@ impl PublishRequest {
     }
 
     /// Keeps operators from avoiding an approval by using the API. Programs are not limited.
-    fn check_approval_limit(&self, tx: &Tx<'_>, size: u64) -> Result<(), HqError> {
+    fn check_approval_limit(&self, tx: &Tx<'_>, size: u64) -> Result<()> {
         if self.actor.starts_with("user:")
             && let Some(limit) = drafts::approval_limit(tx)?
             && size > limit
@@ -227,7 +227,7 @@ impl PublishRequest {
         tx: &Tx<'_>,
         customers: &PublishedCustomers,
         now_ms: u64,
-    ) -> Result<PublishOutcome, HqError> {
+    ) -> Result<PublishOutcome> {
         let mut lock = PublicationLock::acquire(tx)?;
         if let Some(outcome) = self.earlier_outcome(tx, now_ms)? {
             return Ok(outcome);
@@ -293,11 +293,11 @@ fn parse_start(text: &str, stores: &[TargetStore], now_ms: u64) -> Result<u64, S
 }
 
 /// Returns the patch that removes all promotions.
-fn no_promotions() -> Result<(PatchKey, FieldPatch), HqError> {
+fn no_promotions() -> Result<(PatchKey, FieldPatch)> {
     FieldPatch::from_record(&Record::Promotions("schema = 1\n".to_owned()))
 }
 
-fn due_numbers(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>, HqError> {
+fn due_numbers(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>> {
     tx.fetch(
         "SELECT number FROM publication_schedule WHERE starts_ms <= $1 ORDER BY starts_ms, number",
         params![now_ms],
@@ -306,7 +306,7 @@ fn due_numbers(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>, HqError> {
 
 /// Publishes the scheduled publications whose time has come. Each gets a new number, because stores have
 /// passed its old one.
-fn start_due(lock: &mut PublicationLock<'_>, now_ms: u64) -> Result<(), HqError> {
+fn start_due(lock: &mut PublicationLock<'_>, now_ms: u64) -> Result<()> {
     let tx = lock.tx;
     for number in due_numbers(tx, now_ms)? {
         let sql = "SELECT starts_ms FROM publication_schedule WHERE number = $1";
@@ -341,7 +341,7 @@ fn start_due(lock: &mut PublicationLock<'_>, now_ms: u64) -> Result<(), HqError>
 ///
 /// Stores may have applied numbers that the backup lacks, so those are skipped. A schedule that is already
 /// due has started, and may have been withdrawn or superseded since, so it must not start again.
-pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>, HqError> {
+pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>> {
     let mut lock = PublicationLock::acquire(tx)?;
     lock.issued += RESTORE_NUMBERS_SKIPPED;
     lock.reserve(lock.issued)?;
@@ -362,7 +362,7 @@ pub(crate) fn resume_after_restore(tx: &Tx<'_>, now_ms: u64) -> Result<Vec<u64>,
 }
 
 /// Returns the stores that have a publication to apply, each with the time since which it has been waiting.
-pub(crate) fn unapplied(tx: &Tx<'_>) -> Result<Vec<(StoreId, u64)>, HqError> {
+pub(crate) fn unapplied(tx: &Tx<'_>) -> Result<Vec<(StoreId, u64)>> {
     let mut waiting = Vec::new();
     for store in TargetStore::all(tx)? {
         let next = first_after(tx, &store, StorePosition::load(tx, store.store)?.applied)?;
@@ -377,7 +377,7 @@ impl HeadOffice {
         &self,
         mut request: PublishRequest,
         now_ms: u64,
-    ) -> Result<PublishOutcome, HqError> {
+    ) -> Result<PublishOutcome> {
         request.scopes.sort();
         request.scopes.dedup();
         // A value that is unchanged now may have changed by the start time.
@@ -404,7 +404,7 @@ impl HeadOffice {
     }
 
     /// Publishes the scheduled publications whose time has come. Every process calls this periodically.
-    pub async fn start_due_publications(&self, now_ms: u64) -> Result<(), HqError> {
+    pub async fn start_due_publications(&self, now_ms: u64) -> Result<()> {
         if self
             .read(move |tx| due_numbers(tx, now_ms))
             .await?
@@ -424,7 +424,7 @@ impl HeadOffice {
         region: &str,
         actor: &str,
         now_ms: u64,
-    ) -> Result<Option<u64>, HqError> {
+    ) -> Result<Option<u64>> {
         if !region.is_empty() && !is_name(region) {
             let reason =
                 format!("a region's name has at most {NAME_CHARS_MAX} printable characters");
@@ -458,10 +458,7 @@ impl HeadOffice {
     }
 
     /// Returns the currency of the stores in `scopes`, or `None` unless they have exactly one.
-    pub async fn currency_of(
-        &self,
-        scopes: Vec<PublishScope>,
-    ) -> Result<Option<Currency>, HqError> {
+    pub async fn currency_of(&self, scopes: Vec<PublishScope>) -> Result<Option<Currency>> {
         let stores = self
             .read(move |tx| TargetStore::within(tx, &scopes))
             .await?;
@@ -473,7 +470,7 @@ impl HeadOffice {
         Ok(codes.first().and_then(|code| code.parse().ok()))
     }
 
-    pub async fn publication(&self, number: u64) -> Result<PublicationSummary, HqError> {
+    pub async fn publication(&self, number: u64) -> Result<PublicationSummary> {
         self.read(move |tx| PublicationSummary::load(tx, number))
             .await
     }
@@ -485,7 +482,7 @@ impl HeadOffice {
         region: Option<String>,
         after: u64,
         limit: usize,
-    ) -> Result<Paged<PublicationSummary>, HqError> {
+    ) -> Result<Paged<PublicationSummary>> {
         self.read(move |tx| {
             let rows = tx.query(
                 "SELECT summary FROM publication WHERE number > $1 ORDER BY number LIMIT $2",
@@ -513,7 +510,7 @@ impl HeadOffice {
         region: Option<String>,
         after: Option<StoreId>,
         limit: usize,
-    ) -> Result<Paged<PublicationProgress>, HqError> {
+    ) -> Result<Paged<PublicationProgress>> {
         self.read(move |tx| {
             let stores = TargetStore::all(tx)?.into_iter().filter(|store| {
                 Some(store.store) > after && region.as_ref().is_none_or(|it| *it == store.region)
@@ -527,7 +524,7 @@ impl HeadOffice {
                     region: store.region,
                 })
             });
-            let rows = rows.collect::<Result<_, HqError>>()?;
+            let rows = rows.collect::<Result<_>>()?;
             Ok(Paged::from_rows(rows, limit, |last| last.store.clone()))
         })
         .await

@@ -13,7 +13,7 @@ use reports::{ReportBatch, ReportDb, ReportError, ReportScope};
 
 use crate::segments::Branch;
 use crate::sql::{SqlValue, Tx, params};
-use crate::{HeadOffice, HqError, JournalKeys};
+use crate::{HeadOffice, HqError, JournalKeys, Result};
 
 /// The limits of one transaction. They are small, because on SQLite it shares the only writer with uploads.
 const STEP_ENTRIES_MAX: usize = 1_000;
@@ -29,14 +29,14 @@ struct Adapter<F> {
     failure: RefCell<Option<HqError>>,
 }
 
-impl<F: Fn(&str, Rows) -> Result<Rows, HqError>> ReportDb for Adapter<F> {
+impl<F: Fn(&str, Rows) -> Result<Rows>> ReportDb for Adapter<F> {
     fn run(&self, sql: &str, params: Rows) -> Result<Rows, ReportError> {
         (self.run)(sql, params)
             .map_err(|error| ReportError(self.failure.borrow_mut().insert(error).to_string()))
     }
 }
 
-fn run(tx: &Tx<'_>, sql: &str, params: &Rows) -> Result<Rows, HqError> {
+fn run(tx: &Tx<'_>, sql: &str, params: &Rows) -> Result<Rows> {
     let rows = tx.connection().query_each(sql, params)?;
     Ok(rows.into_iter().map(|row| row.0).collect())
 }
@@ -46,7 +46,7 @@ impl Tx<'_> {
     pub fn reports<T>(
         &self,
         body: impl FnOnce(&dyn ReportDb) -> Result<T, ReportError>,
-    ) -> Result<T, HqError> {
+    ) -> Result<T> {
         let db = Adapter {
             run: |sql: &str, params: Rows| run(self, sql, &params),
             failure: RefCell::default(),
@@ -64,7 +64,7 @@ enum Step {
     Rebuild,
 }
 
-fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step, HqError> {
+fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step> {
     let store = keys.lanes.store;
     let cursors = tx.reports(|db| reports::cursors(db, store))?;
     let select = "SELECT lane, next_seq, hash FROM lane WHERE store = $1";
@@ -108,7 +108,7 @@ fn plan(tx: &Tx<'_>, keys: &JournalKeys) -> Result<Step, HqError> {
 
 impl HeadOffice {
     /// Adds the entries that have been uploaded to the reports, until they have caught up.
-    pub async fn project_reports(&self) -> Result<(), HqError> {
+    pub async fn project_reports(&self) -> Result<()> {
         loop {
             let due = self.report_lag(ReportScope::Chain).await?.into_keys();
             let steps = stream::iter(due).map(|store| self.project_store(store));
@@ -123,7 +123,7 @@ impl HeadOffice {
     }
 
     /// Takes one step, and returns whether the store needs another.
-    async fn project_store(&self, store: StoreId) -> Result<bool, HqError> {
+    async fn project_store(&self, store: StoreId) -> Result<bool> {
         let keys = self.load_journal_keys(store).await?;
         let step = self.read(move |tx| plan(tx, &keys)).await?;
         let write = self.write(move |tx| {
@@ -136,7 +136,7 @@ impl HeadOffice {
     }
 
     /// Returns the number of uploaded entries that the reports lack, for each store that is behind.
-    pub async fn report_lag(&self, scope: ReportScope) -> Result<BTreeMap<StoreId, u64>, HqError> {
+    pub async fn report_lag(&self, scope: ReportScope) -> Result<BTreeMap<StoreId, u64>> {
         let (condition, params) = match scope {
             ReportScope::Chain => ("", params![]),
             ReportScope::Region(name) => (
@@ -162,7 +162,7 @@ impl HeadOffice {
     }
 
     /// Deletes reports, so that the follower derives them again.
-    pub async fn rebuild_reports(&self, scope: ReportScope) -> Result<(), HqError> {
+    pub async fn rebuild_reports(&self, scope: ReportScope) -> Result<()> {
         let stores = self.read(move |tx| tx.reports(|db| reports::store_names(db, &scope)));
         for store in stores.await?.into_keys() {
             self.write(move |tx| tx.reports(|db| reports::clear(db, store)))
@@ -173,7 +173,7 @@ impl HeadOffice {
 
     /// Runs `query` on this thread, while a database worker runs its statements on one snapshot. This blocks, and
     /// `query` must not call head office.
-    pub fn report_blocking(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> Result<(), HqError> {
+    pub fn report_blocking(&self, query: &mut dyn FnMut(&dyn ReportDb)) -> Result<()> {
         let (request, requests) = mpsc::channel::<(String, Rows)>();
         let (respond, responses) = mpsc::channel();
         let serve = move |tx: &Tx<'_>| {

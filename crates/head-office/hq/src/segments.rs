@@ -7,7 +7,7 @@ use ledger::{Entry, Head, LaneId, Seq, StoreId};
 use wire::{PackedEntries, WireError};
 
 use crate::sql::{Cbor, SqlValue, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 /// The maximum number of entries in a segment.
 const SEGMENT_ENTRIES_MAX: usize = 1_000;
@@ -48,7 +48,7 @@ impl Branch {
         mut from: Seq,
         limit: usize,
         bytes_max: usize,
-    ) -> Result<Vec<Entry>, HqError> {
+    ) -> Result<Vec<Entry>> {
         let mut entries = Vec::new();
         let mut bytes = 0;
         let mut fetched = 1;
@@ -90,8 +90,8 @@ impl Branch {
         self,
         tx: &Tx<'_>,
         (mut from, to): (Seq, Seq),
-        mut visit: impl FnMut(Vec<Entry>) -> Result<(), HqError>,
-    ) -> Result<(), HqError> {
+        mut visit: impl FnMut(Vec<Entry>) -> Result<()>,
+    ) -> Result<()> {
         while from < to {
             let limit = (to - from).min(SEGMENT_ENTRIES_MAX as u64) as usize;
             let page = self.read(tx, from, limit, SEGMENT_BYTES_MAX)?;
@@ -103,7 +103,7 @@ impl Branch {
     }
 
     /// Returns the position just before entry `next_seq`, if the branch has the entry before it.
-    pub fn position(self, tx: &Tx<'_>, next_seq: Seq) -> Result<Option<Head>, HqError> {
+    pub fn position(self, tx: &Tx<'_>, next_seq: Seq) -> Result<Option<Head>> {
         let seq = next_seq.saturating_sub(1);
         let found = self.read(tx, seq, 1, usize::MAX)?.pop();
         Ok(found.filter(|entry| entry.seq == seq).map(|entry| Head {
@@ -113,13 +113,13 @@ impl Branch {
     }
 
     /// Stores consecutive entries as one segment.
-    pub fn append(self, tx: &Tx<'_>, entries: &[Entry]) -> Result<(), HqError> {
+    pub fn append(self, tx: &Tx<'_>, entries: &[Entry]) -> Result<()> {
         let segment = Segment::pack(self.store, entries)?;
         insert(tx, vec![segment.row(self)])
     }
 
     /// Deletes the entries from `from` on.
-    pub fn truncate(self, tx: &Tx<'_>, from: Seq) -> Result<(), HqError> {
+    pub fn truncate(self, tx: &Tx<'_>, from: Seq) -> Result<()> {
         let key = params![self.store, self.lane, self.id, from];
         let first: Option<Seq> = tx.fetch_opt(
             "SELECT first_seq FROM segment
@@ -152,7 +152,7 @@ pub(crate) struct Segment {
 
 impl Segment {
     /// Packs at least one entry.
-    pub fn pack(store: StoreId, entries: &[Entry]) -> Result<Segment, HqError> {
+    pub fn pack(store: StoreId, entries: &[Entry]) -> Result<Segment> {
         let first_seq = entries[0].seq;
         Ok(Segment {
             first_seq,
@@ -176,7 +176,7 @@ impl Segment {
     }
 }
 
-pub(crate) fn insert(tx: &Tx<'_>, rows: Vec<Vec<SqlValue>>) -> Result<(), HqError> {
+pub(crate) fn insert(tx: &Tx<'_>, rows: Vec<Vec<SqlValue>>) -> Result<()> {
     let columns = [
         "store",
         "lane",
@@ -193,7 +193,7 @@ pub(crate) fn insert(tx: &Tx<'_>, rows: Vec<Vec<SqlValue>>) -> Result<(), HqErro
 /// `forks`.
 type Revision = (Seq, Option<Vec<u8>>);
 
-fn revision(tx: &Tx<'_>, main: Branch) -> Result<Revision, HqError> {
+fn revision(tx: &Tx<'_>, main: Branch) -> Result<Revision> {
     tx.fetch_one(
         "SELECT compacted_seq, forks FROM lane WHERE store = $1 AND lane = $2",
         params![main.store, main.lane],
@@ -209,7 +209,7 @@ struct Merge {
 }
 
 /// Merges the first group of small segments that has not been compacted. Returns `None` if there is no work.
-fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>, HqError> {
+fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>> {
     let based_on = revision(tx, main)?;
     let sizes: Vec<(Seq, Seq, usize)> = tx.fetch(
         "SELECT first_seq, next_seq, plain_bytes FROM segment
@@ -256,7 +256,7 @@ fn plan_merge(tx: &Tx<'_>, main: Branch) -> Result<Option<Merge>, HqError> {
 
 /// Applies a merge, unless another process or a change of branch has made it stale. Returns the number of
 /// segments that it saved.
-fn apply_merge(tx: &Tx<'_>, main: Branch, merge: &Merge) -> Result<u64, HqError> {
+fn apply_merge(tx: &Tx<'_>, main: Branch, merge: &Merge) -> Result<u64> {
     tx.lock_store(main.store)?;
     if revision(tx, main)? != merge.based_on {
         return Ok(0);
@@ -282,7 +282,7 @@ impl HeadOffice {
     /// during uploads, and in several processes at once.
     ///
     /// A journal that cannot be compacted does not hold up the others. The first such error is returned.
-    pub async fn compact(&self) -> Result<u64, HqError> {
+    pub async fn compact(&self) -> Result<u64> {
         let due = self.read(|tx| {
             tx.query(
                 "SELECT store, lane FROM lane WHERE next_seq - compacted_seq >= $1
@@ -302,7 +302,7 @@ impl HeadOffice {
         total
     }
 
-    async fn compact_journal(&self, main: Branch) -> Result<u64, HqError> {
+    async fn compact_journal(&self, main: Branch) -> Result<u64> {
         let mut saved = 0;
         while let Some(merge) = self.read(move |tx| plan_merge(tx, main)).await? {
             saved += self.write(move |tx| apply_merge(tx, main, &merge)).await?;

@@ -20,7 +20,7 @@ use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::ingest::NewEntry;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 /// The longest name of a receipt, balance or coupon. A longer one might not fit in an index.
 const NAME_BYTES_MAX: usize = 256;
@@ -51,7 +51,7 @@ fn count_lookup(
     lookup: Lookup,
     name: &str,
     now_ms: u64,
-) -> Result<(), HqError> {
+) -> Result<()> {
     let (kind, max) = match lookup {
         Lookup::Receipt => ("receipts", RECEIPT_LOOKUPS_MAX),
         Lookup::GiftCard => ("gift cards", GIFT_CARD_LOOKUPS_MAX),
@@ -85,10 +85,7 @@ fn count_lookup(
 }
 
 /// Locks receipts, balances or coupons by name until the transaction ends.
-fn lock_names(
-    tx: &Tx<'_>,
-    names: impl IntoIterator<Item = impl AsRef<str>>,
-) -> Result<(), HqError> {
+fn lock_names(tx: &Tx<'_>, names: impl IntoIterator<Item = impl AsRef<str>>) -> Result<()> {
     let buckets = names.into_iter().map(|name| {
         let [high, low, ..] = *blake3::hash(name.as_ref().as_bytes()).as_bytes();
         u16::from_be_bytes([high, low]) % LOCK_BUCKETS
@@ -128,7 +125,7 @@ pub(crate) fn record(
     store: StoreId,
     entries: &[NewEntry],
     counted: &[NewEntry],
-) -> Result<Vec<(LaneId, Seq, String)>, HqError> {
+) -> Result<Vec<(LaneId, Seq, String)>> {
     balances::record(tx, store, counted)?;
     crate::books::record(tx, store, entries)?;
     receipts::index(tx, store, entries)?;
@@ -164,18 +161,13 @@ pub(crate) fn record(
 
 /// Stops serving a lane's receipts from entry `from` on. Their returns, coupons and balances stay recorded,
 /// because those customers did get their money.
-pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<(), HqError> {
+pub(crate) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<()> {
     let sql = "DELETE FROM receipt WHERE store = $1 AND lane = $2 AND seq >= $3";
     tx.execute(sql, params![store, lane, from]).map(drop)
 }
 
 /// Returns whether `store` is still waiting for a balance that it has requested, and where the balance is.
-fn poll(
-    tx: &Tx<'_>,
-    store: StoreId,
-    balance: &str,
-    now_ms: u64,
-) -> Result<(bool, HqCustody), HqError> {
+fn poll(tx: &Tx<'_>, store: StoreId, balance: &str, now_ms: u64) -> Result<(bool, HqCustody)> {
     let mut is_waiting = false;
     for name in balances::names_of(balance) {
         is_waiting = is_waiting || balances::poll(tx, store, &name)?;
@@ -189,7 +181,7 @@ fn handle_reservations(
     store: StoreId,
     request: &HqReservationRequest,
     now_ms: u64,
-) -> Result<HqReservationResponse, HqError> {
+) -> Result<HqReservationResponse> {
     let other = "SELECT store FROM store WHERE store <> $1 AND revoked_ms = 0 LIMIT 1";
     let mut response = HqReservationResponse {
         has_other_stores: tx.query_opt(other, params![store], |_| Ok(()))?.is_some(),
@@ -236,7 +228,7 @@ impl HeadOffice {
         store: StoreId,
         request: HqReservationRequest,
         now_ms: u64,
-    ) -> Result<HqReservationResponse, HqError> {
+    ) -> Result<HqReservationResponse> {
         let is_probe = request == HqReservationRequest::Probe;
         let handle = move |tx: &Tx<'_>| handle_reservations(tx, store, &request, now_ms.max(1));
         if is_probe {
@@ -256,7 +248,7 @@ impl HeadOffice {
         from: Seq,
         actor: &str,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let actor = actor.to_owned();
         self.write(move |tx: &Tx<'_>| {
             tx.lock_store(store)?;

@@ -8,23 +8,23 @@ use std::collections::BTreeMap;
 use ledger::StoreId;
 
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, Result};
 
 /// The key of the counter that concerns every store. It is shorter than a store id.
 const EVERY_STORE: &[u8] = b"*";
 
 /// Wakes the long polls of `store` once the transaction commits.
-pub(crate) fn raise(tx: &Tx<'_>, store: StoreId) -> Result<(), HqError> {
+pub(crate) fn raise(tx: &Tx<'_>, store: StoreId) -> Result<()> {
     increment(tx, &store.0)
 }
 
 /// Wakes the long polls of every store once the transaction commits. Ingest must not call this, because it
 /// locks a row that all stores share.
-pub(crate) fn raise_all(tx: &Tx<'_>) -> Result<(), HqError> {
+pub(crate) fn raise_all(tx: &Tx<'_>) -> Result<()> {
     increment(tx, EVERY_STORE)
 }
 
-fn increment(tx: &Tx<'_>, key: &[u8]) -> Result<(), HqError> {
+fn increment(tx: &Tx<'_>, key: &[u8]) -> Result<()> {
     let sql = "INSERT INTO signal (store, raised) VALUES ($1, 1)
                ON CONFLICT (store) DO UPDATE SET raised = signal.raised + 1";
     tx.execute(sql, params![key]).map(drop)
@@ -45,7 +45,7 @@ pub enum RaisedSignals {
 
 impl HeadOffice {
     /// Returns the signals that were raised since the previous call with `seen`.
-    pub async fn poll_signals(&self, seen: &mut SeenSignals) -> Result<RaisedSignals, HqError> {
+    pub async fn poll_signals(&self, seen: &mut SeenSignals) -> Result<RaisedSignals> {
         let seen_sum: i64 = seen.counters.values().sum();
         let read = move |tx: &Tx<'_>| {
             // Counters only grow, so an unchanged sum means that no counter has changed.

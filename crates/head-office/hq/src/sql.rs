@@ -10,7 +10,7 @@ pub use reports::params;
 pub use reports::value::{Cbor, FromSqlRow, FromSqlValue, SqlValue, ToSqlValue};
 use serde::de::DeserializeOwned;
 
-use crate::HqError;
+use crate::{HqError, Result};
 
 /// Whether a transaction may change the database.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,34 +28,25 @@ pub enum TxMode {
 pub trait SqlConnection: Send {
     /// Runs `body` once in a transaction. Commits if it succeeds, and otherwise rolls back and returns its
     /// error.
-    fn transact(
-        &self,
-        mode: TxMode,
-        body: &mut dyn FnMut() -> Result<(), HqError>,
-    ) -> Result<(), HqError>;
+    fn transact(&self, mode: TxMode, body: &mut dyn FnMut() -> Result<()>) -> Result<()>;
 
     /// Runs statements that are separated by semicolons and have no parameters.
-    fn execute_script(&self, sql: &str) -> Result<(), HqError>;
+    fn execute_script(&self, sql: &str) -> Result<()>;
 
     /// Runs a statement once for each list of parameters, in order and in one round trip. Returns the total
     /// number of rows changed.
-    fn execute_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<u64, HqError>;
+    fn execute_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<u64>;
 
     /// Runs a query once for each list of parameters, in order and in one round trip. Returns all rows.
-    fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>, HqError>;
+    fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>>;
 
     /// Removes overwritten data from the engine's log, if the engine allows that. No transaction may be open.
-    fn empty_log(&self) -> Result<(), HqError> {
+    fn empty_log(&self) -> Result<()> {
         Ok(())
     }
 
     /// Inserts rows in bulk. Fails if a key already exists.
-    fn insert_rows(
-        &self,
-        table: &str,
-        columns: &[&str],
-        rows: &[Vec<SqlValue>],
-    ) -> Result<(), HqError>;
+    fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Vec<SqlValue>]) -> Result<()>;
 }
 
 /// An open transaction.
@@ -85,16 +76,12 @@ impl<'a> Tx<'a> {
     }
 
     /// Runs a statement and returns the number of rows changed.
-    pub fn execute(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<u64, HqError> {
+    pub fn execute(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<u64> {
         self.connection().execute_each(sql, &[params])
     }
 
     /// Runs a statement once for each list of parameters, in one round trip.
-    pub fn execute_each(
-        &self,
-        sql: &'static str,
-        params: Vec<Vec<SqlValue>>,
-    ) -> Result<u64, HqError> {
+    pub fn execute_each(&self, sql: &'static str, params: Vec<Vec<SqlValue>>) -> Result<u64> {
         if params.is_empty() {
             return Ok(0);
         }
@@ -105,8 +92,8 @@ impl<'a> Tx<'a> {
         &self,
         sql: &'static str,
         params: Vec<SqlValue>,
-        map: impl FnMut(&SqlRow) -> Result<T, HqError>,
-    ) -> Result<Vec<T>, HqError> {
+        map: impl FnMut(&SqlRow) -> Result<T>,
+    ) -> Result<Vec<T>> {
         self.query_each(sql, vec![params], map)
     }
 
@@ -115,8 +102,8 @@ impl<'a> Tx<'a> {
         &self,
         sql: &'static str,
         params: Vec<Vec<SqlValue>>,
-        map: impl FnMut(&SqlRow) -> Result<T, HqError>,
-    ) -> Result<Vec<T>, HqError> {
+        map: impl FnMut(&SqlRow) -> Result<T>,
+    ) -> Result<Vec<T>> {
         self.rows(sql, &params)?.iter().map(map).collect()
     }
 
@@ -125,8 +112,8 @@ impl<'a> Tx<'a> {
         &self,
         sql: &'static str,
         params: Vec<SqlValue>,
-        map: impl FnOnce(&SqlRow) -> Result<T, HqError>,
-    ) -> Result<Option<T>, HqError> {
+        map: impl FnOnce(&SqlRow) -> Result<T>,
+    ) -> Result<Option<T>> {
         self.rows(sql, &[params])?.first().map(map).transpose()
     }
 
@@ -135,18 +122,14 @@ impl<'a> Tx<'a> {
         &self,
         sql: &'static str,
         params: Vec<SqlValue>,
-        map: impl FnOnce(&SqlRow) -> Result<T, HqError>,
-    ) -> Result<T, HqError> {
+        map: impl FnOnce(&SqlRow) -> Result<T>,
+    ) -> Result<T> {
         self.query_opt(sql, params, map)?
             .ok_or_else(|| HqError::Database(format!("no row was found by {sql}")))
     }
 
     /// Like [`Tx::query`], for a single column or a tuple of columns.
-    pub fn fetch<T: FromSqlRow>(
-        &self,
-        sql: &'static str,
-        params: Vec<SqlValue>,
-    ) -> Result<Vec<T>, HqError> {
+    pub fn fetch<T: FromSqlRow>(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<Vec<T>> {
         self.query(sql, params, SqlRow::columns)
     }
 
@@ -155,20 +138,16 @@ impl<'a> Tx<'a> {
         &self,
         sql: &'static str,
         params: Vec<SqlValue>,
-    ) -> Result<Option<T>, HqError> {
+    ) -> Result<Option<T>> {
         self.query_opt(sql, params, SqlRow::columns)
     }
 
     /// Like [`Tx::query_one`], for a single column or a tuple of columns.
-    pub fn fetch_one<T: FromSqlRow>(
-        &self,
-        sql: &'static str,
-        params: Vec<SqlValue>,
-    ) -> Result<T, HqError> {
+    pub fn fetch_one<T: FromSqlRow>(&self, sql: &'static str, params: Vec<SqlValue>) -> Result<T> {
         self.query_one(sql, params, SqlRow::columns)
     }
 
-    fn rows(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>, HqError> {
+    fn rows(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>> {
         if params.is_empty() {
             return Ok(Vec::new());
         }
@@ -185,7 +164,7 @@ impl<'a> Tx<'a> {
         table: &'static str,
         columns: &[&'static str],
         rows: Vec<Vec<SqlValue>>,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         if rows.is_empty() {
             return Ok(());
         }
@@ -194,7 +173,7 @@ impl<'a> Tx<'a> {
 
     /// Locks a store's row until the transaction ends. Fails with [`HqError::UnknownStore`] if the store has
     /// never enrolled.
-    pub fn lock_store(&self, store: StoreId) -> Result<(), HqError> {
+    pub fn lock_store(&self, store: StoreId) -> Result<()> {
         let lock = "SELECT enrolled_ms FROM store WHERE store = $1 FOR UPDATE";
         self.query_opt(lock, params![store], |_| Ok(()))?
             .ok_or(HqError::UnknownStore(store))
@@ -206,7 +185,7 @@ impl<'a> Tx<'a> {
 pub struct SqlRow(pub Vec<SqlValue>);
 
 impl SqlRow {
-    fn columns<T: FromSqlRow>(&self) -> Result<T, HqError> {
+    fn columns<T: FromSqlRow>(&self) -> Result<T> {
         T::from_sql_row(&self.0).ok_or_else(|| {
             let expected = std::any::type_name::<T>();
             HqError::Database(format!("a row does not hold a valid {expected}"))
@@ -214,12 +193,12 @@ impl SqlRow {
     }
 
     /// Decodes a column that holds [`Cbor`].
-    pub fn cbor<T: DeserializeOwned>(&self, column: usize) -> Result<T, HqError> {
+    pub fn cbor<T: DeserializeOwned>(&self, column: usize) -> Result<T> {
         Ok(self.get::<Cbor<T>>(column)?.0)
     }
 
     /// Returns a column. Columns are numbered from 0.
-    pub fn get<T: FromSqlValue>(&self, column: usize) -> Result<T, HqError> {
+    pub fn get<T: FromSqlValue>(&self, column: usize) -> Result<T> {
         let value = self.0.get(column).and_then(T::from_sql_value);
         value.ok_or_else(|| {
             let expected = std::any::type_name::<T>();

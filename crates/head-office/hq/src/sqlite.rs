@@ -12,7 +12,7 @@ use storage::{
 
 use crate::migrations::MIGRATION_TABLE;
 use crate::sql::{SqlConnection, SqlRow, SqlValue, TxMode};
-use crate::{HqConnections, HqError};
+use crate::{HqConnections, Result};
 
 /// The number of read connections. With more than one, a slow report does not delay authentication.
 const READERS: usize = 3;
@@ -32,7 +32,7 @@ pub(crate) const HQ_DATABASE: DatabaseKind = DatabaseKind {
     verify: skip_verification,
 };
 
-pub(crate) fn open(disk: &SharedDisk) -> Result<(HqConnections, Option<QuarantinedFile>), HqError> {
+pub(crate) fn open(disk: &SharedDisk) -> Result<(HqConnections, Option<QuarantinedFile>)> {
     let (database, writer, quarantined) =
         open_database(disk, &HQ_DATABASE, DatabaseLimits::default())?;
     // This costs no extra writes. Without it, a table's first page keeps a copy of its rows when it splits.
@@ -58,7 +58,7 @@ pub(crate) enum Sqlite {
 }
 
 impl Sqlite {
-    fn run<T>(&self, run: impl FnOnce(&Connection) -> rusqlite::Result<T>) -> Result<T, HqError> {
+    fn run<T>(&self, run: impl FnOnce(&Connection) -> rusqlite::Result<T>) -> Result<T> {
         Ok(match self {
             Sqlite::Live(database, connection) => {
                 run(connection).map_err(|error| database.classify_error("use", &error))?
@@ -70,24 +70,20 @@ impl Sqlite {
     }
 
     /// Checks every page of the database file.
-    pub fn check_integrity(&self) -> Result<(), HqError> {
+    pub fn check_integrity(&self) -> Result<()> {
         Ok(match self {
             Sqlite::Live(database, _) => database.check_pages(),
             Sqlite::Offline(database) => database.check_integrity(),
         }?)
     }
 
-    fn run_cached(&self, sql: &str) -> Result<(), HqError> {
+    fn run_cached(&self, sql: &str) -> Result<()> {
         self.run(|connection| connection.prepare_cached(sql)?.execute([]).map(|_| ()))
     }
 }
 
 impl SqlConnection for Sqlite {
-    fn transact(
-        &self,
-        mode: TxMode,
-        body: &mut dyn FnMut() -> Result<(), HqError>,
-    ) -> Result<(), HqError> {
+    fn transact(&self, mode: TxMode, body: &mut dyn FnMut() -> Result<()>) -> Result<()> {
         match (self, mode) {
             (Sqlite::Live(database, connection), TxMode::Write) => {
                 transact(database, connection, |_| body())
@@ -104,18 +100,18 @@ impl SqlConnection for Sqlite {
         }
     }
 
-    fn empty_log(&self) -> Result<(), HqError> {
+    fn empty_log(&self) -> Result<()> {
         match self {
             Sqlite::Live(database, connection) => Ok(database.empty_log(connection)?),
             Sqlite::Offline(_) => Ok(()),
         }
     }
 
-    fn execute_script(&self, sql: &str) -> Result<(), HqError> {
+    fn execute_script(&self, sql: &str) -> Result<()> {
         self.run(|connection| connection.execute_batch(&translate(sql)))
     }
 
-    fn execute_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<u64, HqError> {
+    fn execute_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<u64> {
         self.run(|connection| {
             let mut statement = connection.prepare_cached(&translate(sql))?;
             let execute = |params| Ok(statement.execute(params_from_iter(params))? as u64);
@@ -123,17 +119,12 @@ impl SqlConnection for Sqlite {
         })
     }
 
-    fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>, HqError> {
+    fn query_each(&self, sql: &str, params: &[Vec<SqlValue>]) -> Result<Vec<SqlRow>> {
         let rows = self.run(|connection| query_each(connection, sql, params))?;
         Ok(rows.into_iter().map(SqlRow).collect())
     }
 
-    fn insert_rows(
-        &self,
-        table: &str,
-        columns: &[&str],
-        rows: &[Vec<SqlValue>],
-    ) -> Result<(), HqError> {
+    fn insert_rows(&self, table: &str, columns: &[&str], rows: &[Vec<SqlValue>]) -> Result<()> {
         let names = columns.join(", ");
         let values = vec!["?"; columns.len()].join(", ");
         let insert = format!("INSERT INTO {table} ({names}) VALUES ({values})");

@@ -13,7 +13,7 @@ use wire::{
 };
 
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, Paged};
+use crate::{HeadOffice, HqError, Paged, Result};
 pub use allocation::AllocationRequest;
 pub use summary::SummedStock;
 
@@ -31,30 +31,30 @@ pub(crate) fn day_totals(
     tx: &Tx<'_>,
     store: StoreId,
     day: &BusinessDay,
-) -> Result<Option<StockDayTotals>, HqError> {
+) -> Result<Option<StockDayTotals>> {
     let sql = "SELECT totals FROM stock_day WHERE store = $1 AND day = $2";
     tx.query_opt(sql, params![store, day], |row| row.cbor(0))
 }
 
-fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>, HqError> {
+fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>> {
     let sql = "SELECT region FROM store WHERE store = $1";
     tx.fetch_opt(sql, params![store])
 }
 
-fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>, HqError> {
+fn other_stores(tx: &Tx<'_>, store: StoreId) -> Result<Vec<ChainStore>> {
     let sql = "SELECT store, name FROM store WHERE store <> $1 AND revoked_ms = 0
                ORDER BY CASE WHEN region = $2 THEN 0 ELSE 1 END, name, store LIMIT $3";
     let region = region_of(tx, store)?.unwrap_or_default();
     tx.query(sql, params![store, region, STORES_MAX], chain_store)
 }
 
-fn chain_store(row: &SqlRow) -> Result<ChainStore, HqError> {
+fn chain_store(row: &SqlRow) -> Result<ChainStore> {
     let store = row.get(0)?;
     let name = row.get(1)?;
     Ok(ChainStore { store, name })
 }
 
-fn stock_in_store(row: &SqlRow, now_ms: u64) -> Result<StockInStore, HqError> {
+fn stock_in_store(row: &SqlRow, now_ms: u64) -> Result<StockInStore> {
     let known_ms = row.get::<u64>(3)?.max(row.get(4)?);
     Ok(StockInStore {
         store: row.get(0)?,
@@ -65,12 +65,7 @@ fn stock_in_store(row: &SqlRow, now_ms: u64) -> Result<StockInStore, HqError> {
 }
 
 /// Returns an item's stock in other stores: first those that have any, and among them those in the same region.
-fn look_up(
-    tx: &Tx<'_>,
-    store: StoreId,
-    item: &str,
-    now_ms: u64,
-) -> Result<Vec<StockInStore>, HqError> {
+fn look_up(tx: &Tx<'_>, store: StoreId, item: &str, now_ms: u64) -> Result<Vec<StockInStore>> {
     let sql = "SELECT s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
                JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
                WHERE l.item = $1 AND l.store <> $2 AND s.revoked_ms = 0
@@ -84,12 +79,12 @@ fn look_up(
     )
 }
 
-fn document(row: &SqlRow) -> Result<StockTransfer, HqError> {
+fn document(row: &SqlRow) -> Result<StockTransfer> {
     row.cbor(0)
 }
 
 /// Returns the response to a report, and when the store last confirmed its levels.
-fn report_status(tx: &Tx<'_>, store: StoreId) -> Result<(HqStockResponse, u64), HqError> {
+fn report_status(tx: &Tx<'_>, store: StoreId) -> Result<(HqStockResponse, u64)> {
     let sql = "SELECT token, confirmed_ms FROM stock_report WHERE store = $1";
     let known = tx.fetch_opt(sql, params![store])?;
     let (previous_token, confirmed_ms) = known.unwrap_or((0, 0));
@@ -108,7 +103,7 @@ fn save_report(
     store: StoreId,
     report: &HqStockReport,
     now_ms: u64,
-) -> Result<HqStockResponse, HqError> {
+) -> Result<HqStockResponse> {
     let sql = "INSERT INTO stock_level (store, item, unit, milli, daily_milli, reported_ms, cost, currency)
                VALUES ($1, $2, $3, $4, $5, $6, $7, $8) ON CONFLICT (store, item) DO UPDATE
                SET unit = $3, milli = $4, daily_milli = $5, reported_ms = $6, cost = $7, currency = $8";
@@ -159,7 +154,7 @@ fn save_report(
 }
 
 /// Creates both rows of a transfer unless they exist. Returns the number of new rows.
-fn create_transfer(tx: &Tx<'_>, transfer: &StockTransfer, is_news: bool) -> Result<u64, HqError> {
+fn create_transfer(tx: &Tx<'_>, transfer: &StockTransfer, is_news: bool) -> Result<u64> {
     let sql = "INSERT INTO stock_transfer (store, number, is_sender, is_open, is_news, document)
                VALUES ($1, $2, $3, 1, $4, $5) ON CONFLICT DO NOTHING";
     let rows =
@@ -170,11 +165,7 @@ fn create_transfer(tx: &Tx<'_>, transfer: &StockTransfer, is_news: bool) -> Resu
 }
 
 /// Merges a store's copy of a transfer, and marks it as news for each store that lacks a step.
-fn pass_on(
-    tx: &Tx<'_>,
-    (store, partner): (StoreId, StoreId),
-    copy: &StockTransfer,
-) -> Result<(), HqError> {
+fn pass_on(tx: &Tx<'_>, (store, partner): (StoreId, StoreId), copy: &StockTransfer) -> Result<()> {
     // A store must not overwrite a transfer between other stores by reusing its number.
     let is_same = |known: &StockTransfer| {
         (known.from.store, known.to.store) == (copy.from.store, copy.to.store)
@@ -214,7 +205,7 @@ impl HeadOffice {
         store: StoreId,
         request: HqStockRequest,
         now_ms: u64,
-    ) -> Result<HqStockResponse, HqError> {
+    ) -> Result<HqStockResponse> {
         let mut response = HqStockResponse::default();
         match request {
             HqStockRequest::Report(report) => {
@@ -237,7 +228,7 @@ impl HeadOffice {
         store: StoreId,
         report: HqStockReport,
         now_ms: u64,
-    ) -> Result<HqStockResponse, HqError> {
+    ) -> Result<HqStockResponse> {
         let rows = report.levels.len().max(report.days.len());
         if rows > HQ_STOCK_ROWS_MAX || report.transfers.len() > HQ_STOCK_TRANSFERS_MAX {
             return Err(HqError::Invalid(
@@ -261,7 +252,7 @@ impl HeadOffice {
         &self,
         store: StoreId,
         day: BusinessDay,
-    ) -> Result<Option<StockDayTotals>, HqError> {
+    ) -> Result<Option<StockDayTotals>> {
         self.read(move |tx| day_totals(tx, store, &day)).await
     }
 
@@ -271,7 +262,7 @@ impl HeadOffice {
         item: String,
         (after, limit): (Option<StoreId>, usize),
         now_ms: u64,
-    ) -> Result<Paged<StockInStore>, HqError> {
+    ) -> Result<Paged<StockInStore>> {
         let sql = "SELECT s.store, s.name, l.milli, l.reported_ms, r.confirmed_ms FROM stock_level l
                    JOIN store s ON s.store = l.store JOIN stock_report r ON r.store = l.store
                    WHERE l.item = $1 AND l.store > $2 AND s.revoked_ms = 0 ORDER BY l.store LIMIT $3";
@@ -292,7 +283,7 @@ impl HeadOffice {
         with_closed: bool,
         after: String,
         limit: usize,
-    ) -> Result<Paged<StockTransfer>, HqError> {
+    ) -> Result<Paged<StockTransfer>> {
         let sql = "SELECT document FROM stock_transfer WHERE is_sender = 1 AND is_open >= $1
                    AND number > $2 ORDER BY number LIMIT $3";
         let rows =

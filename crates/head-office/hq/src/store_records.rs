@@ -6,7 +6,7 @@ use ledger::{ChangeSource, Entry, Fact, LaneId, Seq, StoreId};
 use crate::ingest::NewEntry;
 use crate::segments::Branch;
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, PublishScope};
+use crate::{HeadOffice, PublishScope, Result};
 
 /// The start of a [`Record::Promotions`] in CBOR. A part of a large change set cannot be decoded alone.
 const PROMOTIONS_TAG: &[u8] = b"\x6aPromotions";
@@ -31,7 +31,7 @@ pub struct ChangePosition {
     at_ms: u64,
 }
 
-fn read_store(row: &SqlRow) -> Result<ScopeStore, HqError> {
+fn read_store(row: &SqlRow) -> Result<ScopeStore> {
     Ok(ScopeStore {
         store: row.get(0)?,
         name: row.get(1)?,
@@ -43,7 +43,7 @@ fn read_store(row: &SqlRow) -> Result<ScopeStore, HqError> {
 }
 
 /// Indexes new entries. Sales cost no statement.
-pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     let mut positions = Vec::new();
     let mut settings = Vec::new();
     for NewEntry { lane, seq, body } in entries {
@@ -86,7 +86,7 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
 
 impl HeadOffice {
     /// Returns the stores in a scope, ordered by name.
-    pub async fn stores_in(&self, scope: PublishScope) -> Result<Vec<ScopeStore>, HqError> {
+    pub async fn stores_in(&self, scope: PublishScope) -> Result<Vec<ScopeStore>> {
         let read = self.read(move |tx| {
             let region = match &scope {
                 PublishScope::Chain => None,
@@ -107,14 +107,14 @@ impl HeadOffice {
     }
 
     /// Returns the latest settings that a store has journaled in a change set of one entry.
-    pub async fn store_settings(&self, store: StoreId) -> Result<Option<Settings>, HqError> {
+    pub async fn store_settings(&self, store: StoreId) -> Result<Option<Settings>> {
         let sql = "SELECT settings FROM store_settings WHERE store = $1";
         self.read(move |tx| tx.query_opt(sql, params![store], |row| row.cbor(0)))
             .await
     }
 
     /// Returns the stores that may have written promotions of their own.
-    pub async fn stores_with_promotions(&self) -> Result<Vec<StoreId>, HqError> {
+    pub async fn stores_with_promotions(&self) -> Result<Vec<StoreId>> {
         let sql = "SELECT DISTINCT store FROM change_entry WHERE has_promotions = 1";
         self.read(move |tx| {
             let mut stores = tx.fetch(sql, params![])?;
@@ -125,7 +125,7 @@ impl HeadOffice {
     }
 
     /// Lists the entries that change a store's reference data, in the order of each journal.
-    pub async fn change_positions(&self, store: StoreId) -> Result<Vec<ChangePosition>, HqError> {
+    pub async fn change_positions(&self, store: StoreId) -> Result<Vec<ChangePosition>> {
         let sql = "SELECT lane, seq, at_ms FROM change_entry WHERE store = $1 ORDER BY lane, seq";
         self.read(move |tx| {
             tx.query(sql, params![store], |row| {
@@ -143,7 +143,7 @@ impl HeadOffice {
         &self,
         store: StoreId,
         positions: Vec<ChangePosition>,
-    ) -> Result<Vec<Entry>, HqError> {
+    ) -> Result<Vec<Entry>> {
         self.read(move |tx| {
             let mut entries = Vec::new();
             for run in positions.chunk_by(|a, b| a.lane == b.lane && a.seq + 1 == b.seq) {

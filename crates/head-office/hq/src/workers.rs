@@ -13,7 +13,7 @@ use wire::HqAck;
 
 use crate::ingest::{self, Upload};
 use crate::sql::{SqlConnection, Tx, TxMode};
-use crate::{HqConnections, HqError, HqWorker};
+use crate::{HqConnections, HqError, HqWorker, Result};
 
 /// The capacity of each queue. When it is full, callers wait.
 const QUEUE_CAPACITY: usize = 256;
@@ -24,27 +24,27 @@ const ATTEMPTS_MAX: usize = 5;
 /// The number of readers that reports may occupy. The others stay free to authenticate uploads.
 const LENT_READERS_MAX: usize = 2;
 
-type Reply<T> = oneshot::Sender<Result<T, HqError>>;
+type Reply<T> = oneshot::Sender<Result<T>>;
 
 /// A closure whose result is held back until its transaction has ended.
 trait Call: Send {
-    fn run(&mut self, tx: &Tx<'_>) -> Result<(), HqError>;
-    fn finish(self: Box<Self>, outcome: Result<(), HqError>);
+    fn run(&mut self, tx: &Tx<'_>) -> Result<()>;
+    fn finish(self: Box<Self>, outcome: Result<()>);
 }
 
 struct PendingCall<F, T> {
     body: F,
-    result: Result<T, HqError>,
+    result: Result<T>,
     reply: Reply<T>,
 }
 
-impl<F: Fn(&Tx<'_>) -> Result<T, HqError> + Send, T: Send> Call for PendingCall<F, T> {
-    fn run(&mut self, tx: &Tx<'_>) -> Result<(), HqError> {
+impl<F: Fn(&Tx<'_>) -> Result<T> + Send, T: Send> Call for PendingCall<F, T> {
+    fn run(&mut self, tx: &Tx<'_>) -> Result<()> {
         self.result = (self.body)(tx);
         self.result.as_ref().map(|_| ()).map_err(HqError::clone)
     }
 
-    fn finish(self: Box<Self>, outcome: Result<(), HqError>) {
+    fn finish(self: Box<Self>, outcome: Result<()>) {
         // The caller may have dropped the receiver. The changes are committed regardless.
         let _ = self.reply.send(outcome.and(self.result));
     }
@@ -67,17 +67,17 @@ pub(crate) struct Queues {
 impl Queues {
     pub async fn read<T: Send + 'static>(
         &self,
-        body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
-    ) -> Result<T, HqError> {
+        body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         submit(&self.reads, |reply| pending_call(body, reply)).await
     }
 
     /// Runs `body` on a reader and `meanwhile` on this thread, and blocks until both have ended.
     pub fn lend_reader(
         &self,
-        body: impl Fn(&Tx<'_>) -> Result<(), HqError> + Send + 'static,
+        body: impl Fn(&Tx<'_>) -> Result<()> + Send + 'static,
         meanwhile: impl FnOnce(),
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let _permit = futures::executor::block_on(self.lendable.acquire());
         let (reply, response) = oneshot::channel();
         let sent = self.reads.blocking_send(pending_call(body, reply));
@@ -88,23 +88,23 @@ impl Queues {
 
     pub async fn write<T: Send + 'static>(
         &self,
-        body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
-    ) -> Result<T, HqError> {
+        body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
+    ) -> Result<T> {
         submit(&self.writes, |reply| Job::Call(pending_call(body, reply))).await
     }
 
     /// See [`SqlConnection::empty_log`].
-    pub async fn empty_log(&self) -> Result<(), HqError> {
+    pub async fn empty_log(&self) -> Result<()> {
         submit(&self.writes, Job::EmptyLog).await
     }
 
-    pub async fn upload(&self, upload: Upload) -> Result<HqAck, HqError> {
+    pub async fn upload(&self, upload: Upload) -> Result<HqAck> {
         submit(&self.uploads, |reply| Job::Upload(Box::new(upload), reply)).await
     }
 }
 
 fn pending_call<T: Send + 'static>(
-    body: impl Fn(&Tx<'_>) -> Result<T, HqError> + Send + 'static,
+    body: impl Fn(&Tx<'_>) -> Result<T> + Send + 'static,
     reply: Reply<T>,
 ) -> Box<dyn Call> {
     Box::new(PendingCall {
@@ -114,10 +114,7 @@ fn pending_call<T: Send + 'static>(
     })
 }
 
-async fn submit<J, T>(
-    queue: &mpsc::Sender<J>,
-    job: impl FnOnce(Reply<T>) -> J,
-) -> Result<T, HqError> {
+async fn submit<J, T>(queue: &mpsc::Sender<J>, job: impl FnOnce(Reply<T>) -> J) -> Result<T> {
     let (reply, response) = oneshot::channel();
     queue.send(job(reply)).await.map_err(|_| HqError::Closed)?;
     response.await.map_err(|_| HqError::Closed)?
@@ -198,8 +195,8 @@ async fn run_writer(connection: Box<dyn SqlConnection>, inbox: Inbox<Job>, weigh
 /// Runs `body` in a write transaction of its own, and again after a deadlock.
 pub(crate) fn write_alone(
     connection: &dyn SqlConnection,
-    body: &mut dyn FnMut(&Tx<'_>) -> Result<(), HqError>,
-) -> Result<(), HqError> {
+    body: &mut dyn FnMut(&Tx<'_>) -> Result<()>,
+) -> Result<()> {
     let mut attempts = 1;
     loop {
         match connection.transact(TxMode::Write, &mut || body(&Tx::new(connection))) {
@@ -267,7 +264,7 @@ impl Group {
         }
     }
 
-    fn run(&mut self, tx: &Tx<'_>) -> Result<Vec<Result<HqAck, HqError>>, HqError> {
+    fn run(&mut self, tx: &Tx<'_>) -> Result<Vec<Result<HqAck>>> {
         for call in &mut self.calls {
             let own = Tx::new(tx.connection());
             // A job that is refused before it writes anything keeps its error without disturbing the group.

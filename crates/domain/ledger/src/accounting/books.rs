@@ -14,7 +14,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::state::store::{LISTING_ROWS_MAX, decode, parse_day_key};
-use crate::{DayTotal, StoreView, Table, TableError};
+use crate::{DayTotal, Result, StoreView, Table};
 
 /// One store's books for a range of business days.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -128,10 +128,7 @@ pub struct StoreLiabilities {
 impl StoreView<'_> {
     /// Returns the store's liabilities at the end of the day `to`, or now. Returns `None` before the lane has
     /// joined a store.
-    pub fn store_liabilities(
-        &self,
-        to: Option<BusinessDay>,
-    ) -> Result<Option<StoreLiabilities>, TableError> {
+    pub fn store_liabilities(&self, to: Option<BusinessDay>) -> Result<Option<StoreLiabilities>> {
         let Some(books) = self.books(None, to)? else {
             return Ok(None);
         };
@@ -152,7 +149,7 @@ impl StoreView<'_> {
         }))
     }
 
-    pub fn day_books(&self, day: &BusinessDay) -> Result<DayBooks, TableError> {
+    pub fn day_books(&self, day: &BusinessDay) -> Result<DayBooks> {
         let mut books = DayBooks::new(*day);
 
         let first = crate::state::store::day_key(day, model::LaneId([0; 16]));
@@ -176,7 +173,7 @@ impl StoreView<'_> {
         &self,
         from: Option<BusinessDay>,
         to: Option<BusinessDay>,
-    ) -> Result<Option<StoreBooks>, TableError> {
+    ) -> Result<Option<StoreBooks>> {
         let Some(record) = self.store()? else {
             return Ok(None);
         };
@@ -211,7 +208,7 @@ impl StoreView<'_> {
         table: Table,
         mut from: Option<BusinessDay>,
         days: &mut BTreeSet<BusinessDay>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         for _ in 0..LISTING_ROWS_MAX {
             let start = from.map(|day| day.to_string()).unwrap_or_default();
             let found = self.tables.scan(table, start.as_bytes(), 1)?.pop();
@@ -232,7 +229,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the store's current liabilities.
-    pub fn liabilities(&self) -> Result<Liabilities, TableError> {
+    pub fn liabilities(&self) -> Result<Liabilities> {
         let mut owed = Liabilities::default();
         for (account, debit) in self.trial_balance()? {
             owed.add_debit(account, debit);

@@ -11,18 +11,14 @@ use model::{
 
 use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
-use crate::state::store::{day_key, row};
+use crate::state::store::day_key;
 use crate::{
-    Entry, ExceptionKind, Holder, LaneDayRecord, StoreDayRecord, StoreView, Subject,
-    SuspendedRecord, Table, TableError,
+    Entry, ExceptionKind, Holder, LaneDayRecord, Result, StoreDayRecord, StoreView, Subject,
+    SuspendedRecord, Table,
 };
 
 impl Rules<'_, '_> {
-    pub(crate) fn apply_day_event(
-        &mut self,
-        entry: &Entry,
-        event: &Event,
-    ) -> Result<(), TableError> {
+    pub(crate) fn apply_day_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         self.track_end_of_day(entry.lane, event)?;
 
         let (day, cashier) = self.track_business_day(entry.lane, event)?;
@@ -73,9 +69,9 @@ impl Rules<'_, '_> {
         lane: LaneId,
         day: &BusinessDay,
         event: &Event,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let key = day_key(day, lane);
-        let mut tally: Tally = row(self.tables, Table::Tally, &key)?.unwrap_or_default();
+        let mut tally: Tally = self.row(Table::Tally, &key)?.unwrap_or_default();
         tally.add(event);
         self.put_row(Table::Tally, &key, &tally)
     }
@@ -87,8 +83,8 @@ impl Rules<'_, '_> {
         entry: &Entry,
         day: &BusinessDay,
         record: &StoreDayRecord,
-    ) -> Result<(), TableError> {
-        if let Some(first) = StoreView::new(self.tables).store_day(day)? {
+    ) -> Result<()> {
+        if let Some(first) = self.view().store_day(day)? {
             let twice = exception::ClosedTwice {
                 day,
                 first: self.lane_number(first.closed_on)?,
@@ -110,17 +106,13 @@ impl Rules<'_, '_> {
 
     /// If `day` is closed, raises one exception for each lane that has receipts which the Z report lacks. The
     /// store may apply such receipts before or after the close.
-    pub(crate) fn report_late_receipts(
-        &mut self,
-        entry: &Entry,
-        day: &BusinessDay,
-    ) -> Result<(), TableError> {
-        let Some(mut record) = StoreView::new(self.tables).store_day(day)? else {
+    pub(crate) fn report_late_receipts(&mut self, entry: &Entry, day: &BusinessDay) -> Result<()> {
+        let Some(mut record) = self.view().store_day(day)? else {
             return Ok(());
         };
 
-        for (lane, tally) in StoreView::new(self.tables).tallies(day)? {
-            let Some(lane) = StoreView::new(self.tables).lane(lane)? else {
+        for (lane, tally) in self.view().tallies(day)? {
+            let Some(lane) = self.view().lane(lane)? else {
                 continue;
             };
             let lane = lane.number;
@@ -140,10 +132,10 @@ impl Rules<'_, '_> {
         &mut self,
         lane: LaneId,
         event: &Event,
-    ) -> Result<(Option<BusinessDay>, Option<EmployeeId>), TableError> {
-        let before: LaneDayRecord = row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default();
+    ) -> Result<(Option<BusinessDay>, Option<EmployeeId>)> {
+        let before: LaneDayRecord = self.row(Table::LaneDay, &lane.0)?.unwrap_or_default();
         let mut after = before.clone();
-        let cutoff = || StoreView::new(self.tables).settings().day_starts_at_hour;
+        let cutoff = || self.view().settings().day_starts_at_hour;
         let day = after.advance_with(event, cutoff);
 
         if after != before {
@@ -152,9 +144,12 @@ impl Rules<'_, '_> {
         Ok((day, after.cashier))
     }
 
-    fn suspend_sale(&mut self, ticket: &str, open: &Cart) -> Result<(), TableError> {
+    fn suspend_sale(&mut self, ticket: &str, open: &Cart) -> Result<()> {
         // Another lane may have resumed the sale from a replica before this entry was applied.
-        if row::<SuspendedRecord>(self.tables, Table::Suspended, ticket.as_bytes())?.is_some() {
+        if self
+            .row::<SuspendedRecord>(Table::Suspended, ticket.as_bytes())?
+            .is_some()
+        {
             return Ok(());
         }
 
@@ -166,9 +161,10 @@ impl Rules<'_, '_> {
         self.put_row(Table::Suspended, ticket.as_bytes(), &record)
     }
 
-    fn resume_sale(&mut self, entry: &Entry, ticket: &str, cart: &Cart) -> Result<(), TableError> {
-        let known: SuspendedRecord =
-            row(self.tables, Table::Suspended, ticket.as_bytes())?.unwrap_or_default();
+    fn resume_sale(&mut self, entry: &Entry, ticket: &str, cart: &Cart) -> Result<()> {
+        let known: SuspendedRecord = self
+            .row(Table::Suspended, ticket.as_bytes())?
+            .unwrap_or_default();
         if let Some(first) = known.resumed_on {
             let twice = exception::ResumedTwice {
                 slip: ticket,
@@ -270,8 +266,8 @@ impl StoreDayRecord {
 
 impl StoreView<'_> {
     /// Returns the closing record of a business day, if the store has closed it.
-    pub fn store_day(&self, day: &BusinessDay) -> Result<Option<StoreDayRecord>, TableError> {
-        row(self.tables, Table::StoreDay, day.to_string().as_bytes())
+    pub fn store_day(&self, day: &BusinessDay) -> Result<Option<StoreDayRecord>> {
+        self.row(Table::StoreDay, day.to_string().as_bytes())
     }
 }
 

@@ -8,8 +8,8 @@ use model::{BusinessDay, CashierActivity, Event, ItemSales, Line, Receipt, SaleE
 use serde::de::DeserializeOwned;
 
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
-use crate::{StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{Result, StoreView, Table};
 
 /// The maximum number of cashiers listed for one day.
 const CASHIERS_MAX: usize = 500;
@@ -61,7 +61,7 @@ impl Rules<'_, '_> {
         day: &BusinessDay,
         signed_in: Option<&EmployeeId>,
         event: &Event,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let mut cashier = signed_in;
         if let Event::Sale(SaleEvent::Completed { receipt, .. }) = event {
             self.add_item_sales(receipt, 1)?;
@@ -72,8 +72,7 @@ impl Rules<'_, '_> {
             return Ok(());
         };
 
-        let before: CashierActivity =
-            row(self.tables, Table::CashierDay, &key)?.unwrap_or_default();
+        let before: CashierActivity = self.row(Table::CashierDay, &key)?.unwrap_or_default();
         let mut after = before;
         after.add(event);
         if after != before {
@@ -83,11 +82,7 @@ impl Rules<'_, '_> {
     }
 
     /// Adds a receipt to the sales by item, or takes it out if `sign` is -1.
-    pub(crate) fn add_item_sales(
-        &mut self,
-        receipt: &Receipt,
-        sign: i64,
-    ) -> Result<(), TableError> {
+    pub(crate) fn add_item_sales(&mut self, receipt: &Receipt, sign: i64) -> Result<()> {
         debug_assert!(
             sign == 1 || sign == -1,
             "a receipt is added or taken out once"
@@ -95,9 +90,9 @@ impl Rules<'_, '_> {
 
         for (item, sales) in sales_by_line(receipt) {
             let key = key(&receipt.day, item);
-            let sum = sum_item_sales(row(self.tables, Table::ItemSales, &key)?, sales, sign);
+            let sum = sum_item_sales(self.row(Table::ItemSales, &key)?, sales, sign);
             if sign < 0 && (sum.milli, sum.net_minor) == (0, 0) {
-                self.tables.set(Table::ItemSales, &key, None)?;
+                self.remove_row(Table::ItemSales, &key)?;
             } else {
                 self.put_row(Table::ItemSales, &key, &sum)?;
             }
@@ -113,16 +108,13 @@ impl StoreView<'_> {
         day: &BusinessDay,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<(String, ItemSales)>, TableError> {
+    ) -> Result<Vec<(String, ItemSales)>> {
         let from = after.map_or(String::new(), |id| format!("{id}\0"));
         self.day_rows(Table::ItemSales, day, &from, limit)
     }
 
     /// Returns each cashier's activity on a day, by employee number.
-    pub fn cashier_activity(
-        &self,
-        day: &BusinessDay,
-    ) -> Result<Vec<(String, CashierActivity)>, TableError> {
+    pub fn cashier_activity(&self, day: &BusinessDay) -> Result<Vec<(String, CashierActivity)>> {
         self.day_rows(Table::CashierDay, day, "", CASHIERS_MAX)
     }
 
@@ -132,7 +124,7 @@ impl StoreView<'_> {
         day: &BusinessDay,
         from: &str,
         limit: usize,
-    ) -> Result<Vec<(String, T)>, TableError> {
+    ) -> Result<Vec<(String, T)>> {
         let prefix = key(day, "");
         let rows = self.tables.scan(table, &key(day, from), limit)?;
         let rows = rows.iter().map_while(|(key, value)| {

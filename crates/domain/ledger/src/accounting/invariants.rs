@@ -6,7 +6,7 @@ use model::{Account, AccountClass, AccountUnit, PostingSums};
 use serde::de::DeserializeOwned;
 
 use crate::state::store::decode;
-use crate::{Rows, StoreView, SuspendedRecord, Table, TableError};
+use crate::{Result, Rows, StoreView, SuspendedRecord, Table};
 
 /// The classes whose accounts each have a row.
 const ITEMIZED: [AccountClass; 5] = [
@@ -20,7 +20,7 @@ const ITEMIZED: [AccountClass; 5] = [
 impl StoreView<'_> {
     /// Checks the books, and describes each violation without revealing a bearer code. It reads balances and
     /// suspended sales, but no journal entries.
-    pub fn check_invariants(&self) -> Result<Vec<String>, TableError> {
+    pub fn check_invariants(&self) -> Result<Vec<String>> {
         let classes = self.trial_balance()?;
         let balance = |class: AccountClass| class.balance_of(*classes.get(&class).unwrap_or(&0));
         let mut violations = Vec::new();
@@ -59,7 +59,7 @@ impl StoreView<'_> {
         Ok(violations)
     }
 
-    fn sum_balances(&self) -> Result<BTreeMap<AccountClass, i64>, TableError> {
+    fn sum_balances(&self) -> Result<BTreeMap<AccountClass, i64>> {
         let mut sums: BTreeMap<AccountClass, i64> = BTreeMap::new();
         let mut add = |class, balance| {
             let sum = sums.entry(class).or_default();
@@ -77,7 +77,7 @@ impl StoreView<'_> {
     }
 
     /// Checks that the store owes the holder of each ticket exactly what was paid on that sale.
-    fn check_prepayments(&self, violations: &mut Vec<String>) -> Result<(), TableError> {
+    fn check_prepayments(&self, violations: &mut Vec<String>) -> Result<()> {
         self.for_each_row(Table::Suspended, |ticket, record: SuspendedRecord| {
             let Some(cart) = record.open else {
                 return Ok(());
@@ -101,8 +101,8 @@ impl StoreView<'_> {
     fn for_each_row<T: DeserializeOwned>(
         &self,
         table: Table,
-        mut visit: impl FnMut(&str, T) -> Result<(), TableError>,
-    ) -> Result<(), TableError> {
+        mut visit: impl FnMut(&str, T) -> Result<()>,
+    ) -> Result<()> {
         for found in Rows::new(self.tables, table) {
             let (key, value) = found?;
             visit(&String::from_utf8_lossy(&key), decode(&value)?)?;

@@ -8,25 +8,24 @@ use i18n::exception;
 use model::{Account, DrawerEvent, Event, LaneId};
 
 use crate::log::apply::Rules;
-use crate::state::store::row;
-use crate::{Entry, ExceptionKind, LaneRecord, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, LaneRecord, Result, StoreView, Table};
 
 /// The key of the importing lane. No balance has an empty key.
 const IMPORTER_KEY: &[u8] = b"";
 
 impl StoreView<'_> {
     /// Returns the lane that imports opening balances, unless there is none or it has been retired.
-    pub fn balance_importer(&self) -> Result<Option<LaneRecord>, TableError> {
-        let Some(lane) = row::<LaneId>(self.tables, Table::OpeningBalance, IMPORTER_KEY)? else {
+    pub fn balance_importer(&self) -> Result<Option<LaneRecord>> {
+        let Some(lane) = self.row::<LaneId>(Table::OpeningBalance, IMPORTER_KEY)? else {
             return Ok(None);
         };
         Ok(self.lane(lane)?.filter(LaneRecord::is_member))
     }
 
     /// Returns the opening balance that an account has received, in minor units or points.
-    pub fn opening_balance(&self, account: &Account) -> Result<Option<i64>, TableError> {
+    pub fn opening_balance(&self, account: &Account) -> Result<Option<i64>> {
         match account.balance_key() {
-            Some(key) => row(self.tables, Table::OpeningBalance, key.as_bytes()),
+            Some(key) => self.row(Table::OpeningBalance, key.as_bytes()),
             None => Ok(None),
         }
     }
@@ -35,17 +34,13 @@ impl StoreView<'_> {
 impl Rules<'_, '_> {
     /// Records an event's opening balances, and returns the event with only those that are new. Returns `None`
     /// for any other event.
-    pub(crate) fn open_balances(
-        &mut self,
-        entry: &Entry,
-        event: &Event,
-    ) -> Result<Option<Event>, TableError> {
+    pub(crate) fn open_balances(&mut self, entry: &Entry, event: &Event) -> Result<Option<Event>> {
         let mut event = match event {
             Event::Drawer(DrawerEvent::BalancesOpened { .. }) => event.clone(),
             _ => return Ok(None),
         };
 
-        if StoreView::new(self.tables).balance_importer()?.is_none() {
+        if self.view().balance_importer()?.is_none() {
             self.put_row(Table::OpeningBalance, IMPORTER_KEY, &entry.lane)?;
         }
 
@@ -54,10 +49,7 @@ impl Rules<'_, '_> {
             for balance in std::mem::take(balances) {
                 let account = balance.account();
                 let key = account.balance_key().unwrap_or_default();
-                if StoreView::new(self.tables)
-                    .opening_balance(&account)?
-                    .is_some()
-                {
+                if self.view().opening_balance(&account)?.is_some() {
                     count += 1;
                 } else {
                     self.put_row(Table::OpeningBalance, key.as_bytes(), &balance.amount())?;

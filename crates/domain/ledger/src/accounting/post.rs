@@ -17,7 +17,7 @@ use money::Money;
 use crate::customers::attributed_customer;
 use crate::log::apply::Rules;
 use crate::state::store::{day_key, encode, row};
-use crate::{DayTotal, Entry, ExceptionKind, StoreView, Table, TableError, Tables};
+use crate::{DayTotal, Entry, ExceptionKind, Result, StoreView, Table, Tables};
 
 const TRIAL_BALANCE_KEY: &[u8] = b"trial-balance";
 
@@ -29,7 +29,7 @@ fn balance_row(account: &Account) -> Option<(Table, String)> {
     }
 }
 
-fn write_postings(tables: &mut dyn Tables, postings: &[Posting]) -> Result<(), TableError> {
+fn write_postings(tables: &mut dyn Tables, postings: &[Posting]) -> Result<()> {
     let mut classes = StoreView::new(tables).trial_balance()?;
 
     for (account, debit) in postings.iter().flat_map(Posting::debits) {
@@ -71,7 +71,7 @@ fn customer_accounts(customer: Option<&CustomerId>) -> [Account; 2] {
 }
 
 /// Returns the account that takes the place of `account` after merges and erasures of customers.
-fn resolve(tables: &dyn Tables, account: &Account) -> Result<Account, TableError> {
+fn resolve(tables: &dyn Tables, account: &Account) -> Result<Account> {
     let (Account::Points(id) | Account::Receivable(id)) = account else {
         return Ok(account.clone());
     };
@@ -87,7 +87,7 @@ pub(crate) fn move_balances(
     tables: &mut dyn Tables,
     from: &CustomerId,
     into: Option<&CustomerId>,
-) -> Result<(), TableError> {
+) -> Result<()> {
     for (old, new) in std::iter::zip(customer_accounts(Some(from)), customer_accounts(into)) {
         let balance = StoreView::new(tables).balance(&old)?;
         let debit = old.class().balance_of(balance);
@@ -104,22 +104,24 @@ pub(crate) fn move_balances(
 
 impl StoreView<'_> {
     /// Returns the net debit of each class of accounts. A net credit is negative.
-    pub fn trial_balance(&self) -> Result<BTreeMap<AccountClass, i64>, TableError> {
-        Ok(row(self.tables, Table::Meta, TRIAL_BALANCE_KEY)?.unwrap_or_default())
+    pub fn trial_balance(&self) -> Result<BTreeMap<AccountClass, i64>> {
+        Ok(self
+            .row(Table::Meta, TRIAL_BALANCE_KEY)?
+            .unwrap_or_default())
     }
 
     /// Returns the balance of an account that has its own row, or else 0. See [`AccountClass::balance_of`].
-    pub(crate) fn balance(&self, account: &Account) -> Result<i64, TableError> {
+    pub(crate) fn balance(&self, account: &Account) -> Result<i64> {
         let Some((table, key)) = balance_row(account) else {
             return Ok(0);
         };
-        Ok(row(self.tables, table, key.as_bytes())?.unwrap_or(0))
+        Ok(self.row(table, key.as_bytes())?.unwrap_or(0))
     }
 }
 
 impl Rules<'_, '_> {
     /// Applies postings to the store's balances.
-    pub(crate) fn post(&mut self, postings: &[Posting]) -> Result<(), TableError> {
+    pub(crate) fn post(&mut self, postings: &[Posting]) -> Result<()> {
         let is_personal = |(account, _): (&Account, i64)| {
             matches!(account, Account::Points(_) | Account::Receivable(_))
         };
@@ -137,7 +139,7 @@ impl Rules<'_, '_> {
     }
 
     /// Applies an event's postings, adds them to its lane's total for the day, and reports exceeded limits.
-    pub(crate) fn post_event(&mut self, entry: &Entry, event: &Event) -> Result<(), TableError> {
+    pub(crate) fn post_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         let Some(dated) = event.postings() else {
             return Ok(());
         };
@@ -159,9 +161,9 @@ impl Rules<'_, '_> {
         entry: &Entry,
         event: &Event,
         dated: &DatedPostings,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let key = day_key(&dated.day, entry.lane);
-        let mut total: Option<DayTotal> = row(self.tables, Table::Total, &key)?;
+        let mut total: Option<DayTotal> = self.row(Table::Total, &key)?;
         let Err(reason) = DayTotal::add_to(&mut total, event, dated) else {
             return total.map_or(Ok(()), |total| self.put_row(Table::Total, &key, &total));
         };
@@ -187,7 +189,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         receipt: &Receipt,
         postings: &[Posting],
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let mut debits: BTreeMap<Account, i64> = BTreeMap::new();
         let legs = postings.iter().flat_map(Posting::debits);
         for (account, debit) in legs.filter(|(account, _)| account.limit().is_some()) {
@@ -201,7 +203,7 @@ impl Rules<'_, '_> {
         for (customer, points) in &receipt.detail.points_lost {
             let account = resolve(self.tables, &Account::Points(customer.clone()))?;
             if let Some(resource) = account.limit() {
-                let mut escrow = StoreView::new(self.tables).escrow(&resource)?;
+                let mut escrow = self.view().escrow(&resource)?;
                 escrow.has_shrunk = true;
                 self.put_escrow(escrow)?;
             }
@@ -227,7 +229,7 @@ impl Rules<'_, '_> {
                 continue;
             };
 
-            let left = StoreView::new(self.tables).supply(&resource)?;
+            let left = self.view().supply(&resource)?;
             let over = left.saturating_add(exempt).saturating_neg();
             if over > 0 {
                 self.report_limit(entry, receipt, resource, over.min(spent))?;
@@ -242,12 +244,12 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         resource: LimitedResource,
         units: i64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         debug_assert!(units > 0, "only an exceeded limit is reported");
 
         let lane = self.lane_number(entry.lane)?;
         let currency = receipt.change.currency();
-        let store = StoreView::new(self.tables);
+        let store = self.view();
 
         let (kind, message) = if let LimitedResource::Account(customer) = &resource {
             let owed = store.balance(&Account::Receivable(customer.clone()))?;

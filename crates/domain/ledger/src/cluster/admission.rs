@@ -7,11 +7,11 @@ use model::{LaneId, LocalTime};
 
 use crate::log::apply::{Rules, refused};
 use crate::state::overlay::Overlay;
-use crate::state::store::{LANE_COUNT_KEY, STORE_KEY, counter, row};
+use crate::state::store::{LANE_COUNT_KEY, STORE_KEY, counter};
 use crate::{
     AccessGrant, Admission, Certificate, Decision, Departure, DepartureReason, Entry, Epoch,
-    EpochCause, ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Outcome,
-    Settlement, StoreRecord, StoreView, Subject, Table, TableError,
+    EpochCause, ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Outcome, Result,
+    Settlement, StoreRecord, StoreView, Subject, Table,
 };
 
 /// The rule name recorded when a machine replaces its previous lane.
@@ -33,7 +33,7 @@ fn replaced_by(new: &LaneRecord) -> Departure {
 
 impl StoreView<'_> {
     /// Returns the lanes as they will be once these verified certificates have been applied.
-    pub fn lanes_with(&self, certificates: &[Certificate]) -> Result<Vec<LaneRecord>, TableError> {
+    pub fn lanes_with(&self, certificates: &[Certificate]) -> Result<Vec<LaneRecord>> {
         let mut overlay = Overlay::new(self.tables);
         for certificate in certificates {
             Rules::new(&mut overlay, 0).admit_certified(certificate)?;
@@ -42,7 +42,7 @@ impl StoreView<'_> {
     }
 
     /// Whether a lane must give up its number, because another lane was admitted with it earlier.
-    pub fn has_duplicate_number(&self, lane: LaneId) -> Result<bool, TableError> {
+    pub fn has_duplicate_number(&self, lane: LaneId) -> Result<bool> {
         let Some(own) = self.lane(lane)? else {
             return Ok(false);
         };
@@ -51,10 +51,7 @@ impl StoreView<'_> {
         Ok(self.lanes_with_same_number(lane)?.iter().any(is_earlier))
     }
 
-    pub(crate) fn lanes_with_same_number(
-        &self,
-        lane: LaneId,
-    ) -> Result<Vec<LaneRecord>, TableError> {
+    pub(crate) fn lanes_with_same_number(&self, lane: LaneId) -> Result<Vec<LaneRecord>> {
         let number = self.lane(lane)?.map(|own| own.number);
         let mut others = self.lanes()?;
         others.retain(|other| Some(other.number) == number && other.lane != lane);
@@ -63,10 +60,7 @@ impl StoreView<'_> {
 
     /// Returns the departure of a lane's machine. A replaced lane's key may still be on that machine, so it is
     /// trusted for as long as its replacement is.
-    pub(crate) fn final_departure(
-        &self,
-        lane: &LaneRecord,
-    ) -> Result<Option<Departure>, TableError> {
+    pub(crate) fn final_departure(&self, lane: &LaneRecord) -> Result<Option<Departure>> {
         let mut departure = lane.departure.clone();
         for _ in 0..REPLACEMENTS_MAX {
             if let Some(DepartureReason::Replaced { by }) = departure.as_ref().map(|it| &it.reason)
@@ -85,7 +79,7 @@ impl StoreView<'_> {
         &self,
         lane: LaneId,
         departure: &Departure,
-    ) -> Result<Option<Outcome>, TableError> {
+    ) -> Result<Option<Outcome>> {
         let lanes = self.lanes()?;
         let Some(record) = lanes.iter().find(|known| known.lane == lane) else {
             return refused("This store has no such lane.").map(Some);
@@ -112,15 +106,15 @@ impl Rules<'_, '_> {
         lane_name: &str,
         peer: &str,
         now_ms: u64,
-    ) -> Result<Outcome, TableError> {
+    ) -> Result<Outcome> {
         let key = invitation.to_be_bytes();
-        let Some(record) = row::<InvitationRecord>(self.tables, Table::Invitation, &key)? else {
+        let Some(record) = self.row::<InvitationRecord>(Table::Invitation, &key)? else {
             return refused("There is no such invitation. Ask for a new code.");
         };
 
-        let known = StoreView::new(self.tables).lane(lane)?;
+        let known = self.view().lane(lane)?;
         let used_by = match record.used_by {
-            Some(user) => StoreView::new(self.tables).lane(user)?,
+            Some(user) => self.view().lane(user)?,
             None => None,
         };
         // The same machine may retry after a lost response, possibly with a new lane id.
@@ -158,7 +152,7 @@ impl Rules<'_, '_> {
         // The new lane has granted nothing in an earlier epoch.
         self.join_provisional(lane, Epoch::of(self.index))?;
 
-        if let Some(LaneRecord { name, .. }) = StoreView::new(self.tables).lane(lane)? {
+        if let Some(LaneRecord { name, .. }) = self.view().lane(lane)? {
             self.report_access(vec![AccessGrant::Lane { name }], lane, "", now_ms)?;
         }
         Ok(outcome)
@@ -171,10 +165,10 @@ impl Rules<'_, '_> {
         name: &str,
         peer: &str,
         admitted_ms: u64,
-    ) -> Result<Outcome, TableError> {
+    ) -> Result<Outcome> {
         let number = u32::try_from(self.increment_counter(LANE_COUNT_KEY)?).unwrap_or(u32::MAX);
         let number = failpoints::instead("lane-number-reused", number.min(2), number);
-        let cluster_version = StoreView::new(self.tables).cluster_version()?;
+        let cluster_version = self.view().cluster_version()?;
         self.add_lane(&LaneRecord {
             admitted_ms,
             ..LaneRecord::new(lane, number, name, peer, cluster_version)
@@ -183,9 +177,9 @@ impl Rules<'_, '_> {
     }
 
     /// Admits the lane of a verified certificate, and any of its sponsors that are not known yet.
-    pub(crate) fn admit_certified(&mut self, certificate: &Certificate) -> Result<(), TableError> {
+    pub(crate) fn admit_certified(&mut self, certificate: &Certificate) -> Result<()> {
         for admission in certificate.admissions() {
-            let store = StoreView::new(self.tables);
+            let store = self.view();
             if store.lane(admission.lane)?.is_none()
                 && let Some(sponsor) = store.lane(admission.sponsor)?
             {
@@ -195,13 +189,9 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    fn admit_sponsored(
-        &mut self,
-        admission: &Admission,
-        sponsor: &LaneRecord,
-    ) -> Result<(), TableError> {
+    fn admit_sponsored(&mut self, admission: &Admission, sponsor: &LaneRecord) -> Result<()> {
         let lane = admission.lane;
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let mut record = admission.record(store.cluster_version()?);
 
         let inherited = store.final_departure(sponsor)?;
@@ -214,7 +204,7 @@ impl Rules<'_, '_> {
             other.peer == admission.peer && other.admitted_ms > admission.at_ms
         };
         let replaced = store.lanes()?.iter().find(is_later).map(replaced_by);
-        let retired: Option<Departure> = row(self.tables, Table::Meta, &early_departure_key(lane))?;
+        let retired: Option<Departure> = self.row(Table::Meta, &early_departure_key(lane))?;
         record.departure = retired.or(replaced);
         self.add_lane(&record)?;
 
@@ -229,7 +219,7 @@ impl Rules<'_, '_> {
 
         // The epoch's founder did not know this lane, so it could not list it as missing.
         let is_founder = crate::short_lane_number(record.number) == Epoch::of(self.index).founder();
-        match StoreView::new(self.tables).replay_in_progress()? {
+        match self.view().replay_in_progress()? {
             Some(EpochCause::Manager { by, .. }) if record.is_member() && !is_founder => {
                 self.continue_without([lane].into(), &by)
             }
@@ -238,8 +228,8 @@ impl Rules<'_, '_> {
     }
 
     /// Stores a new lane. It replaces any member with the same key, because a machine runs only one lane.
-    pub(crate) fn add_lane(&mut self, record: &LaneRecord) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    pub(crate) fn add_lane(&mut self, record: &LaneRecord) -> Result<()> {
+        let store = self.view();
         let others = store.lanes()?;
         debug_assert!(
             others.iter().all(|other| other.lane != record.lane),
@@ -266,16 +256,12 @@ impl Rules<'_, '_> {
 
     /// Raises the exceptions for a new lane. This waits for the lane's first entry, however the lane became known,
     /// so that a replay raises them in the same order.
-    pub(crate) fn report_admission(
-        &mut self,
-        entry: &Entry,
-        new: &LaneRecord,
-    ) -> Result<(), TableError> {
+    pub(crate) fn report_admission(&mut self, entry: &Entry, new: &LaneRecord) -> Result<()> {
         if entry.seq != 1 {
             return Ok(());
         }
 
-        let others = StoreView::new(self.tables).lanes_with_same_number(new.lane)?;
+        let others = self.view().lanes_with_same_number(new.lane)?;
         if others.iter().any(|other| other.head != Head::default()) {
             let note = exception::DuplicateNumber { number: new.number }.note();
             let subject = Subject::of(new.number);
@@ -285,7 +271,7 @@ impl Rules<'_, '_> {
         let Some(predecessor) = new.predecessor else {
             return Ok(());
         };
-        let old = StoreView::new(self.tables).lane(predecessor)?;
+        let old = self.view().lane(predecessor)?;
         if let Some(old) = old
             && old.is_member()
             && new.is_member()
@@ -308,8 +294,8 @@ impl Rules<'_, '_> {
     }
 
     /// Removes a lane from the store, unless it has left already or may not leave.
-    pub(crate) fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    pub(crate) fn retire(&mut self, lane: LaneId, departure: &Departure) -> Result<()> {
+        let store = self.view();
         let Some(mut record) = store.lane(lane)? else {
             return self.put_row(Table::Meta, &early_departure_key(lane), departure);
         };
@@ -334,11 +320,11 @@ impl Rules<'_, '_> {
     }
 
     /// Raises the cluster version to the highest version that all members support.
-    pub(crate) fn raise_cluster_version(&mut self) -> Result<(), TableError> {
+    pub(crate) fn raise_cluster_version(&mut self) -> Result<()> {
         let Some(store) = self.store()? else {
             return Ok(());
         };
-        let lanes = StoreView::new(self.tables).lanes()?.into_iter();
+        let lanes = self.view().lanes()?.into_iter();
         let members = lanes.filter(LaneRecord::is_member);
         match members.map(|lane| lane.supports).min() {
             Some(cluster_version) if cluster_version > store.cluster_version => {

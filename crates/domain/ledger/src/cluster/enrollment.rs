@@ -7,8 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, refused};
-use crate::state::store::row;
-use crate::{Decision, Outcome, StoreView, Table, TableError};
+use crate::{Decision, Outcome, Result, StoreView, Table};
 
 const ENROLLMENT_KEY: &[u8] = b"head-office";
 
@@ -39,14 +38,14 @@ impl StoreEnrollment {
 impl StoreView<'_> {
     /// Returns the latest enrollment in the log. An enrollment that was made before the store's first start is
     /// not in the log: every lane receives that one when it joins.
-    pub fn enrollment(&self) -> Result<Option<StoreEnrollment>, TableError> {
-        row(self.tables, Table::Meta, ENROLLMENT_KEY)
+    pub fn enrollment(&self) -> Result<Option<StoreEnrollment>> {
+        self.row(Table::Meta, ENROLLMENT_KEY)
     }
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn enroll(&mut self, new: &StoreEnrollment) -> Result<Outcome, TableError> {
-        match StoreView::new(self.tables).enrollment()? {
+    pub(crate) fn enroll(&mut self, new: &StoreEnrollment) -> Result<Outcome> {
+        match self.view().enrollment()? {
             Some(current) if current == *new => {}
             Some(current) if current.revision >= new.revision => {
                 return refused(
@@ -63,8 +62,8 @@ impl Rules<'_, '_> {
     }
 
     /// Restores an enrollment from an earlier epoch, unless a later one has replaced it.
-    pub(crate) fn restore_enrollment(&mut self, old: &StoreEnrollment) -> Result<(), TableError> {
-        if StoreView::new(self.tables).enrollment()?.as_ref() >= Some(old) {
+    pub(crate) fn restore_enrollment(&mut self, old: &StoreEnrollment) -> Result<()> {
+        if self.view().enrollment()?.as_ref() >= Some(old) {
             return Ok(());
         }
         self.put_row(Table::Meta, ENROLLMENT_KEY, old)

@@ -12,10 +12,10 @@ use model::{LaneId, LocalTime, Share};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, refused};
-use crate::state::store::{encode, row};
+use crate::state::store::encode;
 use crate::{
-    AppliedOrder, Decision, Entry, ExceptionKind, Head, Outcome, Settlement, StoreView, Subject,
-    Table, TableError,
+    AppliedOrder, Decision, Entry, ExceptionKind, Head, Outcome, Result, Settlement, StoreView,
+    Subject, Table,
 };
 
 const REPLAY_KEY: &[u8] = b"replay";
@@ -138,17 +138,17 @@ struct Absence {
 
 impl StoreView<'_> {
     /// Returns the cause of the current epoch if its replay has not ended yet.
-    pub fn replay_in_progress(&self) -> Result<Option<EpochCause>, TableError> {
-        row(self.tables, Table::Meta, REPLAY_KEY)
+    pub fn replay_in_progress(&self) -> Result<Option<EpochCause>> {
+        self.row(Table::Meta, REPLAY_KEY)
     }
 
-    fn absences(&self) -> Result<BTreeMap<LaneId, Absence>, TableError> {
-        Ok(row(self.tables, Table::Meta, MISSING_KEY)?.unwrap_or_default())
+    fn absences(&self) -> Result<BTreeMap<LaneId, Absence>> {
+        Ok(self.row(Table::Meta, MISSING_KEY)?.unwrap_or_default())
     }
 
     /// Returns the lanes that the store continued without, and that may have spent balances in an earlier
     /// epoch. A lane is listed until it returns, it is retired, or a manager settles its exception.
-    pub fn missing_lanes(&self) -> Result<BTreeSet<LaneId>, TableError> {
+    pub fn missing_lanes(&self) -> Result<BTreeSet<LaneId>> {
         let mut missing = self.absent_since_opening()?;
         for (lane, absence) in self.absences()? {
             if let Some(number) = absence.exception
@@ -162,7 +162,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the closing record for this state, which was applied up to the log index `index`.
-    pub fn closing_record(&self, index: u64) -> Result<ClosingRecord, TableError> {
+    pub fn closing_record(&self, index: u64) -> Result<ClosingRecord> {
         let lanes = self.lanes()?;
         let members = lanes.iter().filter(|lane| lane.is_member());
         let last_entries = members
@@ -208,11 +208,11 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn is_replaying(&self) -> Result<bool, TableError> {
-        Ok(self.tables.get(Table::Meta, REPLAY_KEY)?.is_some())
+    pub(crate) fn is_replaying(&self) -> Result<bool> {
+        self.has_row(Table::Meta, REPLAY_KEY)
     }
 
-    pub(crate) fn begin_epoch(&mut self, cause: &EpochCause) -> Result<Outcome, TableError> {
+    pub(crate) fn begin_epoch(&mut self, cause: &EpochCause) -> Result<Outcome> {
         self.forget_hashes()?;
         self.end_provisional()?;
 
@@ -230,11 +230,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records that `by` started the current epoch without `lanes`.
-    pub(crate) fn continue_without(
-        &mut self,
-        lanes: BTreeSet<LaneId>,
-        by: &str,
-    ) -> Result<(), TableError> {
+    pub(crate) fn continue_without(&mut self, lanes: BTreeSet<LaneId>, by: &str) -> Result<()> {
         let decision = Decision::ContinuedWithout {
             epoch: Epoch::of(self.index),
             lanes,
@@ -245,16 +241,16 @@ impl Rules<'_, '_> {
     }
 
     /// Removes the previous epoch's state hashes. They would never expire, because the log index has jumped.
-    fn forget_hashes(&mut self) -> Result<(), TableError> {
+    fn forget_hashes(&mut self) -> Result<()> {
         let limit = 2 * crate::HASHES_KEPT as usize;
         for (key, _) in self.tables.scan(Table::HashAt, &[], limit)? {
-            self.tables.set(Table::HashAt, &key, None)?;
+            self.remove_row(Table::HashAt, &key)?;
         }
         Ok(())
     }
 
-    pub(crate) fn end_replay(&mut self) -> Result<Outcome, TableError> {
-        let store = StoreView::new(self.tables);
+    pub(crate) fn end_replay(&mut self) -> Result<Outcome> {
+        let store = self.view();
         if let Some(EpochCause::Handover(closing)) = store.replay_in_progress()? {
             for (lane, head) in &closing.heads {
                 let applied = store.lane(*lane)?.map_or(1, |lane| lane.head.next_seq);
@@ -275,7 +271,7 @@ impl Rules<'_, '_> {
             }
         }
 
-        self.tables.set(Table::Meta, REPLAY_KEY, None)?;
+        self.remove_row(Table::Meta, REPLAY_KEY)?;
         self.expire_early_settlements()?;
 
         // The epoch may have ended the wait for missing lanes without applying any entry.
@@ -284,13 +280,8 @@ impl Rules<'_, '_> {
     }
 
     /// Raises an exception for a lane that a manager continued without in `epoch`.
-    pub(crate) fn report_missing(
-        &mut self,
-        lane: LaneId,
-        epoch: Epoch,
-        by: &str,
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    pub(crate) fn report_missing(&mut self, lane: LaneId, epoch: Epoch, by: &str) -> Result<()> {
+        let store = self.view();
         let mut absences = store.absences()?;
         let Some(record) = store.lane(lane)? else {
             return Ok(());
@@ -317,10 +308,10 @@ impl Rules<'_, '_> {
     }
 
     /// Records that a lane has joined `epoch`. Everything it did in earlier epochs precedes `entry`.
-    pub(crate) fn record_rejoin(&mut self, entry: &Entry, epoch: Epoch) -> Result<(), TableError> {
+    pub(crate) fn record_rejoin(&mut self, entry: &Entry, epoch: Epoch) -> Result<()> {
         self.join_provisional(entry.lane, epoch)?;
 
-        let mut absences = StoreView::new(self.tables).absences()?;
+        let mut absences = self.view().absences()?;
         let known = absences.get(&entry.lane);
         if known.is_some_and(|known| known.epoch > epoch) {
             return Ok(());

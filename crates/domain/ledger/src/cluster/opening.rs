@@ -10,8 +10,7 @@ use model::{DrawerEvent, Event, LaneId, SaleEvent};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::row;
-use crate::{Epoch, StoreView, Table, TableError};
+use crate::{Epoch, Result, StoreView, Table};
 
 const PROVISIONAL_KEY: &[u8] = b"provisional";
 const END_OF_DAY_KEY: &[u8] = b"end-of-day";
@@ -64,16 +63,16 @@ fn resting_key(lane: LaneId) -> Vec<u8> {
 
 impl StoreView<'_> {
     /// Whether a lane has closed its day, and has been neither started nor used since.
-    pub fn is_resting(&self, lane: LaneId) -> Result<bool, TableError> {
-        Ok(self.tables.get(Table::Meta, &resting_key(lane))?.is_some())
+    pub fn is_resting(&self, lane: LaneId) -> Result<bool> {
+        self.has_row(Table::Meta, &resting_key(lane))
     }
 
-    fn provisional(&self) -> Result<Option<Provisional>, TableError> {
-        row(self.tables, Table::Meta, PROVISIONAL_KEY)
+    fn provisional(&self) -> Result<Option<Provisional>> {
+        self.row(Table::Meta, PROVISIONAL_KEY)
     }
 
     /// Returns the members that have not joined the current epoch, if it is provisional.
-    pub fn absent_since_opening(&self) -> Result<BTreeSet<LaneId>, TableError> {
+    pub fn absent_since_opening(&self) -> Result<BTreeSet<LaneId>> {
         let Some(Provisional { joined, .. }) = self.provisional()? else {
             return Ok(BTreeSet::new());
         };
@@ -84,7 +83,7 @@ impl StoreView<'_> {
     }
 
     /// Whether the epoch is provisional, and every lane in it has closed its day or shut down.
-    pub(crate) fn has_closed_provisionally(&self) -> Result<bool, TableError> {
+    pub(crate) fn has_closed_provisionally(&self) -> Result<bool> {
         let Some(Provisional { joined, .. }) = self.provisional()? else {
             return Ok(false);
         };
@@ -99,7 +98,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the lineage of this state.
-    pub fn lineage(&self) -> Result<Lineage, TableError> {
+    pub fn lineage(&self) -> Result<Lineage> {
         match self.provisional()? {
             Some(open) if !self.absent_since_opening()?.is_empty() => Ok(open.lineage),
             _ => Ok(Lineage::default()),
@@ -108,8 +107,8 @@ impl StoreView<'_> {
 
     /// Whether the store, or every lane that is still on, has closed its day, and no lane has been started or
     /// has begun a sale since. The power may then go off at any moment.
-    pub fn is_day_over(&self) -> Result<bool, TableError> {
-        match row(self.tables, Table::Meta, END_OF_DAY_KEY)? {
+    pub fn is_day_over(&self) -> Result<bool> {
+        match self.row(Table::Meta, END_OF_DAY_KEY)? {
             None => return Ok(false),
             Some(EndOfDay::Store) => return Ok(true),
             Some(EndOfDay::Lane) => {}
@@ -127,11 +126,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn begin_provisional(
-        &mut self,
-        founder: LaneId,
-        lineage: &Lineage,
-    ) -> Result<(), TableError> {
+    pub(crate) fn begin_provisional(&mut self, founder: LaneId, lineage: &Lineage) -> Result<()> {
         let provisional = Provisional {
             epoch: Epoch::of(self.index),
             lineage: lineage.clone(),
@@ -140,12 +135,8 @@ impl Rules<'_, '_> {
         self.put_row(Table::Meta, PROVISIONAL_KEY, &provisional)
     }
 
-    pub(crate) fn join_provisional(
-        &mut self,
-        lane: LaneId,
-        epoch: Epoch,
-    ) -> Result<(), TableError> {
-        match StoreView::new(self.tables).provisional()? {
+    pub(crate) fn join_provisional(&mut self, lane: LaneId, epoch: Epoch) -> Result<()> {
+        match self.view().provisional()? {
             Some(mut open) if open.epoch == epoch => {
                 open.joined.insert(lane);
                 self.put_row(Table::Meta, PROVISIONAL_KEY, &open)
@@ -154,22 +145,18 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn end_provisional(&mut self) -> Result<(), TableError> {
+    pub(crate) fn end_provisional(&mut self) -> Result<()> {
         self.remove_marker(PROVISIONAL_KEY)
     }
 
-    pub(crate) fn track_end_of_day(
-        &mut self,
-        lane: LaneId,
-        event: &Event,
-    ) -> Result<(), TableError> {
+    pub(crate) fn track_end_of_day(&mut self, lane: LaneId, event: &Event) -> Result<()> {
         match event {
             Event::Drawer(DrawerEvent::StoreClosed { .. }) => {
                 self.put_row(Table::Meta, END_OF_DAY_KEY, &EndOfDay::Store)
             }
             Event::Drawer(DrawerEvent::DayClosed { .. }) => {
                 self.put_row(Table::Meta, &resting_key(lane), &true)?;
-                if StoreView::new(self.tables).is_day_over()? {
+                if self.view().is_day_over()? {
                     return Ok(());
                 }
                 self.put_row(Table::Meta, END_OF_DAY_KEY, &EndOfDay::Lane)
@@ -182,15 +169,15 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn resume_trading(&mut self, lane: LaneId) -> Result<(), TableError> {
+    pub(crate) fn resume_trading(&mut self, lane: LaneId) -> Result<()> {
         self.remove_marker(&resting_key(lane))?;
         self.remove_marker(END_OF_DAY_KEY)
     }
 
     /// Writes nothing in the usual case that the row does not exist.
-    fn remove_marker(&mut self, key: &[u8]) -> Result<(), TableError> {
-        if self.tables.get(Table::Meta, key)?.is_some() {
-            self.tables.set(Table::Meta, key, None)?;
+    fn remove_marker(&mut self, key: &[u8]) -> Result<()> {
+        if self.has_row(Table::Meta, key)? {
+            self.remove_row(Table::Meta, key)?;
         }
         Ok(())
     }

@@ -10,8 +10,8 @@ use model::LaneId;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{counter, row};
-use crate::{Seq, StoreView, Table, TableError};
+use crate::state::store::counter;
+use crate::{Result, Seq, StoreView, Table};
 
 const LAST_PAGE_KEY: &[u8] = b"order-page";
 const PAGE_RUNS_MAX: usize = 128;
@@ -113,12 +113,14 @@ impl ReplayOrder {
 }
 
 impl StoreView<'_> {
-    fn order_page(&self, number: u64) -> Result<AppliedOrder, TableError> {
-        Ok(row(self.tables, Table::Meta, &page_key(number))?.unwrap_or_default())
+    fn order_page(&self, number: u64) -> Result<AppliedOrder> {
+        Ok(self
+            .row(Table::Meta, &page_key(number))?
+            .unwrap_or_default())
     }
 
     /// Returns the applied order since the earliest of the entries in `from`, or as much of it as is kept.
-    pub fn applied_order(&self, from: &BTreeMap<LaneId, Seq>) -> Result<AppliedOrder, TableError> {
+    pub fn applied_order(&self, from: &BTreeMap<LaneId, Seq>) -> Result<AppliedOrder> {
         let lanes = self.lanes()?;
         let mut starts = BTreeMap::from_iter(lanes.iter().map(|it| (it.lane, it.head.next_seq)));
 
@@ -153,17 +155,13 @@ impl StoreView<'_> {
 
 impl Rules<'_, '_> {
     /// Records that the store has just applied these entries.
-    pub(crate) fn record_order(
-        &mut self,
-        lane: LaneId,
-        seqs: Range<Seq>,
-    ) -> Result<(), TableError> {
+    pub(crate) fn record_order(&mut self, lane: LaneId, seqs: Range<Seq>) -> Result<()> {
         if self.is_tentative() {
             return Ok(());
         }
 
         let mut number = counter(self.tables, LAST_PAGE_KEY)?;
-        let mut page = StoreView::new(self.tables).order_page(number)?;
+        let mut page = self.view().order_page(number)?;
         page.push(lane, seqs.clone());
 
         if page.runs.len() > PAGE_RUNS_MAX {

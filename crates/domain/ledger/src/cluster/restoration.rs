@@ -8,9 +8,9 @@ use model::{LaneId, LimitedResource, LocalTime, Posting, gift_card_key};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{LANE_COUNT_KEY, counter, row};
+use crate::state::store::{LANE_COUNT_KEY, counter};
 use crate::{
-    Departure, DepartureReason, ExceptionKind, LaneRecord, Settlement, StoreView, Table, TableError,
+    Departure, DepartureReason, ExceptionKind, LaneRecord, Result, Settlement, StoreView, Table,
 };
 
 const DOUBT_KEY: &[u8] = b"restore";
@@ -41,29 +41,26 @@ impl Doubt {
 
 impl StoreView<'_> {
     /// Returns the last number that the store gave to a lane.
-    pub fn lane_count(&self) -> Result<u32, TableError> {
+    pub fn lane_count(&self) -> Result<u32> {
         let count = counter(self.tables, LANE_COUNT_KEY)?;
         Ok(u32::try_from(count).unwrap_or(u32::MAX))
     }
 
-    fn open_doubt(&self) -> Result<Option<Doubt>, TableError> {
-        Ok(match row::<Doubt>(self.tables, Table::Meta, DOUBT_KEY)? {
+    fn open_doubt(&self) -> Result<Option<Doubt>> {
+        Ok(match self.row::<Doubt>(Table::Meta, DOUBT_KEY)? {
             Some(doubt) if self.is_exception_open(doubt.exception)? => Some(doubt),
             _ => None,
         })
     }
 
     /// Whether a sale that was lost before a restore may have spent this resource.
-    pub fn is_in_doubt(&self, resource: &LimitedResource) -> Result<bool, TableError> {
+    pub fn is_in_doubt(&self, resource: &LimitedResource) -> Result<bool> {
         let Some(doubt) = self.open_doubt()? else {
             return Ok(false);
         };
 
         let is_old = |balance: &str| {
-            Ok(self
-                .tables
-                .get(Table::OpenedSinceRestore, &doubt.exemption_key(balance))?
-                .is_none())
+            Ok(!self.has_row(Table::OpenedSinceRestore, &doubt.exemption_key(balance))?)
         };
         match resource {
             LimitedResource::GiftCard(number) => is_old(&gift_card_key(number)),
@@ -84,10 +81,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn begin_restoration(
-        &mut self,
-        restoration: &Restoration,
-    ) -> Result<(), TableError> {
+    pub(crate) fn begin_restoration(&mut self, restoration: &Restoration) -> Result<()> {
         let Restoration {
             founder,
             lane_count,
@@ -96,7 +90,7 @@ impl Rules<'_, '_> {
         } = restoration;
 
         for record in later_lanes.iter().chain([founder]) {
-            if StoreView::new(self.tables).lane(record.lane)?.is_none() {
+            if self.view().lane(record.lane)?.is_none() {
                 self.add_lane(&LaneRecord {
                     head: crate::Head::default(),
                     ..record.clone()
@@ -111,7 +105,7 @@ impl Rules<'_, '_> {
             Settlement::BY_RULE,
             founder.admitted_ms,
         );
-        for record in StoreView::new(self.tables).lanes()? {
+        for record in self.view().lanes()? {
             if record.lane != founder.lane {
                 self.retire(record.lane, &lost)?;
             }
@@ -132,17 +126,13 @@ impl Rules<'_, '_> {
     }
 
     /// Exempts from doubt the balances that a new lane is about to open with these postings.
-    pub(crate) fn exempt_new_balances(
-        &mut self,
-        lane: LaneId,
-        postings: &[Posting],
-    ) -> Result<(), TableError> {
+    pub(crate) fn exempt_new_balances(&mut self, lane: LaneId, postings: &[Posting]) -> Result<()> {
         for key in postings
             .iter()
             .flat_map(Posting::debits)
             .filter_map(|(account, _)| account.balance_key())
         {
-            let store = StoreView::new(self.tables);
+            let store = self.view();
             if let Some(doubt) = store.open_doubt()?
                 && store.credit_minor(&key)?.is_none()
                 && store.lane(lane)?.is_some_and(|lane| lane.is_member())

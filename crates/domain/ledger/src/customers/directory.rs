@@ -18,9 +18,9 @@ use model::{CustomerEvent, PurchaseHistory};
 use serde::{Deserialize, Serialize};
 
 use crate::customers::resolve_merged;
-use crate::state::store::{decode, encode, row};
+use crate::state::store::{decode, encode};
 use crate::state::tables::key_after;
-use crate::{Edit, StoreId, StoreView, Table, TableError};
+use crate::{Edit, Result, StoreId, StoreView, Table};
 
 /// The maximum size of an encoded record.
 pub const CUSTOMER_RECORD_BYTES_MAX: usize = 64 * 1024;
@@ -101,7 +101,7 @@ impl CustomerRecord {
         encode(self)
     }
 
-    pub fn from_bytes(bytes: &[u8]) -> Result<CustomerRecord, TableError> {
+    pub fn from_bytes(bytes: &[u8]) -> Result<CustomerRecord> {
         decode(bytes)
     }
 
@@ -263,12 +263,12 @@ impl CustomerRecord {
 
 impl StoreView<'_> {
     /// Returns the directory's record for exactly this number.
-    pub fn customer_record(&self, id: &CustomerId) -> Result<Option<CustomerRecord>, TableError> {
-        row(self.tables, Table::Customer, id.0.as_bytes())
+    pub fn customer_record(&self, id: &CustomerId) -> Result<Option<CustomerRecord>> {
+        self.row(Table::Customer, id.0.as_bytes())
     }
 
     /// Looks up a customer by number, following merges. The tier includes upgrades by spend.
-    pub fn resolve_customer(&self, number: &CustomerId) -> Result<Option<Customer>, TableError> {
+    pub fn resolve_customer(&self, number: &CustomerId) -> Result<Option<Customer>> {
         let Some(id) = self.attributed_customer(number)? else {
             return Ok(None);
         };
@@ -285,7 +285,7 @@ impl StoreView<'_> {
     }
 
     /// Returns whether the customer with this number was erased, in this store or in another one.
-    pub fn is_erased(&self, number: &CustomerId) -> Result<bool, TableError> {
+    pub fn is_erased(&self, number: &CustomerId) -> Result<bool> {
         Ok(match self.attributed_customer(number)? {
             Some(id) => self.customer_record(&id)?.is_some_and(|it| it.is_erased),
             None => true,
@@ -293,7 +293,7 @@ impl StoreView<'_> {
     }
 
     /// Returns a customer's purchases in this store, plus the last known ones in all other stores.
-    pub fn chain_history(&self, id: &CustomerId) -> Result<PurchaseHistory, TableError> {
+    pub fn chain_history(&self, id: &CustomerId) -> Result<PurchaseHistory> {
         let mut history = self.history(id)?;
         if let Some(view) = self.customer_record(id)?.and_then(|record| record.chain) {
             history.merge(view.elsewhere);
@@ -307,12 +307,12 @@ impl StoreView<'_> {
         &self,
         after: Option<&CustomerId>,
         limit: usize,
-    ) -> Result<Vec<CustomerRecord>, TableError> {
+    ) -> Result<Vec<CustomerRecord>> {
         let from = after.map_or(Vec::new(), |id| key_after(&id.0));
         self.values_from(Table::Customer, &from, limit)
     }
 
-    fn record_or_new(&self, id: &CustomerId, own: StoreId) -> Result<CustomerRecord, TableError> {
+    fn record_or_new(&self, id: &CustomerId, own: StoreId) -> Result<CustomerRecord> {
         let new = || CustomerRecord::new(id.clone(), Some(own));
         Ok(self.customer_record(id)?.unwrap_or_else(new))
     }
@@ -324,7 +324,7 @@ impl StoreView<'_> {
         event: &mut CustomerEvent,
         own: StoreId,
         now_ms: u64,
-    ) -> Result<Vec<CustomerRecord>, TableError> {
+    ) -> Result<Vec<CustomerRecord>> {
         Ok(match event {
             CustomerEvent::CustomerSaved {
                 customer,
@@ -364,7 +364,7 @@ impl StoreView<'_> {
         edit: &Edit,
         own: StoreId,
         now_ms: u64,
-    ) -> Result<Result<Vec<CustomerRecord>, String>, TableError> {
+    ) -> Result<Result<Vec<CustomerRecord>, String>> {
         let mut records = BTreeMap::new();
         for record in &edit.records {
             let Record::Customer(new) = record else {
@@ -416,7 +416,7 @@ impl StoreView<'_> {
         &self,
         id: &CustomerId,
         own: StoreId,
-    ) -> Result<Option<CustomerRecord>, TableError> {
+    ) -> Result<Option<CustomerRecord>> {
         let current = self.attributed_customer(id)?;
         if current.as_ref() == Some(id) {
             return Ok(None);

@@ -22,9 +22,7 @@ use crate::customers::purchases::{SealedPurchases, customer_prefix};
 use crate::log::apply::Rules;
 use crate::reservations::limits::redemption_key;
 use crate::state::store::{decode, encode, row};
-use crate::{
-    Entry, ExceptionKind, Hlc, RedemptionRecord, Rows, StoreView, Table, TableError, Tables,
-};
+use crate::{Entry, ExceptionKind, Hlc, RedemptionRecord, Result, Rows, StoreView, Table, Tables};
 
 /// The state of a customer number according to the journals.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,10 +45,7 @@ pub(crate) struct CustomerMetadata {
 }
 
 /// Follows merges and returns the current id of `customer`.
-pub(crate) fn resolve_merged(
-    tables: &dyn Tables,
-    customer: &CustomerId,
-) -> Result<CustomerId, TableError> {
+pub(crate) fn resolve_merged(tables: &dyn Tables, customer: &CustomerId) -> Result<CustomerId> {
     let mut id = customer.clone();
     // This terminates because a merge never creates a cycle.
     while let Some(other) = notes(tables, &id)?.merged_into {
@@ -63,13 +58,13 @@ pub(crate) fn resolve_merged(
 pub(crate) fn attributed_customer(
     tables: &dyn Tables,
     customer: &CustomerId,
-) -> Result<Option<CustomerId>, TableError> {
+) -> Result<Option<CustomerId>> {
     let id = resolve_merged(tables, customer)?;
     let erased = notes(tables, &id)?.erased.is_some();
     Ok((!erased).then_some(id))
 }
 
-fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerMetadata, TableError> {
+fn notes(tables: &dyn Tables, id: &CustomerId) -> Result<CustomerMetadata> {
     Ok(row(tables, Table::CustomerMetadata, id.0.as_bytes())?.unwrap_or_default())
 }
 
@@ -79,16 +74,11 @@ struct Customers<'a>(&'a mut dyn Tables);
 type Conflict = Option<Note>;
 
 impl Customers<'_> {
-    fn put<T: Serialize>(&mut self, table: Table, key: &[u8], value: &T) -> Result<(), TableError> {
+    fn put<T: Serialize>(&mut self, table: Table, key: &[u8], value: &T) -> Result<()> {
         self.0.set(table, key, Some(&encode(value)))
     }
 
-    fn apply(
-        &mut self,
-        event: &CustomerEvent,
-        lane: LaneId,
-        at: Hlc,
-    ) -> Result<Conflict, TableError> {
+    fn apply(&mut self, event: &CustomerEvent, lane: LaneId, at: Hlc) -> Result<Conflict> {
         match event {
             CustomerEvent::CustomerSaved {
                 customer,
@@ -110,7 +100,7 @@ impl Customers<'_> {
         created: bool,
         base: &BTreeMap<CustomerField, u64>,
         (lane, at): (LaneId, Hlc),
-    ) -> Result<Conflict, TableError> {
+    ) -> Result<Conflict> {
         let id = resolve_merged(self.0, customer)?;
         let mut notes = notes(self.0, &id)?;
 
@@ -150,12 +140,7 @@ impl Customers<'_> {
         Ok(conflict)
     }
 
-    fn merge(
-        &mut self,
-        from: &CustomerId,
-        into: &CustomerId,
-        at: Hlc,
-    ) -> Result<Conflict, TableError> {
+    fn merge(&mut self, from: &CustomerId, into: &CustomerId, at: Hlc) -> Result<Conflict> {
         let from = resolve_merged(self.0, from)?;
         let into = resolve_merged(self.0, into)?;
         if from == into {
@@ -181,12 +166,7 @@ impl Customers<'_> {
         Ok(None)
     }
 
-    fn erase(
-        &mut self,
-        customer: &CustomerId,
-        at: Hlc,
-        by: Option<LaneId>,
-    ) -> Result<(), TableError> {
+    fn erase(&mut self, customer: &CustomerId, at: Hlc, by: Option<LaneId>) -> Result<()> {
         let id = resolve_merged(self.0, customer)?;
         let before = notes(self.0, &id)?;
 
@@ -203,11 +183,7 @@ impl Customers<'_> {
         self.take_history(&id).map(drop)
     }
 
-    fn flag(
-        &mut self,
-        customer: &CustomerId,
-        concern: &CustomerConcern,
-    ) -> Result<Conflict, TableError> {
+    fn flag(&mut self, customer: &CustomerId, concern: &CustomerConcern) -> Result<Conflict> {
         if StoreView::new(self.0).is_flagged(customer, concern)? {
             return Ok(None);
         }
@@ -222,7 +198,7 @@ impl Customers<'_> {
     }
 
     /// Removes and returns a customer's purchase history.
-    fn take_history(&mut self, id: &CustomerId) -> Result<CustomerActivity, TableError> {
+    fn take_history(&mut self, id: &CustomerId) -> Result<CustomerActivity> {
         let history = StoreView::new(self.0).history(id)?;
         put_history(self.0, id, &PurchaseHistory::default())?;
 
@@ -250,7 +226,7 @@ impl Customers<'_> {
         &mut self,
         table: Table,
         id: &CustomerId,
-    ) -> Result<BTreeMap<Vec<u8>, T>, TableError> {
+    ) -> Result<BTreeMap<Vec<u8>, T>> {
         let prefix = customer_prefix(id);
         let rows: Result<Vec<_>, _> = Rows::with_prefix(self.0, table, &prefix).collect();
 
@@ -262,7 +238,7 @@ impl Customers<'_> {
         Ok(taken)
     }
 
-    fn add_history(&mut self, id: &CustomerId, more: CustomerActivity) -> Result<(), TableError> {
+    fn add_history(&mut self, id: &CustomerId, more: CustomerActivity) -> Result<()> {
         let mut history = StoreView::new(self.0).history(id)?;
         history.merge(more.history);
         put_history(self.0, id, &history)?;
@@ -311,7 +287,7 @@ pub(crate) fn put_history(
     tables: &mut dyn Tables,
     id: &CustomerId,
     history: &PurchaseHistory,
-) -> Result<(), TableError> {
+) -> Result<()> {
     let value = (*history != PurchaseHistory::default()).then(|| encode(history));
     tables.set(Table::History, id.0.as_bytes(), value.as_deref())?;
 
@@ -344,11 +320,7 @@ struct CustomerActivity {
 
 impl Rules<'_, '_> {
     /// Applies an event that creates, changes, merges or erases a customer.
-    pub(crate) fn apply_customer_event(
-        &mut self,
-        entry: &Entry,
-        event: &Event,
-    ) -> Result<(), TableError> {
+    pub(crate) fn apply_customer_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         let Event::Customer(event) = event else {
             return Ok(());
         };
@@ -368,10 +340,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn receipt_customer(
-        &self,
-        receipt: &Receipt,
-    ) -> Result<Option<CustomerId>, TableError> {
+    pub(crate) fn receipt_customer(&self, receipt: &Receipt) -> Result<Option<CustomerId>> {
         match &receipt.customer {
             Some(customer) => attributed_customer(self.tables, customer),
             None => Ok(None),
@@ -382,25 +351,18 @@ impl Rules<'_, '_> {
 impl StoreView<'_> {
     /// Returns the customer who is credited with activity under this number, or `None` if that customer was
     /// erased.
-    pub fn attributed_customer(
-        &self,
-        number: &CustomerId,
-    ) -> Result<Option<CustomerId>, TableError> {
+    pub fn attributed_customer(&self, number: &CustomerId) -> Result<Option<CustomerId>> {
         attributed_customer(self.tables, number)
     }
 
     /// Returns whether this number stands for the same customer in all stores, and is not an alias.
-    pub fn is_chain_customer(&self, id: &CustomerId) -> Result<bool, TableError> {
+    pub fn is_chain_customer(&self, id: &CustomerId) -> Result<bool> {
         Ok(self.attributed_customer(id)?.as_ref() == Some(id)
             && !self.is_flagged(id, &CustomerConcern::NumberTaken)?)
     }
 
     /// Returns whether this concern has raised an exception.
-    pub fn is_flagged(
-        &self,
-        id: &CustomerId,
-        concern: &CustomerConcern,
-    ) -> Result<bool, TableError> {
+    pub fn is_flagged(&self, id: &CustomerId, concern: &CustomerConcern) -> Result<bool> {
         let flag = self.tables.get(Table::CustomerFlag, &flag_key(id, concern));
         Ok(flag?.is_some())
     }
@@ -411,7 +373,7 @@ impl StoreView<'_> {
         &self,
         position: u64,
         limit: usize,
-    ) -> Result<Vec<(u64, CustomerId)>, TableError> {
+    ) -> Result<Vec<(u64, CustomerId)>> {
         let from = position.saturating_add(1).to_be_bytes();
         self.values_from(Table::HistoryChange, &from, limit)
     }

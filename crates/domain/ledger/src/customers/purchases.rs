@@ -10,9 +10,9 @@ use model::{Receipt, ReceiptId};
 
 use crate::history::sealed_receipts::receipt_id;
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
+use crate::state::store::decode;
 use crate::state::tables::key_after;
-use crate::{Rows, StoreView, Table, TableError};
+use crate::{Result, Rows, StoreView, Table, TableError};
 
 /// The time that one row of [`Table::SealedPurchases`] covers.
 const SEALED_ROW_MS: u64 = 183 * 24 * 60 * 60 * 1000;
@@ -64,11 +64,7 @@ pub(crate) fn customer_prefix(customer: &CustomerId) -> Vec<u8> {
 
 impl Rules<'_, '_> {
     /// Adds a receipt to its customer's list. `global` is the global sequence number of its entry.
-    pub(crate) fn index_purchase(
-        &mut self,
-        receipt: &Receipt,
-        global: u64,
-    ) -> Result<(), TableError> {
+    pub(crate) fn index_purchase(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
@@ -76,11 +72,7 @@ impl Rules<'_, '_> {
         self.put_row(Table::Purchase, &key, &global)
     }
 
-    pub(crate) fn unindex_purchase(
-        &mut self,
-        receipt: &Receipt,
-        global: u64,
-    ) -> Result<(), TableError> {
+    pub(crate) fn unindex_purchase(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
@@ -92,7 +84,7 @@ impl Rules<'_, '_> {
         &mut self,
         receipt: &Receipt,
         (lane, number): (u32, u64),
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
@@ -105,7 +97,7 @@ impl Rules<'_, '_> {
         .concat();
 
         let mut purchases: SealedPurchases =
-            row(self.tables, Table::SealedPurchases, &key)?.unwrap_or_default();
+            self.row(Table::SealedPurchases, &key)?.unwrap_or_default();
         purchases.push((ms, lane, number));
         self.put_row(Table::SealedPurchases, &key, &purchases)
     }
@@ -113,10 +105,7 @@ impl Rules<'_, '_> {
 
 impl StoreView<'_> {
     /// Returns all of a customer's sealed receipts, in no particular order.
-    pub(crate) fn sealed_purchases(
-        &self,
-        customer: &CustomerId,
-    ) -> Result<Vec<ReceiptPosition>, TableError> {
+    pub(crate) fn sealed_purchases(&self, customer: &CustomerId) -> Result<Vec<ReceiptPosition>> {
         let prefix = customer_prefix(customer);
         let mut positions = Vec::new();
         for found in Rows::with_prefix(self.tables, Table::SealedPurchases, &prefix) {
@@ -137,7 +126,7 @@ impl StoreView<'_> {
         customer: &CustomerId,
         after: Option<&ReceiptPosition>,
         limit: usize,
-    ) -> Result<Vec<(ReceiptPosition, u64)>, TableError> {
+    ) -> Result<Vec<(ReceiptPosition, u64)>> {
         let prefix = customer_prefix(customer);
         let from = match after {
             Some(position) => key_after(position.key(customer)),

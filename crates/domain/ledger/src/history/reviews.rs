@@ -11,8 +11,7 @@ use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, refused};
-use crate::state::store::row;
-use crate::{Entry, ExceptionKind, Outcome, ReceiptRecord, Seq, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, Outcome, ReceiptRecord, Result, Seq, StoreView, Table};
 
 /// The journal position of the entry that an exception names.
 pub(crate) type Culprit = (LaneId, Seq);
@@ -50,7 +49,7 @@ pub(crate) enum Review {
 
 impl StoreView<'_> {
     /// Returns up to `limit` sealed receipts for which reviews are waiting.
-    pub fn receipts_to_review(&self, limit: usize) -> Result<Vec<ReceiptId>, TableError> {
+    pub fn receipts_to_review(&self, limit: usize) -> Result<Vec<ReceiptId>> {
         let rows = self.tables.scan(Table::Review, &[], limit)?;
         Ok(rows
             .iter()
@@ -62,8 +61,8 @@ impl StoreView<'_> {
 impl Rules<'_, '_> {
     /// Reviews the receipt `id` now, or later if it is sealed. A receipt that has not been applied yet is
     /// checked when it is.
-    pub(crate) fn review(&mut self, id: &str, review: Review) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    pub(crate) fn review(&mut self, id: &str, review: Review) -> Result<()> {
+        let store = self.view();
         if let Some(sold) = store.sold_receipt(id, None)? {
             return self.run_review(&sold.receipt, review);
         }
@@ -71,21 +70,20 @@ impl Rules<'_, '_> {
             return Ok(());
         }
 
-        let mut waiting: Vec<Review> =
-            row(self.tables, Table::Review, id.as_bytes())?.unwrap_or_default();
+        let mut waiting: Vec<Review> = self.row(Table::Review, id.as_bytes())?.unwrap_or_default();
         waiting.push(review);
         self.put_row(Table::Review, id.as_bytes(), &waiting)
     }
 
     /// Runs the reviews that wait for the receipt in `original`. Its contents are not verified, so a
     /// dishonest lane could hide an exception or change how a duplicate receipt is voided.
-    pub(crate) fn review_sealed(&mut self, original: &Entry) -> Result<Outcome, TableError> {
+    pub(crate) fn review_sealed(&mut self, original: &Entry) -> Result<Outcome> {
         let Some(model::Event::Sale(SaleEvent::Completed { receipt, .. })) = original.event()
         else {
             return refused("This entry is not a receipt.");
         };
 
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let id = receipt.id.clone();
         let is_in_segment = store.segment_of_receipt(&id)?.is_some_and(|segment| {
             segment.lane == original.lane
@@ -96,9 +94,8 @@ impl Rules<'_, '_> {
             _ => return refused("This receipt is not sealed."),
         };
 
-        let waiting: Vec<Review> =
-            row(self.tables, Table::Review, id.as_bytes())?.unwrap_or_default();
-        self.tables.set(Table::Review, id.as_bytes(), None)?;
+        let waiting: Vec<Review> = self.row(Table::Review, id.as_bytes())?.unwrap_or_default();
+        self.remove_row(Table::Review, id.as_bytes())?;
 
         for review in waiting {
             if !failpoints::is("sealed-return-not-reviewed") {
@@ -109,7 +106,7 @@ impl Rules<'_, '_> {
         Ok(Outcome::Done)
     }
 
-    fn run_review(&mut self, receipt: &Receipt, review: Review) -> Result<(), TableError> {
+    fn run_review(&mut self, receipt: &Receipt, review: Review) -> Result<()> {
         match review {
             Review::Line {
                 by,

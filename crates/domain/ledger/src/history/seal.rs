@@ -11,10 +11,7 @@ use model::{LaneId, Receipt};
 
 use crate::history::sealed_receipts::{parse_receipt_id, receipts_in};
 use crate::log::apply::{Rules, refused};
-use crate::state::store::row;
-use crate::{
-    Entry, Head, Outcome, Proposal, ReceiptRecord, SegmentRef, StoreView, Table, TableError,
-};
+use crate::{Entry, Head, Outcome, Proposal, ReceiptRecord, Result, SegmentRef, StoreView, Table};
 
 /// The limits on a segment. They also bound the time for which a seal holds up the log.
 const SEGMENT_ENTRIES_MAX: usize = 1_000;
@@ -92,7 +89,7 @@ impl Proposal {
 impl StoreView<'_> {
     /// Returns the next seal of entries that are older than the setting `working_days`, whether or not their
     /// day was closed. `day_ms` is the length of a day.
-    pub fn next_seal(&self, now_ms: u64, day_ms: u64) -> Result<Option<Proposal>, TableError> {
+    pub fn next_seal(&self, now_ms: u64, day_ms: u64) -> Result<Option<Proposal>> {
         // The cutoff moves a whole day at a time. Otherwise, every check would seal a tiny segment.
         let days = u64::from(self.settings().working_days.max(1));
         let cutoff_ms = (now_ms / day_ms.max(1)).saturating_sub(days) * day_ms;
@@ -133,7 +130,7 @@ impl StoreView<'_> {
     }
 
     /// A takeover needs the entries of an open sale, so they stay.
-    fn new_candidate(&self, lane: LaneId) -> Result<Candidate, TableError> {
+    fn new_candidate(&self, lane: LaneId) -> Result<Candidate> {
         let open = self
             .open_sale_record(lane)?
             .and_then(|open| open.entries.first().copied());
@@ -149,11 +146,11 @@ impl StoreView<'_> {
         lane: LaneId,
         end: Head,
         globals: &[u64],
-    ) -> Result<Option<Vec<Entry>>, TableError> {
+    ) -> Result<Option<Vec<Entry>>> {
         let mut candidate = self.new_candidate(lane)?;
         let mut entries = Vec::new();
         for (seq, &global) in (self.sealed_head(lane)?.next_seq..).zip(globals) {
-            let entry: Option<Entry> = row(self.tables, Table::Entry, &global.to_be_bytes())?;
+            let entry: Option<Entry> = self.row(Table::Entry, &global.to_be_bytes())?;
             match entry.filter(|entry| (entry.lane, entry.seq) == (lane, seq)) {
                 Some(entry) if global < candidate.kept_from && candidate.push(global, &entry) => {
                     entries.push(entry)
@@ -167,13 +164,8 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn seal(
-        &mut self,
-        lane: LaneId,
-        end: Head,
-        globals: &[u64],
-    ) -> Result<Outcome, TableError> {
-        let store = StoreView::new(self.tables);
+    pub(crate) fn seal(&mut self, lane: LaneId, end: Head, globals: &[u64]) -> Result<Outcome> {
+        let store = self.view();
         let entries = store.entries_to_seal(lane, end, globals)?;
         let record = store.lane(lane)?;
         let Some((entries, record)) = entries.zip(record) else {
@@ -195,7 +187,7 @@ impl Rules<'_, '_> {
             if self.shrink_record(&receipt, global)?
                 && let Some((prefix, number)) = parse_receipt_id(&receipt.id)
                 && prefix == record.number
-                && !StoreView::new(self.tables).is_receipt_sealed(&receipt.id)?
+                && !self.view().is_receipt_sealed(&receipt.id)?
             {
                 self.add_item_sales(&receipt, -1)?;
                 self.add_sealed_purchase(&receipt, (prefix, number))?;
@@ -217,7 +209,7 @@ impl Rules<'_, '_> {
         debug_assert!(segment.signature.is_some(), "a segment ends at a signature");
 
         for global in globals {
-            self.tables.set(Table::Entry, &global.to_be_bytes(), None)?;
+            self.remove_row(Table::Entry, &global.to_be_bytes())?;
         }
         self.add_segment(&segment)?;
         self.index_sealed_receipts(&segment, record.number, &sealed)?;
@@ -228,14 +220,13 @@ impl Rules<'_, '_> {
 
     /// Reduces a receipt's record to whatever its segment does not hold. Returns false if the store does not
     /// know the receipt from the entry `global`.
-    fn shrink_record(&mut self, receipt: &Receipt, global: u64) -> Result<bool, TableError> {
+    fn shrink_record(&mut self, receipt: &Receipt, global: u64) -> Result<bool> {
         let mut record = self.receipt_record(&receipt.id)?;
         if record.entry.take() != Some(global) {
             return Ok(false);
         }
         if record == ReceiptRecord::default() || failpoints::is("seal-forgets-returns") {
-            self.tables
-                .set(Table::Receipt, receipt.id.as_bytes(), None)?;
+            self.remove_row(Table::Receipt, receipt.id.as_bytes())?;
         } else {
             self.put_row(Table::Receipt, receipt.id.as_bytes(), &record)?;
         }

@@ -9,7 +9,7 @@ use crate::history::segments::segment_key;
 use crate::log::apply::Rules;
 use crate::sales::receipt_list::day_prefix;
 use crate::state::store::decode;
-use crate::{Entry, ReceiptHash, SegmentRef, Seq, StoreView, Table, TableError};
+use crate::{Entry, ReceiptHash, Result, SegmentRef, Seq, StoreView, Table};
 
 /// Splits a receipt id into the lane's number and the receipt's.
 pub(crate) fn parse_receipt_id(id: &str) -> Option<(u32, u64)> {
@@ -61,7 +61,7 @@ impl SealedDayPart {
 
 impl StoreView<'_> {
     /// Returns the lane and the first entry of a sealed receipt's segment, and the receipt's fingerprint.
-    fn find_sealed(&self, id: &str) -> Result<Option<(LaneId, Seq, u32)>, TableError> {
+    fn find_sealed(&self, id: &str) -> Result<Option<(LaneId, Seq, u32)>> {
         let Some((prefix, number)) = parse_receipt_id(id) else {
             return Ok(None);
         };
@@ -82,7 +82,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the segment that holds a receipt, if it is sealed.
-    pub fn segment_of_receipt(&self, id: &str) -> Result<Option<SegmentRef>, TableError> {
+    pub fn segment_of_receipt(&self, id: &str) -> Result<Option<SegmentRef>> {
         let Some((lane, seq, _)) = self.find_sealed(id)? else {
             return Ok(None);
         };
@@ -90,11 +90,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the fingerprint of the receipt that `lane` journaled under this number, sealed or not.
-    pub(crate) fn receipt_fingerprint(
-        &self,
-        lane: LaneId,
-        id: &str,
-    ) -> Result<Option<u32>, TableError> {
+    pub(crate) fn receipt_fingerprint(&self, lane: LaneId, id: &str) -> Result<Option<u32>> {
         if let Some(global) = self.receipt(id)?.and_then(|record| record.entry) {
             let receipt = self.receipt_in_entry(global)?;
             return Ok(receipt.map(|receipt| ReceiptHash::of(lane, &receipt).fingerprint()));
@@ -102,7 +98,7 @@ impl StoreView<'_> {
         Ok(self.find_sealed(id)?.map(|(.., fingerprint)| fingerprint))
     }
 
-    pub(crate) fn is_receipt_sealed(&self, id: &str) -> Result<bool, TableError> {
+    pub(crate) fn is_receipt_sealed(&self, id: &str) -> Result<bool> {
         Ok(self.segment_of_receipt(id)?.is_some())
     }
 
@@ -112,7 +108,7 @@ impl StoreView<'_> {
         &self,
         until: Option<&BusinessDay>,
         after: Option<&SealedDayPart>,
-    ) -> Result<Option<SealedDayPart>, TableError> {
+    ) -> Result<Option<SealedDayPart>> {
         let from = after.map(|after| [after.key(), vec![0]].concat());
         let from = from.or(until.map(day_prefix)).unwrap_or_default();
         let Some((_, value)) = self.tables.scan(Table::SealedDay, &from, 1)?.pop() else {
@@ -137,7 +133,7 @@ impl Rules<'_, '_> {
         segment: &SegmentRef,
         prefix: u32,
         receipts: &BTreeMap<u64, Receipt>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let lane = segment.lane;
         let seq = segment.first_seq;
 

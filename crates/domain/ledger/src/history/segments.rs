@@ -7,8 +7,8 @@ use model::{BusinessDay, LaneId};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
-use crate::{Head, LaneSignature, Seq, StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{Head, LaneSignature, Result, Seq, StoreView, Table};
 
 /// The state's record of consecutive entries of one lane that it no longer holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,12 +63,14 @@ fn sealed_head_key(lane: LaneId) -> Vec<u8> {
 
 impl StoreView<'_> {
     /// Returns the end of a lane's sealed entries.
-    pub fn sealed_head(&self, lane: LaneId) -> Result<Head, TableError> {
-        Ok(row(self.tables, Table::Meta, &sealed_head_key(lane))?.unwrap_or_default())
+    pub fn sealed_head(&self, lane: LaneId) -> Result<Head> {
+        Ok(self
+            .row(Table::Meta, &sealed_head_key(lane))?
+            .unwrap_or_default())
     }
 
     /// Returns the latest time at which any lane's sealed entries end.
-    pub(crate) fn last_sealed_ms(&self) -> Result<u64, TableError> {
+    pub(crate) fn last_sealed_ms(&self) -> Result<u64> {
         self.lanes()?.iter().try_fold(0, |ms, record| {
             let seq = self.sealed_head(record.lane)?.next_seq - 1;
             let last = self.segments_from(record.lane, seq, 1)?.pop();
@@ -77,12 +79,7 @@ impl StoreView<'_> {
     }
 
     /// Returns up to `limit` of a lane's segments in order, starting with the one that holds the entry `from`.
-    pub fn segments_from(
-        &self,
-        lane: LaneId,
-        from: Seq,
-        limit: usize,
-    ) -> Result<Vec<SegmentRef>, TableError> {
+    pub fn segments_from(&self, lane: LaneId, from: Seq, limit: usize) -> Result<Vec<SegmentRef>> {
         let rows = (self.tables).scan(Table::Segment, &segment_key(lane, from), limit)?;
         let own = rows.iter().take_while(|(key, _)| key.starts_with(&lane.0));
         own.map(|(_, value)| {
@@ -105,7 +102,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn add_segment(&mut self, segment: &SegmentRef) -> Result<(), TableError> {
+    pub(crate) fn add_segment(&mut self, segment: &SegmentRef) -> Result<()> {
         let SegmentRef {
             lane,
             first_seq,

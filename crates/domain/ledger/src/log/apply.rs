@@ -4,22 +4,18 @@ use std::collections::BTreeMap;
 
 use i18n::exception;
 use model::{Event, SaleEvent, SessionEvent};
+use serde::de::DeserializeOwned;
 
 use crate::reference::book::RecordScope;
 use crate::state::store::{ENTRY_COUNT_KEY, STORE_KEY, counter, encode};
 use crate::{
     Entry, EntryError, ExceptionKind, Fact, HashedTables, InvitationRecord, LaneRecord,
-    LaneVerifier, Outcome, Proposal, RULE_FAILED, StoreRecord, StoreView, Table, TableError,
-    Tables,
+    LaneVerifier, Outcome, Proposal, RULE_FAILED, Result, StoreRecord, StoreView, Table, Tables,
 };
 
 /// Applies the command at log position `index`, trusting its contents. Lanes use [`crate::apply_signed`].
 /// Fails only if the state cannot be read or written.
-pub fn apply(
-    tables: &mut dyn Tables,
-    index: u64,
-    command: &Proposal,
-) -> Result<Outcome, TableError> {
+pub fn apply(tables: &mut dyn Tables, index: u64, command: &Proposal) -> Result<Outcome> {
     apply_rule(tables, index, None, |rules| rules.apply(command))
 }
 
@@ -28,8 +24,8 @@ pub(crate) fn apply_rule(
     tables: &mut dyn Tables,
     index: u64,
     verifier: Option<&dyn LaneVerifier>,
-    rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<Outcome, TableError>,
-) -> Result<Outcome, TableError> {
+    rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<Outcome>,
+) -> Result<Outcome> {
     let mut hashed = HashedTables::new(tables)?;
     let mut rules = Rules::new(&mut hashed, index);
     rules.verifier = verifier;
@@ -66,14 +62,14 @@ impl<'a, 'b> Rules<'a, 'b> {
     }
 }
 
-pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome, TableError> {
+pub(crate) fn refused(reason: impl Into<String>) -> Result<Outcome> {
     Ok(Outcome::Refused {
         reason: reason.into(),
     })
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn apply(&mut self, command: &Proposal) -> Result<Outcome, TableError> {
+    pub(crate) fn apply(&mut self, command: &Proposal) -> Result<Outcome> {
         match command {
             Proposal::CreateStore { .. } if self.store()?.is_some() => {
                 refused("This store already exists.")
@@ -141,7 +137,7 @@ impl Rules<'_, '_> {
         store: model::StoreId,
         name: &str,
         cluster_version: u16,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let record = StoreRecord {
             store,
             name: name.to_owned(),
@@ -155,7 +151,7 @@ impl Rules<'_, '_> {
         invitation: crate::InvitationId,
         code_hash: [u8; 32],
         expires_ms: u64,
-    ) -> Result<Outcome, TableError> {
+    ) -> Result<Outcome> {
         let record = InvitationRecord {
             code_hash,
             expires_ms: expires_ms + failpoints::noise("clock-in-apply"),
@@ -165,28 +161,44 @@ impl Rules<'_, '_> {
         Ok(Outcome::Done)
     }
 
+    pub(crate) fn view(&self) -> StoreView<'_> {
+        StoreView::new(self.tables)
+    }
+
+    pub(crate) fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
+        self.view().row(table, key)
+    }
+
+    pub(crate) fn has_row(&self, table: Table, key: &[u8]) -> Result<bool> {
+        self.view().has_row(table, key)
+    }
+
+    pub(crate) fn remove_row(&mut self, table: Table, key: &[u8]) -> Result<()> {
+        self.tables.set(table, key, None)
+    }
+
     pub(crate) fn put_row<T: serde::Serialize>(
         &mut self,
         table: Table,
         key: &[u8],
         value: &T,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         self.tables.set(table, key, Some(&encode(value)))
     }
 
-    pub(crate) fn increment_counter(&mut self, key: &[u8]) -> Result<u64, TableError> {
+    pub(crate) fn increment_counter(&mut self, key: &[u8]) -> Result<u64> {
         let next = counter(self.tables, key)? + 1;
         self.put_row(Table::Meta, key, &next)?;
         Ok(next)
     }
 
-    pub(crate) fn store(&self) -> Result<Option<StoreRecord>, TableError> {
-        StoreView::new(self.tables).store()
+    pub(crate) fn store(&self) -> Result<Option<StoreRecord>> {
+        self.view().store()
     }
 
     /// Applies entries. The result must not depend on how they are batched, because a replay batches them
     /// differently.
-    pub(crate) fn ingest(&mut self, entries: &[Entry]) -> Result<Outcome, TableError> {
+    pub(crate) fn ingest(&mut self, entries: &[Entry]) -> Result<Outcome> {
         let Some(store) = self.store()? else {
             return refused("The store has not been created yet.");
         };
@@ -197,7 +209,7 @@ impl Rules<'_, '_> {
             if let Some(certificate) = run[0].certificate() {
                 self.admit_certified(&certificate)?;
             }
-            if let Some(mut lane) = StoreView::new(self.tables).lane(run[0].lane)? {
+            if let Some(mut lane) = self.view().lane(run[0].lane)? {
                 self.ingest_run(&store, &mut lane, run)?;
                 next.insert(lane.lane, lane.head.next_seq);
             }
@@ -210,7 +222,7 @@ impl Rules<'_, '_> {
         store: &StoreRecord,
         lane: &mut LaneRecord,
         entries: &[Entry],
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let first = lane.head.next_seq;
         for entry in entries {
             // Apply only the next expected entry. Earlier entries are duplicates, and later entries will be
@@ -235,7 +247,7 @@ impl Rules<'_, '_> {
                 Err(error) => self.refuse_entry(entry, &error)?,
             }
 
-            if StoreView::new(self.tables).has_suspected_overspends()? {
+            if self.view().has_suspected_overspends()? {
                 self.put_row(Table::Lane, &lane.lane.0, lane)?;
                 // If the review fails, it is repeated after the next entry. It must not hold up this one.
                 self.isolate(|rules| rules.review_suspected_overspends())?;
@@ -249,7 +261,7 @@ impl Rules<'_, '_> {
         self.put_row(Table::Lane, &lane.lane.0, lane)
     }
 
-    fn refuse_entry(&mut self, entry: &Entry, error: &EntryError) -> Result<(), TableError> {
+    fn refuse_entry(&mut self, entry: &Entry, error: &EntryError) -> Result<()> {
         let Entry { lane, seq, .. } = *entry;
         let reason = error.to_string();
         if self.raise_broken_chain(lane, seq, &reason)? {
@@ -258,15 +270,11 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    pub(crate) fn apply_entry(
-        &mut self,
-        entry: &Entry,
-        lane: &mut LaneRecord,
-    ) -> Result<(), TableError> {
+    pub(crate) fn apply_entry(&mut self, entry: &Entry, lane: &mut LaneRecord) -> Result<()> {
         let global = self.increment_counter(ENTRY_COUNT_KEY)?;
         self.put_row(Table::Entry, &global.to_be_bytes(), entry)?;
 
-        let cluster_version = StoreView::new(self.tables).cluster_version()?;
+        let cluster_version = self.view().cluster_version()?;
         let read = match entry.body() {
             Ok(body) if body.v > cluster_version => Err(format!(
                 "it has version {}, but the cluster version is {cluster_version}",
@@ -323,7 +331,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn apply_fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<(), TableError> {
+    fn apply_fact(&mut self, entry: &Entry, global: u64, fact: &Fact) -> Result<()> {
         match fact {
             Fact::Register { event, .. } => self.apply_event(entry, global, event),
             Fact::Salvaged { entry: wrapped, .. } => self.apply_salvaged(entry, wrapped, fact),
@@ -355,7 +363,7 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<(), TableError> {
+    fn apply_event(&mut self, entry: &Entry, global: u64, event: &Event) -> Result<()> {
         let new_balances = self.open_balances(entry, event)?;
         self.post_event(entry, new_balances.as_ref().unwrap_or(event))?;
 

@@ -16,7 +16,7 @@
 //!   by one and adds a gate: `impl Gate { pub const NAME: Gate = Gate { since: … }; }`.
 //! * Once the oldest supported release includes a gate, the gate and the code for older versions are deleted.
 
-use crate::{LaneRecord, StoreView, TableError};
+use crate::{LaneRecord, Result, StoreView};
 
 /// The newest version that this release supports.
 pub const CLUSTER_VERSION: u16 = 1;
@@ -31,13 +31,13 @@ pub struct Gate {
 impl StoreView<'_> {
     /// Returns the cluster version, or 0 if the store is not known yet. At version 0, all gated features are
     /// disabled.
-    pub fn cluster_version(&self) -> Result<u16, TableError> {
+    pub fn cluster_version(&self) -> Result<u16> {
         Ok(self.store()?.map_or(0, |store| store.cluster_version))
     }
 
     /// Lists the lanes that do not support the gated feature yet, for example `lane 3 (Lane 3)`. Returns
     /// `None` if the feature is enabled.
-    pub fn lanes_blocking(&self, gate: Gate) -> Result<Option<String>, TableError> {
+    pub fn lanes_blocking(&self, gate: Gate) -> Result<Option<String>> {
         if gate.since <= self.cluster_version()? {
             return Ok(None);
         }

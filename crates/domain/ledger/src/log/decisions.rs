@@ -11,10 +11,10 @@ use model::{LaneId, Share};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::{Rules, refused};
-use crate::state::store::{encode, row};
+use crate::state::store::encode;
 use crate::{
-    Departure, DepartureReason, Epoch, ExceptionKey, LaneRecord, Outcome, Seq, Settlement,
-    StoreView, Table, TableError, Transfer,
+    Departure, DepartureReason, Epoch, ExceptionKey, LaneRecord, Outcome, Result, Seq, Settlement,
+    StoreView, Table, Transfer,
 };
 
 const UNJOURNALED_KEY: &[u8] = b"unjournaled-decisions";
@@ -67,11 +67,7 @@ pub enum Decision {
 impl StoreView<'_> {
     /// Returns the outcome of a settlement or retirement by the lane `author`: it is in effect, or it is refused.
     /// Returns `None` if it has yet to be applied.
-    pub fn decision_outcome(
-        &self,
-        author: LaneId,
-        decision: &Decision,
-    ) -> Result<Option<Outcome>, TableError> {
+    pub fn decision_outcome(&self, author: LaneId, decision: &Decision) -> Result<Option<Outcome>> {
         let outcome = match decision {
             Decision::Departed { lane, departure } => self.departure_outcome(*lane, departure)?,
             Decision::Settled {
@@ -98,14 +94,14 @@ impl StoreView<'_> {
     }
 
     /// Returns the decisions that no applied journal entry contains yet, oldest first.
-    pub fn unjournaled_decisions(&self) -> Result<Vec<Decision>, TableError> {
-        Ok(row(self.tables, Table::Meta, UNJOURNALED_KEY)?.unwrap_or_default())
+    pub fn unjournaled_decisions(&self) -> Result<Vec<Decision>> {
+        Ok(self.row(Table::Meta, UNJOURNALED_KEY)?.unwrap_or_default())
     }
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn record_decision(&mut self, decision: Decision) -> Result<(), TableError> {
-        let mut all = StoreView::new(self.tables).unjournaled_decisions()?;
+    pub(crate) fn record_decision(&mut self, decision: Decision) -> Result<()> {
+        let mut all = self.view().unjournaled_decisions()?;
         if all.contains(&decision) {
             return Ok(());
         }
@@ -118,7 +114,7 @@ impl Rules<'_, '_> {
         &mut self,
         author: &mut LaneRecord,
         decision: &Decision,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         // Exceptions and write-offs take effect only once they are committed.
         let is_about_exception = matches!(
             decision,
@@ -131,7 +127,7 @@ impl Rules<'_, '_> {
             return Ok(());
         }
 
-        let mut all = StoreView::new(self.tables).unjournaled_decisions()?;
+        let mut all = self.view().unjournaled_decisions()?;
         if let Some(at) = all.iter().position(|known| known == decision) {
             all.remove(at);
             let value = (!all.is_empty()).then(|| encode(&all));
@@ -141,7 +137,7 @@ impl Rules<'_, '_> {
         }
 
         // A retired lane has no say in membership. Its transfers have moved money, so they still count.
-        let has_say = match StoreView::new(self.tables).final_departure(author)? {
+        let has_say = match self.view().final_departure(author)? {
             None => true,
             Some(left) if matches!(decision, Decision::Settled { .. }) => {
                 left.reason == DepartureReason::Lost
@@ -153,7 +149,7 @@ impl Rules<'_, '_> {
             self.put_row(Table::Lane, &author.lane.0, author)?;
             self.log_decision(author.lane, decision)?;
             self.restore(decision)?;
-            if let Some(changed) = StoreView::new(self.tables).lane(author.lane)? {
+            if let Some(changed) = self.view().lane(author.lane)? {
                 *author = changed;
             }
         }
@@ -161,7 +157,7 @@ impl Rules<'_, '_> {
     }
 
     /// Puts a decision into effect, unless it already is.
-    pub(crate) fn restore(&mut self, decision: &Decision) -> Result<(), TableError> {
+    pub(crate) fn restore(&mut self, decision: &Decision) -> Result<()> {
         match decision {
             Decision::Departed { lane, departure } => self.retire(*lane, departure),
             Decision::Settled {

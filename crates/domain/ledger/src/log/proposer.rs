@@ -12,7 +12,7 @@ use crate::log::apply::{Rules, apply_rule, refused};
 use crate::log::command::{decode, encode};
 use crate::{
     CommandError, Entry, Epoch, ExceptionKind, LaneKeys, LaneSignature, LaneSigner, LaneVerifier,
-    Outcome, Proposal, StoreView, TableError, Tables,
+    Outcome, Proposal, Result, Tables,
 };
 
 /// A command from the log, with the lane that claims to have proposed it.
@@ -106,7 +106,7 @@ pub fn apply_signed(
     index: u64,
     signed: SignedProposal,
     verifier: &dyn LaneVerifier,
-) -> Result<Outcome, TableError> {
+) -> Result<Outcome> {
     apply_rule(tables, index, Some(verifier), |rules| {
         if let Some(reason) = rules.check_proposer(&signed, verifier)? {
             return refused(reason);
@@ -137,14 +137,14 @@ impl Rules<'_, '_> {
         &self,
         signed: &SignedProposal,
         verifier: &dyn LaneVerifier,
-    ) -> Result<Option<&'static str>, TableError> {
+    ) -> Result<Option<&'static str>> {
         let proposer = signed.proposer;
         let command = &signed.command;
         if command.has_only_entries() {
             return Ok(None);
         }
 
-        let known = StoreView::new(self.tables).lane(proposer)?;
+        let known = self.view().lane(proposer)?;
         let is_signed = match (command, self.store()?, &known) {
             (Proposal::CreateStore { store, peer, .. }, None, _) => {
                 signed.is_signed_by(*store, peer, verifier)
@@ -176,12 +176,12 @@ impl Rules<'_, '_> {
         entries: &mut Vec<Entry>,
         proof: Vec<Entry>,
         verifier: &dyn LaneVerifier,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let Some(store) = self.store()? else {
             return Ok(());
         };
 
-        let view = StoreView::new(self.tables);
+        let view = self.view();
         let last_offered = BTreeMap::from_iter(entries.iter().map(|it| (it.lane, it.seq)));
         let all = Vec::from_iter(std::mem::take(entries).into_iter().chain(proof));
 
@@ -204,7 +204,7 @@ impl Rules<'_, '_> {
     }
 
     /// Reports a forged entry, unless its lane already has an open exception for one.
-    fn report_forgery(&mut self, entry: &Entry) -> Result<(), TableError> {
+    fn report_forgery(&mut self, entry: &Entry) -> Result<()> {
         let lane = entry.lane;
         let known = self.exceptions_about(ExceptionKind::Forged, lane)?;
         if known.iter().any(|record| record.settled.is_none()) {

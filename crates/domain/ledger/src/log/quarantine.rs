@@ -19,7 +19,7 @@ use money::Currency;
 use crate::log::apply::Rules;
 use crate::state::overlay::Overlay;
 use crate::state::store::ENTRY_COUNT_KEY;
-use crate::{Entry, ExceptionKind, Fact, LaneRecord, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, Fact, LaneRecord, Result, StoreView, Table};
 
 /// The reason given when a rule failed. It has no details, because they may differ between builds and the
 /// reason becomes part of the replicated state. The details are in the log.
@@ -46,8 +46,8 @@ impl Rules<'_, '_> {
     /// Runs `rule` atomically. Returns `None` and changes nothing if the rule fails.
     pub(crate) fn isolate<T>(
         &mut self,
-        rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<T, TableError>,
-    ) -> Result<Option<T>, TableError> {
+        rule: impl FnOnce(&mut Rules<'_, '_>) -> Result<T>,
+    ) -> Result<Option<T>> {
         let mut overlay = Overlay::new(self.tables);
         let mut rules = Rules {
             tables: &mut overlay,
@@ -73,7 +73,7 @@ impl Rules<'_, '_> {
         &mut self,
         entry: &Entry,
         lane: &mut LaneRecord,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         debug_assert!(
             entry.seq < lane.head.next_seq,
             "the head advances even if the entry is quarantined"
@@ -95,7 +95,7 @@ impl Rules<'_, '_> {
     }
 
     /// Raises the exception for an entry that is stored but not applied.
-    pub(crate) fn quarantine(&mut self, entry: &Entry, reason: &str) -> Result<(), TableError> {
+    pub(crate) fn quarantine(&mut self, entry: &Entry, reason: &str) -> Result<()> {
         // The sale has ended even if its receipt is invalid, so no lane may take it over and charge it again.
         self.isolate(|rules| match entry.decode().map(|body| body.fact) {
             Ok(Fact::Register {
@@ -115,10 +115,7 @@ impl Rules<'_, '_> {
 
     /// Returns a reason to quarantine an event whose postings are in a currency other than the store's. It
     /// would otherwise change balances, and set the currency of its day's totals.
-    pub(crate) fn foreign_currency_reason(
-        &self,
-        fact: &Fact,
-    ) -> Result<Option<String>, TableError> {
+    pub(crate) fn foreign_currency_reason(&self, fact: &Fact) -> Result<Option<String>> {
         let Fact::Register { event, .. } = fact else {
             return Ok(None);
         };
@@ -126,7 +123,7 @@ impl Rules<'_, '_> {
             return Ok(None);
         };
 
-        let expected = StoreView::new(self.tables).fixed_currency()?;
+        let expected = self.view().fixed_currency()?;
         Ok(expected.filter(|it| *it != found).map(|expected| {
             let reason = format!("it is in {found}, not in {expected}");
             match event {
@@ -141,7 +138,7 @@ impl Rules<'_, '_> {
 
 impl StoreView<'_> {
     /// Returns the store's currency once the store has items, after which it cannot change.
-    pub fn fixed_currency(&self) -> Result<Option<Currency>, TableError> {
+    pub fn fixed_currency(&self) -> Result<Option<Currency>> {
         Ok((self.item_count()? > 0).then(|| self.settings().currency))
     }
 }

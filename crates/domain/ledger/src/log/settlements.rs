@@ -9,10 +9,8 @@ use model::LaneId;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{encode, row};
-use crate::{
-    ExceptionKind, ExceptionRecord, Seq, Settlement, StoreView, Subject, Table, TableError,
-};
+use crate::state::store::encode;
+use crate::{ExceptionKind, ExceptionRecord, Result, Seq, Settlement, StoreView, Subject, Table};
 
 const EARLY_KEY: &[u8] = b"early-settlements";
 /// The number of settlements that may wait. Another order of the entries may never raise their exceptions.
@@ -44,7 +42,7 @@ type EarlySettlement = (ExceptionKey, Settlement);
 
 impl StoreView<'_> {
     /// Returns the key with which to settle an exception, or `None` if there is no such exception.
-    pub fn exception_key(&self, number: u64) -> Result<Option<ExceptionKey>, TableError> {
+    pub fn exception_key(&self, number: u64) -> Result<Option<ExceptionKey>> {
         let Some(record) = self.exception(number)? else {
             return Ok(None);
         };
@@ -74,10 +72,7 @@ impl StoreView<'_> {
         Ok(Some(key))
     }
 
-    pub(crate) fn find_exception(
-        &self,
-        key: &ExceptionKey,
-    ) -> Result<Option<ExceptionRecord>, TableError> {
+    pub(crate) fn find_exception(&self, key: &ExceptionKey) -> Result<Option<ExceptionRecord>> {
         let all = self.exception_list()?.into_iter();
         Ok(all.filter(|record| key.matches(record)).nth(key.occurrence))
     }
@@ -86,12 +81,8 @@ impl StoreView<'_> {
 impl Rules<'_, '_> {
     /// Applies a manager's settlement. The first one is final. If the exception reports reservations held by an
     /// unreachable lane, those reservations are written off.
-    pub(crate) fn settle(
-        &mut self,
-        key: &ExceptionKey,
-        settlement: &Settlement,
-    ) -> Result<(), TableError> {
-        let Some(record) = StoreView::new(self.tables).find_exception(key)? else {
+    pub(crate) fn settle(&mut self, key: &ExceptionKey, settlement: &Settlement) -> Result<()> {
+        let Some(record) = self.view().find_exception(key)? else {
             let mut early = self.early_settlements()?;
             early.push((key.clone(), settlement.clone()));
             return self.put_early_settlements(early);
@@ -110,10 +101,7 @@ impl Rules<'_, '_> {
     }
 
     /// Retries the settlements that may be waiting for a new exception.
-    pub(crate) fn apply_early_settlements(
-        &mut self,
-        raised: &ExceptionRecord,
-    ) -> Result<(), TableError> {
+    pub(crate) fn apply_early_settlements(&mut self, raised: &ExceptionRecord) -> Result<()> {
         let early = self.early_settlements()?.into_iter();
         let (due, waiting): (Vec<_>, Vec<_>) = early.partition(|(key, _)| key.matches(raised));
         if due.is_empty() {
@@ -126,15 +114,15 @@ impl Rules<'_, '_> {
     }
 
     /// Drops the settlements that could wait only until the end of the replay.
-    pub(crate) fn expire_early_settlements(&mut self) -> Result<(), TableError> {
+    pub(crate) fn expire_early_settlements(&mut self) -> Result<()> {
         self.put_early_settlements(self.early_settlements()?)
     }
 
-    fn early_settlements(&self) -> Result<Vec<EarlySettlement>, TableError> {
-        Ok(row(self.tables, Table::Meta, EARLY_KEY)?.unwrap_or_default())
+    fn early_settlements(&self) -> Result<Vec<EarlySettlement>> {
+        Ok(self.row(Table::Meta, EARLY_KEY)?.unwrap_or_default())
     }
 
-    fn put_early_settlements(&mut self, mut early: Vec<EarlySettlement>) -> Result<(), TableError> {
+    fn put_early_settlements(&mut self, mut early: Vec<EarlySettlement>) -> Result<()> {
         // Outside a replay, an exception that no entry caused is new, so no manager has seen it.
         if !self.is_replaying()? {
             early.retain(|(key, _)| !key.ends.is_empty());

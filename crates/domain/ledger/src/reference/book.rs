@@ -13,10 +13,10 @@ use model::LaneId;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{LISTING_ROWS_MAX, decode, encode, row};
+use crate::state::store::{LISTING_ROWS_MAX, decode, encode};
 use crate::{
-    ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, HashedTables, RecordChange,
-    Revision, Seq, StoreView, Table, TableError, Tables,
+    ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, HashedTables, RecordChange, Result,
+    Revision, Seq, StoreView, Table, Tables,
 };
 
 /// The key of the [`BookHead`]. That row changes whenever any reference data changes.
@@ -106,22 +106,22 @@ fn pick_newest(
 }
 
 impl StoreView<'_> {
-    pub(crate) fn book_head(&self) -> Result<BookHead, TableError> {
-        Ok(row(self.tables, Table::Book, HEAD_KEY)?.unwrap_or_default())
+    pub(crate) fn book_head(&self) -> Result<BookHead> {
+        Ok(self.row(Table::Book, HEAD_KEY)?.unwrap_or_default())
     }
 
-    fn recent_change_sets(&self) -> Result<BTreeSet<Revision>, TableError> {
-        Ok(row(self.tables, Table::Book, RECENT_KEY)?.unwrap_or_default())
+    fn recent_change_sets(&self) -> Result<BTreeSet<Revision>> {
+        Ok(self.row(Table::Book, RECENT_KEY)?.unwrap_or_default())
     }
 
     /// Returns the ids of the change sets that are waiting for their start time, which is the id's time.
-    pub fn scheduled_change_sets(&self) -> Result<BTreeSet<Revision>, TableError> {
+    pub fn scheduled_change_sets(&self) -> Result<BTreeSet<Revision>> {
         Ok(self.book_head()?.scheduled)
     }
 
     /// Returns a change set that is waiting for its start time, including the changes in its parts.
-    pub fn scheduled_change_set(&self, id: &Revision) -> Result<Option<ChangeSet>, TableError> {
-        let stored = row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &scheduled_key(id))?;
+    pub fn scheduled_change_set(&self, id: &Revision) -> Result<Option<ChangeSet>> {
+        let stored = self.row::<(LaneId, ChangeSet)>(Table::Book, &scheduled_key(id))?;
         let Some((lane, mut set)) = stored else {
             return Ok(None);
         };
@@ -136,13 +136,15 @@ impl StoreView<'_> {
         Ok(Some(set))
     }
 
-    fn is_canceled(&self, id: &Revision) -> Result<bool, TableError> {
-        Ok(id.step > 0 && self.tables.get(Table::Undo, &canceled_key(id))?.is_some())
+    fn is_canceled(&self, id: &Revision) -> Result<bool> {
+        Ok(id.step > 0 && self.has_row(Table::Undo, &canceled_key(id))?)
     }
 
     /// Returns the author of the change that has this revision, or an empty string if it is unknown.
-    pub(crate) fn author_of(&self, revision: Revision) -> Result<String, TableError> {
-        Ok(row(self.tables, Table::Meta, &author_key(revision))?.unwrap_or_default())
+    pub(crate) fn author_of(&self, revision: Revision) -> Result<String> {
+        Ok(self
+            .row(Table::Meta, &author_key(revision))?
+            .unwrap_or_default())
     }
 
     /// Returns an unused id. Ids with step 0 take effect immediately, and all others are scheduled.
@@ -151,7 +153,7 @@ impl StoreView<'_> {
         lane: u32,
         now_ms: u64,
         starts_ms: Option<u64>,
-    ) -> Result<Revision, TableError> {
+    ) -> Result<Revision> {
         let mut known = self.recent_change_sets()?;
         known.append(&mut self.scheduled_change_sets()?);
 
@@ -187,10 +189,7 @@ impl StoreView<'_> {
     ///
     /// If `version` includes change sets that this lane lacks, or is very old, the result is the newest
     /// change sets by which the two versions differ in number.
-    pub fn change_sets_since(
-        &self,
-        version: BookVersion,
-    ) -> Result<BTreeSet<Revision>, TableError> {
+    pub fn change_sets_since(&self, version: BookVersion) -> Result<BTreeSet<Revision>> {
         let now = self.book_head()?.version.0;
         let count = (now / CHECKSUMS).saturating_sub(version.0 / CHECKSUMS);
         if count == 0 {
@@ -225,7 +224,7 @@ pub fn apply_edit(
     index: u64,
     edit: Edit,
     now_ms: u64,
-) -> Result<Result<BookVersion, String>, TableError> {
+) -> Result<Result<BookVersion, String>> {
     let own = StoreView::new(tables)
         .store()?
         .map_or(crate::StoreId([0; 16]), |it| it.store);
@@ -253,7 +252,7 @@ pub fn apply_edit(
 
 /// Applies an entry if it concerns change sets. Head office rebuilds a store's reference data in this way.
 /// Each journal's entries must be passed in order.
-pub fn replay_change(tables: &mut dyn Tables, entry: &Entry) -> Result<(), TableError> {
+pub fn replay_change(tables: &mut dyn Tables, entry: &Entry) -> Result<()> {
     let Ok(body) = entry.body() else {
         return Ok(());
     };
@@ -263,11 +262,7 @@ pub fn replay_change(tables: &mut dyn Tables, entry: &Entry) -> Result<(), Table
 
 impl Rules<'_, '_> {
     /// Applies a fact that concerns change sets. Other facts are ignored.
-    pub(crate) fn apply_change_fact(
-        &mut self,
-        entry: &Entry,
-        fact: &Fact,
-    ) -> Result<(), TableError> {
+    pub(crate) fn apply_change_fact(&mut self, entry: &Entry, fact: &Fact) -> Result<()> {
         match fact {
             Fact::ChangePart(bytes) => {
                 let key = part_key(entry.lane, entry.seq);
@@ -280,22 +275,19 @@ impl Rules<'_, '_> {
         }
     }
 
-    pub(crate) fn update_head<T>(
-        &mut self,
-        update: impl FnOnce(&mut BookHead) -> T,
-    ) -> Result<T, TableError> {
-        let mut head = StoreView::new(self.tables).book_head()?;
+    pub(crate) fn update_head<T>(&mut self, update: impl FnOnce(&mut BookHead) -> T) -> Result<T> {
+        let mut head = self.view().book_head()?;
         let result = update(&mut head);
         self.put_row(Table::Book, HEAD_KEY, &head)?;
         Ok(result)
     }
 
     /// Records the author of the changes that were made at the time and lane of `id`.
-    pub(crate) fn record_author(&mut self, id: Revision, author: &str) -> Result<(), TableError> {
+    pub(crate) fn record_author(&mut self, id: Revision, author: &str) -> Result<()> {
         self.put_row(Table::Meta, &author_key(id), &author)
     }
 
-    fn receive_change_set(&mut self, lane: LaneId, set: &ChangeSet) -> Result<(), TableError> {
+    fn receive_change_set(&mut self, lane: LaneId, set: &ChangeSet) -> Result<()> {
         if let Some(form) = &set.form {
             self.record_form(form, set.id)?;
             if let Some(id) = &form.cancels {
@@ -303,7 +295,7 @@ impl Rules<'_, '_> {
             }
         }
 
-        if StoreView::new(self.tables).is_canceled(&set.id)? {
+        if self.view().is_canceled(&set.id)? {
             return self.take_parts(lane, &set.parts).map(drop);
         }
 
@@ -312,19 +304,17 @@ impl Rules<'_, '_> {
             return self.put_row(Table::Book, &scheduled_key(&set.id), &(lane, set));
         }
 
-        if failpoints::is("change-set-applied-twice")
-            && StoreView::new(self.tables).item_count()? > 0
-        {
+        if failpoints::is("change-set-applied-twice") && self.view().item_count()? > 0 {
             self.take_effect(lane, set)?;
         }
         self.take_effect(lane, set)
     }
 
     /// Keeps a scheduled change set from starting, even if it has not arrived yet.
-    fn cancel_change_set(&mut self, id: &Revision) -> Result<(), TableError> {
+    fn cancel_change_set(&mut self, id: &Revision) -> Result<()> {
         let key = scheduled_key(id);
-        if let Some((lane, set)) = row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &key)? {
-            self.tables.set(Table::Book, &key, None)?;
+        if let Some((lane, set)) = self.row::<(LaneId, ChangeSet)>(Table::Book, &key)? {
+            self.remove_row(Table::Book, &key)?;
             self.take_parts(lane, &set.parts)?;
         }
         self.update_head(|head| {
@@ -334,26 +324,23 @@ impl Rules<'_, '_> {
         self.put_row(Table::Undo, &canceled_key(id), &true)
     }
 
-    fn start_change_set(&mut self, id: &Revision) -> Result<(), TableError> {
-        if StoreView::new(self.tables).is_canceled(id)? {
+    fn start_change_set(&mut self, id: &Revision) -> Result<()> {
+        if self.view().is_canceled(id)? {
             return Ok(());
         }
 
         let key = scheduled_key(id);
-        if let Some((lane, set)) = row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &key)? {
-            self.tables.set(Table::Book, &key, None)?;
+        if let Some((lane, set)) = self.row::<(LaneId, ChangeSet)>(Table::Book, &key)? {
+            self.remove_row(Table::Book, &key)?;
             self.update_head(|head| head.scheduled.remove(id))?;
             self.take_effect(lane, &set)?;
-        } else if !StoreView::new(self.tables)
-            .recent_change_sets()?
-            .contains(id)
-        {
+        } else if !self.view().recent_change_sets()?.contains(id) {
             self.update_head(|head| head.due.insert(*id))?;
         }
         Ok(())
     }
 
-    fn take_effect(&mut self, lane: LaneId, set: &ChangeSet) -> Result<(), TableError> {
+    fn take_effect(&mut self, lane: LaneId, set: &ChangeSet) -> Result<()> {
         if self.scope == RecordScope::Shared && set.stock_import.is_none() {
             return Ok(());
         }
@@ -365,7 +352,7 @@ impl Rules<'_, '_> {
             return self.raise_for_entry(ExceptionKind::UnreadableFact, None, unreadable);
         };
 
-        let mut recent = StoreView::new(self.tables).recent_change_sets()?;
+        let mut recent = self.view().recent_change_sets()?;
         recent.insert(set.id);
         if recent.len() > RECENT_MAX {
             recent.pop_first();
@@ -394,9 +381,7 @@ impl Rules<'_, '_> {
             self.raise_for_entry(ExceptionKind::UnreadableFact, None, unreadable)?;
         }
 
-        if failpoints::is("change-set-half-applied")
-            && StoreView::new(self.tables).item_count()? > 0
-        {
+        if failpoints::is("change-set-half-applied") && self.view().item_count()? > 0 {
             changes.truncate(changes.len().div_ceil(2));
         }
 
@@ -429,11 +414,7 @@ impl Rules<'_, '_> {
     }
 
     /// Removes and decodes the parts of a change set. Returns `None` if one is missing or unreadable.
-    fn take_parts(
-        &mut self,
-        lane: LaneId,
-        parts: &[Seq],
-    ) -> Result<Option<Vec<RecordChange>>, TableError> {
+    fn take_parts(&mut self, lane: LaneId, parts: &[Seq]) -> Result<Option<Vec<RecordChange>>> {
         if parts.is_empty() {
             return Ok(Some(Vec::new()));
         }
@@ -444,22 +425,21 @@ impl Rules<'_, '_> {
                 return Ok(None);
             };
             bytes.extend(part);
-            self.tables.set(Table::ChangePart, &key, None)?;
+            self.remove_row(Table::ChangePart, &key)?;
         }
         Ok(decode(&bytes).ok())
     }
 
     /// Deletes the parts of the change sets that a lane did not finish before it restarted.
-    fn discard_abandoned_parts(&mut self, lane: LaneId) -> Result<(), TableError> {
+    fn discard_abandoned_parts(&mut self, lane: LaneId) -> Result<()> {
         let rows = self
             .tables
             .scan(Table::ChangePart, &lane.0, LISTING_ROWS_MAX)?;
         let keys = rows.into_iter().map(|(key, _)| key);
         let mut abandoned = BTreeSet::from_iter(keys.filter(|key| key.starts_with(&lane.0)));
 
-        for id in StoreView::new(self.tables).scheduled_change_sets()? {
-            let scheduled =
-                row::<(LaneId, ChangeSet)>(self.tables, Table::Book, &scheduled_key(&id))?;
+        for id in self.view().scheduled_change_sets()? {
+            let scheduled = self.row::<(LaneId, ChangeSet)>(Table::Book, &scheduled_key(&id))?;
             if let Some((lane, set)) = scheduled {
                 for seq in set.parts {
                     abandoned.remove(&part_key(lane, seq));
@@ -469,6 +449,6 @@ impl Rules<'_, '_> {
 
         abandoned
             .iter()
-            .try_for_each(|key| self.tables.set(Table::ChangePart, key, None))
+            .try_for_each(|key| self.remove_row(Table::ChangePart, key))
     }
 }

@@ -11,10 +11,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{LISTING_ROWS_MAX, decode, row};
+use crate::state::store::{LISTING_ROWS_MAX, decode};
 use crate::{
-    ChangeSet, CredentialHolder, Decision, DepartureReason, Proposal, RecordChange, Rows,
-    StoreView, Table, TableError,
+    ChangeSet, CredentialHolder, Decision, DepartureReason, Proposal, RecordChange, Result, Rows,
+    StoreView, Table,
 };
 
 const ACCESS_CHANGES_KEY: &[u8] = b"access-changes";
@@ -158,19 +158,21 @@ impl AccessState {
 
 impl StoreView<'_> {
     /// Returns the most recent access changes, oldest first.
-    pub fn access_changes(&self) -> Result<Vec<AccessChange>, TableError> {
-        Ok(row(self.tables, Table::Meta, ACCESS_CHANGES_KEY)?.unwrap_or_default())
+    pub fn access_changes(&self) -> Result<Vec<AccessChange>> {
+        Ok(self
+            .row(Table::Meta, ACCESS_CHANGES_KEY)?
+            .unwrap_or_default())
     }
 
     /// Returns the committed change sets and decisions of a lane, newest first.
-    pub fn change_sets_of(&self, lane: LaneId) -> Result<Vec<LoggedChangeSet>, TableError> {
+    pub fn change_sets_of(&self, lane: LaneId) -> Result<Vec<LoggedChangeSet>> {
         let rows = Rows::with_prefix(self.tables, Table::ChangeLog, &lane.0);
         rows.take(LISTING_ROWS_MAX)
             .map(|found| decode(&found?.1))
             .collect()
     }
 
-    fn access_state(&self) -> Result<AccessState, TableError> {
+    fn access_state(&self) -> Result<AccessState> {
         let mut managers = self.employees()?;
         managers.retain(Employee::is_active_manager);
         let credentials = self.credentials()?;
@@ -189,13 +191,13 @@ impl Rules<'_, '_> {
         lane: LaneId,
         set: &ChangeSet,
         changes: &[&RecordChange],
-    ) -> Result<Option<AccessState>, TableError> {
+    ) -> Result<Option<AccessState>> {
         // The inverted time sorts the newest first. A lane must not be able to overwrite an earlier row by
         // reusing its id.
         let newest_first = (!set.id.ms).to_be_bytes();
         let step = set.id.step.to_be_bytes();
         let mut key = [lane.0.as_slice(), &newest_first, &step].concat();
-        if self.tables.get(Table::ChangeLog, &key)?.is_some() {
+        if self.has_row(Table::ChangeLog, &key)? {
             key.extend(
                 self.increment_counter(b"change-set-ids-reused")?
                     .to_be_bytes(),
@@ -208,20 +210,16 @@ impl Rules<'_, '_> {
         if !may_grant {
             return Ok(None);
         }
-        StoreView::new(self.tables).access_state().map(Some)
+        self.view().access_state().map(Some)
     }
 
     /// Logs a manager's decision under the lane that signed its proposal. Other commands are not logged.
-    pub(crate) fn log_proposal(
-        &mut self,
-        lane: LaneId,
-        command: &Proposal,
-    ) -> Result<(), TableError> {
+    pub(crate) fn log_proposal(&mut self, lane: LaneId, command: &Proposal) -> Result<()> {
         let (author, changed) = match command {
             Proposal::Admit {
                 lane_name, lane, ..
             } => {
-                let record = StoreView::new(self.tables).lane(*lane)?;
+                let record = self.view().lane(*lane)?;
                 let name = record.map_or_else(|| lane_name.clone(), |record| record.name);
                 ("an invitation", format!("Admitted {name:.60}"))
             }
@@ -234,11 +232,7 @@ impl Rules<'_, '_> {
     }
 
     /// Logs a manager's decision from the journal of `lane`, if it is about to take effect.
-    pub(crate) fn log_decision(
-        &mut self,
-        lane: LaneId,
-        decision: &Decision,
-    ) -> Result<(), TableError> {
+    pub(crate) fn log_decision(&mut self, lane: LaneId, decision: &Decision) -> Result<()> {
         let (author, changed) = match decision {
             Decision::Departed { lane, departure }
                 if matches!(
@@ -261,7 +255,7 @@ impl Rules<'_, '_> {
             _ => return Ok(()),
         };
 
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         if self.is_tentative() || store.decision_outcome(lane, decision)?.is_some() {
             return Ok(());
         }
@@ -270,15 +264,9 @@ impl Rules<'_, '_> {
         self.log_change(lane, &id, author, changed)
     }
 
-    fn log_change(
-        &mut self,
-        lane: LaneId,
-        id: &[u8],
-        author: &str,
-        changed: String,
-    ) -> Result<(), TableError> {
+    fn log_change(&mut self, lane: LaneId, id: &[u8], author: &str, changed: String) -> Result<()> {
         // Not every command has a time, so use that of the last applied entry.
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let last = store
             .entries_after(store.entry_count()?.saturating_sub(1), 1)?
             .pop();
@@ -300,14 +288,12 @@ impl Rules<'_, '_> {
         before: &AccessState,
         lane: LaneId,
         set: &ChangeSet,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         // A store that is being set up has nobody to tell.
         if before.managers.is_empty() {
             return Ok(());
         }
-        let grants = StoreView::new(self.tables)
-            .access_state()?
-            .grants_since(before);
+        let grants = self.view().access_state()?.grants_since(before);
         self.report_access(grants, lane, &set.author, set.id.ms)
     }
 
@@ -317,12 +303,12 @@ impl Rules<'_, '_> {
         lane: LaneId,
         author: &str,
         at_ms: u64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         if grants.is_empty() {
             return Ok(());
         }
 
-        let mut all = StoreView::new(self.tables).access_changes()?;
+        let mut all = self.view().access_changes()?;
         all.extend(grants.into_iter().map(|grant| AccessChange {
             grant,
             lane,
@@ -340,16 +326,12 @@ impl Rules<'_, '_> {
         lane: LaneId,
         manager: &str,
         times_ms: &[u64],
-    ) -> Result<(), TableError> {
-        if self
-            .tables
-            .get(Table::Employee, manager.as_bytes())?
-            .is_none()
-        {
+    ) -> Result<()> {
+        if !self.has_row(Table::Employee, manager.as_bytes())? {
             return Ok(());
         }
 
-        let mut all = StoreView::new(self.tables).access_changes()?;
+        let mut all = self.view().access_changes()?;
         let review = (manager.to_owned(), lane);
         for change in &mut all {
             if times_ms.contains(&change.at_ms) && !change.reviews.contains(&review) {

@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 use crate::reference::conflicts::rule_kind;
 use crate::reference::merge::record_key;
 use crate::reference::publish::rejection_note;
-use crate::state::store::{encode, row};
-use crate::{Credential, CredentialHolder, Fact, Seq, StoreView, Table, TableError};
+use crate::state::store::encode;
+use crate::{Credential, CredentialHolder, Fact, Result, Seq, StoreView, Table};
 
 /// The size of a part. Parts are small, so that a large import never delays a sale's entries for long.
 pub const CHANGE_PART_BYTES: usize = 32 * 1024;
@@ -281,7 +281,7 @@ impl StoreView<'_> {
         mut edit: Edit,
         lane: u32,
         now_ms: u64,
-    ) -> Result<Result<ChangeSet, String>, TableError> {
+    ) -> Result<Result<ChangeSet, String>> {
         let total = edit.records.len() + edit.skipped.len();
         let mut records = last_versions(std::mem::take(&mut edit.records));
         edit.skipped.extend(self.remove_unusable(&mut records)?);
@@ -341,7 +341,7 @@ impl StoreView<'_> {
         records: Vec<Record>,
         edit: &Edit,
         (id, now_ms): (Revision, u64),
-    ) -> Result<(Vec<RecordChange>, Option<crate::StockImport>), TableError> {
+    ) -> Result<(Vec<RecordChange>, Option<crate::StockImport>)> {
         let is_stock = |record: &Record| matches!(record, Record::Stock { .. });
         let import = if records.iter().any(is_stock) {
             Some(self.stock_import(edit, now_ms)?)
@@ -363,7 +363,7 @@ impl StoreView<'_> {
     }
 
     /// Removes the records that this store cannot accept, and returns the reasons.
-    pub fn remove_unusable(&self, records: &mut Vec<Record>) -> Result<Vec<String>, TableError> {
+    pub fn remove_unusable(&self, records: &mut Vec<Record>) -> Result<Vec<String>> {
         let mut currencies = RecordCheck {
             currency: self.settings().currency,
             is_priced: self.item_count()? > 0
@@ -405,7 +405,7 @@ impl StoreView<'_> {
 
     /// Adds records that remove each reassigned code from the item that had it before. Otherwise, importing
     /// that item again would reclaim the code.
-    fn release_moved_codes(&self, records: &mut Vec<Record>) -> Result<(), TableError> {
+    fn release_moved_codes(&self, records: &mut Vec<Record>) -> Result<()> {
         // If several of the new records list a code, the last one gets it.
         let mut taken = BTreeSet::new();
         for record in records.iter_mut().rev() {
@@ -437,9 +437,7 @@ impl StoreView<'_> {
         }
 
         for (holder, codes) in released {
-            if let Some(mut item) =
-                row::<catalog::Item>(self.tables, Table::Item, holder.0.as_bytes())?
-            {
+            if let Some(mut item) = self.row::<catalog::Item>(Table::Item, holder.0.as_bytes())? {
                 item.codes.retain(|code| !codes.contains(code));
                 records.push(Record::Item(item));
             }
@@ -453,7 +451,7 @@ impl StoreView<'_> {
         record: Record,
         edit: &Edit,
         id: Revision,
-    ) -> Result<Option<RecordChange>, TableError> {
+    ) -> Result<Option<RecordChange>> {
         let seen = self.record_history(&record)?.revisions;
 
         let revise = |field: &str, seen: Revision, differs: bool| match edit.source {

@@ -12,9 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::reference::publish::summarize;
-use crate::state::store::row;
 use crate::{
-    ExceptionKind, RecordChange, Revision, Revisions, Settlement, StoreView, Table, TableError,
+    ExceptionKind, RecordChange, Result, Revision, Revisions, Settlement, StoreView, Table,
 };
 
 /// The store's and head office's versions of a record.
@@ -102,7 +101,7 @@ impl StoreView<'_> {
         known: &Revisions,
         change: &RecordChange,
         published_ms: u64,
-    ) -> Result<Option<Conflict>, TableError> {
+    ) -> Result<Option<Conflict>> {
         let mut ours = new.clone();
         let mut theirs = new.clone();
         let mut found = None;
@@ -139,9 +138,10 @@ impl StoreView<'_> {
 
     /// Returns the store's records with the head office values that are waiting for a manager's decision on
     /// `exception`. Fields that the store has changed again since the conflict are excluded.
-    pub fn held_back_records(&self, exception: u64) -> Result<Vec<Record>, TableError> {
-        let held: Vec<Versions> =
-            row(self.tables, Table::Meta, &held_key(exception))?.unwrap_or_default();
+    pub fn held_back_records(&self, exception: u64) -> Result<Vec<Record>> {
+        let held: Vec<Versions> = self
+            .row(Table::Meta, &held_key(exception))?
+            .unwrap_or_default();
         let mut records = Vec::new();
         for Versions { ours, theirs } in held {
             let Some(now) = self.stored_record(&theirs)? else {
@@ -170,7 +170,7 @@ impl Rules<'_, '_> {
         &mut self,
         conflicts: Vec<Conflict>,
         published_ms: u64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let (kept, open): (Vec<_>, Vec<_>) = conflicts
             .into_iter()
             .partition(|one| one.rule == ConflictRule::Store);
@@ -204,7 +204,7 @@ impl Rules<'_, '_> {
     }
 
     /// Deletes the head office records that were waiting for a decision on `exception`.
-    pub(crate) fn discard_held_back(&mut self, exception: u64) -> Result<(), TableError> {
-        self.tables.set(Table::Meta, &held_key(exception), None)
+    pub(crate) fn discard_held_back(&mut self, exception: u64) -> Result<()> {
+        self.remove_row(Table::Meta, &held_key(exception))
     }
 }

@@ -15,8 +15,8 @@ use crate::reference::conflicts::Conflict;
 use crate::reference::promotion_edits::write_key;
 use crate::state::store::{SETTINGS_KEY, decode, encode, row};
 use crate::{
-    ChangeSet, ChangeSource, ExceptionKind, RecordChange, Revision, Revisions, StoreView, Table,
-    TableError,
+    ChangeSet, ChangeSource, ExceptionKind, RecordChange, Result, Revision, Revisions, StoreView,
+    Table,
 };
 
 /// The number of prices to keep for each item, so that an open cart can still be priced with the version it
@@ -95,13 +95,13 @@ fn merge_fields(old: &Record, known: &Revisions, change: &RecordChange) -> Recor
 }
 
 impl StoreView<'_> {
-    pub(crate) fn record_history(&self, record: &Record) -> Result<RecordHistory, TableError> {
+    pub(crate) fn record_history(&self, record: &Record) -> Result<RecordHistory> {
         let (table, key) = history_key(record);
-        Ok(row(self.tables, table, &key)?.unwrap_or_default())
+        Ok(self.row(table, &key)?.unwrap_or_default())
     }
 
     /// Returns the stored version of a record.
-    pub(crate) fn stored_record(&self, record: &Record) -> Result<Option<Record>, TableError> {
+    pub(crate) fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
         let Some((table, key)) = record_key(record) else {
             return Ok(None);
         };
@@ -129,13 +129,13 @@ impl StoreView<'_> {
     }
 
     /// Returns an item's photo, which is empty if it has none.
-    pub fn photo(&self, item: &ItemId) -> Result<catalog::ItemPhoto, TableError> {
-        let stored = row(self.tables, Table::Photo, item.0.as_bytes())?;
+    pub fn photo(&self, item: &ItemId) -> Result<catalog::ItemPhoto> {
+        let stored = self.row(Table::Photo, item.0.as_bytes())?;
         Ok(stored.unwrap_or_else(|| catalog::ItemPhoto::removed(item.clone())))
     }
 
     /// Returns the records as they would be after applying `changes`.
-    pub fn preview_changes(&self, changes: &[RecordChange]) -> Result<Vec<Record>, TableError> {
+    pub fn preview_changes(&self, changes: &[RecordChange]) -> Result<Vec<Record>> {
         let preview = |change: &RecordChange| {
             let known = self.record_history(&change.record)?.revisions;
             let old = self.stored_record(&change.record)?;
@@ -147,8 +147,8 @@ impl StoreView<'_> {
         changes.iter().map(preview).collect()
     }
 
-    pub(crate) fn code_holder(&self, code: &ItemCode) -> Result<Option<ItemId>, TableError> {
-        let claims: Option<Claims> = row(self.tables, Table::Code, code.key().as_bytes())?;
+    pub(crate) fn code_holder(&self, code: &ItemCode) -> Result<Option<ItemId>> {
+        let claims: Option<Claims> = self.row(Table::Code, code.key().as_bytes())?;
         Ok(claims
             .and_then(|mut claims| claims.pop())
             .map(|(_, item)| item))
@@ -156,11 +156,7 @@ impl StoreView<'_> {
 
     /// Returns an item's price at a price book version. For a version older than the price history, returns
     /// the oldest known price.
-    pub(crate) fn pinned_price(
-        &self,
-        item: &Item,
-        version: BookVersion,
-    ) -> Result<UnitPrice, TableError> {
+    pub(crate) fn pinned_price(&self, item: &Item, version: BookVersion) -> Result<UnitPrice> {
         let ignored = self.change_sets_since(version)?;
         if ignored.is_empty() {
             return Ok(item.exact_price());
@@ -175,7 +171,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the promotion file that was in effect at a price book version.
-    pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>, TableError> {
+    pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>> {
         let ignored = self.change_sets_since(version)?;
         for (key, value) in self
             .tables
@@ -193,9 +189,8 @@ impl StoreView<'_> {
 
     /// Returns the manager who stays in office because concurrent change sets removed all managers. In a
     /// store without a manager, anyone could make changes.
-    fn caretaker(&self) -> Result<Option<EmployeeId>, TableError> {
-        let removed: Option<(Revision, EmployeeId)> =
-            row(self.tables, Table::Book, REMOVED_MANAGER_KEY)?;
+    fn caretaker(&self) -> Result<Option<EmployeeId>> {
+        let removed: Option<(Revision, EmployeeId)> = self.row(Table::Book, REMOVED_MANAGER_KEY)?;
         let Some((_, manager)) = removed else {
             return Ok(None);
         };
@@ -203,20 +198,16 @@ impl StoreView<'_> {
         Ok((!stored.iter().any(Employee::is_active_manager)).then_some(manager))
     }
 
-    pub(crate) fn employee_in_effect(
-        &self,
-        id: &EmployeeId,
-    ) -> Result<Option<Employee>, TableError> {
-        let stored: Option<Employee> = row(self.tables, Table::Employee, id.0.as_bytes())?;
-        let removed: Option<(Revision, EmployeeId)> =
-            row(self.tables, Table::Book, REMOVED_MANAGER_KEY)?;
+    pub(crate) fn employee_in_effect(&self, id: &EmployeeId) -> Result<Option<Employee>> {
+        let stored: Option<Employee> = self.row(Table::Employee, id.0.as_bytes())?;
+        let removed: Option<(Revision, EmployeeId)> = self.row(Table::Book, REMOVED_MANAGER_KEY)?;
         if removed.is_none_or(|(_, manager)| manager != *id) {
             return Ok(stored);
         }
         Ok(self.employees()?.into_iter().find(|one| one.id == *id))
     }
 
-    pub fn employees(&self) -> Result<Vec<Employee>, TableError> {
+    pub fn employees(&self) -> Result<Vec<Employee>> {
         let mut all: Vec<Employee> = self.list_rows(Table::Employee)?;
         let caretaker = self.caretaker()?;
         for one in all
@@ -236,17 +227,17 @@ impl Rules<'_, '_> {
         &mut self,
         set: &ChangeSet,
         changes: &[&RecordChange],
-    ) -> Result<Vec<Conflict>, TableError> {
+    ) -> Result<Vec<Conflict>> {
         let mut conflicts = Vec::new();
         let mut new_items = 0;
         let is_merged = |change: &&&RecordChange| !matches!(change.record, Record::Stock { .. });
         for change in changes.iter().filter(is_merged) {
-            let store = StoreView::new(self.tables);
+            let store = self.view();
             let old = match &change.record {
                 // Merge with the stored employee, even if they stay in office as the last manager.
-                Record::Employee(one) => {
-                    row(self.tables, Table::Employee, one.id.0.as_bytes())?.map(Record::Employee)
-                }
+                Record::Employee(one) => self
+                    .row(Table::Employee, one.id.0.as_bytes())?
+                    .map(Record::Employee),
                 other => store.stored_record(other)?,
             };
 
@@ -294,11 +285,7 @@ impl Rules<'_, '_> {
         Ok(conflicts)
     }
 
-    pub(crate) fn put_history(
-        &mut self,
-        record: &Record,
-        history: &RecordHistory,
-    ) -> Result<(), TableError> {
+    pub(crate) fn put_history(&mut self, record: &Record, history: &RecordHistory) -> Result<()> {
         let (table, key) = history_key(record);
         self.put_row(table, &key, history)
     }
@@ -309,7 +296,7 @@ impl Rules<'_, '_> {
         set: Revision,
         change: &RecordChange,
         history: &mut RecordHistory,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         match &change.record {
             Record::Item(item) if change.revisions.of(Record::PRICE) != Revision::default() => {
                 let prices = &mut history.prices;
@@ -329,7 +316,7 @@ impl Rules<'_, '_> {
                     .tables
                     .scan(Table::Promotions, &[], PROMOTIONS_KEPT + 1)?;
                 if rows.len() > PROMOTIONS_KEPT {
-                    self.tables.set(Table::Promotions, &rows[0].0, None)?;
+                    self.remove_row(Table::Promotions, &rows[0].0)?;
                 }
             }
             _ => {}
@@ -337,7 +324,7 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    fn put_record(&mut self, record: &Record) -> Result<(), TableError> {
+    fn put_record(&mut self, record: &Record) -> Result<()> {
         let Some((table, key)) = record_key(record) else {
             return Ok(());
         };
@@ -352,9 +339,9 @@ impl Rules<'_, '_> {
                 all_lots: false,
                 lots,
                 ..
-            }) if lots.is_empty() => self.tables.set(table, &key, None),
+            }) if lots.is_empty() => self.remove_row(table, &key),
             Record::Recall(recall) => self.put_row(table, &key, recall),
-            Record::Photo(photo) if photo.jpeg.is_empty() => self.tables.set(table, &key, None),
+            Record::Photo(photo) if photo.jpeg.is_empty() => self.remove_row(table, &key),
             Record::Photo(photo) => self.put_row(table, &key, photo),
             // The promotions in effect are the last ones in their history.
             Record::Promotions(_)
@@ -366,12 +353,7 @@ impl Rules<'_, '_> {
     }
 
     /// Replaces an item's claims on codes. Raises an exception if another item claims one of its new codes.
-    fn claim_codes(
-        &mut self,
-        old: Option<&Record>,
-        new: &Item,
-        revision: Revision,
-    ) -> Result<(), TableError> {
+    fn claim_codes(&mut self, old: Option<&Record>, new: &Item, revision: Revision) -> Result<()> {
         let old = match old {
             Some(Record::Item(old)) => old.codes.as_slice(),
             _ => &[],
@@ -380,8 +362,7 @@ impl Rules<'_, '_> {
         let dropped = old.iter().filter(|code| !new.codes.contains(code));
         for code in dropped.chain(&new.codes) {
             let key = code.key();
-            let mut claims: Claims =
-                row(self.tables, Table::Code, key.as_bytes())?.unwrap_or_default();
+            let mut claims: Claims = self.row(Table::Code, key.as_bytes())?.unwrap_or_default();
             claims.retain(|(_, item)| *item != new.id);
             if new.codes.contains(code) {
                 claims.push((revision, new.id.clone()));
@@ -408,16 +389,16 @@ impl Rules<'_, '_> {
     }
 
     /// Records the manager who was removed last, and raises an exception if they have to stay in office.
-    pub(crate) fn keep_a_manager(&mut self, set: &ChangeSet) -> Result<(), TableError> {
+    pub(crate) fn keep_a_manager(&mut self, set: &ChangeSet) -> Result<()> {
         let Some(manager) = set.removed_managers.iter().max() else {
             return Ok(());
         };
 
-        let before = row(self.tables, Table::Book, REMOVED_MANAGER_KEY)?;
+        let before = self.row(Table::Book, REMOVED_MANAGER_KEY)?;
         let last = before.max(Some((set.id, manager.clone())));
         self.put_row(Table::Book, REMOVED_MANAGER_KEY, &last)?;
 
-        match StoreView::new(self.tables).caretaker()? {
+        match self.view().caretaker()? {
             Some(employee) => {
                 let note = exception::LastManagerStays { employee }.note();
                 self.raise_for_entry(ExceptionKind::RecordConflict, None, note)

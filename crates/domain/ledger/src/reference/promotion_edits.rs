@@ -10,8 +10,8 @@ use catalog::{PromotionText, Record};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
-use crate::{RecordChange, Revision, Rows, StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{RecordChange, Result, Revision, Rows, StoreView, Table};
 
 /// The start of the keys in [`Table::RecordHistory`]. The promotion's id follows.
 const PREFIX: [u8; 2] = [Table::Promotions as u8, b'/'];
@@ -40,7 +40,7 @@ impl StoreView<'_> {
         file: Option<String>,
         file_key: &[u8],
         ignored: &BTreeSet<Revision>,
-    ) -> Result<Option<String>, TableError> {
+    ) -> Result<Option<String>> {
         let mut edits = Vec::new();
         for found in Rows::with_prefix(self.tables, Table::RecordHistory, &PREFIX) {
             let (key, value) = found?;
@@ -71,7 +71,7 @@ impl Rules<'_, '_> {
         set: Revision,
         change: &RecordChange,
         text: &str,
-    ) -> Result<bool, TableError> {
+    ) -> Result<bool> {
         let fields = change.revisions.listed_fields();
         let ids = Vec::from_iter(fields.filter_map(|it| it.strip_prefix(Record::PROMOTION_PREFIX)));
         if ids.is_empty() {
@@ -86,7 +86,7 @@ impl Rules<'_, '_> {
         for id in ids {
             let key = [&PREFIX, id.as_bytes()].concat();
             let mut versions: BTreeSet<PromotionVersion> =
-                row(self.tables, Table::RecordHistory, &key)?.unwrap_or_default();
+                self.row(Table::RecordHistory, &key)?.unwrap_or_default();
             let text = promotions.get(id).map(|text| (*text).to_owned());
             versions.insert(PromotionVersion {
                 revision,

@@ -11,7 +11,7 @@ use i18n::{Note, exception};
 
 use crate::log::apply::Rules;
 use crate::state::store::PUBLISHED_KEY;
-use crate::{AppliedPublication, StoreView, Table, TableError};
+use crate::{AppliedPublication, Result, Table};
 
 /// The number of applied publications that are remembered.
 pub const PUBLICATIONS_KEPT: usize = 64;
@@ -21,12 +21,8 @@ const REASONS_SHOWN: usize = 10;
 
 impl Rules<'_, '_> {
     /// Records that a publication was applied. Returns `false` if it had been applied before.
-    pub(crate) fn record_publication(
-        &mut self,
-        number: u64,
-        after: u64,
-    ) -> Result<bool, TableError> {
-        let mut published = StoreView::new(self.tables).applied_publications()?;
+    pub(crate) fn record_publication(&mut self, number: u64, after: u64) -> Result<bool> {
+        let mut published = self.view().applied_publications()?;
         let is_known = published.recent.iter().any(|one| one.number == number);
         let is_buggy = failpoints::is("publication-applied-twice");
         if number <= published.last || (is_known && !is_buggy) {

@@ -8,8 +8,8 @@ use catalog::{Department, Record};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{encode, row};
-use crate::{ChangeSet, RecordChange, Revision, StoreView, Table, TableError};
+use crate::state::store::encode;
+use crate::{ChangeSet, RecordChange, Result, Revision, StoreView, Table};
 
 const LIST_KEY: &[u8] = b"list";
 /// The number of changes that can be undone.
@@ -72,29 +72,25 @@ fn withdrawn(mut record: Record) -> Record {
 
 impl StoreView<'_> {
     /// Returns whether a form was journaled as [`crate::AuditAction::SubmittedForm`].
-    pub fn is_form_submitted(&self, form: &str) -> Result<bool, TableError> {
-        Ok(self.tables.get(Table::Form, form.as_bytes())?.is_some())
+    pub fn is_form_submitted(&self, form: &str) -> Result<bool> {
+        self.has_row(Table::Form, form.as_bytes())
     }
 
     /// Returns the id of the change set that a form produced.
-    pub fn change_set_of_form(&self, form: &str) -> Result<Option<Revision>, TableError> {
-        row(self.tables, Table::Undo, &form_key(form))
+    pub fn change_set_of_form(&self, form: &str) -> Result<Option<Revision>> {
+        self.row(Table::Undo, &form_key(form))
     }
 
     /// Returns the latest changes from the back office, oldest first.
-    pub fn undoable_changes(&self) -> Result<Vec<UndoableChange>, TableError> {
-        Ok(row(self.tables, Table::Undo, LIST_KEY)?.unwrap_or_default())
+    pub fn undoable_changes(&self) -> Result<Vec<UndoableChange>> {
+        Ok(self.row(Table::Undo, LIST_KEY)?.unwrap_or_default())
     }
 
     /// Returns up to `limit` of the records that an [`UndoableChange`] changed.
-    pub fn replaced_records(
-        &self,
-        id: Revision,
-        limit: usize,
-    ) -> Result<Vec<ReplacedRecord>, TableError> {
+    pub fn replaced_records(&self, id: Revision, limit: usize) -> Result<Vec<ReplacedRecord>> {
         let mut all = Vec::new();
         for number in 0..limit.div_ceil(RECORDS_PER_ROW) {
-            match row::<Vec<ReplacedRecord>>(self.tables, Table::Undo, &records_key(id, number))? {
+            match self.row::<Vec<ReplacedRecord>>(Table::Undo, &records_key(id, number))? {
                 Some(part) => all.extend(part),
                 None => break,
             }
@@ -104,7 +100,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the records that revert a change. Fields that have been changed again keep their value.
-    pub fn inverse_records(&self, id: Revision) -> Result<Vec<Record>, TableError> {
+    pub fn inverse_records(&self, id: Revision) -> Result<Vec<Record>> {
         let mut inverse = Vec::new();
         for ReplacedRecord { before, after } in self.replaced_records(id, usize::MAX)? {
             let before = before.unwrap_or_else(|| withdrawn(after.clone()));
@@ -130,7 +126,7 @@ impl StoreView<'_> {
 
     /// Returns the stored version of a record. Of stock, this is only the cost, because a count is an
     /// observation that only another count can correct.
-    fn undoable_part(&self, record: &Record) -> Result<Option<Record>, TableError> {
+    fn undoable_part(&self, record: &Record) -> Result<Option<Record>> {
         let Record::Stock { item, .. } = record else {
             return self.stored_record(record);
         };
@@ -144,13 +140,9 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn record_form(
-        &mut self,
-        form: &FormOrigin,
-        id: Revision,
-    ) -> Result<(), TableError> {
+    pub(crate) fn record_form(&mut self, form: &FormOrigin, id: Revision) -> Result<()> {
         let key = form_key(&form.id);
-        if self.tables.get(Table::Undo, &key)?.is_none() {
+        if !self.has_row(Table::Undo, &key)? {
             self.put_row(Table::Undo, &key, &id)?;
         }
         Ok(())
@@ -161,12 +153,12 @@ impl Rules<'_, '_> {
         &mut self,
         set: &ChangeSet,
         changes: &[&RecordChange],
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let Some(form) = &set.form else {
             return Ok(());
         };
 
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let mut replaced = Vec::new();
         for change in changes {
             let before = store.undoable_part(&change.record)?;
@@ -198,8 +190,7 @@ impl Rules<'_, '_> {
         while list.len() >= CHANGES_KEPT || total(&list) > RECORDS_KEPT {
             let oldest = list.remove(0);
             for number in 0..oldest.records.div_ceil(RECORDS_PER_ROW) {
-                self.tables
-                    .set(Table::Undo, &records_key(oldest.id, number), None)?;
+                self.remove_row(Table::Undo, &records_key(oldest.id, number))?;
             }
         }
 

@@ -6,8 +6,7 @@ use money::Money;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::row;
-use crate::{StoreView, Table, TableError};
+use crate::{Result, StoreView, Table};
 
 /// The sales of one unknown barcode. The price, department and tax are those of the latest sale.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,20 +22,20 @@ pub struct UnknownCodeRecord {
 
 impl StoreView<'_> {
     /// Returns the barcodes that were sold as custom amounts, including those that have an item by now.
-    pub fn unknown_codes(&self) -> Result<Vec<UnknownCodeRecord>, TableError> {
+    pub fn unknown_codes(&self) -> Result<Vec<UnknownCodeRecord>> {
         self.list_rows(Table::UnknownCode)
     }
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn record_unknown_codes(&mut self, receipt: &Receipt) -> Result<(), TableError> {
+    pub(crate) fn record_unknown_codes(&mut self, receipt: &Receipt) -> Result<()> {
         for line in &receipt.lines {
             if !line.is_custom_amount() || line.code.is_empty() || line.detail.returned.is_some() {
                 continue;
             }
 
             let key = line.code.as_bytes();
-            let old: Option<UnknownCodeRecord> = row(self.tables, Table::UnknownCode, key)?;
+            let old: Option<UnknownCodeRecord> = self.row(Table::UnknownCode, key)?;
             let sales = old.as_ref().map_or(0, |old| old.sales).saturating_add(1);
             let newer = old.filter(|old| old.at.unix_ms > receipt.priced_at.unix_ms);
             let latest = newer.unwrap_or_else(|| UnknownCodeRecord {

@@ -17,8 +17,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::customers::resolve_merged;
 use crate::log::apply::{Rules, refused};
-use crate::state::store::{encode, row};
-use crate::{LaneRecord, Outcome, Seq, StoreView, Table, TableError};
+use crate::state::store::encode;
+use crate::{LaneRecord, Outcome, Result, Seq, StoreView, Table};
 
 const TOTALS_KEY: &[u8] = b"reservation-totals";
 /// The supply of a receipt before any return. It does not depend on the quantities sold, because the state does
@@ -116,7 +116,7 @@ pub(crate) fn resource_key(resource: &LimitedResource) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns the number of units that no receipt has spent. The result is negative if the resource was
     /// overspent.
-    pub fn supply(&self, resource: &LimitedResource) -> Result<i64, TableError> {
+    pub fn supply(&self, resource: &LimitedResource) -> Result<i64> {
         let credit = |key: &str| Ok(self.credit_minor(key)?.unwrap_or(0));
         let unused = |key: &str| {
             Ok((self.coupon_receipt_id(key)?.is_none() && !self.is_handed_over(resource)?).into())
@@ -185,9 +185,9 @@ impl StoreView<'_> {
         }
     }
 
-    fn offline_allowance_minor(&self) -> Result<i64, TableError> {
+    fn offline_allowance_minor(&self) -> Result<i64> {
         let settings = self.settings();
-        let waiting = row(self.tables, Table::OfflineCardTotal, b"total")?.unwrap_or(0);
+        let waiting = self.row(Table::OfflineCardTotal, b"total")?.unwrap_or(0);
         let limit = settings.offline_cards.total_limit_minor(settings.currency);
         Ok(limit.saturating_sub(waiting))
     }
@@ -197,7 +197,7 @@ impl StoreView<'_> {
     ///
     /// The receipt need not have been applied: a lane may have it from head office while the lane that issued it is
     /// cut off. That lane can refund it only at a recorded risk, like any other receipt.
-    fn refundable_units(&self, receipt: &model::ReceiptId) -> Result<i64, TableError> {
+    fn refundable_units(&self, receipt: &model::ReceiptId) -> Result<i64> {
         let record = self.receipt(receipt)?.unwrap_or_default();
         if !model::ReceiptCode::is_from_other_store(receipt) && record.voided_by.is_some() {
             return Ok(0);
@@ -212,7 +212,7 @@ impl StoreView<'_> {
         Ok(left.saturating_sub(departures).max(1))
     }
 
-    pub fn escrow(&self, resource: &LimitedResource) -> Result<EscrowRecord, TableError> {
+    pub fn escrow(&self, resource: &LimitedResource) -> Result<EscrowRecord> {
         let mut resource = resource.clone();
         if let LimitedResource::Points(id)
         | LimitedResource::Account(id)
@@ -223,8 +223,7 @@ impl StoreView<'_> {
             *id = resolve_merged(self.tables, id)?;
         }
 
-        let known: Option<EscrowRecord> =
-            row(self.tables, Table::Escrow, &resource_key(&resource))?;
+        let known: Option<EscrowRecord> = self.row(Table::Escrow, &resource_key(&resource))?;
         let (holdings, has_shrunk) = known
             .map(|known| (known.holdings, known.has_shrunk))
             .unwrap_or_default();
@@ -236,12 +235,12 @@ impl StoreView<'_> {
     }
 
     /// Returns all resources that currently have a holder.
-    pub fn escrows(&self) -> Result<Vec<EscrowRecord>, TableError> {
+    pub fn escrows(&self) -> Result<Vec<EscrowRecord>> {
         self.list_rows(Table::Escrow)
     }
 
     /// Returns all shares, with the lanes that hold them.
-    pub fn shares(&self) -> Result<Vec<(LaneId, Share)>, TableError> {
+    pub fn shares(&self) -> Result<Vec<(LaneId, Share)>> {
         let mut shares = Vec::new();
         for escrow in self.escrows()? {
             for (holder, units) in escrow.holdings {
@@ -256,7 +255,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the number of units that can still be granted.
-    pub fn available_units(&self, record: &EscrowRecord) -> Result<i64, TableError> {
+    pub fn available_units(&self, record: &EscrowRecord) -> Result<i64> {
         if failpoints::is("grants-ignore-each-other") {
             return self.supply(&record.resource);
         }
@@ -270,7 +269,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the number of active lanes that compete for limited resources. The result is at least 1.
-    pub fn active_lane_count(&self) -> Result<i64, TableError> {
+    pub fn active_lane_count(&self) -> Result<i64> {
         Ok(self
             .lanes()?
             .iter()
@@ -279,11 +278,9 @@ impl StoreView<'_> {
             .max(1) as i64)
     }
 
-    pub fn reservation_totals(
-        &self,
-    ) -> Result<BTreeMap<ResourceKind, ReservationTotals>, TableError> {
+    pub fn reservation_totals(&self) -> Result<BTreeMap<ResourceKind, ReservationTotals>> {
         let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
-            row(self.tables, Table::Meta, TOTALS_KEY)?.unwrap_or_default();
+            self.row(Table::Meta, TOTALS_KEY)?.unwrap_or_default();
         for record in self.escrows()? {
             let shares = record
                 .holdings
@@ -313,8 +310,8 @@ impl Rules<'_, '_> {
         &mut self,
         lane: LaneId,
         requests: &[ShareRequest],
-    ) -> Result<Outcome, TableError> {
-        let record = StoreView::new(self.tables).lane(lane)?;
+    ) -> Result<Outcome> {
+        let record = self.view().lane(lane)?;
         let Some(record) = record.filter(LaneRecord::is_member) else {
             return refused("This lane does not belong to the store.");
         };
@@ -340,8 +337,8 @@ impl Rules<'_, '_> {
         &mut self,
         lane: LaneId,
         ShareRequest { share, prefetch }: &ShareRequest,
-    ) -> Result<Grant, TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<Grant> {
+        let store = self.view();
         let holder = Holder::Share(lane, share.id);
         let needed = share.reservation.units.max(0);
         let mut record = store.escrow(&share.reservation.resource)?;
@@ -382,9 +379,9 @@ impl Rules<'_, '_> {
     }
 
     /// Restores a share that was granted in an earlier epoch. Its lane returns it if it is no longer needed.
-    pub(crate) fn restore_share(&mut self, lane: LaneId, share: &Share) -> Result<(), TableError> {
+    pub(crate) fn restore_share(&mut self, lane: LaneId, share: &Share) -> Result<()> {
         let Reservation { resource, units } = &share.reservation;
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let mut record = store.escrow(resource)?;
         let holder = Holder::Share(lane, share.id);
         let is_ended = store.is_written_off(lane)?
@@ -401,12 +398,11 @@ impl Rules<'_, '_> {
     }
 
     /// After a customer merge, transfers the old customer number's holdings to the surviving number.
-    pub(crate) fn merge_escrows(&mut self) -> Result<(), TableError> {
-        for old in StoreView::new(self.tables).escrows()? {
-            let mut new = StoreView::new(self.tables).escrow(&old.resource)?;
+    pub(crate) fn merge_escrows(&mut self) -> Result<()> {
+        for old in self.view().escrows()? {
+            let mut new = self.view().escrow(&old.resource)?;
             if new.resource != old.resource {
-                self.tables
-                    .set(Table::Escrow, &resource_key(&old.resource), None)?;
+                self.remove_row(Table::Escrow, &resource_key(&old.resource))?;
                 for (holder, units) in old.holdings {
                     let held = new.holdings.entry(holder).or_default();
                     *held = held.saturating_add(units);
@@ -417,7 +413,7 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    pub(crate) fn put_escrow(&mut self, mut record: EscrowRecord) -> Result<(), TableError> {
+    pub(crate) fn put_escrow(&mut self, mut record: EscrowRecord) -> Result<()> {
         record.holdings.retain(|_, units| *units > 0);
         let value = (!record.holdings.is_empty()).then(|| encode(&record));
         self.tables.set(
@@ -432,9 +428,9 @@ impl Rules<'_, '_> {
         resource: &LimitedResource,
         units: i64,
         column: Column,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let mut totals: BTreeMap<ResourceKind, ReservationTotals> =
-            row(self.tables, Table::Meta, TOTALS_KEY)?.unwrap_or_default();
+            self.row(Table::Meta, TOTALS_KEY)?.unwrap_or_default();
         let sum = column(totals.entry(resource.kind()).or_default());
         *sum = sum.saturating_add(units);
         self.put_row(Table::Meta, TOTALS_KEY, &totals)
@@ -446,9 +442,9 @@ impl Rules<'_, '_> {
         lane: LaneId,
         drawn: &[Share],
         risk: Option<&Risk>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         for Share { id, reservation } in drawn {
-            let mut record = StoreView::new(self.tables).escrow(&reservation.resource)?;
+            let mut record = self.view().escrow(&reservation.resource)?;
             // The share may have been written off.
             let Some(left) = record.holdings.get_mut(&Holder::Share(lane, *id)) else {
                 continue;
@@ -476,7 +472,7 @@ impl Rules<'_, '_> {
         holder: &Holder,
         before: &[Reservation],
         after: &[Reservation],
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let dropped = before
             .iter()
             .filter(|old| !after.contains(old))
@@ -488,34 +484,26 @@ impl Rules<'_, '_> {
         for (resource, units) in
             dropped.chain(new.map(|reservation| (&reservation.resource, reservation.units)))
         {
-            let mut record = StoreView::new(self.tables).escrow(resource)?;
+            let mut record = self.view().escrow(resource)?;
             record.holdings.insert(holder.clone(), units);
             self.put_escrow(record)?;
         }
         Ok(())
     }
 
-    pub(crate) fn return_shares(
-        &mut self,
-        lane: LaneId,
-        ids: &[ShareId],
-    ) -> Result<(), TableError> {
+    pub(crate) fn return_shares(&mut self, lane: LaneId, ids: &[ShareId]) -> Result<()> {
         self.end_shares(lane, |id| ids.contains(id), |sum| &mut sum.returned)
     }
 
     /// Returns the shares of the process that closed with the entry `seq`, and those of earlier processes.
-    pub(crate) fn return_shares_at_close(
-        &mut self,
-        lane: LaneId,
-        seq: Seq,
-    ) -> Result<(), TableError> {
+    pub(crate) fn return_shares_at_close(&mut self, lane: LaneId, seq: Seq) -> Result<()> {
         self.end_shares(lane, |id| id.started <= seq, |sum| &mut sum.returned)
     }
 
     /// Releases all shares and reservations of a lane. This accepts the risk that the lane has already spent
     /// them while offline.
-    pub(crate) fn write_off_holdings(&mut self, lane: LaneId) -> Result<(), TableError> {
-        if let Some(mut open) = StoreView::new(self.tables).open_sale_record(lane)? {
+    pub(crate) fn write_off_holdings(&mut self, lane: LaneId) -> Result<()> {
+        if let Some(mut open) = self.view().open_sale_record(lane)? {
             self.replace_holds(
                 &Holder::Sale(lane),
                 &std::mem::take(&mut open.reservations),
@@ -531,8 +519,8 @@ impl Rules<'_, '_> {
         lane: LaneId,
         ends: impl Fn(&ShareId) -> bool,
         column: Column,
-    ) -> Result<(), TableError> {
-        for mut record in StoreView::new(self.tables).escrows()? {
+    ) -> Result<()> {
+        for mut record in self.view().escrows()? {
             let before = record.held_units();
             record.holdings.retain(
                 |holder, _| !matches!(holder, Holder::Share(of, id) if *of == lane && ends(id)),

@@ -15,8 +15,7 @@ use catalog::CustomerId;
 use model::{BusinessDay, Line, LineTotal, Receipt};
 
 use crate::log::apply::Rules;
-use crate::state::store::row;
-use crate::{ReceiptRecord, RedemptionRecord, StoreView, Table, TableError};
+use crate::{ReceiptRecord, RedemptionRecord, Result, Table};
 
 /// The number of recent business days for which per-day redemption counts are retained.
 pub const REDEMPTION_DAYS_KEPT: usize = 8;
@@ -61,7 +60,7 @@ impl RedemptionRecord {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn count_redemptions(&mut self, receipt: &Receipt) -> Result<(), TableError> {
+    pub(crate) fn count_redemptions(&mut self, receipt: &Receipt) -> Result<()> {
         let times = receipt.totals.redemptions();
         let times = times.map(|(promotion, times)| (promotion, u64::from(times)));
         self.update_redemptions(receipt, times.collect(), RedemptionRecord::add)
@@ -74,7 +73,7 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         before: &ReceiptRecord,
         after: &ReceiptRecord,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         self.reverse_history(receipt, before, after)?;
         self.release_returned(receipt, before, after)
     }
@@ -85,7 +84,7 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         before: &ReceiptRecord,
         after: &ReceiptRecord,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let mut more = released_redemptions(receipt, after);
         for (promotion, times) in released_redemptions(receipt, before) {
             let sum = more.entry(promotion).or_default();
@@ -94,16 +93,12 @@ impl Rules<'_, '_> {
         self.release_redemptions(receipt, more)
     }
 
-    fn release_redemptions(
-        &mut self,
-        receipt: &Receipt,
-        times: BTreeMap<&str, u64>,
-    ) -> Result<(), TableError> {
+    fn release_redemptions(&mut self, receipt: &Receipt, times: BTreeMap<&str, u64>) -> Result<()> {
         let times: BTreeMap<&str, u64> = times.into_iter().filter(|(_, n)| *n > 0).collect();
         if let Some(customer) = self.receipt_customer(receipt)?
             && !times.is_empty()
         {
-            let mut history = StoreView::new(self.tables).history(&customer)?;
+            let mut history = self.view().history(&customer)?;
             for (promotion, times) in &times {
                 if let Some(given) = history.redemptions.get_mut(*promotion) {
                     let times = u32::try_from(*times).unwrap_or(u32::MAX);
@@ -123,7 +118,7 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         times: BTreeMap<&str, u64>,
         change: fn(&mut RedemptionRecord, &BusinessDay, u64),
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let reservations = &receipt.detail.terms.remaining_uses;
         let counted = times
             .into_iter()
@@ -134,7 +129,7 @@ impl Rules<'_, '_> {
             let customer = customer.as_ref().map(Some);
             for customer in [None].into_iter().chain(customer) {
                 let key = redemption_key(promotion, customer);
-                let record = row::<RedemptionRecord>(self.tables, Table::Redemptions, &key)?;
+                let record = self.row::<RedemptionRecord>(Table::Redemptions, &key)?;
                 let mut record = record.unwrap_or_default();
                 change(&mut record, &receipt.day, times);
                 self.put_row(Table::Redemptions, &key, &record)?;

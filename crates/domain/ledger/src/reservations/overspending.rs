@@ -21,10 +21,10 @@ use serde::{Deserialize, Serialize};
 use crate::exceptions::with_amount_at_stake;
 use crate::log::apply::Rules;
 use crate::reservations::escrow::resource_key;
-use crate::state::store::{encode, row};
+use crate::state::store::encode;
 use crate::{
-    AppliedOrder, Entry, EpochCause, ExceptionKind, Seq, Settlement, StoreView, Subject, Table,
-    TableError,
+    AppliedOrder, Entry, EpochCause, ExceptionKind, Result, Seq, Settlement, StoreView, Subject,
+    Table,
 };
 
 const SUSPECTED_OVERSPENDS: &[u8] = b"suspicions";
@@ -62,19 +62,18 @@ pub(crate) struct SerialRecord {
 }
 
 impl StoreView<'_> {
-    pub(crate) fn serial_record(
-        &self,
-        resource: &LimitedResource,
-    ) -> Result<SerialRecord, TableError> {
-        Ok(row(self.tables, Table::Serial, &resource_key(resource))?.unwrap_or_default())
+    pub(crate) fn serial_record(&self, resource: &LimitedResource) -> Result<SerialRecord> {
+        Ok(self
+            .row(Table::Serial, &resource_key(resource))?
+            .unwrap_or_default())
     }
 
     pub(crate) fn is_serial_returned(
         &self,
         unit: &LimitedResource,
         receipt: Option<&str>,
-    ) -> Result<bool, TableError> {
-        let known: Option<SerialRecord> = row(self.tables, Table::Serial, &resource_key(unit))?;
+    ) -> Result<bool> {
+        let known: Option<SerialRecord> = self.row(Table::Serial, &resource_key(unit))?;
         // If the unit was resold and has not been returned since, it can be returned only with the latest
         // receipt.
         let is_resold = |unit: &SerialRecord| {
@@ -86,12 +85,10 @@ impl StoreView<'_> {
     }
 
     /// Returns the subjects of the suspected overspends, and of the exceptions caused by the entries in `order`.
-    pub(crate) fn reported_subjects(
-        &self,
-        order: &AppliedOrder,
-    ) -> Result<BTreeSet<Subject>, TableError> {
-        let suspected: Vec<SuspectedOverspend> =
-            row(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?.unwrap_or_default();
+    pub(crate) fn reported_subjects(&self, order: &AppliedOrder) -> Result<BTreeSet<Subject>> {
+        let suspected: Vec<SuspectedOverspend> = self
+            .row(Table::Meta, SUSPECTED_OVERSPENDS)?
+            .unwrap_or_default();
         let mut subjects = BTreeSet::from_iter(suspected.iter().map(|it| subject_of(&it.resource)));
 
         for record in self.exception_list()? {
@@ -105,16 +102,13 @@ impl StoreView<'_> {
         Ok(subjects)
     }
 
-    pub(crate) fn has_suspected_overspends(&self) -> Result<bool, TableError> {
-        Ok(self
-            .tables
-            .get(Table::Meta, SUSPECTED_OVERSPENDS)?
-            .is_some())
+    pub(crate) fn has_suspected_overspends(&self) -> Result<bool> {
+        self.has_row(Table::Meta, SUSPECTED_OVERSPENDS)
     }
 
     /// Returns whether the store has applied every entry that could have added the value that a sale spent.
     /// Its own lane counts too if it is missing, because it may have refunded the sale before the others spent.
-    fn can_judge(&self, seen: &[(LaneId, Seq)]) -> Result<bool, TableError> {
+    fn can_judge(&self, seen: &[(LaneId, Seq)]) -> Result<bool> {
         for (lane, next_seq) in seen {
             if self
                 .lane(*lane)?
@@ -136,8 +130,8 @@ impl Rules<'_, '_> {
         resource: LimitedResource,
         kind: ExceptionKind,
         message: Note,
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let store = self.view();
         let mut seen = Vec::new();
 
         // The records of open and finished sales say nothing about a sale on another branch of the journal.
@@ -174,8 +168,9 @@ impl Rules<'_, '_> {
             return self.raise_conflict(kind, subject, culprit, message);
         }
 
-        let mut all: Vec<SuspectedOverspend> =
-            row(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?.unwrap_or_default();
+        let mut all: Vec<SuspectedOverspend> = self
+            .row(Table::Meta, SUSPECTED_OVERSPENDS)?
+            .unwrap_or_default();
         all.push(SuspectedOverspend {
             resource,
             seen,
@@ -186,16 +181,15 @@ impl Rules<'_, '_> {
         self.put_row(Table::Meta, SUSPECTED_OVERSPENDS, &all)
     }
 
-    pub(crate) fn review_suspected_overspends(&mut self) -> Result<(), TableError> {
-        let Some(all) =
-            row::<Vec<SuspectedOverspend>>(self.tables, Table::Meta, SUSPECTED_OVERSPENDS)?
+    pub(crate) fn review_suspected_overspends(&mut self) -> Result<()> {
+        let Some(all) = self.row::<Vec<SuspectedOverspend>>(Table::Meta, SUSPECTED_OVERSPENDS)?
         else {
             return Ok(());
         };
 
         let mut waiting = Vec::new();
         for one in all {
-            let store = StoreView::new(self.tables);
+            let store = self.view();
             if !store.can_judge(&one.seen)? {
                 waiting.push(one);
             } else if store.supply(&one.resource)? < 0 {
@@ -209,10 +203,7 @@ impl Rules<'_, '_> {
     }
 
     /// Settles the reports about balances that looked overspent only because this salvaged receipt was missing.
-    pub(crate) fn settle_covered_overspends(
-        &mut self,
-        receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    pub(crate) fn settle_covered_overspends(&mut self, receipt: &Receipt) -> Result<()> {
         let decision = format!("receipt {} added the missing value", receipt.id);
         let settlement = Settlement::by_rule(receipt.priced_at, &decision);
 
@@ -221,13 +212,13 @@ impl Rules<'_, '_> {
             let Some(resource) = account.limit() else {
                 continue;
             };
-            let supply = StoreView::new(self.tables).supply(&resource)?;
+            let supply = self.view().supply(&resource)?;
             let before = supply.saturating_add(debit);
             if before >= 0 || supply < 0 {
                 continue;
             }
 
-            let exceptions = StoreView::new(self.tables).exception_list()?;
+            let exceptions = self.view().exception_list()?;
             for exception in exceptions {
                 if exception.subject == subject_of(&resource) {
                     self.record_settlement(exception.number, &settlement)?;
@@ -237,17 +228,19 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    fn was_written_off(&self, kind: catalog::ResourceKind) -> Result<bool, TableError> {
-        let totals = StoreView::new(self.tables).reservation_totals()?;
+    fn was_written_off(&self, kind: catalog::ResourceKind) -> Result<bool> {
+        let totals = self.view().reservation_totals()?;
         Ok(totals.get(&kind).is_some_and(|sum| sum.reclaimed > 0))
     }
 
-    fn offer_limits(&self, promotion: &str) -> Result<OfferLimits, TableError> {
-        Ok(row(self.tables, Table::Meta, &offer_limits_key(promotion))?.unwrap_or_default())
+    fn offer_limits(&self, promotion: &str) -> Result<OfferLimits> {
+        Ok(self
+            .row(Table::Meta, &offer_limits_key(promotion))?
+            .unwrap_or_default())
     }
 
     /// Remembers the limits of the offers that an event reserves. The ledger has no other source for them.
-    pub(crate) fn record_offer_limits(&mut self, event: &Event) -> Result<(), TableError> {
+    pub(crate) fn record_offer_limits(&mut self, event: &Event) -> Result<()> {
         let Event::Cart(CartEvent::ReservationsHeld { reservations, .. }) = event else {
             return Ok(());
         };
@@ -277,7 +270,7 @@ impl Rules<'_, '_> {
         &mut self,
         original: &Entry,
         receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         for (promotion, times) in receipt.totals.redemptions() {
             if !receipt.detail.terms.remaining_uses.contains_key(promotion) {
                 continue;
@@ -303,12 +296,9 @@ impl Rules<'_, '_> {
     }
 
     /// Reports any offer limits that a receipt exceeded.
-    pub(crate) fn check_offers(
-        &mut self,
-        entry: &Entry,
-        receipt: &Receipt,
-    ) -> Result<(), TableError> {
-        let open = StoreView::new(self.tables)
+    pub(crate) fn check_offers(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
+        let open = self
+            .view()
             .open_sale_record(entry.lane)?
             .unwrap_or_default();
         for reservation in open.reservations {
@@ -323,7 +313,7 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         Reservation { resource, units }: Reservation,
         is_risked: bool,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let LimitedResource::Offer {
             promotion,
             day,
@@ -333,7 +323,7 @@ impl Rules<'_, '_> {
         else {
             return Ok(());
         };
-        let supply = StoreView::new(self.tables).supply(&resource)?;
+        let supply = self.view().supply(&resource)?;
         let count = supply.saturating_neg().min(units);
         if count <= 0 {
             return Ok(());
@@ -363,11 +353,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records the serial numbers that a receipt sells and returns.
-    pub(crate) fn track_serials(
-        &mut self,
-        entry: &Entry,
-        receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    pub(crate) fn track_serials(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         let mut units = Vec::from_iter(receipt.lines.iter().flat_map(|line| {
             let original = line.receipted_return().map(|(receipt, ..)| receipt);
             let is_sold = line.detail.returned.is_none();
@@ -377,7 +363,7 @@ impl Rules<'_, '_> {
         units.sort();
 
         for (is_sold, resource, original, number) in units {
-            let before = StoreView::new(self.tables).serial_record(&resource)?;
+            let before = self.view().serial_record(&resource)?;
             // If the original receipt is from this store, the return may be applied before the sale, so the
             // count may temporarily go negative. Other returns have no matching sale in this ledger.
             let may_be_early =

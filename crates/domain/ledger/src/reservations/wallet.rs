@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use catalog::ResourceKind;
 use model::{LaneId, LimitedResource, Reservation, Share, ShareId};
 
-use crate::{Grant, Holder, Seq, ShareRequest, StoreView, TableError};
+use crate::{Grant, Holder, Result, Seq, ShareRequest, StoreView};
 
 /// How long an idle share of an offer is retained. This is also the window for prefetching: a lane prefetches
 /// as many units of an offer as it used during the last window.
@@ -193,7 +193,7 @@ impl Wallet {
         store: &StoreView<'_>,
         lane: LaneId,
         now_ms: u64,
-    ) -> Result<Vec<ShareId>, TableError> {
+    ) -> Result<Vec<ShareId>> {
         let age = |ms: &u64| now_ms.saturating_sub(*ms);
         self.uses.retain(|_, uses| {
             uses.retain(|(at_ms, _)| age(at_ms) < OFFER_IDLE_MS);
@@ -264,7 +264,7 @@ impl Wallet {
         &mut self,
         store: &StoreView<'_>,
         now_ms: u64,
-    ) -> Result<Vec<ShareRequest>, TableError> {
+    ) -> Result<Vec<ShareRequest>> {
         if !self.in_flight.is_empty() {
             return Ok(Vec::new());
         }

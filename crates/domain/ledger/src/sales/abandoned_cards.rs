@@ -11,8 +11,7 @@ use model::{
 
 use crate::log::apply::Rules;
 use crate::sales::cards::{in_doubt_note, unpaid_note};
-use crate::state::store::row;
-use crate::{Entry, ExceptionKind, Settlement, Table, TableError};
+use crate::{Entry, ExceptionKind, Result, Settlement, Table};
 
 /// Identifies a request whose outcome is unknown.
 pub(crate) fn request_note(request: &CardRequest) -> Note {
@@ -59,7 +58,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         original: &Entry,
         event: &Event,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         match event {
             Event::Card(CardEvent::CardResponded {
                 request,
@@ -94,7 +93,7 @@ impl Rules<'_, '_> {
                 let key =
                     salvaged_request_key(original, &payment.card.terminal, payment.card.number);
                 // The original lane reports on the payments from before the fork.
-                if self.tables.get(Table::Meta, &key)?.is_some()
+                if self.has_row(Table::Meta, &key)?
                     && let Some(message) = unpaid_note(payment, response)
                 {
                     self.raise_for_entry(ExceptionKind::CardUnpaid, Some(entry), message)?;
@@ -110,7 +109,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         original: &Entry,
         card: &CardPayment,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let key = salvaged_request_key(original, &card.terminal, card.number);
         let identified = exception::CardTransaction {
             amount: card.approval.amount,
@@ -128,7 +127,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         original: &Entry,
         request: &CardRequest,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let key = salvaged_request_key(original, &request.terminal, request.number);
         let details = request_note(request).followed_by(exception::CARD_LOOK_UP.note());
         self.report_salvaged_card(entry, original, &key, details)
@@ -141,10 +140,8 @@ impl Rules<'_, '_> {
         original: &Entry,
         key: &[u8],
         details: Note,
-    ) -> Result<(), TableError> {
-        if self.tables.get(Table::Meta, key)?.is_some()
-            || failpoints::is("salvaged-card-unreported")
-        {
+    ) -> Result<()> {
+        if self.has_row(Table::Meta, key)? || failpoints::is("salvaged-card-unreported") {
             return Ok(());
         }
 
@@ -156,17 +153,12 @@ impl Rules<'_, '_> {
         self.put_row(Table::Meta, key, &number)
     }
 
-    fn settle_salvaged_request(
-        &mut self,
-        key: &[u8],
-        at: LocalTime,
-        decision: &str,
-    ) -> Result<(), TableError> {
-        let Some(number) = row(self.tables, Table::Meta, key)? else {
+    fn settle_salvaged_request(&mut self, key: &[u8], at: LocalTime, decision: &str) -> Result<()> {
+        let Some(number) = self.row(Table::Meta, key)? else {
             return Ok(());
         };
         let settlement = Settlement::by_rule(at, decision);
         self.record_settlement(number, &settlement)?;
-        self.tables.set(Table::Meta, key, None)
+        self.remove_row(Table::Meta, key)
     }
 }

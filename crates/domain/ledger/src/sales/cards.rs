@@ -9,15 +9,11 @@ use model::{
 };
 
 use crate::log::apply::Rules;
-use crate::state::store::{offline_card_key, row};
-use crate::{Entry, ExceptionKind, OfflineCardRecord, Table, TableError};
+use crate::state::store::offline_card_key;
+use crate::{Entry, ExceptionKind, OfflineCardRecord, Result, Table};
 
 impl Rules<'_, '_> {
-    pub(crate) fn apply_card_event(
-        &mut self,
-        entry: &Entry,
-        event: &Event,
-    ) -> Result<(), TableError> {
+    pub(crate) fn apply_card_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         match event {
             Event::Card(CardEvent::CardDeferred {
                 request,
@@ -47,7 +43,7 @@ impl Rules<'_, '_> {
                     return Ok(());
                 }
 
-                let is_shared = crate::StoreView::new(self.tables).is_card_shared(request)?;
+                let is_shared = crate::self.view().is_card_shared(request)?;
                 let Some(found) = resolution_note(request, response, is_shared) else {
                     return Ok(());
                 };
@@ -78,21 +74,22 @@ impl Rules<'_, '_> {
         &mut self,
         key: &[u8],
         record: Option<&OfflineCardRecord>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let minor = |record: &OfflineCardRecord| record.payment.card.approval.amount.minor();
-        let before: Option<OfflineCardRecord> = row(self.tables, Table::OfflineCard, key)?;
-        let total = row(self.tables, Table::OfflineCardTotal, b"total")?
+        let before: Option<OfflineCardRecord> = self.row(Table::OfflineCard, key)?;
+        let total = self
+            .row(Table::OfflineCardTotal, b"total")?
             .unwrap_or(0_i64)
             .wrapping_sub(before.as_ref().map_or(0, minor))
             .wrapping_add(record.map_or(0, minor));
         match total {
-            0 => self.tables.set(Table::OfflineCardTotal, b"total", None)?,
+            0 => self.remove_row(Table::OfflineCardTotal, b"total")?,
             _ => self.put_row(Table::OfflineCardTotal, b"total", &total)?,
         }
 
         match record {
             Some(record) => self.put_row(Table::OfflineCard, key, record),
-            None => self.tables.set(Table::OfflineCard, key, None),
+            None => self.remove_row(Table::OfflineCard, key),
         }
     }
 
@@ -103,9 +100,9 @@ impl Rules<'_, '_> {
         entry: &Entry,
         stored: &OfflineCardPayment,
         response: &CardResponse,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let key = offline_card_key(&stored.source);
-        let record: Option<OfflineCardRecord> = row(self.tables, Table::OfflineCard, &key)?;
+        let record: Option<OfflineCardRecord> = self.row(Table::OfflineCard, &key)?;
         let Some(mut record) = record else {
             return Ok(());
         };

@@ -9,8 +9,7 @@ use model::{DuplicateReceipt, LaneId, Receipt, Tender};
 
 use crate::history::reviews::Culprit;
 use crate::log::apply::Rules;
-use crate::state::store::row;
-use crate::{ExceptionKind, StoreView, Subject, Table, TableError};
+use crate::{ExceptionKind, Result, StoreView, Subject, Table};
 
 fn key(lane: LaneId) -> Vec<u8> {
     [b"duplicates/".as_slice(), &lane.0].concat()
@@ -18,12 +17,9 @@ fn key(lane: LaneId) -> Vec<u8> {
 
 impl StoreView<'_> {
     /// Returns the duplicates that a lane still has to void, keyed by exception number.
-    pub fn pending_duplicates(
-        &self,
-        lane: LaneId,
-    ) -> Result<BTreeMap<u64, DuplicateReceipt>, TableError> {
+    pub fn pending_duplicates(&self, lane: LaneId) -> Result<BTreeMap<u64, DuplicateReceipt>> {
         let all: BTreeMap<u64, DuplicateReceipt> =
-            row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default();
+            self.row(Table::Meta, &key(lane))?.unwrap_or_default();
         let mut waiting = BTreeMap::new();
         for (number, duplicate) in all {
             if self.is_exception_open(number)? {
@@ -59,8 +55,8 @@ impl Rules<'_, '_> {
         (lane, seq): Culprit,
         (first, second): (&Receipt, &Receipt),
         mut inherited: Vec<Tender>,
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let store = self.view();
         let mut earlier = first.tenders.clone();
         let first = first.id.clone();
 
@@ -108,12 +104,8 @@ impl Rules<'_, '_> {
 
     /// Updates the duplicate receipt's exception to say that the receipt was voided. The note lists any store
     /// credit issued by the void.
-    pub(crate) fn record_duplicate_void(
-        &mut self,
-        lane: LaneId,
-        void: &Receipt,
-    ) -> Result<(), TableError> {
-        let mut waiting = StoreView::new(self.tables).pending_duplicates(lane)?;
+    pub(crate) fn record_duplicate_void(&mut self, lane: LaneId, void: &Receipt) -> Result<()> {
+        let mut waiting = self.view().pending_duplicates(lane)?;
         let voided = void.detail.voids.as_ref().map(|voids| &voids.receipt);
         let number = waiting
             .iter()

@@ -6,8 +6,8 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::sealed_receipts::receipt_id;
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
-use crate::{StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{Result, StoreView, Table};
 
 #[derive(PartialEq, Serialize, Deserialize)]
 pub(crate) enum FinishedRecord {
@@ -28,7 +28,7 @@ fn key(cart: CartId) -> Vec<u8> {
 }
 
 impl StoreView<'_> {
-    pub(crate) fn finished_sale(&self, cart: CartId) -> Result<Option<FinishedRecord>, TableError> {
+    pub(crate) fn finished_sale(&self, cart: CartId) -> Result<Option<FinishedRecord>> {
         let next = self.tables.scan(Table::Finished, &key(cart), 1)?.pop();
         let next = next.and_then(|(key, value)| {
             let number = u64::from_be_bytes(key.strip_prefix(&cart.lane.0)?.try_into().ok()?);
@@ -47,11 +47,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(crate) fn put_finished_sale(
-        &mut self,
-        cart: CartId,
-        record: FinishedRecord,
-    ) -> Result<(), TableError> {
+    pub(crate) fn put_finished_sale(&mut self, cart: CartId, record: FinishedRecord) -> Result<()> {
         self.put_row(Table::Finished, &key(cart), &FinishedRow::One(record))
     }
 
@@ -60,10 +56,10 @@ impl Rules<'_, '_> {
         &mut self,
         receipt: &Receipt,
         (lane, number): (u32, u64),
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let cart = receipt.cart;
         let own = FinishedRecord::Receipt(receipt.id.clone());
-        if row(self.tables, Table::Finished, &key(cart))? != Some(FinishedRow::One(own)) {
+        if self.row(Table::Finished, &key(cart))? != Some(FinishedRow::One(own)) {
             return Ok(());
         }
 
@@ -72,12 +68,11 @@ impl Rules<'_, '_> {
             ..cart
         });
         let mut count = 1;
-        if let Some(FinishedRow::Run(before, of, last)) =
-            row(self.tables, Table::Finished, &previous)?
+        if let Some(FinishedRow::Run(before, of, last)) = self.row(Table::Finished, &previous)?
             && (of, last.checked_add(1)) == (lane, Some(number))
         {
             count += before;
-            self.tables.set(Table::Finished, &previous, None)?;
+            self.remove_row(Table::Finished, &previous)?;
         }
 
         self.put_row(

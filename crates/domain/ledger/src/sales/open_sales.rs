@@ -16,8 +16,8 @@ use crate::history::reviews::Review;
 use crate::log::apply::Rules;
 use crate::sales::abandoned_cards::{request_note, transaction_note};
 use crate::sales::finished::FinishedRecord;
-use crate::state::store::{encode, row};
-use crate::{Entry, ExceptionKind, Holder, LaneRecord, Seq, StoreView, Subject, Table, TableError};
+use crate::state::store::encode;
+use crate::{Entry, ExceptionKind, Holder, LaneRecord, Result, Seq, StoreView, Subject, Table};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct OpenSaleRecord {
@@ -98,35 +98,29 @@ fn paid_minor(tenders: &[Tender]) -> i64 {
 }
 
 impl StoreView<'_> {
-    pub(crate) fn open_sale_record(
-        &self,
-        lane: LaneId,
-    ) -> Result<Option<OpenSaleRecord>, TableError> {
-        row(self.tables, Table::OpenSale, &lane.0)
+    pub(crate) fn open_sale_record(&self, lane: LaneId) -> Result<Option<OpenSaleRecord>> {
+        self.row(Table::OpenSale, &lane.0)
     }
 
-    fn handover(&self, name: &str) -> Result<Option<HandoverRecord>, TableError> {
-        row(self.tables, Table::Handover, name.as_bytes())
+    fn handover(&self, name: &str) -> Result<Option<HandoverRecord>> {
+        self.row(Table::Handover, name.as_bytes())
     }
 
     /// Returns the number of the lane that took over a sale. `handover` is the takeover id.
-    pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>, TableError> {
+    pub fn takeover_lane(&self, handover: &str) -> Result<Option<u32>> {
         Ok(self.handover(handover)?.map(|record| record.to))
     }
 
     /// Returns whether two lanes have queried the terminal about this request, so that either may have
     /// recorded the payment.
-    pub fn is_card_shared(&self, request: &model::CardRequest) -> Result<bool, TableError> {
+    pub fn is_card_shared(&self, request: &model::CardRequest) -> Result<bool> {
         let first = self.handover(&request.cart.takeover_id(0))?;
         Ok(request.inherited.is_some() || first.is_some_and(|record| record.from.has_card))
     }
 
     /// Describes the card payments that a lane made for a sale that was taken over, if the new lane does not
     /// know about them. The old lane reverses them when it gives up the sale, but it may never return.
-    pub(crate) fn cards_after_takeover(
-        &self,
-        lane: &LaneRecord,
-    ) -> Result<Option<Note>, TableError> {
+    pub(crate) fn cards_after_takeover(&self, lane: &LaneRecord) -> Result<Option<Note>> {
         let Some(open) = self.open_sale_record(lane.lane)? else {
             return Ok(None);
         };
@@ -166,11 +160,7 @@ impl StoreView<'_> {
     }
 
     /// Returns whether `event` dismisses the last scan of a blank cart, which closes the cart.
-    fn closes_cart(
-        &self,
-        open: Option<&OpenSaleRecord>,
-        event: &Event,
-    ) -> Result<bool, TableError> {
+    fn closes_cart(&self, open: Option<&OpenSaleRecord>, event: &Event) -> Result<bool> {
         if !matches!(event, Event::Cart(CartEvent::ScanDismissed { .. })) {
             return Ok(false);
         }
@@ -187,7 +177,7 @@ impl StoreView<'_> {
     }
 
     /// Returns a lane's open sale, unless it was taken over.
-    pub fn open_sale_of(&self, lane: &LaneRecord) -> Result<Option<OpenSale>, TableError> {
+    pub fn open_sale_of(&self, lane: &LaneRecord) -> Result<Option<OpenSale>> {
         let Some(record) = self
             .open_sale_record(lane.lane)?
             .filter(|open| !open.is_taken_over)
@@ -229,8 +219,8 @@ impl Rules<'_, '_> {
         entry: &Entry,
         global: u64,
         event: &Event,
-    ) -> Result<(), TableError> {
-        let mut open = StoreView::new(self.tables).open_sale_record(entry.lane)?;
+    ) -> Result<()> {
+        let mut open = self.view().open_sale_record(entry.lane)?;
         let before = open.as_ref().map(|open| open.reservations.clone());
 
         match event {
@@ -287,7 +277,7 @@ impl Rules<'_, '_> {
                 }
             }
             Event::Sale(SaleEvent::Suspended { .. }) => open = None,
-            _ if StoreView::new(self.tables).closes_cart(open.as_ref(), event)? => open = None,
+            _ if self.view().closes_cart(open.as_ref(), event)? => open = None,
             _ => {}
         }
 
@@ -302,7 +292,7 @@ impl Rules<'_, '_> {
         before: Option<Vec<Reservation>>,
         open: Option<OpenSaleRecord>,
         global: u64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         if before.is_none() && open.is_none() {
             return Ok(());
         }
@@ -318,8 +308,8 @@ impl Rules<'_, '_> {
     }
 
     /// Forgets a lane's open sale and releases its reservations.
-    pub(crate) fn discard_open_sale(&mut self, lane: LaneId) -> Result<(), TableError> {
-        let open = StoreView::new(self.tables).open_sale_record(lane)?;
+    pub(crate) fn discard_open_sale(&mut self, lane: LaneId) -> Result<()> {
+        let open = self.view().open_sale_record(lane)?;
         self.put_open_sale(lane, open.map(|open| open.reservations), None, 0)
     }
 
@@ -327,10 +317,10 @@ impl Rules<'_, '_> {
         &self,
         handover: String,
         reservations: &[Reservation],
-    ) -> Result<OpenSaleRecord, TableError> {
+    ) -> Result<OpenSaleRecord> {
         // If the lanes were working without a quorum, the takeover may have been applied before the entry
         // that opened the sale.
-        let is_taken_over = StoreView::new(self.tables).handover(&handover)?.is_some();
+        let is_taken_over = self.view().handover(&handover)?.is_some();
         Ok(OpenSaleRecord {
             handover,
             is_taken_over,
@@ -345,8 +335,8 @@ impl Rules<'_, '_> {
         name: &str,
         cart: &Cart,
         from: &TakeoverSource,
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let store = self.view();
         let to = store.lane(entry.lane)?.map_or(0, |lane| lane.number);
 
         if let Some(first) = store.takeover_lane(name)? {
@@ -407,7 +397,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         request: &model::CardRequest,
         response: Option<&CardResponse>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let Some(inherited) = &request.inherited else {
             return Ok(());
         };
@@ -441,8 +431,8 @@ impl Rules<'_, '_> {
         entry: &Entry,
         name: &str,
         report: impl FnOnce(&mut HandoverRecord),
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let store = self.view();
         let Some(mut record) = store.handover(name)? else {
             return Ok(());
         };
@@ -473,15 +463,12 @@ impl Rules<'_, '_> {
     }
 
     /// Records that a sale was voided after a takeover. The old lane may have completed it.
-    fn record_voided_sale(&mut self, entry: &Entry, cart: CartId) -> Result<(), TableError> {
-        if StoreView::new(self.tables)
-            .handover(&cart.takeover_id(0))?
-            .is_none()
-        {
+    fn record_voided_sale(&mut self, entry: &Entry, cart: CartId) -> Result<()> {
+        if self.view().handover(&cart.takeover_id(0))?.is_none() {
             return Ok(());
         }
 
-        match StoreView::new(self.tables).finished_sale(cart)? {
+        match self.view().finished_sale(cart)? {
             Some(FinishedRecord::Receipt(receipt)) => {
                 self.report_finished_and_voided(entry, &receipt)
             }
@@ -489,25 +476,21 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn report_finished_and_voided(
-        &mut self,
-        entry: &Entry,
-        receipt: &str,
-    ) -> Result<(), TableError> {
+    fn report_finished_and_voided(&mut self, entry: &Entry, receipt: &str) -> Result<()> {
         let message = exception::FinishedAndVoided { receipt };
         self.raise_for_entry(ExceptionKind::PaymentsDiffer, Some(entry), message.note())
     }
 
     /// Records a sale's receipt. If the sale gets two receipts, the first is valid and the lane that issued
     /// the second must void it. See the `duplicates` module.
-    fn record_finished_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<(), TableError> {
+    fn record_finished_sale(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         if receipt.voids_duplicate() {
             return self.record_duplicate_void(entry.lane, receipt);
         }
 
-        match StoreView::new(self.tables).finished_sale(receipt.cart)? {
+        match self.view().finished_sale(receipt.cart)? {
             Some(FinishedRecord::Receipt(_)) => {
-                match StoreView::new(self.tables).original_of_duplicate(receipt)? {
+                match self.view().original_of_duplicate(receipt)? {
                     Some((first, inherited)) => {
                         let by = (entry.lane, entry.seq);
                         let second = Box::new(receipt.clone());
@@ -537,7 +520,7 @@ impl StoreView<'_> {
     pub(crate) fn original_of_duplicate(
         &self,
         receipt: &Receipt,
-    ) -> Result<Option<(ReceiptId, Vec<Tender>)>, TableError> {
+    ) -> Result<Option<(ReceiptId, Vec<Tender>)>> {
         let Some(FinishedRecord::Receipt(first)) = self.finished_sale(receipt.cart)? else {
             return Ok(None);
         };

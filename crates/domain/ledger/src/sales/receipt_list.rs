@@ -3,8 +3,8 @@
 use model::{BusinessDay, Receipt};
 
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
-use crate::{StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{Result, StoreView, Table};
 
 /// Returns the key prefix of a day's rows. The bytes are inverted so that later days sort first.
 pub(crate) fn day_prefix(day: &BusinessDay) -> Vec<u8> {
@@ -19,31 +19,18 @@ fn key(receipt: &Receipt) -> Vec<u8> {
 
 impl Rules<'_, '_> {
     /// Adds a receipt to the store's list. `global` is the global sequence number of its entry.
-    pub(crate) fn list_receipt(
-        &mut self,
-        receipt: &Receipt,
-        global: u64,
-    ) -> Result<(), TableError> {
+    pub(crate) fn list_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         self.put_row(Table::ReceiptList, &key(receipt), &global)
     }
 
-    pub(crate) fn unlist_receipt(
-        &mut self,
-        receipt: &Receipt,
-        global: u64,
-    ) -> Result<(), TableError> {
+    pub(crate) fn unlist_receipt(&mut self, receipt: &Receipt, global: u64) -> Result<()> {
         self.remove_pointer(Table::ReceiptList, &key(receipt), global)
     }
 
     /// Removes a row of an index if it points to the entry `global`.
-    pub(crate) fn remove_pointer(
-        &mut self,
-        table: Table,
-        key: &[u8],
-        global: u64,
-    ) -> Result<(), TableError> {
-        if row(self.tables, table, key)? == Some(global) {
-            self.tables.set(table, key, None)?;
+    pub(crate) fn remove_pointer(&mut self, table: Table, key: &[u8], global: u64) -> Result<()> {
+        if self.row(table, key)? == Some(global) {
+            self.remove_row(table, key)?;
         }
         Ok(())
     }
@@ -57,7 +44,7 @@ impl StoreView<'_> {
         day: Option<&BusinessDay>,
         after: Option<&Receipt>,
         limit: usize,
-    ) -> Result<Vec<Receipt>, TableError> {
+    ) -> Result<Vec<Receipt>> {
         let prefix = day.map(day_prefix).unwrap_or_default();
         let from = after.map_or_else(|| prefix.clone(), |after| [key(after), vec![0]].concat());
         let rows = self.tables.scan(Table::ReceiptList, &from, limit)?;

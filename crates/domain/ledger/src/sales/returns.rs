@@ -12,10 +12,8 @@ use crate::customers::purchases::customer_prefix;
 use crate::exceptions::with_amount_at_stake;
 use crate::history::reviews::{Culprit, Review};
 use crate::log::apply::Rules;
-use crate::state::store::{offline_card_key, row, shared_receipt_key, unreceipted_key};
-use crate::{
-    Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, StoreView, Subject, Table, TableError,
-};
+use crate::state::store::{offline_card_key, shared_receipt_key, unreceipted_key};
+use crate::{Entry, ExceptionKind, OfflineCardRecord, ReceiptRecord, Result, Subject, Table};
 
 /// Returns the key for the row that counts how much of `item` a customer has bought.
 pub(crate) fn bought_key(customer: &CustomerId, item: &ItemId) -> Vec<u8> {
@@ -30,7 +28,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         global: u64,
         receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         self.record_purchase(entry, receipt)?;
         let record = self.index_receipt(entry, global, receipt)?;
         self.apply_returns(entry, receipt, &|_| true)?;
@@ -45,11 +43,7 @@ impl Rules<'_, '_> {
 
     /// Counts a receipt toward its customer's history, the limits of offers, and the limit on returns without a
     /// receipt.
-    pub(crate) fn record_purchase(
-        &mut self,
-        entry: &Entry,
-        receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    pub(crate) fn record_purchase(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         self.add_to_history(receipt)?;
         self.count_redemptions(receipt)?;
         for (key, minor) in receipt.unreceipted_refunds() {
@@ -64,17 +58,16 @@ impl Rules<'_, '_> {
         entry: &Entry,
         global: u64,
         receipt: &Receipt,
-    ) -> Result<ReceiptRecord, TableError> {
+    ) -> Result<ReceiptRecord> {
         let mut record = self.receipt_record(&receipt.id)?;
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         if record.entry.is_some() && !store.lanes_with_same_number(entry.lane)?.is_empty() {
             self.put_row(Table::Meta, &shared_receipt_key(&receipt.id), &true)?;
         }
 
         // A lane must not replace a peer's receipt by reusing its number.
         if (receipt.id).starts_with(&format!("{}-", self.lane_number(entry.lane)?))
-            || (record.entry.is_none()
-                && !StoreView::new(self.tables).is_receipt_sealed(&receipt.id)?)
+            || (record.entry.is_none() && !self.view().is_receipt_sealed(&receipt.id)?)
         {
             record.entry = Some(global);
         }
@@ -109,7 +102,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         receipt: &Receipt,
         includes: &dyn Fn(&ReceiptId) -> bool,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         for line in &receipt.lines {
             if let Some((of, number, milli)) = line.receipted_return()
                 && includes(of)
@@ -140,11 +133,7 @@ impl Rules<'_, '_> {
     }
 
     /// Uses up a receipt's single-use coupons and vouchers. A void makes those of its receipt available again.
-    pub(crate) fn record_single_uses(
-        &mut self,
-        entry: &Entry,
-        receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    pub(crate) fn record_single_uses(&mut self, entry: &Entry, receipt: &Receipt) -> Result<()> {
         for key in receipt.single_use_ids() {
             self.record_single_use(entry, &key, receipt)?;
         }
@@ -153,21 +142,20 @@ impl Rules<'_, '_> {
             return Ok(());
         };
         for key in &voids.released {
-            let used: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
+            let used: Option<ReceiptId> = self.row(Table::Coupon, key.as_bytes())?;
             if used.as_ref() == Some(&voids.receipt) {
-                self.tables.set(Table::Coupon, key.as_bytes(), None)?;
+                self.remove_row(Table::Coupon, key.as_bytes())?;
             }
         }
         Ok(())
     }
 
-    fn add_to_history(&mut self, receipt: &Receipt) -> Result<(), TableError> {
+    fn add_to_history(&mut self, receipt: &Receipt) -> Result<()> {
         let Some(customer) = self.receipt_customer(receipt)? else {
             return Ok(());
         };
         let key = customer.0.as_bytes();
-        let mut history: PurchaseHistory =
-            row(self.tables, Table::History, key)?.unwrap_or_default();
+        let mut history: PurchaseHistory = self.row(Table::History, key)?.unwrap_or_default();
         sale::add_to_history(&mut history, receipt);
         crate::customers::put_history(self.tables, &customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought())
@@ -179,7 +167,7 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         before: &ReceiptRecord,
         after: &ReceiptRecord,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let before = &before.returned_milli;
         let after = &after.returned_milli;
         if before == after {
@@ -191,8 +179,7 @@ impl Rules<'_, '_> {
         };
 
         let key = customer.0.as_bytes();
-        let mut history: PurchaseHistory =
-            row(self.tables, Table::History, key)?.unwrap_or_default();
+        let mut history: PurchaseHistory = self.row(Table::History, key)?.unwrap_or_default();
         sale::deduct_returns(&mut history, receipt, before, after);
         crate::customers::put_history(self.tables, &customer, &history)?;
         self.update_units_bought(&customer, receipt.units_bought_change(before, after))
@@ -203,8 +190,8 @@ impl Rules<'_, '_> {
         &mut self,
         customer: &CustomerId,
         change: BTreeMap<&ItemId, i64>,
-    ) -> Result<(), TableError> {
-        let view = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let view = self.view();
         let mut counted = Vec::new();
         for (item, pieces) in change {
             let before = view.units_bought(customer, item)?;
@@ -217,22 +204,15 @@ impl Rules<'_, '_> {
     }
 
     /// Records the use of a single-use coupon or voucher, and raises an exception if it was already used.
-    fn record_single_use(
-        &mut self,
-        entry: &Entry,
-        key: &str,
-        receipt: &Receipt,
-    ) -> Result<(), TableError> {
-        let first: Option<ReceiptId> = row(self.tables, Table::Coupon, key.as_bytes())?;
+    fn record_single_use(&mut self, entry: &Entry, key: &str, receipt: &Receipt) -> Result<()> {
+        let first: Option<ReceiptId> = self.row(Table::Coupon, key.as_bytes())?;
         let Some(first) = first else {
             return self.put_row(Table::Coupon, key.as_bytes(), &receipt.id);
         };
 
         // If a takeover produced two receipts for one sale, both list the same coupons and any vouchers
         // tendered before the takeover. That does not count as using them twice.
-        if let Some((original, inherited)) =
-            StoreView::new(self.tables).original_of_duplicate(receipt)?
-        {
+        if let Some((original, inherited)) = self.view().original_of_duplicate(receipt)? {
             let was_inherited = |voucher: &str| {
                 inherited.iter().any(
                     |tender| matches!(tender, Tender::Voucher { number, .. } if number.expose() == voucher),
@@ -248,7 +228,7 @@ impl Rules<'_, '_> {
         if amount.is_none()
             && let Some(global) = self.receipt_record(&first)?.entry
         {
-            let redeemed = StoreView::new(self.tables).receipt_in_entry(global)?;
+            let redeemed = self.view().receipt_in_entry(global)?;
             amount = redeemed.and_then(|redeemed| redeemed.single_use_value(key));
         }
 
@@ -279,8 +259,8 @@ impl Rules<'_, '_> {
         self.raise_conflict(kind, subject, culprit, with_amount_at_stake(twice, amount))
     }
 
-    pub(crate) fn receipt_record(&self, id: &str) -> Result<ReceiptRecord, TableError> {
-        Ok(row(self.tables, Table::Receipt, id.as_bytes())?.unwrap_or_default())
+    pub(crate) fn receipt_record(&self, id: &str) -> Result<ReceiptRecord> {
+        Ok(self.row(Table::Receipt, id.as_bytes())?.unwrap_or_default())
     }
 
     fn record_return(
@@ -289,7 +269,7 @@ impl Rules<'_, '_> {
         (id, line): (&str, u32),
         milli: i64,
         refund: Note,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let before = self.receipt_record(id)?;
         let mut record = before.clone();
         let sum = record.returned_milli.entry(line).or_default();
@@ -317,13 +297,13 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         person: &str,
         minor: i64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let key = unreceipted_key(&receipt.day, person);
-        let before: i64 = row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0);
+        let before: i64 = self.row(Table::Unreceipted, &key)?.unwrap_or(0);
         let sum = before.saturating_add(minor);
         self.put_row(Table::Unreceipted, &key, &sum)?;
 
-        let settings = StoreView::new(self.tables).settings();
+        let settings = self.view().settings();
         let limit = settings
             .unreceipted_returns
             .daily_limit_minor(settings.currency);
@@ -350,7 +330,7 @@ impl Rules<'_, '_> {
     }
 
     /// Records the part of a receipt that a return took. The receipt itself may not have been applied yet.
-    fn take_portion(&mut self, entry: &Entry, id: &str, taken: &Portion) -> Result<(), TableError> {
+    fn take_portion(&mut self, entry: &Entry, id: &str, taken: &Portion) -> Result<()> {
         let mut record = self.receipt_record(id)?;
         let before = record.taken.clone();
         record.taken.add(taken);
@@ -368,7 +348,7 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         before: &Portion,
         record: &ReceiptRecord,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         // A unit that was returned twice has its own exception, which covers the money.
         if record.taken == *before
             || !record.over_returned_lines(receipt).is_empty()
@@ -407,7 +387,7 @@ impl Rules<'_, '_> {
         (lane, seq): Culprit,
         (id, line): (&str, u32),
         amount: Option<Note>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         if failpoints::is("conflict-unnoticed") {
             return Ok(());
         }

@@ -10,10 +10,10 @@ use model::{Event, Receipt, ReceiptId};
 
 use crate::journal::salvage::{Original, UNPROVEN};
 use crate::log::apply::Rules;
-use crate::state::store::{cloned_receipt_key, encode, row, salvaged_key};
+use crate::state::store::{cloned_receipt_key, encode, salvaged_key};
 use crate::{
-    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys, ReceiptHash, StoreView,
-    Subject, Table, TableError,
+    CountedReceipts, Entry, EntryBody, ExceptionKind, Fact, Hlc, LaneKeys, ReceiptHash, Result,
+    Subject, Table,
 };
 
 /// The salvaged receipts with one number. Each lists the receipts of its own branch that it returns or voids. Those
@@ -21,14 +21,16 @@ use crate::{
 type SalvagedReceipts = BTreeMap<ReceiptHash, BTreeSet<ReceiptId>>;
 
 impl Rules<'_, '_> {
-    fn salvaged_receipts(&self, id: &str) -> Result<SalvagedReceipts, TableError> {
-        Ok(row(self.tables, Table::Meta, &cloned_receipt_key(id))?.unwrap_or_default())
+    fn salvaged_receipts(&self, id: &str) -> Result<SalvagedReceipts> {
+        Ok(self
+            .row(Table::Meta, &cloned_receipt_key(id))?
+            .unwrap_or_default())
     }
 
     /// Marks an entry as salvaged, and returns whether that is new.
-    fn mark_salvaged(&mut self, entry: &Entry, salvaged: &Entry) -> Result<bool, TableError> {
+    fn mark_salvaged(&mut self, entry: &Entry, salvaged: &Entry) -> Result<bool> {
         let key = salvaged_key(salvaged.hash());
-        let is_new = self.tables.get(Table::Meta, &key)?.is_none();
+        let is_new = !self.has_row(Table::Meta, &key)?;
         if is_new {
             self.put_row(Table::Meta, &key, &entry.lane)?;
         }
@@ -36,11 +38,11 @@ impl Rules<'_, '_> {
     }
 
     /// Returns whether the named lane wrote a salvaged entry. If so, admits that lane unless it is known already.
-    fn accept_original(&mut self, original: &Original) -> Result<bool, TableError> {
+    fn accept_original(&mut self, original: &Original) -> Result<bool> {
         let (Some(verifier), Some(record)) = (self.verifier, self.store()?) else {
             return Ok(true);
         };
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let keys = LaneKeys::of_lanes(record.store, &store.lanes()?);
         if !original.is_authentic(keys, verifier) {
             return Ok(false);
@@ -60,7 +62,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         wrapped: &Entry,
         fact: &Fact,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let Some(original) = fact.salvaged_original() else {
             return self.mark_salvaged(entry, wrapped).map(drop);
         };
@@ -93,7 +95,7 @@ impl Rules<'_, '_> {
             return self.quarantine(entry, &reason);
         }
 
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let hash = ReceiptHash::of(original.lane, receipt);
         let mut salvaged = self.salvaged_receipts(&receipt.id)?;
         let mut counted = CountedReceipts::default();
@@ -132,7 +134,7 @@ impl Rules<'_, '_> {
         hlc: Hlc,
         event: &Event,
         receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         self.deduct_salvaged_stock(original, hlc, receipt)?;
         self.post_event(original, event)?;
         self.settle_covered_overspends(receipt)?;
@@ -148,10 +150,7 @@ impl Rules<'_, '_> {
     }
 
     /// Returns the salvaged receipts of the same lane that `receipt` returns or voids.
-    fn returned_on_same_branch(
-        &self,
-        receipt: &Receipt,
-    ) -> Result<BTreeSet<ReceiptId>, TableError> {
+    fn returned_on_same_branch(&self, receipt: &Receipt) -> Result<BTreeSet<ReceiptId>> {
         let voided = receipt.detail.voids.iter().map(|voids| &voids.receipt);
         let mut found = BTreeSet::new();
         for id in receipt.portions_taken().into_keys().chain(voided) {
@@ -170,7 +169,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         global: u64,
         body: &EntryBody,
-    ) -> Result<bool, TableError> {
+    ) -> Result<bool> {
         let (Fact::Register { event, .. }, Some(receipt)) = (&body.fact, body.receipt()) else {
             return Ok(false);
         };

@@ -13,10 +13,7 @@ use money::Money;
 
 use crate::log::apply::Rules;
 use crate::sales::abandoned_cards::{request_note, transaction_note};
-use crate::state::store::row;
-use crate::{
-    Entry, ExceptionKind, LaneRecord, Seq, Settlement, StoreView, Subject, Table, TableError,
-};
+use crate::{Entry, ExceptionKind, LaneRecord, Result, Seq, Settlement, StoreView, Subject, Table};
 
 /// Returns the key that stores the numbers of the exceptions raised for an unreachable lane.
 fn unreachable_key(lane: LaneId) -> Vec<u8> {
@@ -25,15 +22,14 @@ fn unreachable_key(lane: LaneId) -> Vec<u8> {
 
 impl StoreView<'_> {
     /// Returns the exceptions that were raised because this lane is unreachable.
-    fn stranded_exceptions(
-        &self,
-        lane: LaneId,
-    ) -> Result<BTreeMap<ExceptionKind, u64>, TableError> {
-        Ok(row(self.tables, Table::Meta, &unreachable_key(lane))?.unwrap_or_default())
+    fn stranded_exceptions(&self, lane: LaneId) -> Result<BTreeMap<ExceptionKind, u64>> {
+        Ok(self
+            .row(Table::Meta, &unreachable_key(lane))?
+            .unwrap_or_default())
     }
 
     /// Whether a manager has written off a lane's reservations since its last entry.
-    pub(crate) fn is_written_off(&self, lane: LaneId) -> Result<bool, TableError> {
+    pub(crate) fn is_written_off(&self, lane: LaneId) -> Result<bool> {
         match self
             .stranded_exceptions(lane)?
             .get(&ExceptionKind::ReservationsStranded)
@@ -49,7 +45,7 @@ impl StoreView<'_> {
         &self,
         record: &LaneRecord,
         leases_expired: bool,
-    ) -> Result<Vec<(ExceptionKind, Note)>, TableError> {
+    ) -> Result<Vec<(ExceptionKind, Note)>> {
         let mut found = Vec::new();
         let lane = record.number;
         let currency = self.settings().currency;
@@ -114,13 +110,13 @@ impl Rules<'_, '_> {
         next_seq: Seq,
         leases_expired: bool,
         shares: &[Share],
-    ) -> Result<(), TableError> {
-        let record = StoreView::new(self.tables).lane(lane)?;
+    ) -> Result<()> {
+        let record = self.view().lane(lane)?;
         let Some(record) = record.filter(|record| record.head.next_seq == next_seq) else {
             return Ok(());
         };
 
-        let mut numbers = StoreView::new(self.tables).stranded_exceptions(lane)?;
+        let mut numbers = self.view().stranded_exceptions(lane)?;
         if self.is_replaying()? {
             for share in shares {
                 self.restore_share(lane, share)?;
@@ -128,8 +124,9 @@ impl Rules<'_, '_> {
         }
 
         let subject = Subject::of(("unreachable", lane, next_seq));
-        let found =
-            StoreView::new(self.tables).unreported_stranded_sales(&record, leases_expired)?;
+        let found = self
+            .view()
+            .unreported_stranded_sales(&record, leases_expired)?;
         for (kind, message) in found {
             let number = self.raise_about(kind, subject, Some(lane), None, message)?;
             numbers.insert(kind, number);
@@ -140,12 +137,8 @@ impl Rules<'_, '_> {
 
     /// Settles the exceptions that were raised because `lane` was unreachable. `entry` comes from that lane
     /// or from the lane that took over its sale.
-    pub(crate) fn settle_stranded(
-        &mut self,
-        lane: LaneId,
-        entry: &Entry,
-    ) -> Result<(), TableError> {
-        let numbers = StoreView::new(self.tables).stranded_exceptions(lane)?;
+    pub(crate) fn settle_stranded(&mut self, lane: LaneId, entry: &Entry) -> Result<()> {
+        let numbers = self.view().stranded_exceptions(lane)?;
         if numbers.is_empty() {
             return Ok(());
         }
@@ -172,6 +165,6 @@ impl Rules<'_, '_> {
         for number in numbers.into_values() {
             self.record_settlement(number, &settlement)?;
         }
-        self.tables.set(Table::Meta, &unreachable_key(lane), None)
+        self.remove_row(Table::Meta, &unreachable_key(lane))
     }
 }

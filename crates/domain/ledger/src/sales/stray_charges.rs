@@ -10,8 +10,7 @@ use model::{CardOperation, CardRequest, CardResponse, LaneId, LocalTime, StrayCh
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::row;
-use crate::{Entry, ExceptionKind, Settlement, StoreView, Table, TableError};
+use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Table};
 
 #[derive(Serialize, Deserialize)]
 struct StrayRecord {
@@ -28,12 +27,12 @@ fn key(lane: LaneId) -> Vec<u8> {
 }
 
 impl StoreView<'_> {
-    fn stray_charges(&self, lane: LaneId) -> Result<Strays, TableError> {
-        Ok(row(self.tables, Table::Meta, &key(lane))?.unwrap_or_default())
+    fn stray_charges(&self, lane: LaneId) -> Result<Strays> {
+        Ok(self.row(Table::Meta, &key(lane))?.unwrap_or_default())
     }
 
     /// Returns the next charge that a lane has to reverse.
-    pub fn next_stray_charge(&self, lane: LaneId) -> Result<Option<StrayCharge>, TableError> {
+    pub fn next_stray_charge(&self, lane: LaneId) -> Result<Option<StrayCharge>> {
         for (number, stray) in self.stray_charges(lane)? {
             if stray.request.is_none() && self.is_exception_open(number)? {
                 return Ok(Some(stray.charge));
@@ -51,7 +50,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         (lane, to): (LaneId, u32),
         charge: StrayCharge,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let message = exception::StrayCharge {
             from: self.lane_number(lane)?,
             to,
@@ -66,7 +65,7 @@ impl Rules<'_, '_> {
             message.note(),
         )?;
 
-        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
+        let mut strays = self.view().stray_charges(lane)?;
         strays.insert(
             number,
             StrayRecord {
@@ -82,12 +81,12 @@ impl Rules<'_, '_> {
         &mut self,
         lane: LaneId,
         request: &CardRequest,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let CardOperation::Reverse { original, .. } = &request.operation else {
             return Ok(());
         };
 
-        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
+        let mut strays = self.view().stray_charges(lane)?;
         let Some(stray) = strays
             .values_mut()
             .find(|stray| stray.charge.card.approval.transaction == *original)
@@ -107,8 +106,8 @@ impl Rules<'_, '_> {
         request: &CardRequest,
         response: &CardResponse,
         at: LocalTime,
-    ) -> Result<bool, TableError> {
-        let mut strays = StoreView::new(self.tables).stray_charges(lane)?;
+    ) -> Result<bool> {
+        let mut strays = self.view().stray_charges(lane)?;
         let Some((&number, _)) = strays
             .iter()
             .find(|(_, stray)| stray.request == Some(request.number))

@@ -4,7 +4,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::ops::Bound;
 
-use crate::{Row, Table, TableError, Tables};
+use crate::{Result, Row, Table, TableError, Tables};
 
 /// Changed rows by table and key. `None` marks a deleted row.
 #[derive(Clone, Debug, Default)]
@@ -36,12 +36,7 @@ impl ChangedRows {
         self.0.into_iter().flat_map(of_table)
     }
 
-    pub fn get(
-        &self,
-        below: &dyn Tables,
-        table: Table,
-        key: &[u8],
-    ) -> Result<Option<Vec<u8>>, TableError> {
+    pub fn get(&self, below: &dyn Tables, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         match self.get_change(table, key) {
             Some(changed) => Ok(changed.clone()),
             None => below.get(table, key),
@@ -56,7 +51,7 @@ impl ChangedRows {
         table: Table,
         from: &[u8],
         limit: usize,
-    ) -> Result<Vec<Row>, TableError> {
+    ) -> Result<Vec<Row>> {
         let Some(changed) = self.0.get(&table) else {
             return below.scan(table, from, limit);
         };
@@ -116,7 +111,7 @@ impl<'a> Overlay<'a> {
     }
 
     /// Returns the buffered writes. Fails if any read from the underlying tables failed.
-    pub fn into_changes(self) -> Result<ChangedRows, TableError> {
+    pub fn into_changes(self) -> Result<ChangedRows> {
         self.read_error.into_inner().map_or(Ok(self.changed), Err)
     }
 
@@ -126,18 +121,18 @@ impl<'a> Overlay<'a> {
 }
 
 impl Tables for Overlay<'_> {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         let row = self.changed.get(self.below, table, key);
         row.inspect_err(|error| self.save_error(error))
     }
 
-    fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
+    fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<()> {
         let value = value.map(<[u8]>::to_vec);
         self.changed.set(table, key.to_vec(), value);
         Ok(())
     }
 
-    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>> {
         let rows = self.changed.scan(self.below, table, from, limit);
         rows.inspect_err(|error| self.save_error(error))
     }

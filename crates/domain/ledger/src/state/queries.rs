@@ -11,11 +11,11 @@ use model::{
 };
 
 use crate::state::store::{cloned_receipt_key, shared_receipt_key};
-use crate::{LaneRecord, ReceiptPosition, StoreView, TableError};
+use crate::{LaneRecord, ReceiptPosition, Result, StoreView};
 
 impl StoreView<'_> {
     /// Returns the register event in the entry with this global sequence number.
-    pub(crate) fn event(&self, global: u64) -> Result<Option<Event>, TableError> {
+    pub(crate) fn event(&self, global: u64) -> Result<Option<Event>> {
         let Some(after) = global.checked_sub(1) else {
             return Ok(None);
         };
@@ -25,7 +25,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the receipt in the entry with this global sequence number.
-    pub(crate) fn receipt_in_entry(&self, global: u64) -> Result<Option<Receipt>, TableError> {
+    pub(crate) fn receipt_in_entry(&self, global: u64) -> Result<Option<Receipt>> {
         Ok(match self.event(global)? {
             Some(Event::Sale(SaleEvent::Completed { receipt, .. })) => Some(*receipt),
             _ => None,
@@ -38,7 +38,7 @@ impl StoreView<'_> {
         &self,
         name: &str,
         foreign: Option<Receipt>,
-    ) -> Result<Option<SoldReceipt>, TableError> {
+    ) -> Result<Option<SoldReceipt>> {
         let record = self.receipt(name)?.unwrap_or_default();
         let found = match record.entry {
             Some(global) => self.receipt_in_entry(global)?,
@@ -70,7 +70,7 @@ impl StoreView<'_> {
         number: &CustomerId,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Option<Vec<ReceiptId>>, TableError> {
+    ) -> Result<Option<Vec<ReceiptId>>> {
         let Some(customer) = self.resolve_customer(number)? else {
             return Ok(None);
         };
@@ -108,7 +108,7 @@ impl StoreView<'_> {
         &self,
         day: &BusinessDay,
         is_known: impl Fn(&LaneRecord) -> bool,
-    ) -> Result<Vec<LaneAtClose>, TableError> {
+    ) -> Result<Vec<LaneAtClose>> {
         let tallies = BTreeMap::from_iter(self.tallies(day)?);
         let lanes = self.lanes()?.into_iter();
         let lanes = lanes.filter(|lane| lane.is_member() || tallies.contains_key(&lane.lane));
@@ -137,7 +137,7 @@ impl StoreView<'_> {
         promotion: &str,
         day: &BusinessDay,
         customer: Option<&CustomerId>,
-    ) -> Result<PromotionUses, TableError> {
+    ) -> Result<PromotionUses> {
         let in_store = StoreView::redemptions(self, promotion, None)?;
         let mut on_day = 0;
         let mut in_all = 0;

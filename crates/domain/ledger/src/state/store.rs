@@ -16,7 +16,7 @@ use crate::sales::returns::bought_key;
 use crate::state::tables::key_after;
 use crate::{
     DayTotal, Entry, EntryHash, ExceptionRecord, InvitationId, InvitationRecord, LaneDayRecord,
-    LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, Rows,
+    LaneRecord, OfflineCardRecord, PublishedRecord, ReceiptRecord, RedemptionRecord, Result, Rows,
     StoreRecord, SuspendedRecord, Table, TableError, Tables,
 };
 
@@ -29,7 +29,7 @@ pub(crate) const SETTINGS_KEY: &[u8] = b"settings";
 
 const ROW_BYTES_TYPICAL: usize = 256;
 
-pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, TableError> {
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T> {
     cbor4ii::serde::from_slice(bytes).map_err(TableError::unreadable)
 }
 
@@ -42,14 +42,14 @@ pub(crate) fn row<T: DeserializeOwned>(
     tables: &dyn Tables,
     table: Table,
     key: &[u8],
-) -> Result<Option<T>, TableError> {
+) -> Result<Option<T>> {
     tables
         .get(table, key)?
         .map(|bytes| decode(&bytes))
         .transpose()
 }
 
-pub(crate) fn counter(tables: &dyn Tables, key: &[u8]) -> Result<u64, TableError> {
+pub(crate) fn counter(tables: &dyn Tables, key: &[u8]) -> Result<u64> {
     Ok(row(tables, Table::Meta, key)?.unwrap_or(0))
 }
 
@@ -120,19 +120,27 @@ impl<'a> StoreView<'a> {
 
     /// Returns the first read error that was saved by an infallible query, such as a method of [`Reference`].
     /// Call this before acting on the results of such queries.
-    pub fn check_read_errors(&self) -> Result<(), TableError> {
+    pub fn check_read_errors(&self) -> Result<()> {
         match self.error.borrow_mut().take() {
             Some(error) => Err(error),
             None => Ok(()),
         }
     }
 
+    pub(crate) fn row<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Result<Option<T>> {
+        row(self.tables, table, key)
+    }
+
+    pub(crate) fn has_row(&self, table: Table, key: &[u8]) -> Result<bool> {
+        Ok(self.tables.get(table, key)?.is_some())
+    }
+
     fn look_up<T: DeserializeOwned>(&self, table: Table, key: &[u8]) -> Option<T> {
-        self.defer_error(row(self.tables, table, key)).flatten()
+        self.defer_error(self.row(table, key)).flatten()
     }
 
     /// Converts a result to an `Option`, saving any error for [`StoreView::check_read_errors`].
-    pub fn defer_error<T>(&self, read: Result<T, TableError>) -> Option<T> {
+    pub fn defer_error<T>(&self, read: Result<T>) -> Option<T> {
         read.map_err(|error| {
             self.error.borrow_mut().get_or_insert(error);
         })
@@ -141,7 +149,7 @@ impl<'a> StoreView<'a> {
 
     /// Reads the settings. If they contain no store name, falls back to the name that the store was created
     /// with.
-    fn read_settings(&self) -> Result<Arc<Settings>, TableError> {
+    fn read_settings(&self) -> Result<Arc<Settings>> {
         let stored = self.tables.get(Table::Settings, SETTINGS_KEY)?;
         let mut settings = stored.map(decode_settings).transpose()?.unwrap_or_default();
         if settings.store_name.is_empty() {
@@ -151,10 +159,7 @@ impl<'a> StoreView<'a> {
         Ok(settings)
     }
 
-    pub(crate) fn list_rows<T: DeserializeOwned>(
-        &self,
-        table: Table,
-    ) -> Result<Vec<T>, TableError> {
+    pub(crate) fn list_rows<T: DeserializeOwned>(&self, table: Table) -> Result<Vec<T>> {
         self.values_from(table, &[], LISTING_ROWS_MAX)
     }
 
@@ -164,75 +169,75 @@ impl<'a> StoreView<'a> {
         table: Table,
         from: &[u8],
         limit: usize,
-    ) -> Result<Vec<T>, TableError> {
+    ) -> Result<Vec<T>> {
         let rows = self.tables.scan(table, from, limit)?;
         rows.iter().map(|(_, value)| decode(value)).collect()
     }
 
-    pub fn store(&self) -> Result<Option<StoreRecord>, TableError> {
-        row(self.tables, Table::Meta, STORE_KEY)
+    pub fn store(&self) -> Result<Option<StoreRecord>> {
+        self.row(Table::Meta, STORE_KEY)
     }
 
-    pub fn lane(&self, lane: LaneId) -> Result<Option<LaneRecord>, TableError> {
-        row(self.tables, Table::Lane, &lane.0)
+    pub fn lane(&self, lane: LaneId) -> Result<Option<LaneRecord>> {
+        self.row(Table::Lane, &lane.0)
     }
 
     /// Returns every lane ever admitted, in order of lane number.
-    pub fn lanes(&self) -> Result<Vec<LaneRecord>, TableError> {
+    pub fn lanes(&self) -> Result<Vec<LaneRecord>> {
         let mut lanes: Vec<LaneRecord> = self.list_rows(Table::Lane)?;
         lanes.sort_by_key(|lane| lane.number);
         Ok(lanes)
     }
 
-    pub fn departments(&self) -> Result<Vec<Department>, TableError> {
+    pub fn departments(&self) -> Result<Vec<Department>> {
         let mut departments: Vec<Department> = self.list_rows(Table::Department)?;
         departments.retain(|department| !department.is_removed());
         Ok(departments)
     }
 
-    pub fn taxes(&self) -> Result<Vec<TaxCategory>, TableError> {
+    pub fn taxes(&self) -> Result<Vec<TaxCategory>> {
         self.list_rows(Table::Tax)
     }
 
-    pub fn invitation(&self, id: InvitationId) -> Result<Option<InvitationRecord>, TableError> {
-        row(self.tables, Table::Invitation, &id.to_be_bytes())
+    pub fn invitation(&self, id: InvitationId) -> Result<Option<InvitationRecord>> {
+        self.row(Table::Invitation, &id.to_be_bytes())
     }
 
     /// Returns whether there is an unused invitation that has not expired.
-    pub fn has_open_invitation(&self, now_ms: u64) -> Result<bool, TableError> {
+    pub fn has_open_invitation(&self, now_ms: u64) -> Result<bool> {
         let invitations: Vec<InvitationRecord> = self.list_rows(Table::Invitation)?;
         let open = |i: &InvitationRecord| i.used_by.is_none() && i.expires_ms >= now_ms;
         Ok(invitations.iter().any(open))
     }
 
     /// Returns the number of applied journal entries, which is also the latest global sequence number.
-    pub fn entry_count(&self) -> Result<u64, TableError> {
+    pub fn entry_count(&self) -> Result<u64> {
         counter(self.tables, ENTRY_COUNT_KEY)
     }
 
     /// Returns whether the entry with this hash was salvaged. See [`crate::Fact::Salvaged`].
-    pub fn is_salvaged(&self, hash: EntryHash) -> Result<bool, TableError> {
-        Ok(self.tables.get(Table::Meta, &salvaged_key(hash))?.is_some())
+    pub fn is_salvaged(&self, hash: EntryHash) -> Result<bool> {
+        self.has_row(Table::Meta, &salvaged_key(hash))
     }
 
-    pub fn applied_publications(&self) -> Result<PublishedRecord, TableError> {
-        Ok(row(self.tables, Table::Book, PUBLISHED_KEY)?.unwrap_or_default())
+    pub fn applied_publications(&self) -> Result<PublishedRecord> {
+        Ok(self.row(Table::Book, PUBLISHED_KEY)?.unwrap_or_default())
     }
 
-    pub fn item_count(&self) -> Result<u64, TableError> {
+    pub fn item_count(&self) -> Result<u64> {
         Ok(self.book_head()?.items)
     }
 
-    pub fn exception_count(&self) -> Result<u64, TableError> {
+    pub fn exception_count(&self) -> Result<u64> {
         counter(self.tables, EXCEPTION_COUNT_KEY)
     }
 
-    pub fn exception_list(&self) -> Result<Vec<ExceptionRecord>, TableError> {
+    pub fn exception_list(&self) -> Result<Vec<ExceptionRecord>> {
         self.list_rows(Table::Exception)
     }
 
     /// Returns up to `limit` applied entries after the global sequence number `after`, in order.
-    pub fn entries_after(&self, after: u64, limit: usize) -> Result<Vec<(u64, Entry)>, TableError> {
+    pub fn entries_after(&self, after: u64, limit: usize) -> Result<Vec<(u64, Entry)>> {
         let rows = self
             .tables
             .scan(Table::Entry, &(after + 1).to_be_bytes(), limit)?;
@@ -247,7 +252,7 @@ impl<'a> StoreView<'a> {
     }
 
     /// Returns all daily totals, ordered by business day and lane.
-    pub fn daily_totals(&self) -> Result<Vec<(BusinessDay, LaneId, DayTotal)>, TableError> {
+    pub fn daily_totals(&self) -> Result<Vec<(BusinessDay, LaneId, DayTotal)>> {
         let rows = self.tables.scan(Table::Total, &[], LISTING_ROWS_MAX)?;
         rows.into_iter()
             .filter_map(|(key, value)| {
@@ -258,8 +263,8 @@ impl<'a> StoreView<'a> {
     }
 
     /// Looks up a suspended sale by its ticket, even if it has been resumed.
-    pub fn suspended_record(&self, ticket: &str) -> Result<Option<SuspendedRecord>, TableError> {
-        row(self.tables, Table::Suspended, ticket.as_bytes())
+    pub fn suspended_record(&self, ticket: &str) -> Result<Option<SuspendedRecord>> {
+        self.row(Table::Suspended, ticket.as_bytes())
     }
 
     /// Returns up to `limit` sales that are still suspended, in ticket order, starting after the ticket
@@ -268,7 +273,7 @@ impl<'a> StoreView<'a> {
         &self,
         after: Option<&str>,
         limit: usize,
-    ) -> Result<Vec<(String, Cart)>, TableError> {
+    ) -> Result<Vec<(String, Cart)>> {
         let from = after.map_or(Vec::new(), key_after);
         let mut found = Vec::new();
         for stored in Rows::new(self.tables, Table::Suspended).starting_at(from) {
@@ -286,42 +291,42 @@ impl<'a> StoreView<'a> {
         Ok(found)
     }
 
-    pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>, TableError> {
-        row(self.tables, Table::Receipt, id.as_bytes())
+    pub fn receipt(&self, id: &str) -> Result<Option<ReceiptRecord>> {
+        self.row(Table::Receipt, id.as_bytes())
     }
 
     /// Returns the offline card payments of all lanes that have not been charged yet.
-    pub fn offline_cards(&self) -> Result<Vec<OfflineCardRecord>, TableError> {
+    pub fn offline_cards(&self) -> Result<Vec<OfflineCardRecord>> {
         self.list_rows(Table::OfflineCard)
     }
 
     /// Returns a store credit balance in minor units, or `None` if none was issued under this number.
-    pub fn credit_minor(&self, number: &str) -> Result<Option<i64>, TableError> {
-        row(self.tables, Table::Credit, number.as_bytes())
+    pub fn credit_minor(&self, number: &str) -> Result<Option<i64>> {
+        self.row(Table::Credit, number.as_bytes())
     }
 
     /// Returns the amount refunded to a person without a receipt on a business day, in minor units. `person`
     /// is a [`model::Returner`] key.
-    pub fn unreceipted_minor(&self, day: &BusinessDay, person: &str) -> Result<i64, TableError> {
+    pub fn unreceipted_minor(&self, day: &BusinessDay, person: &str) -> Result<i64> {
         let key = unreceipted_key(day, person);
-        Ok(row(self.tables, Table::Unreceipted, &key)?.unwrap_or(0))
+        Ok(self.row(Table::Unreceipted, &key)?.unwrap_or(0))
     }
 
     /// Returns the receipt on which a single-use coupon or a voucher was used. Vouchers are identified by
     /// [`model::voucher_key`].
-    pub fn coupon_receipt_id(&self, single: &str) -> Result<Option<String>, TableError> {
-        row(self.tables, Table::Coupon, single.as_bytes())
+    pub fn coupon_receipt_id(&self, single: &str) -> Result<Option<String>> {
+        self.row(Table::Coupon, single.as_bytes())
     }
 
-    pub fn history(&self, customer: &CustomerId) -> Result<PurchaseHistory, TableError> {
-        let found = row(self.tables, Table::History, customer.0.as_bytes())?;
+    pub fn history(&self, customer: &CustomerId) -> Result<PurchaseHistory> {
+        let found = self.row(Table::History, customer.0.as_bytes())?;
         Ok(found.unwrap_or_default())
     }
 
     /// Returns how many units of an item a customer bought, net of returns. The result is negative if more
     /// were returned than sold.
-    pub fn units_bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64, TableError> {
-        let found = row(self.tables, Table::Bought, &bought_key(customer, item))?;
+    pub fn units_bought(&self, customer: &CustomerId, item: &ItemId) -> Result<i64> {
+        let found = self.row(Table::Bought, &bought_key(customer, item))?;
         Ok(found.unwrap_or(0))
     }
 
@@ -330,17 +335,13 @@ impl<'a> StoreView<'a> {
         &self,
         promotion: &str,
         customer: Option<&CustomerId>,
-    ) -> Result<RedemptionRecord, TableError> {
-        let found = row(
-            self.tables,
-            Table::Redemptions,
-            &redemption_key(promotion, customer),
-        )?;
+    ) -> Result<RedemptionRecord> {
+        let found = self.row(Table::Redemptions, &redemption_key(promotion, customer))?;
         Ok(found.unwrap_or_default())
     }
 
     /// Returns each lane's report tally for a business day.
-    pub fn tallies(&self, day: &BusinessDay) -> Result<Vec<(LaneId, Tally)>, TableError> {
+    pub fn tallies(&self, day: &BusinessDay) -> Result<Vec<(LaneId, Tally)>> {
         let prefix = format!("{day}/").into_bytes();
         let rows = self.tables.scan(Table::Tally, &prefix, LANES_PER_DAY_MAX)?;
         rows.iter()
@@ -351,16 +352,12 @@ impl<'a> StoreView<'a> {
             .collect()
     }
 
-    pub fn lane_day(&self, lane: LaneId) -> Result<LaneDayRecord, TableError> {
-        Ok(row(self.tables, Table::LaneDay, &lane.0)?.unwrap_or_default())
+    pub fn lane_day(&self, lane: LaneId) -> Result<LaneDayRecord> {
+        Ok(self.row(Table::LaneDay, &lane.0)?.unwrap_or_default())
     }
 
     /// Returns up to `limit` catalog items in id order, starting after the item `after`.
-    pub fn items_after(
-        &self,
-        after: Option<&ItemId>,
-        limit: usize,
-    ) -> Result<Vec<Item>, TableError> {
+    pub fn items_after(&self, after: Option<&ItemId>, limit: usize) -> Result<Vec<Item>> {
         let from = after.map_or(Vec::new(), |item| key_after(&item.0));
         self.values_from(Table::Item, &from, limit)
     }
@@ -441,7 +438,7 @@ impl Reference for StoreView<'_> {
 }
 
 /// Decodes the settings. Every command and most entries read them, so the last result is memoized.
-fn decode_settings(bytes: Vec<u8>) -> Result<Arc<Settings>, TableError> {
+fn decode_settings(bytes: Vec<u8>) -> Result<Arc<Settings>> {
     thread_local! {
         static LAST: std::cell::Cell<Option<(Vec<u8>, Arc<Settings>)>> = const { std::cell::Cell::new(None) };
     }

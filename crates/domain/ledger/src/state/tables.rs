@@ -8,6 +8,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
 
+use crate::Result;
 use strum::VariantArray;
 
 /// An error reading or writing a table. It is never caused by the command being applied.
@@ -224,16 +225,16 @@ pub type Row = (Vec<u8>, Vec<u8>);
 
 /// A set of ordered key-value tables.
 pub trait Tables {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError>;
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>>;
     /// Writes a value, or removes the key if `value` is `None`. Read-only tables keep this default, which fails.
-    fn set(&mut self, _table: Table, _key: &[u8], _value: Option<&[u8]>) -> Result<(), TableError> {
+    fn set(&mut self, _table: Table, _key: &[u8], _value: Option<&[u8]>) -> Result<()> {
         Err(TableError {
             action: "written",
             reason: "it is opened for reading only".to_owned(),
         })
     }
     /// Returns up to `limit` rows whose keys are at least `from`, in key order.
-    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError>;
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>>;
 }
 
 /// The sizes of the first and the largest page that [`Rows`] reads. Pages double, so a short range costs little.
@@ -276,7 +277,7 @@ impl<'a> Rows<'a> {
 }
 
 impl Iterator for Rows<'_> {
-    type Item = Result<Row, TableError>;
+    type Item = Result<Row>;
 
     fn next(&mut self) -> Option<Self::Item> {
         if let Some(row) = self.page.next() {
@@ -307,11 +308,11 @@ pub(crate) fn key_after(key: impl AsRef<[u8]>) -> Vec<u8> {
 pub struct MemoryTables(BTreeMap<(Table, Vec<u8>), Vec<u8>>);
 
 impl Tables for MemoryTables {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         Ok(self.0.get(&(table, key.to_vec())).cloned())
     }
 
-    fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
+    fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<()> {
         match value {
             Some(value) => self.0.insert((table, key.to_vec()), value.to_vec()),
             None => self.0.remove(&(table, key.to_vec())),
@@ -319,7 +320,7 @@ impl Tables for MemoryTables {
         Ok(())
     }
 
-    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>> {
         Ok(self
             .0
             .range((table, from.to_vec())..)
@@ -422,7 +423,7 @@ pub struct HashedTables<'a> {
 }
 
 impl<'a> HashedTables<'a> {
-    pub fn new(inner: &'a mut dyn Tables) -> Result<HashedTables<'a>, TableError> {
+    pub fn new(inner: &'a mut dyn Tables) -> Result<HashedTables<'a>> {
         let hash = stored_hash(inner)?;
         Ok(HashedTables {
             inner,
@@ -440,7 +441,7 @@ impl<'a> HashedTables<'a> {
     }
 
     /// Stores the current hash as the state hash at `index`, and removes the oldest retained hash.
-    pub fn save_hash(self, index: u64) -> Result<StateHash, TableError> {
+    pub fn save_hash(self, index: u64) -> Result<StateHash> {
         let bytes = self.hash.to_bytes();
         self.inner.set(Table::Meta, HASH_KEY, Some(&bytes))?;
         self.inner
@@ -453,7 +454,7 @@ impl<'a> HashedTables<'a> {
 }
 
 impl Tables for HashedTables<'_> {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         if let Some(value) = self.cache.borrow().get(&(table, key.to_vec())) {
             return Ok(value.clone());
         }
@@ -462,7 +463,7 @@ impl Tables for HashedTables<'_> {
         Ok(value)
     }
 
-    fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
+    fn set(&mut self, table: Table, key: &[u8], value: Option<&[u8]>) -> Result<()> {
         if is_hashed(table, key) && !failpoints::every(50, "row-not-hashed") {
             if let Some(old) = self.get(table, key)? {
                 self.hash.remove_row(table, key, &old);
@@ -484,13 +485,13 @@ impl Tables for HashedTables<'_> {
         Ok(())
     }
 
-    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>> {
         self.inner.scan(table, from, limit)
     }
 }
 
 /// Returns the hash stored by the last call to [`HashedTables::save_hash`].
-pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
+pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash> {
     Ok(tables
         .get(Table::Meta, HASH_KEY)?
         .and_then(|bytes| <[u8; 32]>::try_from(bytes).ok())
@@ -499,13 +500,13 @@ pub fn stored_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
 }
 
 /// Returns the state hash after the proposal at `index`, if that hash is still retained.
-pub fn hash_at(tables: &dyn Tables, index: u64) -> Result<Option<StateHash>, TableError> {
+pub fn hash_at(tables: &dyn Tables, index: u64) -> Result<Option<StateHash>> {
     let row = tables.get(Table::HashAt, &index.to_be_bytes())?;
     Ok(row.and_then(|bytes| Some(StateHash::from_bytes(&bytes.try_into().ok()?))))
 }
 
 /// Returns the retained state hashes by applied index.
-pub fn recent_hashes(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, TableError> {
+pub fn recent_hashes(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>> {
     let rows = tables.scan(Table::HashAt, &[], 2 * HASHES_KEPT as usize)?;
     Ok(rows
         .into_iter()
@@ -517,7 +518,7 @@ pub fn recent_hashes(tables: &dyn Tables) -> Result<BTreeMap<u64, StateHash>, Ta
 }
 
 /// Recomputes the state hash from all rows, for verification.
-pub fn compute_hash(tables: &dyn Tables) -> Result<StateHash, TableError> {
+pub fn compute_hash(tables: &dyn Tables) -> Result<StateHash> {
     let mut hash = StateHash::default();
     for table in Table::ALL {
         for row in Rows::new(tables, table) {

@@ -19,8 +19,7 @@ use crate::state::store::{
     parse_day_key, row,
 };
 use crate::{
-    DayTotal, Entry, LaneRecord, LaneVerifier, Outcome, Row, Seq, StoreView, Table, TableError,
-    Tables,
+    DayTotal, Entry, LaneRecord, LaneVerifier, Outcome, Result, Row, Seq, StoreView, Table, Tables,
 };
 
 /// Pending entries are numbered above this value, so they never collide with the global sequence numbers of
@@ -29,7 +28,7 @@ const TENTATIVE_SEQ_BASE: u64 = 1 << 62;
 
 /// A source of journal entries that have not been applied yet.
 pub trait Journals {
-    fn entry(&self, lane: LaneId, seq: Seq) -> Result<Option<Entry>, TableError>;
+    fn entry(&self, lane: LaneId, seq: Seq) -> Result<Option<Entry>>;
 }
 
 /// The changes that pending entries make to the committed state.
@@ -45,7 +44,7 @@ pub struct TentativeState {
 
 impl TentativeState {
     /// Creates a tentative state with no pending entries.
-    pub fn new(applied: &dyn Tables) -> Result<TentativeState, TableError> {
+    pub fn new(applied: &dyn Tables) -> Result<TentativeState> {
         let mut state = TentativeState::default();
         let number = Some(encode(&TENTATIVE_SEQ_BASE));
         state
@@ -88,7 +87,7 @@ impl TentativeState {
         journals: &dyn Journals,
         verifier: &dyn LaneVerifier,
         entries: &[Entry],
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         for entries in entries.chunk_by(|one, next| one.lane == next.lane) {
             let record = StoreView::new(applied).lane(entries[0].lane)?;
             let applied_next = record.map_or(0, |record| record.head.next_seq);
@@ -107,7 +106,7 @@ impl TentativeState {
         verifier: &dyn LaneVerifier,
         entries: &[Entry],
         scope: ApplyScope,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let Some(last) = entries.last() else {
             return Ok(());
         };
@@ -154,7 +153,7 @@ impl TentativeState {
         Ok(())
     }
 
-    fn record_entry(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<(), TableError> {
+    fn record_entry(&mut self, key: &[u8], value: Option<&[u8]>) -> Result<()> {
         if let Ok(number) = key.try_into().map(u64::from_be_bytes)
             && let Some(value) = value
         {
@@ -201,7 +200,7 @@ impl TentativeTables<'_> {
     pub fn unreplicated_receipts(
         &self,
         counts: impl Fn(LaneId, &BusinessDay) -> bool,
-    ) -> Result<u64, TableError> {
+    ) -> Result<u64> {
         let mut receipts: u64 = 0;
         for (key, total) in self.state.rows.table_rows(Table::Total) {
             let is_counted = parse_day_key(key).is_some_and(|(day, lane)| counts(lane, &day));
@@ -222,11 +221,11 @@ impl TentativeTables<'_> {
 }
 
 impl Tables for TentativeTables<'_> {
-    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
+    fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         self.state.rows.get(self.applied, table, key)
     }
 
-    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {
+    fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>> {
         if table != Table::Entry {
             return self.state.rows.scan(self.applied, table, from, limit);
         }

@@ -8,7 +8,7 @@
 use crate::log::apply::Rules;
 use crate::reference::book::{HEAD_KEY, part_key};
 use crate::state::overlay::{ChangedRows, Overlay};
-use crate::{Entry, Fact, Journals, Row, Table, TableError, Tables};
+use crate::{Entry, Fact, Journals, Result, Row, Table, Tables};
 
 /// The changes that pending change sets make to the tables for which [`Table::is_reference`] is true.
 #[derive(Debug, Default)]
@@ -30,7 +30,7 @@ impl TentativeBook {
         applied: &dyn Tables,
         journals: &dyn Journals,
         entries: &[Entry],
-    ) -> Result<TentativeBook, TableError> {
+    ) -> Result<TentativeBook> {
         let mut over = Overlay::new(applied);
         let mut rules = Rules::new(&mut over, 0);
         for entry in entries {
@@ -61,16 +61,11 @@ impl TentativeBook {
 
     /// Returns whether `applied` has the reference data that this overlay was built on. If not, the overlay
     /// must be rebuilt before it is read.
-    pub fn is_based_on(&self, applied: &dyn Tables) -> Result<bool, TableError> {
+    pub fn is_based_on(&self, applied: &dyn Tables) -> Result<bool> {
         Ok(applied.get(Table::Book, HEAD_KEY)? == self.base)
     }
 
-    pub fn get(
-        &self,
-        applied: &dyn Tables,
-        table: Table,
-        key: &[u8],
-    ) -> Result<Option<Vec<u8>>, TableError> {
+    pub fn get(&self, applied: &dyn Tables, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>> {
         self.rows.get(applied, table, key)
     }
 
@@ -80,7 +75,7 @@ impl TentativeBook {
         table: Table,
         from: &[u8],
         limit: usize,
-    ) -> Result<Vec<Row>, TableError> {
+    ) -> Result<Vec<Row>> {
         self.rows.scan(applied, table, from, limit)
     }
 }

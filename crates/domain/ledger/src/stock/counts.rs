@@ -17,8 +17,8 @@ use super::StockImport;
 use super::position::{Movement, Place, Position, Stamp, lane_tag};
 use super::value::{Books, Cause};
 use crate::log::apply::Rules;
-use crate::state::store::{LISTING_ROWS_MAX, decode, row};
-use crate::{Entry, ExceptionKind, Hlc, Seq, Settlement, StoreView, Table, TableError};
+use crate::state::store::{LISTING_ROWS_MAX, decode};
+use crate::{Entry, ExceptionKind, Hlc, Result, Seq, Settlement, StoreView, Table};
 
 /// A movement this close to a count may be on the wrong side of it. Clocks may differ by half of this before
 /// lanes correct them, and a customer may carry an item around the store for a few minutes.
@@ -246,27 +246,25 @@ impl Counts {
 }
 
 impl StoreView<'_> {
-    fn counts(&self, place: Place<'_>) -> Result<Counts, TableError> {
-        Ok(row(self.tables, Table::StockCounts, &place.key())?.unwrap_or_default())
+    fn counts(&self, place: Place<'_>) -> Result<Counts> {
+        Ok(self
+            .row(Table::StockCounts, &place.key())?
+            .unwrap_or_default())
     }
 
-    fn clock_corrections(&self) -> Result<Vec<ClockCorrection>, TableError> {
-        Ok(row(self.tables, Table::Meta, CORRECTIONS_KEY)?.unwrap_or_default())
+    fn clock_corrections(&self) -> Result<Vec<ClockCorrection>> {
+        Ok(self.row(Table::Meta, CORRECTIONS_KEY)?.unwrap_or_default())
     }
 
     /// Returns the rank of the latest count or import of an item or lot, or 0 if there is none.
-    pub fn count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> Result<u64, TableError> {
+    pub fn count_rank_ms(&self, item: &ItemId, lot: Option<&str>) -> Result<u64> {
         let counts = self.counts(Place::new(item, lot))?;
         let latest = counts.kept.last().map(|count| count.rank_ms);
         Ok(latest.max(counts.cost_rank_ms).unwrap_or(0))
     }
 
     /// Returns the result of the latest count of an item or lot.
-    pub fn latest_count(
-        &self,
-        item: &ItemId,
-        lot: Option<&str>,
-    ) -> Result<Option<StockVariance>, TableError> {
+    pub fn latest_count(&self, item: &ItemId, lot: Option<&str>) -> Result<Option<StockVariance>> {
         let place = Place::new(item, lot);
         let counts = self.counts(place)?;
         let position = self.position(place)?;
@@ -281,13 +279,13 @@ impl StoreView<'_> {
             day: count.day,
             counted_milli: count.milli,
             variance_milli: (variance.cause != Cause::Opening).then_some(milli),
-            needs_recount: self.tables.get(Table::Recount, &place.key())?.is_some(),
+            needs_recount: self.has_row(Table::Recount, &place.key())?,
         }))
     }
 
     /// Returns the stock that was expected when a worksheet's line was counted, in thousandths. Returns `None`
     /// if posting the line would leave the stock unchanged, because it was posted or counted again since.
-    pub fn expected_milli(&self, line: &super::WorksheetLine) -> Result<Option<i64>, TableError> {
+    pub fn expected_milli(&self, line: &super::WorksheetLine) -> Result<Option<i64>> {
         let place = Place::new(&line.item, line.lot.as_deref());
         let stamp = Stamp::from((line.at.unix_ms, 0, 0, 0));
         let mut count = Count::on_shelf(&line.count, stamp, line.at.business_day());
@@ -309,7 +307,7 @@ impl StoreView<'_> {
     }
 
     /// Returns up to `limit` of the items and lots that need a recount.
-    pub fn recounts(&self, limit: usize) -> Result<Vec<(ItemId, Option<String>)>, TableError> {
+    pub fn recounts(&self, limit: usize) -> Result<Vec<(ItemId, Option<String>)>> {
         let rows = self.tables.scan(Table::Recount, &[], limit)?;
         Ok(rows.iter().map(|(key, _)| Place::parse(key)).collect())
     }
@@ -320,26 +318,16 @@ impl Rules<'_, '_> {
     ///
     /// A hybrid clock never goes back, so its timestamps stay in the future after a fast clock is corrected.
     /// The corrected time is used instead of those.
-    pub(super) fn stamp(
-        &self,
-        entry: &Entry,
-        hlc: Hlc,
-        at: LocalTime,
-    ) -> Result<Stamp, TableError> {
+    pub(super) fn stamp(&self, entry: &Entry, hlc: Hlc, at: LocalTime) -> Result<Stamp> {
         let stamp = Stamp::from((hlc.wall_ms, hlc.counter, lane_tag(entry.lane), entry.seq));
         if stamp.ms <= at.unix_ms.saturating_add(RECOUNT_WINDOW_MS / 2) {
             return Ok(stamp);
         }
 
-        let was_fast = StoreView::new(self.tables)
-            .clock_corrections()?
-            .iter()
-            .any(|one| {
-                let until_ms = one.machine_ms.saturating_add(RECOUNT_WINDOW_MS);
-                one.stamp.lane == stamp.lane
-                    && one.machine_ms > one.stamp.ms
-                    && stamp.ms <= until_ms
-            });
+        let was_fast = self.view().clock_corrections()?.iter().any(|one| {
+            let until_ms = one.machine_ms.saturating_add(RECOUNT_WINDOW_MS);
+            one.stamp.lane == stamp.lane && one.machine_ms > one.stamp.ms && stamp.ms <= until_ms
+        });
 
         let ms = if was_fast { at.unix_ms } else { stamp.ms };
         Ok(Stamp { ms, ..stamp })
@@ -350,8 +338,8 @@ impl Rules<'_, '_> {
         place: Place<'_>,
         mut count: Count,
         books: &mut Books,
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let store = self.view();
         let mut counts = store.counts(place)?;
         let Err(at) = counts.kept.binary_search_by_key(&count.rank(), Count::rank) else {
             return Ok(());
@@ -395,9 +383,9 @@ impl Rules<'_, '_> {
         stocked_before_ms: Option<u64>,
         position: &Position,
         books: &Books,
-    ) -> Result<Vec<(Variance, i64)>, TableError> {
+    ) -> Result<Vec<(Variance, i64)>> {
         let place = movement.place;
-        let mut counts = StoreView::new(self.tables).counts(place)?;
+        let mut counts = self.view().counts(place)?;
         let before = counts.variances(stocked_before_ms);
 
         let mut is_changed = stocked_before_ms != position.stocked_ms;
@@ -428,8 +416,8 @@ impl Rules<'_, '_> {
         cost: UnitCost,
         rank_ms: u64,
         books: &mut Books,
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let store = self.view();
         let place = Place::new(item, None);
         let mut counts = store.counts(place)?;
         if counts.cost_rank_ms >= Some(rank_ms) {
@@ -449,9 +437,9 @@ impl Rules<'_, '_> {
         entry: &Entry,
         machine_ms: u64,
         now_ms: u64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let stamp = Stamp::from((now_ms, 0, lane_tag(entry.lane), entry.seq));
-        let mut corrections = StoreView::new(self.tables).clock_corrections()?;
+        let mut corrections = self.view().clock_corrections()?;
         let own = (0..corrections.len()).filter(|at| corrections[*at].stamp.lane == stamp.lane);
         if let Some(oldest) = own.rev().nth(CORRECTIONS_KEPT - 1) {
             corrections.remove(oldest);
@@ -471,7 +459,7 @@ impl Rules<'_, '_> {
             if counts.kept.last().is_some_and(|count| !count.is_imported) {
                 let (item, lot) = Place::parse(&key);
                 let place = Place::new(&item, lot.as_deref());
-                let position = StoreView::new(self.tables).position(place)?;
+                let position = self.view().position(place)?;
                 self.review_recount(place, &counts, position.and_then(|it| it.stocked_ms), at)?;
             }
         }
@@ -486,16 +474,16 @@ impl Rules<'_, '_> {
         counts: &Counts,
         stocked_ms: Option<u64>,
         at: LocalTime,
-    ) -> Result<(), TableError> {
-        let store = StoreView::new(self.tables);
+    ) -> Result<()> {
+        let store = self.view();
         let key = place.key();
         let is_needed = counts.kept.last().is_some_and(|count| !count.is_imported)
             && counts.needs_recount(stocked_ms, &store.clock_corrections()?);
-        if is_needed == self.tables.get(Table::Recount, &key)?.is_some() {
+        if is_needed == self.has_row(Table::Recount, &key)? {
             return Ok(());
         }
 
-        let number = row(self.tables, Table::Meta, EXCEPTION_KEY)?.unwrap_or(0);
+        let number = self.row(Table::Meta, EXCEPTION_KEY)?.unwrap_or(0);
         let is_open = store.is_exception_open(number)?;
         let item = store.item(place.item);
 

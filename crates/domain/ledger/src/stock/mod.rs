@@ -23,10 +23,10 @@ use money::UnitCost;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
+use crate::state::store::decode;
 use crate::{
-    ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, Hlc, RecordChange, Revision,
-    Revisions, Rows, Seq, StoreView, Subject, Table, TableError,
+    ChangeSet, ChangeSource, Edit, Entry, ExceptionKind, Fact, Hlc, RecordChange, Result, Revision,
+    Revisions, Rows, Seq, StoreView, Subject, Table,
 };
 use counts::Count;
 pub use counts::{RECOUNT_WINDOW_MS, StockVariance};
@@ -55,16 +55,16 @@ fn last_unit_key(item: &ItemId) -> Vec<u8> {
 impl StoreView<'_> {
     /// Returns an item's stock in thousandths of its unit. The result is negative if more was sold than
     /// received, and 0 if the item has no stock movements.
-    pub fn stock_milli(&self, item: &ItemId) -> Result<i64, TableError> {
+    pub fn stock_milli(&self, item: &ItemId) -> Result<i64> {
         Ok(self.tracked_stock_milli(item)?.unwrap_or(0))
     }
 
     /// Like [`StoreView::stock_milli`], but returns `None` if the item has no stock movements.
-    pub fn tracked_stock_milli(&self, item: &ItemId) -> Result<Option<i64>, TableError> {
+    pub fn tracked_stock_milli(&self, item: &ItemId) -> Result<Option<i64>> {
         Ok(self.stock_level(item)?.and_then(|level| level.milli))
     }
 
-    pub fn stock_level(&self, item: &ItemId) -> Result<Option<StockLevel>, TableError> {
+    pub fn stock_level(&self, item: &ItemId) -> Result<Option<StockLevel>> {
         let position = self.position(Place::new(item, None))?;
         Ok(position.map(|position| position.to_level()))
     }
@@ -74,7 +74,7 @@ impl StoreView<'_> {
         &self,
         after: Option<&ItemId>,
         limit: usize,
-    ) -> Result<Vec<(ItemId, StockLevel)>, TableError> {
+    ) -> Result<Vec<(ItemId, StockLevel)>> {
         let from = after.map_or(Vec::new(), |item| [item.0.as_bytes(), &[0]].concat());
         let rows = self.tables.scan(Table::Stock, &from, limit)?;
         let levels = rows.into_iter().map(|(key, value)| {
@@ -86,7 +86,7 @@ impl StoreView<'_> {
 
     /// Returns up to `limit` of an item's lots and their stock, in thousandths of the item's unit. Lots with
     /// zero stock are omitted.
-    pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>, TableError> {
+    pub fn lots(&self, item: &ItemId, limit: usize) -> Result<BTreeMap<String, i64>> {
         let prefix = Place::new(item, Some("")).key();
         let mut lots = BTreeMap::new();
         for found in Rows::with_prefix(self.tables, Table::Lot, &prefix) {
@@ -106,14 +106,14 @@ impl StoreView<'_> {
     }
 
     /// Returns the stock of one lot in thousandths, or `None` if the lot is unknown.
-    pub fn lot_milli(&self, item: &ItemId, lot: &str) -> Result<Option<i64>, TableError> {
+    pub fn lot_milli(&self, item: &ItemId, lot: &str) -> Result<Option<i64>> {
         let position = self.position(Place::new(item, Some(lot)))?;
         Ok(position.map(|position| position.milli()))
     }
 
     /// Describes the stock in an edit that a lane writes at `now_ms`. Published stock counts from
     /// the time of its publication, whenever it reaches the store.
-    pub(crate) fn stock_import(&self, edit: &Edit, now_ms: u64) -> Result<StockImport, TableError> {
+    pub(crate) fn stock_import(&self, edit: &Edit, now_ms: u64) -> Result<StockImport> {
         let mut unix_ms = edit.starts_ms.unwrap_or(now_ms);
         let mut lanes = self.lanes()?;
         if let ChangeSource::Publication { at_ms, .. } = edit.source {
@@ -136,7 +136,7 @@ impl StoreView<'_> {
         record: Record,
         source: ChangeSource,
         (import, lane): (&StockImport, u32),
-    ) -> Result<RecordChange, TableError> {
+    ) -> Result<RecordChange> {
         let mut revision = Revision {
             ms: import.at.unix_ms,
             ..Revision::default()
@@ -156,12 +156,7 @@ impl StoreView<'_> {
 
 impl Rules<'_, '_> {
     /// Applies the part of a fact that concerns stock. Imports are applied with their change set instead.
-    pub(crate) fn apply_stock_fact(
-        &mut self,
-        entry: &Entry,
-        hlc: Hlc,
-        fact: &Fact,
-    ) -> Result<(), TableError> {
+    pub(crate) fn apply_stock_fact(&mut self, entry: &Entry, hlc: Hlc, fact: &Fact) -> Result<()> {
         match fact {
             Fact::Register {
                 event: Event::Sale(SaleEvent::Completed { receipt, .. }),
@@ -195,18 +190,13 @@ impl Rules<'_, '_> {
         original: &Entry,
         hlc: Hlc,
         receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let mut stamp = self.stamp(original, hlc, receipt.priced_at)?;
         stamp.lane ^= 1;
         self.deduct_receipt(original, stamp, receipt)
     }
 
-    fn deduct_receipt(
-        &mut self,
-        entry: &Entry,
-        stamp: Stamp,
-        receipt: &Receipt,
-    ) -> Result<(), TableError> {
+    fn deduct_receipt(&mut self, entry: &Entry, stamp: Stamp, receipt: &Receipt) -> Result<()> {
         let mut books = Books::new(receipt.priced_at, receipt.day);
         let skipped = usize::from(failpoints::is("stock-skips-a-line"));
         for line in receipt.lines.iter().skip(skipped) {
@@ -216,7 +206,7 @@ impl Rules<'_, '_> {
     }
 
     fn open_books(&self, at: LocalTime) -> Books {
-        let hour = StoreView::new(self.tables).settings().day_starts_at_hour;
+        let hour = self.view().settings().day_starts_at_hour;
         Books::new(at, at.business_day_starting_at(hour))
     }
 
@@ -225,7 +215,7 @@ impl Rules<'_, '_> {
         (entry, stamp): (&Entry, Stamp),
         event: &StockEvent,
         books: &mut Books,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         match event {
             StockEvent::StockMoved {
                 item,
@@ -262,7 +252,7 @@ impl Rules<'_, '_> {
 
     /// Returns `None` for a cost that cannot be added to this store's other amounts.
     fn in_own_currency(&self, cost: Option<UnitCost>) -> Option<UnitCost> {
-        cost.filter(|cost| cost.currency == StoreView::new(self.tables).settings().currency)
+        cost.filter(|cost| cost.currency == self.view().settings().currency)
     }
 
     /// Applies the imported costs and counts in a change set. A second copy of an import changes nothing.
@@ -270,7 +260,7 @@ impl Rules<'_, '_> {
         &mut self,
         set: &ChangeSet,
         changes: &[&RecordChange],
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let Some(import) = &set.stock_import else {
             return Ok(());
         };
@@ -292,7 +282,7 @@ impl Rules<'_, '_> {
             }
 
             if let Some(milli) = milli {
-                if StoreView::new(self.tables).tracked_stock_milli(item)? == Some(0) {
+                if self.view().tracked_stock_milli(item)? == Some(0) {
                     self.clear_last_unit(item)?;
                 }
                 let origin = (publication << 32) | u64::from(lane);
@@ -304,8 +294,8 @@ impl Rules<'_, '_> {
         self.close_books(books)
     }
 
-    fn clear_last_unit(&mut self, item: &ItemId) -> Result<(), TableError> {
-        self.tables.set(Table::Meta, &last_unit_key(item), None)
+    fn clear_last_unit(&mut self, item: &ItemId) -> Result<()> {
+        self.remove_row(Table::Meta, &last_unit_key(item))
     }
 
     /// Deducts a sold line from stock.
@@ -319,7 +309,7 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
         line: &Line,
         books: &mut Books,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         for moved in line.stock_moves() {
             // Only a corrupt quantity can overflow, and the item then has to be recounted anyway.
             let limit = if moved.milli < 0 { -i64::MAX } else { i64::MAX };
@@ -336,12 +326,12 @@ impl Rules<'_, '_> {
             if after == 0 {
                 // An item that was never received or counted has no last unit. Its stock can still be
                 // positive for a while, for example if a return is applied before its sale.
-                let level = StoreView::new(self.tables).stock_level(moved.item)?;
+                let level = self.view().stock_level(moved.item)?;
                 if level.is_some_and(|level| level.is_stocked) {
                     self.put_row(Table::Meta, &key, &(&receipt.id, &receipt.day))?;
                 }
             } else if let Some((first, day)) =
-                row::<(ReceiptId, BusinessDay)>(self.tables, Table::Meta, &key)?
+                self.row::<(ReceiptId, BusinessDay)>(Table::Meta, &key)?
                 && first != receipt.id
                 && day == receipt.day
             {

@@ -13,8 +13,8 @@ use super::counts::{Count, Variance};
 use super::value::{Books, Cause};
 use crate::log::apply::Rules;
 use crate::state::records::is_default;
-use crate::state::store::{decode, row};
-use crate::{Seq, StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{Result, Seq, StoreView, Table};
 
 const PAGE_MOVEMENTS: usize = 8;
 /// The number of pages that are kept for each item and lot.
@@ -266,8 +266,8 @@ impl Position {
 }
 
 impl StoreView<'_> {
-    pub(super) fn position(&self, place: Place<'_>) -> Result<Option<Position>, TableError> {
-        row(self.tables, place.table(), &place.key())
+    pub(super) fn position(&self, place: Place<'_>) -> Result<Option<Position>> {
+        self.row(place.table(), &place.key())
     }
 
     /// Shows a new count the movements that were applied before it, and sets its offset.
@@ -276,7 +276,7 @@ impl StoreView<'_> {
         place: Place<'_>,
         position: &Position,
         count: &mut Count,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let mut following = 0_i64;
         let mut visit = |page: &Page, count: &mut Count| {
             for (stamp, milli) in &page.0 {
@@ -293,7 +293,7 @@ impl StoreView<'_> {
                 break;
             }
 
-            let page = row(self.tables, Table::StockHistory, &place.page_key(number))?;
+            let page = self.row(Table::StockHistory, &place.page_key(number))?;
             if let Some(page) = page
                 && position.pages - number <= PAGES_KEPT
             {
@@ -312,14 +312,14 @@ impl StoreView<'_> {
 
 impl Rules<'_, '_> {
     /// Examines the next pages of all items in turn, and deletes those that ended long before `sealed_ms`.
-    pub(crate) fn prune_stock_history(&mut self, sealed_ms: u64) -> Result<(), TableError> {
-        let from: Vec<u8> = row(self.tables, Table::Meta, SWEEP_KEY)?.unwrap_or_default();
+    pub(crate) fn prune_stock_history(&mut self, sealed_ms: u64) -> Result<()> {
+        let from: Vec<u8> = self.row(Table::Meta, SWEEP_KEY)?.unwrap_or_default();
         let pages = self.tables.scan(Table::StockHistory, &from, SWEPT_PAGES)?;
         let cutoff_ms = sealed_ms.saturating_sub(SEALED_PAGE_MS);
         for (key, value) in &pages {
             let Page(movements, _) = decode(value)?;
             if movements.iter().all(|(stamp, _)| stamp.ms < cutoff_ms) {
-                self.tables.set(Table::StockHistory, key, None)?;
+                self.remove_row(Table::StockHistory, key)?;
             }
         }
 
@@ -332,7 +332,7 @@ impl Rules<'_, '_> {
         &mut self,
         movement: &Movement<'_>,
         books: &mut Books,
-    ) -> Result<(i64, i64), TableError> {
+    ) -> Result<(i64, i64)> {
         let place = Place::new(movement.place.item, None);
         let levels = self.move_at(&Movement { place, ..*movement }, books)?;
         if movement.place.lot.is_some() {
@@ -341,20 +341,14 @@ impl Rules<'_, '_> {
         Ok(levels)
     }
 
-    fn move_at(
-        &mut self,
-        movement: &Movement<'_>,
-        books: &mut Books,
-    ) -> Result<(i64, i64), TableError> {
+    fn move_at(&mut self, movement: &Movement<'_>, books: &mut Books) -> Result<(i64, i64)> {
         let Movement {
             place,
             stamp,
             milli,
             ..
         } = *movement;
-        let mut position = StoreView::new(self.tables)
-            .position(place)?
-            .unwrap_or_default();
+        let mut position = self.view().position(place)?.unwrap_or_default();
         let before = position.milli();
         let stocked_before_ms = position.stocked_ms;
 
@@ -406,7 +400,7 @@ impl Rules<'_, '_> {
         mut position: Position,
         changes: &[(Variance, i64)],
         books: &mut Books,
-    ) -> Result<i64, TableError> {
+    ) -> Result<i64> {
         let item = Place::new(place.item, None);
         for (variance, milli) in changes {
             let movement = Movement {

@@ -16,8 +16,8 @@ use serde::{Deserialize, Serialize};
 use super::position::{Movement, Place, Stamp};
 use super::value::{Books, Cause};
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
-use crate::{Entry, ExceptionKind, Settlement, StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{Entry, ExceptionKind, Result, Settlement, StoreView, Table};
 
 /// The maximum number of differences that an exception lists.
 const DIFFERENCES_SHOWN: usize = 10;
@@ -50,17 +50,17 @@ struct TransferRecord {
 
 impl StoreView<'_> {
     /// Returns the chain's other stores, ordered by name.
-    pub fn other_stores(&self) -> Result<Vec<ChainStore>, TableError> {
+    pub fn other_stores(&self) -> Result<Vec<ChainStore>> {
         let mut stores: Vec<ChainStore> = self.list_rows(Table::ChainStore)?;
         stores.sort_by(|one, other| one.name.cmp(&other.name));
         Ok(stores)
     }
 
-    fn transfer_record(&self, number: &str) -> Result<Option<TransferRecord>, TableError> {
-        row(self.tables, Table::StockTransfer, number.as_bytes())
+    fn transfer_record(&self, number: &str) -> Result<Option<TransferRecord>> {
+        self.row(Table::StockTransfer, number.as_bytes())
     }
 
-    pub fn stock_transfer(&self, number: &str) -> Result<Option<StockTransfer>, TableError> {
+    pub fn stock_transfer(&self, number: &str) -> Result<Option<StockTransfer>> {
         Ok(self.transfer_record(number)?.map(|record| record.transfer))
     }
 
@@ -69,7 +69,7 @@ impl StoreView<'_> {
         &self,
         after: &str,
         limit: usize,
-    ) -> Result<BTreeMap<String, [Option<u64>; 3]>, TableError> {
+    ) -> Result<BTreeMap<String, [Option<u64>; 3]>> {
         let from = [after.as_bytes(), &[0]].concat();
         let rows = self.tables.scan(Table::StockTransferTimes, &from, limit)?;
         let times = rows
@@ -79,7 +79,7 @@ impl StoreView<'_> {
     }
 
     /// Returns up to `limit` transfers that are requested or in transit.
-    pub fn open_stock_transfers(&self, limit: usize) -> Result<Vec<StockTransfer>, TableError> {
+    pub fn open_stock_transfers(&self, limit: usize) -> Result<Vec<StockTransfer>> {
         let mut open = Vec::new();
         for (key, _) in self.tables.scan(Table::OpenStockTransfer, &[], limit)? {
             open.extend(self.stock_transfer(&String::from_utf8_lossy(&key))?);
@@ -90,11 +90,8 @@ impl StoreView<'_> {
 
 impl Rules<'_, '_> {
     /// Returns this store's id and its record of a transfer, or `None` if the transfer is not this store's.
-    fn own_transfer(
-        &self,
-        copy: &StockTransfer,
-    ) -> Result<Option<(StoreId, TransferRecord)>, TableError> {
-        let known = StoreView::new(self.tables).transfer_record(&copy.number)?;
+    fn own_transfer(&self, copy: &StockTransfer) -> Result<Option<(StoreId, TransferRecord)>> {
+        let known = self.view().transfer_record(&copy.number)?;
         let record = known.unwrap_or_else(|| TransferRecord {
             transfer: copy.without_steps(),
             own_step: None,
@@ -106,7 +103,7 @@ impl Rules<'_, '_> {
         Ok(own.map(|own| (own, record)))
     }
 
-    pub(super) fn apply_stock_news(&mut self, news: &StockNews) -> Result<(), TableError> {
+    pub(super) fn apply_stock_news(&mut self, news: &StockNews) -> Result<()> {
         for (store, name) in &news.stores {
             match name.clone() {
                 Some(name) => {
@@ -116,7 +113,7 @@ impl Rules<'_, '_> {
                     };
                     self.put_row(Table::ChainStore, &store.0, &known)?;
                 }
-                None => self.tables.set(Table::ChainStore, &store.0, None)?,
+                None => self.remove_row(Table::ChainStore, &store.0)?,
             }
         }
 
@@ -133,11 +130,7 @@ impl Rules<'_, '_> {
     }
 
     /// Raises an exception if a transfer now waits for this store, or if its request was declined.
-    fn announce_transfer(
-        &mut self,
-        own: StoreId,
-        record: &mut TransferRecord,
-    ) -> Result<(), TableError> {
+    fn announce_transfer(&mut self, own: StoreId, record: &mut TransferRecord) -> Result<()> {
         let StockTransfer {
             number, from, to, ..
         } = &record.transfer;
@@ -172,7 +165,7 @@ impl Rules<'_, '_> {
         stamp: Stamp,
         copy: &StockTransfer,
         books: &mut Books,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         self.move_transfer((stamp, copy), 1, books)?;
 
         let Some((own, mut record)) = self.own_transfer(copy)? else {
@@ -215,7 +208,7 @@ impl Rules<'_, '_> {
         (stamp, transfer): (Stamp, &StockTransfer),
         sign: i64,
         books: &mut Books,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         debug_assert!(
             sign == 1 || sign == -1,
             "a step is applied or reversed once"
@@ -258,7 +251,7 @@ impl Rules<'_, '_> {
     }
 
     /// Saves a transfer, and raises one exception if what arrived differs from what was shipped.
-    fn save_transfer(&mut self, mut record: TransferRecord) -> Result<(), TableError> {
+    fn save_transfer(&mut self, mut record: TransferRecord) -> Result<()> {
         let transfer = &record.transfer;
         let differences = transfer.differences();
         if !differences.is_empty() && !record.is_difference_reported {

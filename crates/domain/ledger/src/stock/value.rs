@@ -11,8 +11,8 @@ use money::UnitCost;
 
 use super::position::{Movement, lane_tag};
 use crate::log::apply::Rules;
-use crate::state::store::{LISTING_ROWS_MAX, decode, row};
-use crate::{Seq, StoreView, Table, TableError};
+use crate::state::store::{LISTING_ROWS_MAX, decode};
+use crate::{Result, Seq, StoreView, Table};
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Cause {
@@ -54,10 +54,7 @@ impl Books {
 
     /// Returns a lower bound on each lane's next sequence number. It is read once, because an import counts
     /// thousands of items.
-    pub(super) fn applied_ends(
-        &mut self,
-        store: &StoreView<'_>,
-    ) -> Result<&BTreeMap<u64, Seq>, TableError> {
+    pub(super) fn applied_ends(&mut self, store: &StoreView<'_>) -> Result<&BTreeMap<u64, Seq>> {
         if self.applied_ends.is_none() {
             let lanes = store.lanes()?.into_iter();
             let ends = lanes.map(|lane| (lane_tag(lane.lane), lane.head.next_seq));
@@ -133,13 +130,15 @@ impl Books {
 
 impl StoreView<'_> {
     /// Returns the changes in the value of stock on a business day. A late sale can still change them.
-    pub fn stock_day(&self, day: &BusinessDay) -> Result<StockDayTotals, TableError> {
+    pub fn stock_day(&self, day: &BusinessDay) -> Result<StockDayTotals> {
         let key = day.to_string();
-        Ok(row(self.tables, Table::StockDay, key.as_bytes())?.unwrap_or_default())
+        Ok(self
+            .row(Table::StockDay, key.as_bytes())?
+            .unwrap_or_default())
     }
 
     /// Returns every business day on which stock moved, oldest first.
-    pub fn stock_days(&self) -> Result<Vec<(BusinessDay, StockDayTotals)>, TableError> {
+    pub fn stock_days(&self) -> Result<Vec<(BusinessDay, StockDayTotals)>> {
         let rows = self.tables.scan(Table::StockDay, &[], LISTING_ROWS_MAX)?;
         let days = rows.iter().filter_map(|(key, value)| {
             let day = str::from_utf8(key).ok()?.parse().ok()?;
@@ -149,7 +148,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the value of all stock at the end of a business day, at cost and in minor units.
-    pub fn inventory_value_minor(&self, day: &BusinessDay) -> Result<i64, TableError> {
+    pub fn inventory_value_minor(&self, day: &BusinessDay) -> Result<i64> {
         let days = self.stock_days()?.into_iter().filter(|(of, _)| of <= day);
         let changes = days.map(|(_, totals)| totals.inventory_change());
         Ok(changes.fold(0, i64::saturating_add))
@@ -157,7 +156,7 @@ impl StoreView<'_> {
 }
 
 impl Rules<'_, '_> {
-    pub(super) fn close_books(&mut self, books: Books) -> Result<(), TableError> {
+    pub(super) fn close_books(&mut self, books: Books) -> Result<()> {
         if failpoints::is("replay-forgets-costs") && self.is_replaying()? {
             return Ok(());
         }
@@ -166,7 +165,7 @@ impl Rules<'_, '_> {
             if change == StockDayTotals::default() {
                 continue;
             }
-            let mut totals = StoreView::new(self.tables).stock_day(&day)?;
+            let mut totals = self.view().stock_day(&day)?;
             totals.add(&change);
             self.put_row(Table::StockDay, day.to_string().as_bytes(), &totals)?;
         }

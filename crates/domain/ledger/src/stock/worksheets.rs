@@ -12,8 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use super::position::{Stamp, lane_tag};
 use crate::log::apply::Rules;
-use crate::state::store::{decode, row};
-use crate::{Entry, Hlc, Rows, Seq, StoreView, Table, TableError};
+use crate::state::store::decode;
+use crate::{Entry, Hlc, Result, Rows, Seq, StoreView, Table};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -152,27 +152,23 @@ pub struct StockTaskLine {
 }
 
 impl StoreView<'_> {
-    fn worksheet_rows<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>, TableError> {
+    fn worksheet_rows<T: DeserializeOwned>(&self, prefix: &str) -> Result<Vec<T>> {
         let rows = Rows::with_prefix(self.tables, Table::Worksheet, prefix.as_bytes());
         rows.map(|found| Ok(decode::<(Stamp, T)>(&found?.1)?.1))
             .collect()
     }
 
-    pub fn worksheets(&self) -> Result<Vec<Worksheet>, TableError> {
+    pub fn worksheets(&self) -> Result<Vec<Worksheet>> {
         self.worksheet_rows("sheet/")
     }
 
-    pub fn worksheet(&self, id: &str) -> Result<Option<Worksheet>, TableError> {
-        let found = row(
-            self.tables,
-            Table::Worksheet,
-            format!("sheet/{id}").as_bytes(),
-        )?;
+    pub fn worksheet(&self, id: &str) -> Result<Option<Worksheet>> {
+        let found = self.row(Table::Worksheet, format!("sheet/{id}").as_bytes())?;
         Ok(found.map(|(_, sheet): (Stamp, _)| sheet))
     }
 
     /// Returns a worksheet's lines, including the removed ones.
-    pub fn worksheet_lines(&self, sheet: &str) -> Result<Vec<WorksheetLine>, TableError> {
+    pub fn worksheet_lines(&self, sheet: &str) -> Result<Vec<WorksheetLine>> {
         self.worksheet_rows(&format!("line/{sheet}/"))
     }
 }
@@ -183,7 +179,7 @@ impl Rules<'_, '_> {
         entry: &Entry,
         hlc: Hlc,
         new: &WorksheetRow,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let stamp = Stamp::from((hlc.wall_ms, hlc.counter, lane_tag(entry.lane), entry.seq));
         match new {
             WorksheetRow::Sheet(sheet) => {
@@ -200,8 +196,8 @@ impl Rules<'_, '_> {
         key: &str,
         stamp: Stamp,
         value: &T,
-    ) -> Result<(), TableError> {
-        let known: Option<(Stamp, T)> = row(self.tables, Table::Worksheet, key.as_bytes())?;
+    ) -> Result<()> {
+        let known: Option<(Stamp, T)> = self.row(Table::Worksheet, key.as_bytes())?;
         if known.is_some_and(|(latest, _)| latest > stamp) {
             return Ok(());
         }

@@ -18,8 +18,8 @@ use serde::{Deserialize, Serialize};
 pub use self::names::{ChainBalance, gained_balances};
 pub use self::receipts::is_later_portion;
 use crate::log::apply::Rules;
-use crate::state::store::{encode, row};
-use crate::{Decision, Outcome, StoreView, Table, TableError};
+use crate::state::store::encode;
+use crate::{Decision, Outcome, Result, StoreView, Table};
 
 /// The cumulative amount transferred to or from another store for one balance.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,10 +70,7 @@ enum Direction {
 
 impl StoreView<'_> {
     /// Returns the name that identifies a resource in all stores, or `None` if it is local to this store.
-    pub fn chain_wide_name(
-        &self,
-        resource: &LimitedResource,
-    ) -> Result<Option<String>, TableError> {
+    pub fn chain_wide_name(&self, resource: &LimitedResource) -> Result<Option<String>> {
         let currency = self.settings().currency;
         let currency = currency.code();
 
@@ -99,15 +96,12 @@ impl StoreView<'_> {
         Ok(Some(name))
     }
 
-    fn own_id(&self) -> Result<StoreId, TableError> {
+    fn own_id(&self) -> Result<StoreId> {
         Ok(self.store()?.map_or(StoreId([0; 16]), |own| own.store))
     }
 
     /// Returns the local resource for a balance, unless the balance is in another currency.
-    fn local_resource(
-        &self,
-        balance: ChainBalance<'_>,
-    ) -> Result<Option<LimitedResource>, TableError> {
+    fn local_resource(&self, balance: ChainBalance<'_>) -> Result<Option<LimitedResource>> {
         let own = self.settings().currency;
         if balance.currency().is_some_and(|code| code != own.code()) {
             return Ok(None);
@@ -129,14 +123,14 @@ impl StoreView<'_> {
         }))
     }
 
-    pub(crate) fn custody(&self, resource: &LimitedResource) -> Result<CustodyRecord, TableError> {
+    pub(crate) fn custody(&self, resource: &LimitedResource) -> Result<CustodyRecord> {
         let key = encode(&Key::Custody(resource));
-        Ok(row(self.tables, Table::Transfer, &key)?.unwrap_or_default())
+        Ok(self.row(Table::Transfer, &key)?.unwrap_or_default())
     }
 
     /// Returns whether this store holds a coupon, a voucher or the right to refund a receipt. A receipt starts
     /// out in the store that issued it, and a coupon or voucher at head office.
-    pub fn has_custody(&self, resource: &LimitedResource) -> Result<bool, TableError> {
+    pub fn has_custody(&self, resource: &LimitedResource) -> Result<bool> {
         let is_issuer = matches!(resource, LimitedResource::Refund(receipt)
             if !model::ReceiptCode::is_from_other_store(receipt));
         if is_issuer && failpoints::is("receipt-kept-after-handover") {
@@ -148,18 +142,20 @@ impl StoreView<'_> {
 
     /// Returns whether this store has handed a coupon, voucher or receipt to another store and has not received
     /// it again.
-    pub fn is_handed_over(&self, resource: &LimitedResource) -> Result<bool, TableError> {
+    pub fn is_handed_over(&self, resource: &LimitedResource) -> Result<bool> {
         Ok(self.custody(resource)?.departures > 0 && !self.has_custody(resource)?)
     }
 
     /// Returns the postings of the transfers on a business day.
-    pub fn transfer_postings(&self, day: &BusinessDay) -> Result<PostingSums, TableError> {
+    pub fn transfer_postings(&self, day: &BusinessDay) -> Result<PostingSums> {
         let key = day.to_string();
-        Ok(row(self.tables, Table::TransferDay, key.as_bytes())?.unwrap_or_default())
+        Ok(self
+            .row(Table::TransferDay, key.as_bytes())?
+            .unwrap_or_default())
     }
 
     /// Returns how much of a balance no sale has reserved, which is the amount that this store can hand over.
-    fn transferable_units(&self, balance: ChainBalance<'_>) -> Result<i64, TableError> {
+    fn transferable_units(&self, balance: ChainBalance<'_>) -> Result<i64> {
         let Some(resource) = self.local_resource(balance)? else {
             return Ok(0);
         };
@@ -191,7 +187,7 @@ impl Rules<'_, '_> {
         day: BusinessDay,
         incoming: &[Transfer],
         outgoing: &[Transfer],
-    ) -> Result<Outcome, TableError> {
+    ) -> Result<Outcome> {
         self.restore_transfers(day, incoming, &[])?;
         let sent = outgoing.iter().map(|one| self.send_balance(day, one));
         let sent: Vec<Transfer> = sent.collect::<Result<_, _>>()?;
@@ -212,16 +208,16 @@ impl Rules<'_, '_> {
         day: BusinessDay,
         received: &[Transfer],
         sent: &[Transfer],
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let received = received.iter().map(|one| (one, Direction::In));
         let mut all = received.chain(sent.iter().map(|one| (one, Direction::Out)));
         all.try_for_each(|(one, direction)| self.raise_total(day, one, direction))
     }
 
-    fn send_balance(&mut self, day: BusinessDay, to: &Transfer) -> Result<Transfer, TableError> {
-        let store = StoreView::new(self.tables);
+    fn send_balance(&mut self, day: BusinessDay, to: &Transfer) -> Result<Transfer> {
+        let store = self.view();
         let counter = encode(&Key::Sent(&to.balance, to.store));
-        let before: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
+        let before: i64 = self.row(Table::Transfer, &counter)?.unwrap_or(0);
         let mut sent = Transfer::new(&to.balance, to.store, before);
         let Some(balance) = ChainBalance::parse(&to.balance) else {
             return Ok(sent);
@@ -245,12 +241,12 @@ impl Rules<'_, '_> {
         day: BusinessDay,
         one: &Transfer,
         direction: Direction,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let counter = encode(&match direction {
             Direction::In => Key::Received(&one.balance, one.store),
             Direction::Out => Key::Sent(&one.balance, one.store),
         });
-        let before: i64 = row(self.tables, Table::Transfer, &counter)?.unwrap_or(0);
+        let before: i64 = self.row(Table::Transfer, &counter)?.unwrap_or(0);
         if one.total <= before {
             return Ok(());
         }
@@ -258,7 +254,7 @@ impl Rules<'_, '_> {
         let Some(balance) = ChainBalance::parse(&one.balance) else {
             return Ok(());
         };
-        let Some(resource) = StoreView::new(self.tables).local_resource(balance)? else {
+        let Some(resource) = self.view().local_resource(balance)? else {
             return Ok(());
         };
 
@@ -276,17 +272,17 @@ impl Rules<'_, '_> {
         }
     }
 
-    fn post_transfer(&mut self, day: BusinessDay, posting: Posting) -> Result<(), TableError> {
+    fn post_transfer(&mut self, day: BusinessDay, posting: Posting) -> Result<()> {
         // An open sale may have reserved points that a debt from another store now takes away.
         if posting.amount < 0
             && let Some(resource) = posting.from.limit()
         {
-            let mut escrow = StoreView::new(self.tables).escrow(&resource)?;
+            let mut escrow = self.view().escrow(&resource)?;
             escrow.has_shrunk |= matches!(posting.from, Account::Points(_));
             self.put_escrow(escrow)?;
         }
 
-        let mut sums = StoreView::new(self.tables).transfer_postings(&day)?;
+        let mut sums = self.view().transfer_postings(&day)?;
         sums.add(&posting);
         self.put_row(Table::TransferDay, day.to_string().as_bytes(), &sums)?;
         self.post(&[posting])
@@ -298,7 +294,7 @@ impl Rules<'_, '_> {
         one: &Transfer,
         direction: Direction,
         times: i64,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         debug_assert!(
             !matches!(
                 resource,
@@ -307,7 +303,7 @@ impl Rules<'_, '_> {
             "money and points move only through postings"
         );
 
-        let mut record = StoreView::new(self.tables).custody(resource)?;
+        let mut record = self.view().custody(resource)?;
         let count = match direction {
             Direction::In => &mut record.arrivals,
             Direction::Out => &mut record.departures,

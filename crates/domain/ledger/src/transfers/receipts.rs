@@ -10,7 +10,7 @@ use model::{LimitedResource, Line, Portion, ReceiptCode, ReceiptId, SoldReceipt,
 
 use crate::history::reviews::Review;
 use crate::log::apply::Rules;
-use crate::{StoreView, Table, TableError};
+use crate::{Result, StoreView, Table};
 
 /// Returns whether `later` is `earlier` plus further returns. Returns are never undone, so anything else is
 /// stale or forged.
@@ -49,7 +49,7 @@ fn add_returned(returned_milli: &mut BTreeMap<u32, i64>, portion: &Portion) {
 
 impl StoreView<'_> {
     /// Returns everything that this store has refunded from a receipt.
-    pub(super) fn own_returns(&self, receipt: &ReceiptId) -> Result<Portion, TableError> {
+    pub(super) fn own_returns(&self, receipt: &ReceiptId) -> Result<Portion> {
         let mut own = self.receipt(receipt)?.unwrap_or_default().taken;
         let custody = self.custody(&LimitedResource::Refund(receipt.clone()))?;
         for other in custody.returns.values() {
@@ -64,7 +64,7 @@ impl StoreView<'_> {
         &self,
         sold: &mut SoldReceipt,
         reported: &BTreeMap<StoreId, Portion>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         let mut custody = self.custody(&LimitedResource::Refund(sold.local_id()))?;
         let more = merge_returns(self.own_id()?, &mut custody.returns, reported);
         sold.remainder.subtract(&more);
@@ -74,7 +74,7 @@ impl StoreView<'_> {
 
     /// Returns up to `limit` receipts of other stores that this store holds or has unreported returns for. The
     /// receipts that a sale has reserved or is returning items from are left out.
-    pub fn receipts_to_send_back(&self, limit: usize) -> Result<Vec<ReceiptId>, TableError> {
+    pub fn receipts_to_send_back(&self, limit: usize) -> Result<Vec<ReceiptId>> {
         let mut idle = Vec::new();
         for receipt in self.values_from::<ReceiptId>(Table::Borrowed, &[], limit)? {
             let escrow = self.escrow(&LimitedResource::Refund(receipt.clone()))?;
@@ -105,8 +105,8 @@ impl Rules<'_, '_> {
         receipt: &ReceiptId,
         known: &mut BTreeMap<StoreId, Portion>,
         reported: &BTreeMap<StoreId, Portion>,
-    ) -> Result<(), TableError> {
-        let more = merge_returns(StoreView::new(self.tables).own_id()?, known, reported);
+    ) -> Result<()> {
+        let more = merge_returns(self.view().own_id()?, known, reported);
         if more.is_empty() {
             return Ok(());
         }
@@ -135,16 +135,16 @@ impl Rules<'_, '_> {
         &mut self,
         receipt: &ReceiptId,
         reported: Option<&Portion>,
-    ) -> Result<(), TableError> {
+    ) -> Result<()> {
         if !ReceiptCode::is_from_other_store(receipt) {
             return Ok(());
         }
 
-        let store = StoreView::new(self.tables);
+        let store = self.view();
         let own = store.own_returns(receipt)?;
         let is_reported = reported.map_or(own.is_empty(), |reported| *reported == own);
         if is_reported && !store.has_custody(&LimitedResource::Refund(receipt.clone()))? {
-            return self.tables.set(Table::Borrowed, receipt.as_bytes(), None);
+            return self.remove_row(Table::Borrowed, receipt.as_bytes());
         }
         self.put_row(Table::Borrowed, receipt.as_bytes(), receipt)
     }

@@ -9,7 +9,7 @@ use money::Currency;
 
 use super::{Directory, Stored, decode, load, not_found};
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 /// The number of merges that are followed. Concurrent merges can form a cycle.
 const MERGE_DEPTH_MAX: usize = 16;
@@ -24,7 +24,7 @@ pub struct ChainCustomer {
 }
 
 /// Loads a customer, following merges. Returns `None` if the number is unknown or erased.
-fn resolve(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>, HqError> {
+fn resolve(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
     let mut found = load(tx, id)?;
     for _ in 0..MERGE_DEPTH_MAX {
         match found
@@ -38,11 +38,7 @@ fn resolve(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>, HqError> {
     Ok(found.filter(|it| !it.record.is_erased()))
 }
 
-fn describe(
-    tx: &Tx<'_>,
-    id: &CustomerId,
-    currency: Currency,
-) -> Result<Option<ChainCustomer>, HqError> {
+fn describe(tx: &Tx<'_>, id: &CustomerId, currency: Currency) -> Result<Option<ChainCustomer>> {
     let Some(customer) = resolve(tx, id)?.and_then(|it| it.record.customer()) else {
         return Ok(None);
     };
@@ -74,7 +70,7 @@ impl HeadOffice {
         &self,
         after: String,
         limit: usize,
-    ) -> Result<Vec<CustomerRecord>, HqError> {
+    ) -> Result<Vec<CustomerRecord>> {
         let sql = "SELECT v.record FROM customer c JOIN customer_version v ON v.version = c.version
                    WHERE c.customer > $1 ORDER BY c.customer LIMIT $2";
         self.read(move |tx| {
@@ -90,7 +86,7 @@ impl HeadOffice {
         &self,
         id: CustomerId,
         currency: Currency,
-    ) -> Result<Option<ChainCustomer>, HqError> {
+    ) -> Result<Option<ChainCustomer>> {
         self.read(move |tx| describe(tx, &id, currency)).await
     }
 
@@ -103,7 +99,7 @@ impl HeadOffice {
         fields: BTreeMap<CustomerField, String>,
         actor: String,
         now_ms: u64,
-    ) -> Result<bool, HqError> {
+    ) -> Result<bool> {
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 let old = load(tx, &id)?;
@@ -144,7 +140,7 @@ impl HeadOffice {
         into: CustomerId,
         actor: String,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 let find = |id| resolve(tx, id)?.ok_or_else(|| not_found(id));
@@ -172,7 +168,7 @@ impl HeadOffice {
         detail: String,
         actor: String,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         self.write(move |tx| crate::audit::record(tx, &actor, action, &detail, now_ms))
             .await
     }

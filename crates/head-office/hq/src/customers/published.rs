@@ -8,7 +8,7 @@ use ledger::{CustomerRecord, short_digest};
 
 use super::{Directory, load};
 use crate::sql::{Tx, params};
-use crate::{HqError, PublishOutcome, PublishRequest, PublishScope, RowOutcome};
+use crate::{HqError, PublishOutcome, PublishRequest, PublishScope, Result, RowOutcome};
 
 struct CustomerRow {
     /// The position among the request's records.
@@ -58,7 +58,7 @@ pub(crate) struct PublishedCustomers(Vec<CustomerRow>);
 
 impl PublishedCustomers {
     /// Removes the customers from a request.
-    pub fn take(request: &mut PublishRequest) -> Result<PublishedCustomers, HqError> {
+    pub fn take(request: &mut PublishRequest) -> Result<PublishedCustomers> {
         let mut rows = Vec::new();
         let mut places = 0..;
         request.records.retain(|record| {
@@ -83,7 +83,7 @@ impl PublishedCustomers {
         request: &PublishRequest,
         outcome: &mut PublishOutcome,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         if self.0.is_empty() {
             return Ok(());
         } else if request.dry_run {
@@ -103,7 +103,7 @@ impl PublishedCustomers {
         request: &PublishRequest,
         outcome: &mut PublishOutcome,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let mut others = std::mem::take(&mut outcome.rows).into_iter();
         let PublishOutcome { rows, preview, .. } = outcome;
         for row in &self.0 {

@@ -10,7 +10,7 @@ use wire::{HQ_PURCHASES_MAX, HqPurchase};
 
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, Result};
 
 /// The maximum number of aliases whose purchases are included.
 const NUMBERS_MAX: usize = 16;
@@ -18,7 +18,7 @@ const NUMBERS_MAX: usize = 16;
 const NUMBER_BYTES_MAX: usize = 256;
 
 /// Indexes the receipts among newly stored entries.
-pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     let rows = entries.iter().filter_map(|entry| {
         let Fact::Register {
             event: Event::Sale(SaleEvent::Completed { receipt, .. }),
@@ -46,7 +46,7 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
     tx.execute_each(sql, rows.collect()).map(drop)
 }
 
-fn read(tx: &Tx<'_>, store: StoreId, numbers: &[CustomerId]) -> Result<Vec<HqPurchase>, HqError> {
+fn read(tx: &Tx<'_>, store: StoreId, numbers: &[CustomerId]) -> Result<Vec<HqPurchase>> {
     // Only stores that report totals for the customer use the number for the same person.
     let sql = "SELECT r.store, r.summary FROM customer_receipt r
                JOIN customer_total t ON t.customer = r.customer AND t.store = r.store
@@ -77,7 +77,7 @@ impl HeadOffice {
         &self,
         store: StoreId,
         numbers: Vec<CustomerId>,
-    ) -> Result<Vec<HqPurchase>, HqError> {
+    ) -> Result<Vec<HqPurchase>> {
         self.read(move |tx| read(tx, store, &numbers)).await
     }
 }

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use super::{Feed, Item};
 use crate::sql::Tx;
-use crate::{HqError, PAGE_ENTRIES_MAX, journals};
+use crate::{PAGE_ENTRIES_MAX, Result, journals};
 
 pub(super) fn feeds_of(fact: &Fact) -> &'static [Feed] {
     let Fact::Register { event, .. } = fact else {
@@ -37,7 +37,7 @@ pub(super) fn render(
     feed: Feed,
     store: StoreId,
     items: &[Item],
-) -> Result<Vec<Value>, HqError> {
+) -> Result<Vec<Value>> {
     // The entries that were last read from each journal. Neighboring items usually share a segment.
     let mut loaded: BTreeMap<LaneId, Vec<Entry>> = BTreeMap::new();
     let mut lines = Vec::new();

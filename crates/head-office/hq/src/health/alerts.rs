@@ -21,7 +21,7 @@ use super::facts::{StoreFacts, store_ids};
 use super::outbox::{self, NoticeBody};
 use super::{DAY_MS, MINUTE_MS, parse_cursor};
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, Paged, page_limit};
+use crate::{HeadOffice, Paged, Result, page_limit};
 
 /// The shortest time between two checks, across all processes.
 pub const ALERT_CHECK_INTERVAL: Duration = Duration::from_secs(30);
@@ -97,7 +97,7 @@ struct Check {
 }
 
 impl Check {
-    fn problems(&self, tx: &Tx<'_>, store: StoreId) -> Result<Vec<Problem>, HqError> {
+    fn problems(&self, tx: &Tx<'_>, store: StoreId) -> Result<Vec<Problem>> {
         let facts = StoreFacts::read(tx, store, self.now_ms)?;
         let now_ms = self.now_ms;
         let silent_since = facts.silent_since(tx, now_ms)?;
@@ -161,7 +161,7 @@ impl Check {
         &self,
         tx: &Tx<'_>,
         facts: &StoreFacts,
-    ) -> Result<Vec<(BusinessDay, bool, String)>, HqError> {
+    ) -> Result<Vec<(BusinessDay, bool, String)>> {
         let hour = facts.day_starts_at_hour().max(DAY_DUE_HOUR);
         let now = facts.local_time(self.now_ms);
         let due = now.business_day_starting_at(hour).previous();
@@ -190,7 +190,7 @@ impl Check {
 }
 
 /// Returns since when a store has been in contact without a pause.
-fn contact_since(tx: &Tx<'_>, store: StoreId) -> Result<u64, HqError> {
+fn contact_since(tx: &Tx<'_>, store: StoreId) -> Result<u64> {
     let until_ms = tx.fetch_opt(
         "SELECT until_ms FROM silence WHERE store = $1 ORDER BY since_ms DESC LIMIT 1",
         params![store],
@@ -201,7 +201,7 @@ fn contact_since(tx: &Tx<'_>, store: StoreId) -> Result<u64, HqError> {
 
 /// Locks the alerts, destinations and outbox. Returns when the latest check started, and since when checks
 /// have been running.
-pub(super) fn lock(tx: &Tx<'_>) -> Result<(u64, u64), HqError> {
+pub(super) fn lock(tx: &Tx<'_>) -> Result<(u64, u64)> {
     tx.execute(
         "INSERT INTO alert_turn (id, checked_ms, watching_ms) VALUES (1, 0, 0)
          ON CONFLICT (id) DO NOTHING",
@@ -214,7 +214,7 @@ pub(super) fn lock(tx: &Tx<'_>) -> Result<(u64, u64), HqError> {
 }
 
 /// Starts a check, unless another process has just started one.
-fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>, HqError> {
+fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>> {
     let (checked_ms, mut watching_ms) = lock(tx)?;
     // The difference is absolute, so that a clock that was once ahead does not suspend all alerts.
     let pause = Duration::from_millis(now_ms.abs_diff(checked_ms));
@@ -244,12 +244,12 @@ fn take_turn(tx: &Tx<'_>, now_ms: u64) -> Result<Option<Check>, HqError> {
     }))
 }
 
-fn open_alerts(tx: &Tx<'_>) -> Result<Vec<ChainAlert>, HqError> {
+fn open_alerts(tx: &Tx<'_>) -> Result<Vec<ChainAlert>> {
     let select = "SELECT alert FROM alert WHERE ended_ms = 0 ORDER BY id";
     tx.query(select, params![], |row| row.cbor(0))
 }
 
-fn save(tx: &Tx<'_>, alert: &ChainAlert) -> Result<(), HqError> {
+fn save(tx: &Tx<'_>, alert: &ChainAlert) -> Result<()> {
     tx.execute(
         "INSERT INTO alert (id, region, ended_ms, alert) VALUES ($1, $2, $3, $4)
          ON CONFLICT (id) DO UPDATE SET ended_ms = excluded.ended_ms, alert = excluded.alert",
@@ -265,12 +265,7 @@ fn save(tx: &Tx<'_>, alert: &ChainAlert) -> Result<(), HqError> {
 
 /// Updates the open alerts to match `problems`, and queues their messages. `stores` are the stores that
 /// were checked, in order.
-fn reconcile(
-    tx: &Tx<'_>,
-    stores: &[StoreId],
-    problems: &[Problem],
-    now_ms: u64,
-) -> Result<(), HqError> {
+fn reconcile(tx: &Tx<'_>, stores: &[StoreId], problems: &[Problem], now_ms: u64) -> Result<()> {
     let mut unreported = BTreeMap::from_iter(problems.iter().map(|it| ((it.cause, it.store), it)));
     for mut alert in open_alerts(tx)? {
         let cause = alert.cause;
@@ -381,7 +376,7 @@ fn recovery_message(alert: &ChainAlert) -> String {
 impl HeadOffice {
     /// Raises and clears alerts, and queues their messages. It does nothing if any process has checked within
     /// [`ALERT_CHECK_INTERVAL`].
-    pub async fn check_alerts(&self, now_ms: u64) -> Result<(), HqError> {
+    pub async fn check_alerts(&self, now_ms: u64) -> Result<()> {
         let Some(mut check) = self.write(move |tx| take_turn(tx, now_ms)).await? else {
             return Ok(());
         };
@@ -419,7 +414,7 @@ impl HeadOffice {
         include_ended: bool,
         after: Option<&str>,
         limit: Option<usize>,
-    ) -> Result<Paged<ChainAlert>, HqError> {
+    ) -> Result<Paged<ChainAlert>> {
         let before = parse_cursor(after)?.unwrap_or(u64::MAX);
         let ended_ms_max = if include_ended { u64::MAX } else { 0 };
         let limit = page_limit(limit);

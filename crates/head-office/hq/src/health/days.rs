@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::facts::{HeldLane, LaneDayRow, StoreFacts, day_rows, store_ids};
 use super::parse_cursor;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Paged, page_limit};
+use crate::{HeadOffice, HqError, Paged, Result, page_limit};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
@@ -84,12 +84,7 @@ impl HeldLane {
 }
 
 impl StoreFacts {
-    pub(super) fn verdict(
-        &self,
-        tx: &Tx<'_>,
-        day: BusinessDay,
-        now_ms: u64,
-    ) -> Result<DayVerdict, HqError> {
+    pub(super) fn verdict(&self, tx: &Tx<'_>, day: BusinessDay, now_ms: u64) -> Result<DayVerdict> {
         self.verdict_from(tx, day, day_rows(tx, self.store, day, day)?, now_ms)
     }
 
@@ -99,7 +94,7 @@ impl StoreFacts {
         day: BusinessDay,
         rows: Vec<LaneDayRow>,
         now_ms: u64,
-    ) -> Result<DayVerdict, HqError> {
+    ) -> Result<DayVerdict> {
         let mut reasons = Vec::new();
         for lane in &self.lanes {
             if let Some(row) = rows.iter().find(|row| row.lane == lane.lane) {
@@ -144,7 +139,7 @@ impl StoreFacts {
         tx: &Tx<'_>,
         lane: &HeldLane,
         row: &LaneDayRow,
-    ) -> Result<Vec<DayFinding>, HqError> {
+    ) -> Result<Vec<DayFinding>> {
         let mut found = Vec::new();
         if row.is_open {
             found.push(lane.finding(DayFindingKind::NotClosed, "has not closed the day"));
@@ -217,7 +212,7 @@ impl HeadOffice {
         region: Option<String>,
         query: DaysQuery,
         now_ms: u64,
-    ) -> Result<Paged<DayVerdict>, HqError> {
+    ) -> Result<Paged<DayVerdict>> {
         let cursor = query.after.as_deref();
         let cursor = cursor.map(|after| after.split_once('.').unwrap_or((after, "")));
         let after_store = parse_cursor::<StoreId>(cursor.map(|parts| parts.0))?;

@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 use wire::{LaneFault, LaneVitals};
 
 use super::{DAY_MS, printable};
-use crate::HqError;
 use crate::sql::{Cbor, Tx, params};
+use crate::{HqError, Result};
 
 const NAME_CHARS_MAX: usize = 80;
 
@@ -91,7 +91,7 @@ pub(super) fn store_ids(
     region: Option<&str>,
     from: Option<StoreId>,
     limit: usize,
-) -> Result<Vec<StoreId>, HqError> {
+) -> Result<Vec<StoreId>> {
     tx.fetch(
         "SELECT store FROM store
          WHERE store >= $1 AND revoked_ms = 0 AND (CAST($2 AS TEXT) IS NULL OR region = $2)
@@ -105,7 +105,7 @@ pub(super) fn day_rows(
     store: StoreId,
     from: BusinessDay,
     to: BusinessDay,
-) -> Result<Vec<LaneDayRow>, HqError> {
+) -> Result<Vec<LaneDayRow>> {
     tx.query(
         "SELECT lane, first_seq, last_seq, last_ms, last_sale_ms, receipts,
              unreported, wrong_report, is_open, is_trading, day
@@ -129,7 +129,7 @@ pub(super) fn day_rows(
     )
 }
 
-fn held_lanes(tx: &Tx<'_>, store: StoreId) -> Result<Vec<HeldLane>, HqError> {
+fn held_lanes(tx: &Tx<'_>, store: StoreId) -> Result<Vec<HeldLane>> {
     tx.query(
         "SELECT l.lane, l.number, l.name, l.next_seq, l.quarantined, p.is_off, p.at_ms, l.forks
          FROM lane l LEFT JOIN lane_power p ON p.store = l.store AND p.lane = l.lane
@@ -162,7 +162,7 @@ fn held_lanes(tx: &Tx<'_>, store: StoreId) -> Result<Vec<HeldLane>, HqError> {
 
 impl StoreFacts {
     /// Reads a store's facts, with the days around `at_ms` or its last contact, whichever is earlier.
-    pub fn read(tx: &Tx<'_>, store: StoreId, at_ms: u64) -> Result<StoreFacts, HqError> {
+    pub fn read(tx: &Tx<'_>, store: StoreId, at_ms: u64) -> Result<StoreFacts> {
         let found = tx.query_opt(
             "SELECT s.name, s.region, s.time_zone, s.last_seen_ms, h.record
              FROM store s LEFT JOIN heartbeat h ON h.store = s.store WHERE s.store = $1",
@@ -241,7 +241,7 @@ impl StoreFacts {
 
     /// If a store that was closed should have opened by now, returns when. Head office has no opening hours,
     /// so it uses the time of the first sale a week earlier.
-    pub fn overdue_since(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<u64>, HqError> {
+    pub fn overdue_since(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<u64>> {
         let from = self.last_seen_ms;
         let last_week = |ms: u64| self.day_at(ms.saturating_sub(7 * DAY_MS));
         let openings: Vec<u64> = tx.fetch(

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::alerts::{ChainAlert, lock};
 use super::{DAY_MS, MINUTE_MS, printable};
 use crate::sql::{Cbor, Tx, params};
-use crate::{Feed, HeadOffice, HqError, Paged, audit, page_limit};
+use crate::{Feed, HeadOffice, HqError, Paged, Result, audit, page_limit};
 
 const DESTINATIONS_MAX: usize = 100;
 const NAME_BYTES_MAX: usize = 64;
@@ -117,14 +117,14 @@ struct Destination {
     announced: FeedHeads,
 }
 
-fn destinations(tx: &Tx<'_>) -> Result<BTreeMap<String, Destination>, HqError> {
+fn destinations(tx: &Tx<'_>) -> Result<BTreeMap<String, Destination>> {
     let select = "SELECT name, record FROM alert_destination";
     let rows = tx.query(select, params![], |row| Ok((row.get(0)?, row.cbor(1)?)))?;
     Ok(rows.into_iter().collect())
 }
 
 impl Destination {
-    fn save(&self, tx: &Tx<'_>, name: &str) -> Result<(), HqError> {
+    fn save(&self, tx: &Tx<'_>, name: &str) -> Result<()> {
         tx.execute(
             "INSERT INTO alert_destination (name, record) VALUES ($1, $2)
              ON CONFLICT (name) DO UPDATE SET record = excluded.record",
@@ -133,13 +133,7 @@ impl Destination {
         Ok(())
     }
 
-    fn queue(
-        &mut self,
-        tx: &Tx<'_>,
-        name: &str,
-        body: NoticeBody,
-        at_ms: u64,
-    ) -> Result<(), HqError> {
+    fn queue(&mut self, tx: &Tx<'_>, name: &str, body: NoticeBody, at_ms: u64) -> Result<()> {
         self.last_number += 1;
         self.queued += 1;
         tx.execute(
@@ -177,7 +171,7 @@ impl Destination {
         name: &str,
         heads: &FeedHeads,
         now_ms: u64,
-    ) -> Result<AlertDelivery, HqError> {
+    ) -> Result<AlertDelivery> {
         // Feeds are announced only when the queue is empty, so a dead receiver does not make it grow.
         if self.queued == 0 {
             let grown = self.grown_feeds(heads);
@@ -206,12 +200,7 @@ impl Destination {
 }
 
 /// Queues a message about an alert for every destination that covers its region. The caller holds the lock.
-pub(super) fn announce(
-    tx: &Tx<'_>,
-    region: &str,
-    body: &NoticeBody,
-    now_ms: u64,
-) -> Result<(), HqError> {
+pub(super) fn announce(tx: &Tx<'_>, region: &str, body: &NoticeBody, now_ms: u64) -> Result<()> {
     for (name, mut destination) in destinations(tx)? {
         let only = destination.settings.region.as_ref();
         if only.is_none_or(|only| only == region) {
@@ -233,7 +222,7 @@ impl HeadOffice {
         settings: AlertDestination,
         secret: String,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
         if !(1..=NAME_BYTES_MAX).contains(&name.len()) || !name.bytes().all(is_allowed) {
             return Err(HqError::Invalid(format!(
@@ -277,7 +266,7 @@ impl HeadOffice {
         actor: &str,
         name: &str,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let actor = actor.to_owned();
         let name = name.to_owned();
         self.write(move |tx| {
@@ -300,7 +289,7 @@ impl HeadOffice {
         &self,
         after: Option<&str>,
         limit: Option<usize>,
-    ) -> Result<Paged<DestinationSummary>, HqError> {
+    ) -> Result<Paged<DestinationSummary>> {
         let limit = page_limit(limit);
         let all = self.read(destinations).await?.into_iter();
         let all = all.filter(|(name, _)| Some(name.as_str()) > after);
@@ -317,7 +306,7 @@ impl HeadOffice {
     }
 
     /// Leases the next message of every destination that has one and is neither leased nor waiting to retry.
-    pub async fn lease_deliveries(&self, now_ms: u64) -> Result<Vec<AlertDelivery>, HqError> {
+    pub async fn lease_deliveries(&self, now_ms: u64) -> Result<Vec<AlertDelivery>> {
         let all = self.read(destinations).await?;
         let feeds = BTreeSet::from_iter(all.values().flat_map(Destination::feeds).copied());
         let mut heads = FeedHeads::new();
@@ -349,7 +338,7 @@ impl HeadOffice {
         delivery: AlertDelivery,
         error: Option<String>,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         self.write(move |tx| {
             lock(tx)?;
             let found = destinations(tx)?.remove(&delivery.name);

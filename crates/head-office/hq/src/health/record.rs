@@ -8,7 +8,7 @@ use wire::{HqHeartbeat, LaneFault, LanePresence};
 
 use super::facts::{HeartbeatRecord, StoreFacts};
 use super::{CONTACT_TIMEOUT_MS, printable};
-use crate::HqError;
+use crate::Result;
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
 
@@ -47,12 +47,7 @@ struct Recorder<'a, 'b> {
 }
 
 /// Records new entries. Receipts cost one statement per batch, and scans cost none.
-pub(crate) fn record(
-    tx: &Tx<'_>,
-    store: StoreId,
-    entries: &[NewEntry],
-    now_ms: u64,
-) -> Result<(), HqError> {
+pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry], now_ms: u64) -> Result<()> {
     let pending = BTreeMap::new();
     let mut recorder = Recorder { tx, store, pending };
     for NewEntry { lane, seq, body } in entries {
@@ -72,7 +67,7 @@ pub(crate) fn record(
 }
 
 impl Recorder<'_, '_> {
-    fn apply(&mut self, mark: Mark, event: &Event) -> Result<(), HqError> {
+    fn apply(&mut self, mark: Mark, event: &Event) -> Result<()> {
         match event {
             Event::Sale(SaleEvent::Completed { receipt, .. }) => {
                 let activity = self.touch(receipt.day, mark);
@@ -124,7 +119,7 @@ impl Recorder<'_, '_> {
         activity
     }
 
-    fn set_power(&mut self, mark: Mark, is_off: bool) -> Result<(), HqError> {
+    fn set_power(&mut self, mark: Mark, is_off: bool) -> Result<()> {
         self.tx.execute(
             "INSERT INTO lane_power (store, lane, is_off, at_ms) VALUES ($1, $2, $3, $4)
              ON CONFLICT (store, lane) DO UPDATE SET is_off = excluded.is_off, at_ms = excluded.at_ms",
@@ -141,7 +136,7 @@ impl Recorder<'_, '_> {
     }
 
     /// Compares a Z report with the lane's receipts since its previous one, which may span several days.
-    fn check_report(&mut self, mark: Mark, number: u64, reported: Sum) -> Result<(), HqError> {
+    fn check_report(&mut self, mark: Mark, number: u64, reported: Sum) -> Result<()> {
         self.flush()?;
         let days: Vec<(u64, i64)> = self.tx.fetch(
             "SELECT unreported, unreported_sum FROM lane_day
@@ -167,7 +162,7 @@ impl Recorder<'_, '_> {
         Ok(())
     }
 
-    fn flush(&mut self) -> Result<(), HqError> {
+    fn flush(&mut self) -> Result<()> {
         let pending = std::mem::take(&mut self.pending).into_iter();
         let rows = pending.map(|((day, lane), it)| {
             let first = it.first;
@@ -198,12 +193,7 @@ impl Recorder<'_, '_> {
 }
 
 /// Rebuilds a lane's facts from its stored journal, after head office has switched to another branch.
-pub(crate) fn recount(
-    tx: &Tx<'_>,
-    store: StoreId,
-    lane: LaneId,
-    now_ms: u64,
-) -> Result<(), HqError> {
+pub(crate) fn recount(tx: &Tx<'_>, store: StoreId, lane: LaneId, now_ms: u64) -> Result<()> {
     for delete in [
         "DELETE FROM lane_day WHERE store = $1 AND lane = $2",
         "DELETE FROM change_entry WHERE store = $1 AND lane = $2",
@@ -230,12 +220,7 @@ pub(crate) fn recount(
 }
 
 /// Records the end of a silence. Call this before the entries of the batch that ended it are recorded.
-pub(crate) fn contact(
-    tx: &Tx<'_>,
-    store: StoreId,
-    last_seen_ms: u64,
-    now_ms: u64,
-) -> Result<(), HqError> {
+pub(crate) fn contact(tx: &Tx<'_>, store: StoreId, last_seen_ms: u64, now_ms: u64) -> Result<()> {
     if last_seen_ms == 0 || now_ms.saturating_sub(last_seen_ms) <= CONTACT_TIMEOUT_MS {
         return Ok(());
     }
@@ -254,7 +239,7 @@ pub(crate) fn heartbeat(
     store: StoreId,
     heartbeat: &HqHeartbeat,
     now_ms: u64,
-) -> Result<(), HqError> {
+) -> Result<()> {
     let facts = StoreFacts::read(tx, store, now_ms)?;
     let before = facts.heartbeat.clone().unwrap_or_default();
     let mut after = HeartbeatRecord {

@@ -5,7 +5,7 @@ use model::BusinessDay;
 
 use super::facts::{StoreFacts, day_rows};
 use super::{CONTACT_TIMEOUT_MS, DayVerdict, StoreHealthSummary};
-use crate::{HeadOffice, HqError, ScopeStore};
+use crate::{HeadOffice, Result, ScopeStore};
 
 /// One row of the completeness grid.
 #[derive(Clone, Debug)]
@@ -30,7 +30,7 @@ impl HeadOffice {
         last: Option<BusinessDay>,
         days: usize,
         now_ms: u64,
-    ) -> Result<Vec<StoreStanding>, HqError> {
+    ) -> Result<Vec<StoreStanding>> {
         self.read(move |tx| {
             let standing = |store: &StoreId| {
                 let facts = StoreFacts::read(tx, *store, now_ms)?;
@@ -43,7 +43,7 @@ impl HeadOffice {
                     facts.verdict_from(tx, day, rows, now_ms)
                 });
                 Ok(StoreStanding {
-                    days: verdicts.collect::<Result<_, HqError>>()?,
+                    days: verdicts.collect::<Result<_>>()?,
                     health: facts.health(tx, now_ms)?,
                 })
             };

@@ -9,7 +9,7 @@ use wire::LaneFault;
 use super::facts::{HeldLane, StoreFacts, store_ids};
 use super::{CONTACT_TIMEOUT_MS, MINUTE_MS, parse_cursor};
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Paged, page_limit};
+use crate::{HeadOffice, Paged, Result, page_limit};
 
 /// A store counts as selling for this long after a receipt.
 const SELLING_MS: u64 = 15 * MINUTE_MS;
@@ -81,7 +81,7 @@ impl StoreFacts {
     }
 
     /// If the store is silent, returns since when it should have been in contact.
-    pub(super) fn silent_since(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<u64>, HqError> {
+    pub(super) fn silent_since(&self, tx: &Tx<'_>, now_ms: u64) -> Result<Option<u64>> {
         if self.last_seen_ms == 0 || self.is_in_contact(now_ms) {
             Ok(None)
         } else if self.is_open() {
@@ -91,7 +91,7 @@ impl StoreFacts {
         }
     }
 
-    pub(super) fn health(&self, tx: &Tx<'_>, now_ms: u64) -> Result<StoreHealthSummary, HqError> {
+    pub(super) fn health(&self, tx: &Tx<'_>, now_ms: u64) -> Result<StoreHealthSummary> {
         let mut sales = self.recent.iter().map(|row| row.last_sale_ms);
         let activity = if self.last_seen_ms == 0 {
             StoreCondition::New
@@ -162,7 +162,7 @@ impl HeadOffice {
         after: Option<&str>,
         limit: Option<usize>,
         now_ms: u64,
-    ) -> Result<Paged<StoreHealthSummary>, HqError> {
+    ) -> Result<Paged<StoreHealthSummary>> {
         let after = parse_cursor::<StoreId>(after)?;
         let limit = page_limit(limit);
         self.read(move |tx| {
@@ -176,11 +176,7 @@ impl HeadOffice {
     }
 
     /// Returns the state of each of a store's lanes.
-    pub async fn health_of_lanes(
-        &self,
-        store: StoreId,
-        now_ms: u64,
-    ) -> Result<Vec<LaneHealth>, HqError> {
+    pub async fn health_of_lanes(&self, store: StoreId, now_ms: u64) -> Result<Vec<LaneHealth>> {
         let read = self.read(move |tx| StoreFacts::read(tx, store, now_ms)?.health(tx, now_ms));
         Ok(read.await?.lanes)
     }
@@ -192,7 +188,7 @@ impl HeadOffice {
         store: StoreId,
         after: Option<&str>,
         limit: Option<usize>,
-    ) -> Result<Paged<StoreOutage>, HqError> {
+    ) -> Result<Paged<StoreOutage>> {
         let before_ms = parse_cursor(after)?.unwrap_or(u64::MAX);
         let limit = page_limit(limit);
         self.read(move |tx| {

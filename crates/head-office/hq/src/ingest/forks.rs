@@ -14,7 +14,7 @@ use super::prepare::{PreparedEntries, posted_event};
 use super::{Ingestion, Journal, NewEntry, salvaged};
 use crate::segments::Branch;
 use crate::sql::{Tx, params};
-use crate::{ForkSummary, HqError, JournalKeys, feeds, health, sharing};
+use crate::{ForkSummary, JournalKeys, Result, feeds, health, sharing};
 
 /// The maximum number of forks that can be started in one journal.
 const FORKS_MAX: usize = 16;
@@ -76,7 +76,7 @@ fn is_receipt(entry: &Entry) -> bool {
 
 impl Journal {
     /// Returns the position of the main branch just before entry `next_seq`, if the branch is that long.
-    fn main_position(&self, tx: &Tx<'_>, next_seq: Seq) -> Result<Option<Head>, HqError> {
+    fn main_position(&self, tx: &Tx<'_>, next_seq: Seq) -> Result<Option<Head>> {
         match next_seq {
             1 => Ok(Some(Head::default())),
             _ if next_seq >= self.head.next_seq => {
@@ -92,7 +92,7 @@ impl Journal {
         tx: &Tx<'_>,
         next_seq: Seq,
         matches: impl Fn(&Head) -> bool,
-    ) -> Result<Option<StoredFork>, HqError> {
+    ) -> Result<Option<StoredFork>> {
         for fork in &self.forks {
             if (fork.position.first.next_seq..=fork.position.head.next_seq).contains(&next_seq)
                 && let Some(head) = self.main.fork(fork.id).position(tx, next_seq)?
@@ -105,13 +105,13 @@ impl Journal {
     }
 
     /// Returns whether any branch contains the position `head`.
-    pub(super) fn holds(&self, tx: &Tx<'_>, head: Head) -> Result<bool, HqError> {
+    pub(super) fn holds(&self, tx: &Tx<'_>, head: Head) -> Result<bool> {
         Ok(self.main_position(tx, head.next_seq)? == Some(head)
             || (self.find_fork(tx, head.next_seq, |at| *at == head)?).is_some())
     }
 
     /// Returns how many positions of a hash chain are already stored. They always form a prefix.
-    pub(super) fn held_prefix(&self, tx: &Tx<'_>, heads: &[Head]) -> Result<usize, HqError> {
+    pub(super) fn held_prefix(&self, tx: &Tx<'_>, heads: &[Head]) -> Result<usize> {
         if let Some(index) = heads.iter().position(|head| *head == self.head) {
             return Ok(index + 1);
         }
@@ -137,7 +137,7 @@ impl Journal {
         tx: &Tx<'_>,
         entries: &[Entry],
         now_ms: u64,
-    ) -> Result<bool, HqError> {
+    ) -> Result<bool> {
         let store = self.main.store;
         let first = &entries[0];
         let follows = |head: &Head| first.check_follows(store, head).is_ok();
@@ -169,7 +169,7 @@ impl Journal {
     }
 
     /// Adds at least one entry to a fork, and creates the fork if it is new.
-    fn extend_fork(&mut self, tx: &Tx<'_>, id: i64, entries: &[Entry]) -> Result<(), HqError> {
+    fn extend_fork(&mut self, tx: &Tx<'_>, id: i64, entries: &[Entry]) -> Result<()> {
         self.main.fork(id).append(tx, entries)?;
         let head = head_after(&entries[entries.len() - 1]);
         let sales = entries.iter().filter(|entry| is_receipt(entry)).count() as u64;
@@ -199,7 +199,7 @@ impl Journal {
         tx: &Tx<'_>,
         epoch: Epoch,
         head: Head,
-    ) -> Result<Option<(StoredFork, Head)>, HqError> {
+    ) -> Result<Option<(StoredFork, Head)>> {
         let fork = self.find_fork(tx, head.next_seq, |at| *at == head)?;
         let Some(fork) = fork.filter(|fork| fork.position.is_eligible(epoch)) else {
             return Ok(None);
@@ -215,7 +215,7 @@ impl Journal {
     }
 
     /// Moves the main branch's entries after `base` to a new fork.
-    fn displace(&mut self, tx: &Tx<'_>, epoch: Epoch, base: Head) -> Result<Displaced, HqError> {
+    fn displace(&mut self, tx: &Tx<'_>, epoch: Epoch, base: Head) -> Result<Displaced> {
         let main = self.main;
         let id = self.unused_fork_id();
         let mut displaced = Displaced::default();
@@ -249,7 +249,7 @@ impl Ingestion<'_> {
         lane: LaneId,
         (epoch, committed): (Epoch, Head),
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         let tx = self.tx;
         let store = keys.lanes.store;
         let Some(journal) = self.journals.get_mut(&(store, lane)) else {
@@ -289,11 +289,7 @@ impl Ingestion<'_> {
     }
 
     /// Recomputes a lane's totals for `days`, and returns the salvaged receipts that count toward them.
-    fn recount(
-        &mut self,
-        main: Branch,
-        days: &BTreeSet<BusinessDay>,
-    ) -> Result<Vec<NewEntry>, HqError> {
+    fn recount(&mut self, main: Branch, days: &BTreeSet<BusinessDay>) -> Result<Vec<NewEntry>> {
         let tx = self.tx;
         let key = |day| (main.store, day, main.lane);
         for day in days {

@@ -8,7 +8,7 @@ use model::{BusinessDay, Event};
 use wire::{HQ_PROBES_MAX, HqBatch, PackedEntries};
 
 use crate::segments::{Segment, fits_segment};
-use crate::{HqError, JournalKeys};
+use crate::{HqError, JournalKeys, Result};
 
 /// A valid entry that was just added to the main branch of its journal.
 #[derive(Clone)]
@@ -39,7 +39,7 @@ pub struct PreparedBatch {
 
 impl PreparedBatch {
     /// Fails with [`HqError::BadBatch`] if the batch exceeds a limit or its entries cannot be unpacked.
-    pub fn new(mut batch: HqBatch, keys: &JournalKeys) -> Result<PreparedBatch, HqError> {
+    pub fn new(mut batch: HqBatch, keys: &JournalKeys) -> Result<PreparedBatch> {
         if batch.probes.len().max(batch.committed.len()) > HQ_PROBES_MAX {
             let reason = format!("it asks about more than {HQ_PROBES_MAX} positions");
             return Err(HqError::BadBatch(reason));
@@ -89,7 +89,7 @@ pub(super) struct PreparedEntries {
 }
 
 impl PreparedEntries {
-    pub fn new(keys: &JournalKeys, entries: Vec<Entry>) -> Result<PreparedEntries, HqError> {
+    pub fn new(keys: &JournalKeys, entries: Vec<Entry>) -> Result<PreparedEntries> {
         let store = keys.lanes.store;
         let mut prepared = PreparedEntries::default();
         let mut run = Vec::<Entry>::new();
@@ -132,12 +132,7 @@ impl PreparedEntries {
         Ok(prepared)
     }
 
-    fn push_run(
-        &mut self,
-        store: StoreId,
-        entries: Vec<Entry>,
-        heads: Vec<Head>,
-    ) -> Result<(), HqError> {
+    fn push_run(&mut self, store: StoreId, entries: Vec<Entry>, heads: Vec<Head>) -> Result<()> {
         if let Some(first) = entries.first() {
             self.runs.push(Run {
                 lane: first.lane,

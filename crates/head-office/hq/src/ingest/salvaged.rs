@@ -6,7 +6,7 @@ use ledger::{CountedReceipts, EntryBody, LaneId, ReceiptHash, Seq, StoreId};
 
 use super::NewEntry;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HqError, journals};
+use crate::{Result, journals};
 
 /// Records the salvaged receipts among new entries, and returns the entries that count. A salvaged receipt has its
 /// original body, at the position of the entry that salvaged it. Call this before the new receipts are indexed.
@@ -14,7 +14,7 @@ pub(super) fn admit<'a>(
     tx: &Tx<'_>,
     store: StoreId,
     new: &'a [NewEntry],
-) -> Result<Cow<'a, [NewEntry]>, HqError> {
+) -> Result<Cow<'a, [NewEntry]>> {
     let mut counted = CountedReceipts::default();
     let mut rows = Vec::new();
     for entry in new {
@@ -56,7 +56,7 @@ pub(super) fn admit<'a>(
 }
 
 /// Returns the hash of the receipt with this number on a main branch.
-fn journaled_hash(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<ReceiptHash>, HqError> {
+fn journaled_hash(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<ReceiptHash>> {
     let select = "SELECT lane, seq FROM receipt WHERE store = $1 AND id = $2";
     let position: Option<(LaneId, Seq)> = tx.fetch_opt(select, params![store, id])?;
     let Some((lane, seq)) = position else {
@@ -68,7 +68,7 @@ fn journaled_hash(tx: &Tx<'_>, store: StoreId, id: &str) -> Result<Option<Receip
 }
 
 /// Returns every copy of a store's salvaged receipts, in the form that [`admit`] gives them.
-pub(super) fn list(tx: &Tx<'_>, store: StoreId) -> Result<Vec<NewEntry>, HqError> {
+pub(super) fn list(tx: &Tx<'_>, store: StoreId) -> Result<Vec<NewEntry>> {
     let select =
         "SELECT lane, seq, original FROM salvaged_receipt WHERE store = $1 ORDER BY lane, seq";
     tx.query(select, params![store], |row| {
@@ -81,7 +81,7 @@ pub(super) fn list(tx: &Tx<'_>, store: StoreId) -> Result<Vec<NewEntry>, HqError
 }
 
 /// Forgets the receipts that a lane salvaged from entry `from` on.
-pub(super) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<(), HqError> {
+pub(super) fn forget(tx: &Tx<'_>, store: StoreId, lane: LaneId, from: Seq) -> Result<()> {
     let delete = "DELETE FROM salvaged_receipt WHERE store = $1 AND lane = $2 AND seq >= $3";
     tx.execute(delete, params![store, lane, from]).map(drop)
 }

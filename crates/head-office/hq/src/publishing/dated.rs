@@ -11,7 +11,7 @@ use catalog::RowPatch;
 use super::log::{PublicationLock, PublicationPurpose, PublicationSummary};
 use super::patch::{FieldPatch, PatchKey, Patches, overlay_one};
 use super::state::{Buckets, TargetStore};
-use crate::HqError;
+use crate::{HqError, Result};
 
 /// Separates a record's id from the start time in the key of an announced record. No id contains it.
 const SEPARATOR: char = '\t';
@@ -34,7 +34,7 @@ pub(super) fn is_announced(patch: &FieldPatch) -> bool {
 }
 
 /// Returns when a local time has come in all of `stores`, in Unix milliseconds.
-fn start_ms(local: &str, stores: &[TargetStore]) -> Result<u64, HqError> {
+fn start_ms(local: &str, stores: &[TargetStore]) -> Result<u64> {
     let invalid = |_| HqError::BadPublication(format!("'{local:.40}' is not a date"));
     let local: jiff::civil::DateTime = local.parse().map_err(invalid)?;
     let zoned = stores
@@ -64,7 +64,7 @@ pub(super) fn split_off_future(
     changes: &mut Patches,
     stores: &[TargetStore],
     now_ms: u64,
-) -> Result<BTreeMap<u64, Patches>, HqError> {
+) -> Result<BTreeMap<u64, Patches>> {
     let mut by_start: BTreeMap<String, Patches> = BTreeMap::new();
     for (key, patch) in changes.extract_if(.., |_, patch| is_announced(patch)) {
         let start = patch.get(RowPatch::VALID_FROM).to_owned();
@@ -103,7 +103,7 @@ pub(super) fn remove_overridden(patches: &mut Patches, overriding: &Patches) {
 pub(super) fn retire(
     lock: &PublicationLock<'_>,
     announcement: &PublicationSummary,
-) -> Result<Patches, HqError> {
+) -> Result<Patches> {
     let announced = announcement.changes(lock.tx)?;
     let buckets = Buckets::of(&announced);
     for scope in &announcement.scopes {
@@ -119,7 +119,7 @@ pub(super) fn start(
     lock: &mut PublicationLock<'_>,
     announcement: &PublicationSummary,
     starts_ms: u64,
-) -> Result<(), HqError> {
+) -> Result<()> {
     let mut changes = Patches::new();
     overlay_undated(&mut changes, retire(lock, announcement)?);
     let author = &announcement.author;
@@ -132,7 +132,7 @@ pub(super) fn start(
 pub(super) fn check_not_announced(
     tx: &crate::sql::Tx<'_>,
     summary: &PublicationSummary,
-) -> Result<(), HqError> {
+) -> Result<()> {
     if !summary.changes(tx)?.values().any(is_announced) {
         return Ok(());
     }

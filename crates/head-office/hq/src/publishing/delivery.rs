@@ -13,7 +13,7 @@ use super::log::{
 use super::patch::{Patches, RecordSection, overlay_all, release_moved_codes};
 use super::state::{Buckets, PublishScope, TargetStore, has_records, key_hash};
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 /// How many publications head office may have lost if its database was rolled back without `lanemesh hq
 /// restore`. A store that claims to be further ahead is refused.
@@ -36,7 +36,7 @@ pub(super) struct StorePosition {
 }
 
 impl StorePosition {
-    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<StorePosition, HqError> {
+    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<StorePosition> {
         let sql = "SELECT applied, offered FROM publication_progress WHERE store = $1";
         let found = tx.query_opt(sql, params![store], |row| {
             let applied = row.get(0)?;
@@ -46,7 +46,7 @@ impl StorePosition {
         Ok(found.unwrap_or_default())
     }
 
-    fn save(self, tx: &Tx<'_>, store: StoreId) -> Result<(), HqError> {
+    fn save(self, tx: &Tx<'_>, store: StoreId) -> Result<()> {
         tx.execute(
             "INSERT INTO publication_progress (store, applied, offered) VALUES ($1, $2, $3)
              ON CONFLICT (store) DO UPDATE SET applied = excluded.applied,
@@ -66,7 +66,7 @@ impl HeadOffice {
         store: StoreId,
         after: u64,
         now_ms: u64,
-    ) -> Result<Option<HqManifest>, HqError> {
+    ) -> Result<Option<HqManifest>> {
         let is_idle = self.read(move |tx| {
             let target = TargetStore::load(tx, store)?;
             let position = StorePosition::load(tx, store)?;
@@ -98,7 +98,7 @@ impl HeadOffice {
     }
 
     /// Returns a chunk that a recent manifest lists.
-    pub async fn publication_chunk(&self, hash: ChunkHash) -> Result<HqChunk, HqError> {
+    pub async fn publication_chunk(&self, hash: ChunkHash) -> Result<HqChunk> {
         let sql = "SELECT body FROM publication_chunk WHERE hash = $1";
         let found = self.read(move |tx| tx.fetch_opt(sql, params![hash.0]));
         found.await?.map(HqChunk).ok_or_else(|| {
@@ -120,7 +120,7 @@ fn reconcile(
     offered: u64,
     after: u64,
     now_ms: u64,
-) -> Result<(), HqError> {
+) -> Result<()> {
     let mut lock = PublicationLock::acquire(tx)?;
     if after > lock.issued + PUBLICATIONS_LOST_MAX {
         return Err(HqError::Conflict(format!(
@@ -150,7 +150,7 @@ fn next_manifest(
     store: &TargetStore,
     after: u64,
     now_ms: u64,
-) -> Result<Option<HqManifest>, HqError> {
+) -> Result<Option<HqManifest>> {
     let skips = failpoints::is("publication-skipped") && after % 3 == 2;
     let Some((mut number, published_ms)) = first_after(tx, store, after + u64::from(skips))? else {
         return Ok(None);
@@ -188,7 +188,7 @@ pub(super) fn changes_for(
     tx: &Tx<'_>,
     store: &TargetStore,
     summary: &PublicationSummary,
-) -> Result<Patches, HqError> {
+) -> Result<Patches> {
     let mut changes = summary.changes(tx)?;
     let scopes = store.scopes();
     let level = scopes.iter().rposition(|it| summary.scopes.contains(it));
@@ -238,8 +238,8 @@ fn cached_chunks(
     store: &TargetStore,
     (number, is_snapshot): (u64, bool),
     now_ms: u64,
-    prepare: impl FnOnce() -> Result<Patches, HqError>,
-) -> Result<Vec<HqChunkSource>, HqError> {
+    prepare: impl FnOnce() -> Result<Patches>,
+) -> Result<Vec<HqChunkSource>> {
     PublicationLock::acquire(tx)?;
     let mut audience = PublishScope::Chain.to_string();
     for scope in store.scopes() {
@@ -275,11 +275,7 @@ fn cached_chunks(
 }
 
 /// Splits records into chunks, and stores those that are not sent with the manifest.
-fn store_chunks(
-    tx: &Tx<'_>,
-    mut patches: Patches,
-    now_ms: u64,
-) -> Result<Vec<HqChunkSource>, HqError> {
+fn store_chunks(tx: &Tx<'_>, mut patches: Patches, now_ms: u64) -> Result<Vec<HqChunkSource>> {
     release_moved_codes(&mut patches);
     let mut patches = Vec::from_iter(patches);
     // A recall can cancel earlier ones, so their order matters.

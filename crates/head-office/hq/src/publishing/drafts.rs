@@ -13,7 +13,7 @@ use super::state::{Buckets, lineage, pack, unpack};
 use super::{PublicationPreview, PublishRequest, PublishScope, WithdrawalOutcome, withdrawal};
 use crate::customers::PublishedCustomers;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, audit};
+use crate::{HeadOffice, HqError, Result, audit};
 
 /// The maximum number of drafts that wait for approval.
 const WAITING_MAX: usize = 200;
@@ -60,21 +60,21 @@ pub struct PublicationDraft {
     pub state: DraftState,
 }
 
-pub(super) fn approval_limit(tx: &Tx<'_>) -> Result<Option<u64>, HqError> {
+pub(super) fn approval_limit(tx: &Tx<'_>) -> Result<Option<u64>> {
     tx.fetch_opt("SELECT records FROM approval_limit", params![])
 }
 
-fn waiting(tx: &Tx<'_>) -> Result<Vec<PublicationDraft>, HqError> {
+fn waiting(tx: &Tx<'_>) -> Result<Vec<PublicationDraft>> {
     let sql = "SELECT summary FROM draft WHERE number = 0 AND is_waiting = 1";
     tx.query(sql, params![], |row| row.cbor(0))
 }
 
-fn find(tx: &Tx<'_>, id: &str) -> Result<Option<PublicationDraft>, HqError> {
+fn find(tx: &Tx<'_>, id: &str) -> Result<Option<PublicationDraft>> {
     let sql = "SELECT summary FROM draft WHERE id = $1";
     tx.query_opt(sql, params![id], |row| row.cbor(0))
 }
 
-fn parts(tx: &Tx<'_>, id: &str) -> Result<Vec<DraftPart>, HqError> {
+fn parts(tx: &Tx<'_>, id: &str) -> Result<Vec<DraftPart>> {
     let sql = "SELECT parts FROM draft WHERE id = $1";
     tx.query_one(sql, params![id], |row| unpack(row.get(0)?))
 }
@@ -89,7 +89,7 @@ impl PublicationDraft {
     }
 
     /// Returns the draft that a publication is part of. A draft's numbers are consecutive.
-    pub(super) fn of(tx: &Tx<'_>, number: u64) -> Result<Option<PublicationDraft>, HqError> {
+    pub(super) fn of(tx: &Tx<'_>, number: u64) -> Result<Option<PublicationDraft>> {
         let sql = "SELECT summary FROM draft WHERE number >= $1 ORDER BY number LIMIT 1";
         let next = tx.fetch_opt::<Cbor<Self>>(sql, params![number])?;
         Ok(next
@@ -97,7 +97,7 @@ impl PublicationDraft {
             .filter(|it| it.numbers().contains(&number)))
     }
 
-    fn request(&self, part: &DraftPart) -> Result<PublishRequest, HqError> {
+    fn request(&self, part: &DraftPart) -> Result<PublishRequest> {
         let request = PublishRequest {
             actor: self.actor.clone(),
             scopes: vec![part.scope.clone()],
@@ -108,7 +108,7 @@ impl PublicationDraft {
         problem.map_or(Ok(request), Err)
     }
 
-    fn publish(&mut self, tx: &Tx<'_>, approver: Option<&str>, now_ms: u64) -> Result<(), HqError> {
+    fn publish(&mut self, tx: &Tx<'_>, approver: Option<&str>, now_ms: u64) -> Result<()> {
         let mut numbers = Vec::new();
         for part in parts(tx, &self.id)? {
             // The store may have left the author's region while the draft was waiting.
@@ -124,7 +124,7 @@ impl PublicationDraft {
         self.finish(tx, DraftState::Published { numbers, approver })
     }
 
-    fn finish(&mut self, tx: &Tx<'_>, state: DraftState) -> Result<(), HqError> {
+    fn finish(&mut self, tx: &Tx<'_>, state: DraftState) -> Result<()> {
         self.state = state;
         let number = self.numbers().last().copied().unwrap_or(0);
         let sql = "UPDATE draft SET is_waiting = 0, number = $2, summary = $3 WHERE id = $1";
@@ -140,7 +140,7 @@ pub(super) fn withdraw(
     number: u64,
     actor: &str,
     now_ms: u64,
-) -> Result<WithdrawalOutcome, HqError> {
+) -> Result<WithdrawalOutcome> {
     let Some(draft) = PublicationDraft::of(lock.tx, number)? else {
         return withdrawal::withdraw(lock, number, actor, now_ms);
     };
@@ -162,7 +162,7 @@ fn withdraw_part(
     part: &DraftPart,
     actor: &str,
     now_ms: u64,
-) -> Result<WithdrawalOutcome, HqError> {
+) -> Result<WithdrawalOutcome> {
     let tx = lock.tx;
     let mut outcome = withdrawal::withdraw(lock, number, actor, now_ms)?;
     let (withdrawal, scopes) = match (outcome.number, lineage(tx, &part.scope)) {
@@ -201,7 +201,7 @@ impl HeadOffice {
         &self,
         draft: PublicationDraft,
         parts: Vec<DraftPart>,
-    ) -> Result<PublicationDraft, HqError> {
+    ) -> Result<PublicationDraft> {
         let packed = pack(&parts)?;
         let main = parts
             .last()
@@ -243,7 +243,7 @@ impl HeadOffice {
         actor: String,
         is_approved: bool,
         now_ms: u64,
-    ) -> Result<PublicationDraft, HqError> {
+    ) -> Result<PublicationDraft> {
         self.write(move |tx| {
             PublicationLock::acquire(tx)?;
             let unknown = || HqError::NotFound("there is no such draft".to_owned());
@@ -266,23 +266,23 @@ impl HeadOffice {
         .await
     }
 
-    pub async fn draft(&self, id: String) -> Result<Option<PublicationDraft>, HqError> {
+    pub async fn draft(&self, id: String) -> Result<Option<PublicationDraft>> {
         self.read(move |tx| find(tx, &id)).await
     }
 
-    pub async fn draft_parts(&self, id: String) -> Result<Vec<DraftPart>, HqError> {
+    pub async fn draft_parts(&self, id: String) -> Result<Vec<DraftPart>> {
         self.read(move |tx| parts(tx, &id)).await
     }
 
     /// Returns the drafts that wait for approval, oldest first.
-    pub async fn waiting_drafts(&self) -> Result<Vec<PublicationDraft>, HqError> {
+    pub async fn waiting_drafts(&self) -> Result<Vec<PublicationDraft>> {
         let mut drafts = self.read(waiting).await?;
         drafts.sort_by_key(|draft| draft.submitted_ms);
         Ok(drafts)
     }
 
     /// Returns the number of records that an operator may change without approval, if there is a limit.
-    pub async fn approval_limit(&self) -> Result<Option<u64>, HqError> {
+    pub async fn approval_limit(&self) -> Result<Option<u64>> {
         self.read(approval_limit).await
     }
 
@@ -291,7 +291,7 @@ impl HeadOffice {
         actor: String,
         limit: Option<u64>,
         now_ms: u64,
-    ) -> Result<(), HqError> {
+    ) -> Result<()> {
         self.write(move |tx| {
             PublicationLock::acquire(tx)?;
             tx.execute("DELETE FROM approval_limit", params![])?;

@@ -7,7 +7,7 @@ use catalog::{Merger, Record};
 
 use super::patch::{FieldPatch, PatchKey, Patches, RecordSection, codes_in};
 use super::state::{Buckets, PublishScope, lineage};
-use crate::HqError;
+use crate::Result;
 use crate::sql::Tx;
 
 /// An item that has a barcode.
@@ -24,11 +24,7 @@ pub(super) struct BarcodeIndex(BTreeMap<String, BarcodeHolder>);
 
 impl BarcodeIndex {
     /// Indexes the items that apply in `scopes`, and then those in `pending`.
-    pub fn load(
-        tx: &Tx<'_>,
-        scopes: &[PublishScope],
-        pending: &Patches,
-    ) -> Result<BarcodeIndex, HqError> {
+    pub fn load(tx: &Tx<'_>, scopes: &[PublishScope], pending: &Patches) -> Result<BarcodeIndex> {
         let mut all = BTreeSet::new();
         for scope in scopes {
             all.extend(lineage(tx, scope)?);

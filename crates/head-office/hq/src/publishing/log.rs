@@ -8,8 +8,8 @@ use serde::{Deserialize, Serialize};
 
 use super::patch::{Patches, overlay_all};
 use super::state::{Buckets, PublishScope, TargetStore, pack, unpack};
-use crate::HqError;
 use crate::sql::{Cbor, Tx, params};
+use crate::{HqError, Result};
 
 /// Why a publication was made.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -62,7 +62,7 @@ impl PublicationSummary {
         }
     }
 
-    pub(super) fn load(tx: &Tx<'_>, number: u64) -> Result<PublicationSummary, HqError> {
+    pub(super) fn load(tx: &Tx<'_>, number: u64) -> Result<PublicationSummary> {
         let sql = "SELECT summary FROM publication WHERE number = $1";
         let found = tx.query_opt(sql, params![number], |row| row.cbor(0))?;
         found.ok_or_else(|| {
@@ -72,12 +72,12 @@ impl PublicationSummary {
         })
     }
 
-    pub(super) fn update(&self, tx: &Tx<'_>) -> Result<(), HqError> {
+    pub(super) fn update(&self, tx: &Tx<'_>) -> Result<()> {
         let sql = "UPDATE publication SET summary = $2 WHERE number = $1";
         tx.execute(sql, params![self.number, Cbor(self)]).map(drop)
     }
 
-    pub(super) fn changes(&self, tx: &Tx<'_>) -> Result<Patches, HqError> {
+    pub(super) fn changes(&self, tx: &Tx<'_>) -> Result<Patches> {
         let sql = "SELECT changes FROM publication WHERE number = $1";
         tx.query_one(sql, params![self.number], |row| unpack(row.get(0)?))
     }
@@ -93,7 +93,7 @@ pub(super) struct PublicationLock<'a> {
 }
 
 impl<'a> PublicationLock<'a> {
-    pub fn acquire(tx: &'a Tx<'a>) -> Result<PublicationLock<'a>, HqError> {
+    pub fn acquire(tx: &'a Tx<'a>) -> Result<PublicationLock<'a>> {
         tx.execute(
             "INSERT INTO publication_counter (id, issued, reserved) VALUES (0, 0, 0)
              ON CONFLICT (id) DO UPDATE SET issued = publication_counter.issued",
@@ -110,7 +110,7 @@ impl<'a> PublicationLock<'a> {
     }
 
     /// Makes sure that no number up to `number` is issued from now on.
-    pub fn reserve(&mut self, number: u64) -> Result<(), HqError> {
+    pub fn reserve(&mut self, number: u64) -> Result<()> {
         self.reserved = self.reserved.max(number);
         let sql = "UPDATE publication_counter SET issued = $1, reserved = $2 WHERE id = 0";
         let values = params![self.issued, self.reserved];
@@ -119,11 +119,7 @@ impl<'a> PublicationLock<'a> {
 
     /// Stores a publication and returns its number. Unless it is scheduled, its stores are told, and a change
     /// becomes part of its scopes' current records.
-    pub fn append(
-        &mut self,
-        mut summary: PublicationSummary,
-        mut changes: Patches,
-    ) -> Result<u64, HqError> {
+    pub fn append(&mut self, mut summary: PublicationSummary, mut changes: Patches) -> Result<u64> {
         let tx = self.tx;
         let number = self.issued.max(self.reserved) + 1;
         self.issued = number;
@@ -166,7 +162,7 @@ pub(super) fn first_after(
     tx: &Tx<'_>,
     store: &TargetStore,
     after: u64,
-) -> Result<Option<(u64, u64)>, HqError> {
+) -> Result<Option<(u64, u64)>> {
     // One statement sees one state. With a statement for each scope, a publication could be skipped.
     let [chain, region, own] = store.scopes().map(String::from);
     tx.fetch_opt(
@@ -177,7 +173,7 @@ pub(super) fn first_after(
 }
 
 /// Returns the number of a store's latest publication, or 0 if there is none.
-pub(super) fn latest_number(tx: &Tx<'_>, store: &TargetStore) -> Result<u64, HqError> {
+pub(super) fn latest_number(tx: &Tx<'_>, store: &TargetStore) -> Result<u64> {
     let latest = tx.query_each(
         "SELECT number FROM publication_scope WHERE scope = $1 ORDER BY number DESC LIMIT 1",
         Vec::from(store.scopes().map(|scope| params![scope.to_string()])),

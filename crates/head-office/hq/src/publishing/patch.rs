@@ -7,7 +7,7 @@ use catalog::{ImportKind, Record, RowPatch};
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
-use crate::HqError;
+use crate::{HqError, Result};
 
 /// The fields whose meaning depends on a row's currency.
 const AMOUNTS: [&str; 4] = ["cost", "price", "deposit", "floor"];
@@ -56,7 +56,7 @@ fn unusable(reason: impl ToString) -> HqError {
 
 impl FieldPatch {
     /// Converts a record into its key and its fields.
-    pub fn from_record(record: &Record) -> Result<(PatchKey, FieldPatch), HqError> {
+    pub fn from_record(record: &Record) -> Result<(PatchKey, FieldPatch)> {
         let mut patch = FieldPatch::default();
         let key = match record {
             Record::Row(row) if row.kind == ImportKind::GiftCards => {
@@ -213,7 +213,7 @@ impl FieldPatch {
         self.fields.keys().any(is_value)
     }
 
-    pub fn into_record(self, section: RecordSection) -> Result<Record, HqError> {
+    pub fn into_record(self, section: RecordSection) -> Result<Record> {
         let damaged = |error: &dyn ToString| {
             HqError::Database(format!(
                 "a published record is damaged: {}",

@@ -11,7 +11,7 @@ use super::item_keys::BarcodeIndex;
 use super::patch::{FieldPatch, PatchKey, Patches, RecordSection, overlay_one};
 use super::state::{Buckets, lineage};
 use super::{PublishRequest, RowOutcome};
-use crate::HqError;
+use crate::Result;
 use crate::sql::Tx;
 
 /// A price that rises or falls by more than this is pointed out.
@@ -73,7 +73,7 @@ struct RecordDifference {
     replaced: Option<FieldPatch>,
 }
 
-pub(super) fn plan(tx: &Tx<'_>, request: &PublishRequest) -> Result<PublishPlan, HqError> {
+pub(super) fn plan(tx: &Tx<'_>, request: &PublishRequest) -> Result<PublishPlan> {
     let (keys, patches) = to_patches(tx, request)?;
     let buckets = Buckets::of(&patches);
     let mut differences = Vec::from_iter(patches.keys().map(|_| RecordDifference::default()));
@@ -122,7 +122,7 @@ pub(super) fn plan(tx: &Tx<'_>, request: &PublishRequest) -> Result<PublishPlan,
 }
 
 /// Returns the key of each record, and the patches that the records add up to.
-fn to_patches(tx: &Tx<'_>, request: &PublishRequest) -> Result<(Vec<PatchKey>, Patches), HqError> {
+fn to_patches(tx: &Tx<'_>, request: &PublishRequest) -> Result<(Vec<PatchKey>, Patches)> {
     let mut keys = Vec::new();
     let mut patches = Patches::new();
     let mut barcodes = None;
@@ -183,10 +183,7 @@ fn large_change(old: &FieldPatch, new: &FieldPatch) -> Option<(UnitPrice, UnitPr
 }
 
 /// Finds the large price changes among `records`, given the values that they replace.
-pub(super) fn large_changes(
-    records: &[Record],
-    replaced: &[Record],
-) -> Result<PreviewFinding, HqError> {
+pub(super) fn large_changes(records: &[Record], replaced: &[Record]) -> Result<PreviewFinding> {
     let replaced = replaced.iter().map(FieldPatch::from_record);
     let replaced = replaced.collect::<Result<Patches, _>>()?;
     let mut found = PreviewFinding::default();

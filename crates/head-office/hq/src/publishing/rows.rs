@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
 
 use super::{PUBLICATION_RECORDS_MAX, RowOutcome};
-use crate::HqError;
+use crate::{HqError, Result};
 
 /// The columns that a price list may have.
 const PRICE_COLUMNS: [&str; 7] = [
@@ -58,7 +58,7 @@ impl SubmittedRows {
         kind: SubmittedKind,
         bytes: &[u8],
         currency: Currency,
-    ) -> Result<SubmittedRows, HqError> {
+    ) -> Result<SubmittedRows> {
         let mut rows = SubmittedRows::default();
         rows.read_csv(kind, bytes, currency, |line| line)
             .map_err(HqError::BadPublication)?;
@@ -70,7 +70,7 @@ impl SubmittedRows {
         kind: SubmittedKind,
         bytes: &[u8],
         currency: Currency,
-    ) -> Result<SubmittedRows, HqError> {
+    ) -> Result<SubmittedRows> {
         let objects: Vec<Map<String, Value>> = serde_json::from_slice(bytes).map_err(|error| {
             let line = error.line();
             let column = error.column();
@@ -117,7 +117,7 @@ impl SubmittedRows {
     }
 
     /// Reads a promotion file, which is accepted or refused as a whole.
-    pub fn from_promotions(bytes: &[u8], currency: Currency) -> Result<SubmittedRows, HqError> {
+    pub fn from_promotions(bytes: &[u8], currency: Currency) -> Result<SubmittedRows> {
         let refused = |reason: &str| HqError::BadPublication(reason.to_owned());
         let text = std::str::from_utf8(bytes).map_err(|_| refused("the file is not UTF-8"))?;
         let record = Record::Promotions(text.to_owned());

@@ -10,8 +10,8 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use super::patch::{PatchKey, Patches, overlay_all};
-use crate::HqError;
 use crate::sql::{Tx, params};
+use crate::{HqError, Result};
 
 /// The stores that a publication is for, written as `chain`, `region:NAME` or `store:ID`. If several scopes
 /// set the same field, the most specific one wins.
@@ -74,7 +74,7 @@ pub(super) struct TargetStore {
 }
 
 impl TargetStore {
-    fn from_row(row: &crate::sql::SqlRow) -> Result<TargetStore, HqError> {
+    fn from_row(row: &crate::sql::SqlRow) -> Result<TargetStore> {
         Ok(TargetStore {
             store: row.get(0)?,
             name: row.get(1)?,
@@ -85,21 +85,21 @@ impl TargetStore {
         })
     }
 
-    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<TargetStore, HqError> {
+    pub fn load(tx: &Tx<'_>, store: StoreId) -> Result<TargetStore> {
         let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
                    WHERE store = $1 AND revoked_ms = 0";
         let found = tx.query_opt(sql, params![store], TargetStore::from_row)?;
         found.ok_or(HqError::UnknownStore(store))
     }
 
-    pub fn all(tx: &Tx<'_>) -> Result<Vec<TargetStore>, HqError> {
+    pub fn all(tx: &Tx<'_>) -> Result<Vec<TargetStore>> {
         let sql = "SELECT store, name, region, time_zone, currency, enrolled_ms FROM store
                    WHERE revoked_ms = 0 ORDER BY store";
         tx.query(sql, params![], TargetStore::from_row)
     }
 
     /// Returns the stores in any of `scopes`. Fails if a region or a store does not exist.
-    pub fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<TargetStore>, HqError> {
+    pub fn within(tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Vec<TargetStore>> {
         let mut stores = TargetStore::all(tx)?;
         let wanted = BTreeSet::from_iter(scopes);
         let known = BTreeSet::from_iter(stores.iter().flat_map(TargetStore::scopes));
@@ -128,7 +128,7 @@ impl TargetStore {
 }
 
 /// Returns the scopes whose records apply throughout `scope`, from the least specific to `scope` itself.
-pub(super) fn lineage(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<PublishScope>, HqError> {
+pub(super) fn lineage(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<PublishScope>> {
     Ok(match scope {
         PublishScope::Chain => vec![PublishScope::Chain],
         PublishScope::Region(_) => vec![PublishScope::Chain, scope.clone()],
@@ -136,13 +136,13 @@ pub(super) fn lineage(tx: &Tx<'_>, scope: &PublishScope) -> Result<Vec<PublishSc
     })
 }
 
-pub(super) fn pack<T: Serialize>(value: &T) -> Result<Vec<u8>, HqError> {
+pub(super) fn pack<T: Serialize>(value: &T) -> Result<Vec<u8>> {
     let failed = |error: &dyn ToString| HqError::Database(error.to_string());
     let plain = cbor4ii::serde::to_vec(Vec::new(), value).map_err(|error| failed(&error))?;
     zstd::bulk::compress(&plain, 1).map_err(|error| failed(&error))
 }
 
-pub(super) fn unpack<T: DeserializeOwned>(packed: Vec<u8>) -> Result<T, HqError> {
+pub(super) fn unpack<T: DeserializeOwned>(packed: Vec<u8>) -> Result<T> {
     let damaged = |error: &dyn ToString| {
         HqError::Database(format!("published data is damaged: {}", error.to_string()))
     };
@@ -172,7 +172,7 @@ impl Buckets {
     }
 
     /// Returns a scope's own records in these buckets.
-    pub fn load(&self, tx: &Tx<'_>, scope: &PublishScope) -> Result<Patches, HqError> {
+    pub fn load(&self, tx: &Tx<'_>, scope: &PublishScope) -> Result<Patches> {
         if !has_records(tx, scope)? {
             return Ok(Patches::new());
         }
@@ -186,7 +186,7 @@ impl Buckets {
     }
 
     /// Returns the records that result from several scopes, of which later ones win.
-    pub fn combine(&self, tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Patches, HqError> {
+    pub fn combine(&self, tx: &Tx<'_>, scopes: &[PublishScope]) -> Result<Patches> {
         let mut combined = Patches::new();
         for scope in scopes {
             let records = self.load(tx, scope)?;
@@ -201,12 +201,7 @@ impl Buckets {
     }
 
     /// Replaces the contents of these buckets.
-    pub fn save(
-        &self,
-        tx: &Tx<'_>,
-        scope: &PublishScope,
-        records: &Patches,
-    ) -> Result<(), HqError> {
+    pub fn save(&self, tx: &Tx<'_>, scope: &PublishScope, records: &Patches) -> Result<()> {
         let scope = scope.to_string();
         tx.execute_each(
             "DELETE FROM published_bucket WHERE scope = $1 AND bucket = $2",
@@ -226,7 +221,7 @@ impl Buckets {
     }
 }
 
-pub(super) fn has_records(tx: &Tx<'_>, scope: &PublishScope) -> Result<bool, HqError> {
+pub(super) fn has_records(tx: &Tx<'_>, scope: &PublishScope) -> Result<bool> {
     let sql = "SELECT bucket FROM published_bucket WHERE scope = $1 LIMIT 1";
     let found = tx.query_opt(sql, params![scope.to_string()], |_| Ok(()))?;
     Ok(found.is_some())

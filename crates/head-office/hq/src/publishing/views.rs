@@ -11,7 +11,7 @@ use super::patch::{Patches, release_moved_codes};
 use super::state::{Buckets, TargetStore, key_hash, lineage, unpack};
 use super::{PublicationDraft, PublicationSummary, PublishScope, dated};
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, Result};
 
 /// The number of publications that one query reads.
 const SCAN_ROWS: usize = 200;
@@ -30,7 +30,7 @@ pub struct UpcomingPublication {
     pub records: Vec<Record>,
 }
 
-fn to_records(mut patches: Patches) -> Result<Vec<Record>, HqError> {
+fn to_records(mut patches: Patches) -> Result<Vec<Record>> {
     release_moved_codes(&mut patches);
     let patches = patches.into_iter();
     patches
@@ -38,13 +38,13 @@ fn to_records(mut patches: Patches) -> Result<Vec<Record>, HqError> {
         .collect()
 }
 
-fn in_effect(mut patches: Patches) -> Result<Vec<Record>, HqError> {
+fn in_effect(mut patches: Patches) -> Result<Vec<Record>> {
     patches.retain(|_, patch| !dated::is_announced(patch));
     to_records(patches)
 }
 
 /// Returns the stores for which promotions have been published individually.
-pub(crate) fn stores_with_promotions(tx: &Tx<'_>) -> Result<Vec<StoreId>, HqError> {
+pub(crate) fn stores_with_promotions(tx: &Tx<'_>) -> Result<Vec<StoreId>> {
     let (key, _) = super::no_promotions()?;
     let sql = "SELECT scope, records FROM published_bucket WHERE bucket = $1";
     let stores = tx.query(sql, params![key_hash(&key)[0]], |row| {
@@ -59,7 +59,7 @@ pub(crate) fn stores_with_promotions(tx: &Tx<'_>) -> Result<Vec<StoreId>, HqErro
 
 impl HeadOffice {
     /// Returns a value that changes whenever something is published, scheduled or withdrawn.
-    pub async fn publishing_version(&self) -> Result<[u64; 2], HqError> {
+    pub async fn publishing_version(&self) -> Result<[u64; 2]> {
         let sql = "SELECT (SELECT coalesce(max(issued), 0) FROM publication_counter),
                           (SELECT count(*) FROM publication_schedule)";
         self.read(move |tx| tx.query_one(sql, params![], |row| Ok([row.get(0)?, row.get(1)?])))
@@ -67,17 +67,13 @@ impl HeadOffice {
     }
 
     /// Returns the published records that apply throughout a scope, in the order in which to apply them.
-    pub async fn published_records(&self, scope: PublishScope) -> Result<Vec<Record>, HqError> {
+    pub async fn published_records(&self, scope: PublishScope) -> Result<Vec<Record>> {
         self.read(move |tx| in_effect(Buckets::all().combine(tx, &lineage(tx, &scope)?)?))
             .await
     }
 
     /// Returns the records of each publication that a store will receive after number `after`.
-    pub async fn pending_records(
-        &self,
-        store: StoreId,
-        after: u64,
-    ) -> Result<Vec<Vec<Record>>, HqError> {
+    pub async fn pending_records(&self, store: StoreId, after: u64) -> Result<Vec<Vec<Record>>> {
         if after == 0 {
             return Ok(vec![
                 self.published_records(PublishScope::Store(store)).await?,
@@ -103,7 +99,7 @@ impl HeadOffice {
     pub async fn upcoming_publications(
         &self,
         scope: PublishScope,
-    ) -> Result<Vec<UpcomingPublication>, HqError> {
+    ) -> Result<Vec<UpcomingPublication>> {
         self.read(move |tx| {
             let scopes = lineage(tx, &scope)?;
             let mut upcoming = Vec::new();
@@ -125,7 +121,7 @@ impl HeadOffice {
         .await
     }
 
-    pub async fn publication_records(&self, number: u64) -> Result<Vec<Record>, HqError> {
+    pub async fn publication_records(&self, number: u64) -> Result<Vec<Record>> {
         self.read(move |tx| to_records(PublicationSummary::load(tx, number)?.changes(tx)?))
             .await
     }
@@ -136,7 +132,7 @@ impl HeadOffice {
         scopes: BTreeSet<PublishScope>,
         last: u64,
         limit: usize,
-    ) -> Result<Vec<ListedPublication>, HqError> {
+    ) -> Result<Vec<ListedPublication>> {
         self.read(move |tx| {
             let mut listed = Vec::new();
             let mut last = last;
@@ -160,7 +156,7 @@ impl HeadOffice {
     }
 
     /// Returns the last publication that each store has applied.
-    pub async fn applied_publications(&self) -> Result<BTreeMap<StoreId, u64>, HqError> {
+    pub async fn applied_publications(&self) -> Result<BTreeMap<StoreId, u64>> {
         let sql = "SELECT store, applied FROM publication_progress";
         let rows = self.read(move |tx| tx.fetch(sql, params![]));
         Ok(rows.await?.into_iter().collect())

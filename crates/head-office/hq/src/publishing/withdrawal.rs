@@ -10,7 +10,7 @@ use super::patch::{CODES, PatchKey, Patches, RecordSection, overlay_one};
 use super::preview::PreviewFinding;
 use super::state::{Buckets, PublishScope, lineage};
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 /// The result of withdrawing a publication.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -30,7 +30,7 @@ impl HeadOffice {
         number: u64,
         actor: &str,
         now_ms: u64,
-    ) -> Result<WithdrawalOutcome, HqError> {
+    ) -> Result<WithdrawalOutcome> {
         let actor = actor.to_owned();
         self.write(move |tx| {
             let mut lock = PublicationLock::acquire(tx)?;
@@ -48,7 +48,7 @@ pub(super) fn withdraw(
     number: u64,
     actor: &str,
     now_ms: u64,
-) -> Result<WithdrawalOutcome, HqError> {
+) -> Result<WithdrawalOutcome> {
     let tx = lock.tx;
     let mut summary = PublicationSummary::load(tx, number)?;
     if std::mem::replace(&mut summary.is_withdrawn, true) {
@@ -137,7 +137,7 @@ fn rebuild(
     scope: &PublishScope,
     withdrawn: &Patches,
     current: &Patches,
-) -> Result<Patches, HqError> {
+) -> Result<Patches> {
     let mut rebuilt = Patches::new();
     let mut missing = BTreeSet::new();
     let has_settings = withdrawn.keys().any(|key| key.0 == RecordSection::Settings);

@@ -18,7 +18,7 @@ use wire::HQ_TRANSFERS_MAX;
 use super::{AMOUNT_MAX, Lookup, count_lookup, custody, event, is_storable, lock_names, receipts};
 use crate::ingest::NewEntry;
 use crate::sql::{SqlRow, Tx, params};
-use crate::{HqError, signals};
+use crate::{Result, signals};
 
 /// How long a store has to transfer a requested balance. After that the customer has probably left, so the
 /// balance stays where it is.
@@ -29,7 +29,7 @@ const RELEASE_STEPS_MAX: usize = 256;
 const FAMILY_MAX: usize = 100;
 
 /// Records the balances that entries increase and the customers that they merge.
-pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     let mut gains: BTreeMap<String, i64> = BTreeMap::new();
     for entry in entries {
         let postings = event(entry).and_then(Event::postings);
@@ -56,12 +56,12 @@ pub(super) fn valid(store: StoreId, transfers: &[Transfer]) -> impl Iterator<Ite
     transfers.filter(move |one| one.store != store && is_storable(&one.balance))
 }
 
-fn family_of(tx: &Tx<'_>, store: StoreId, customer: &str) -> Result<Option<String>, HqError> {
+fn family_of(tx: &Tx<'_>, store: StoreId, customer: &str) -> Result<Option<String>> {
     let sql = "SELECT family FROM merged_customer WHERE store = $1 AND customer = $2";
     tx.fetch_opt(sql, params![store, customer])
 }
 
-fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<(), HqError> {
+fn record_merge(tx: &Tx<'_>, store: StoreId, from: &str, into: &str) -> Result<()> {
     if !is_storable(from) || !is_storable(into) {
         return Ok(());
     }
@@ -102,7 +102,7 @@ struct Account {
 }
 
 impl Account {
-    fn load(tx: &Tx<'_>, balance: &str) -> Result<Account, HqError> {
+    fn load(tx: &Tx<'_>, balance: &str) -> Result<Account> {
         let sql = "SELECT store, gained FROM balance_gain WHERE balance = $1";
         let gains = tx.query(sql, params![balance], |row| {
             Ok((row.get(0)?, i128::from(row.get::<i64>(1)?)))
@@ -134,13 +134,13 @@ impl Account {
 }
 
 /// Returns the store that holds a balance of which there is exactly one.
-pub(super) fn holder(tx: &Tx<'_>, balance: &str) -> Result<Option<StoreId>, HqError> {
+pub(super) fn holder(tx: &Tx<'_>, balance: &str) -> Result<Option<StoreId>> {
     let mut allowances = Account::load(tx, balance)?.allowances().into_iter();
     Ok(allowances.find_map(|(store, allowance)| (allowance > 0).then_some(store)))
 }
 
 /// Returns the total allowance that `store` has under the other numbers of a merged customer.
-fn merged_allowance(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<i128, HqError> {
+fn merged_allowance(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<i128> {
     let Some(customer) = customer_of(balance) else {
         return Ok(0);
     };
@@ -191,7 +191,7 @@ fn releasable(flows: &[Flow], mut allowances: BTreeMap<StoreId, i128>) -> Vec<i6
 
 /// Releases as much of a balance's transfers as the invariant allows, and returns the stores that have ever
 /// held part of it. The balance must be locked.
-fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>, HqError> {
+fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>> {
     let account = Account::load(tx, balance)?;
     let mut allowances = account.allowances();
     let mut holders = BTreeSet::from_iter(allowances.keys().copied());
@@ -215,7 +215,7 @@ fn release(tx: &Tx<'_>, balance: &str) -> Result<BTreeSet<StoreId>, HqError> {
     Ok(holders)
 }
 
-pub(super) fn is_active(tx: &Tx<'_>, store: StoreId) -> Result<bool, HqError> {
+pub(super) fn is_active(tx: &Tx<'_>, store: StoreId) -> Result<bool> {
     let sql = "SELECT store FROM store WHERE store = $1 AND revoked_ms = 0";
     Ok(tx.query_opt(sql, params![store], |_| Ok(()))?.is_some())
 }
@@ -231,12 +231,7 @@ pub(super) fn names_of(balance: &str) -> Vec<String> {
 
 /// Asks every other store that may hold part of a balance to transfer it to `store`. Returns false, and asks
 /// nobody, if the balance is a coupon or voucher that another store has used.
-pub(super) fn request(
-    tx: &Tx<'_>,
-    store: StoreId,
-    balance: &str,
-    now_ms: u64,
-) -> Result<bool, HqError> {
+pub(super) fn request(tx: &Tx<'_>, store: StoreId, balance: &str, now_ms: u64) -> Result<bool> {
     // A store can make itself a holder with a forged receipt, so holders are counted too.
     let (lookup, name) = match ChainBalance::parse(balance) {
         Some(ChainBalance::Points { .. } | ChainBalance::PointsOwed { .. }) => {
@@ -271,7 +266,7 @@ fn ask(
     holders: impl IntoIterator<Item = StoreId>,
     balance: &str,
     now_ms: u64,
-) -> Result<(), HqError> {
+) -> Result<()> {
     for holder in holders {
         if holder != store && is_active(tx, holder)? {
             let sql = "INSERT INTO transfer (balance, receiver, sender, requested_ms, is_wanted)
@@ -294,12 +289,7 @@ fn ask(
 
 /// Moves a receipt from `store` to the store that issued it. If `store` refunded the receipt without holding it,
 /// the receipt is fetched first, because a store reports its returns by handing the receipt over.
-pub(super) fn send_back(
-    tx: &Tx<'_>,
-    store: StoreId,
-    balance: &str,
-    now_ms: u64,
-) -> Result<(), HqError> {
+pub(super) fn send_back(tx: &Tx<'_>, store: StoreId, balance: &str, now_ms: u64) -> Result<()> {
     let issuer = custody::issuer(tx, balance)?;
     let Some(seller) = issuer.filter(|issuer| ![store, custody::HEAD_OFFICE].contains(issuer))
     else {
@@ -316,7 +306,7 @@ pub(super) fn send_back(
 }
 
 /// Returns whether `store` is still waiting for part of a balance that it has requested.
-pub(super) fn poll(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool, HqError> {
+pub(super) fn poll(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool> {
     let sql = "SELECT sender, sent, released, received FROM transfer
                WHERE balance = $1 AND receiver = $2 AND is_wanted = 1
                  AND (requested_ms > 0 OR sent > received) ORDER BY sender";
@@ -341,7 +331,7 @@ pub(super) fn exchange(
     store: StoreId,
     sent: &[Transfer],
     received: &[Transfer],
-) -> Result<Vec<Transfer>, HqError> {
+) -> Result<Vec<Transfer>> {
     // Uploads do not release anything, which keeps them fast.
     let sql = "SELECT balance FROM transfer
                WHERE receiver = $1 AND sent > received AND sent > released AND is_wanted = 1
@@ -374,11 +364,7 @@ pub(super) fn exchange(
 
 /// Adds the other stores' returns to the transfers of receipts. If that makes the response large, the remaining
 /// transfers wait for the next one.
-fn add_returns(
-    tx: &Tx<'_>,
-    store: StoreId,
-    waiting: Vec<Transfer>,
-) -> Result<Vec<Transfer>, HqError> {
+fn add_returns(tx: &Tx<'_>, store: StoreId, waiting: Vec<Transfer>) -> Result<Vec<Transfer>> {
     let mut incoming = Vec::new();
     let mut bytes = 0;
     for mut one in waiting {
@@ -402,11 +388,7 @@ fn add_returns(
 }
 
 /// Returns the balances that other stores have recently requested from `store`.
-pub(super) fn requested_from(
-    tx: &Tx<'_>,
-    store: StoreId,
-    now_ms: u64,
-) -> Result<Vec<Transfer>, HqError> {
+pub(super) fn requested_from(tx: &Tx<'_>, store: StoreId, now_ms: u64) -> Result<Vec<Transfer>> {
     let since_ms = now_ms.saturating_sub(REQUEST_TTL_MS);
     let sql = "SELECT balance, receiver, sent FROM transfer
                WHERE sender = $1 AND requested_ms > 0 AND requested_ms > $2
@@ -418,7 +400,7 @@ pub(super) fn requested_from(
     )
 }
 
-fn read_transfer(row: &SqlRow) -> Result<Transfer, HqError> {
+fn read_transfer(row: &SqlRow) -> Result<Transfer> {
     Ok(Transfer::new(
         row.get::<String>(0)?,
         row.get(1)?,

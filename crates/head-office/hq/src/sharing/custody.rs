@@ -7,7 +7,7 @@ use ledger::{ChainBalance, StoreId};
 use wire::HqCustody;
 
 use super::{balances, receipts, single_use};
-use crate::HqError;
+use crate::Result;
 use crate::sql::{Tx, params};
 
 /// The sender of a coupon or voucher's first transfer. No store has this id.
@@ -18,7 +18,7 @@ pub(super) const HEAD_OFFICE: StoreId = StoreId([0; 16]);
 const IN_USE_MS: u64 = 15 * 60_000;
 
 /// Returns the first holder of a balance, if there is exactly one of it.
-pub(super) fn issuer(tx: &Tx<'_>, balance: &str) -> Result<Option<StoreId>, HqError> {
+pub(super) fn issuer(tx: &Tx<'_>, balance: &str) -> Result<Option<StoreId>> {
     Ok(match ChainBalance::parse(balance) {
         Some(ChainBalance::SingleUse(_)) => Some(HEAD_OFFICE),
         Some(ChainBalance::Receipt(code)) => receipts::seller(tx, code)?,
@@ -27,7 +27,7 @@ pub(super) fn issuer(tx: &Tx<'_>, balance: &str) -> Result<Option<StoreId>, HqEr
 }
 
 /// Returns whether a store other than `store` has uploaded a receipt that uses this coupon or voucher.
-pub(super) fn is_used(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool, HqError> {
+pub(super) fn is_used(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool> {
     Ok(match ChainBalance::parse(balance) {
         Some(ChainBalance::SingleUse(key)) => single_use::other_use(tx, store, key)?.is_some(),
         _ => false,
@@ -35,7 +35,7 @@ pub(super) fn is_used(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<bool
 }
 
 /// Sends a coupon or voucher to `store`, unless some store already has it. The balance must be locked.
-pub(super) fn issue(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<(), HqError> {
+pub(super) fn issue(tx: &Tx<'_>, store: StoreId, balance: &str) -> Result<()> {
     if !matches!(
         ChainBalance::parse(balance),
         Some(ChainBalance::SingleUse(_))
@@ -59,7 +59,7 @@ pub(super) fn locate(
     balance: &str,
     is_waiting: bool,
     now_ms: u64,
-) -> Result<HqCustody, HqError> {
+) -> Result<HqCustody> {
     let Some(issuer) = issuer(tx, balance)? else {
         return Ok(HqCustody::Unknown);
     };

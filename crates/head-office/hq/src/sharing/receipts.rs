@@ -12,7 +12,7 @@ use wire::HqReceipt;
 use super::{Lookup, balances, completed_receipt, count_lookup, is_storable};
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, journals};
+use crate::{HeadOffice, Result, journals};
 
 /// The largest portion that is recorded. It is far more than the longest receipt needs.
 pub(super) const PORTION_BYTES_MAX: usize = 256 * 1024;
@@ -21,7 +21,7 @@ pub(super) fn encoded_len(portion: &Portion) -> usize {
     wire::encode(portion).map_or(usize::MAX, |bytes| bytes.len())
 }
 
-pub(super) fn index(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+pub(super) fn index(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     let rows = entries.iter().filter_map(|entry| {
         let id = completed_receipt(entry)?.id.as_str();
         Some(params![store, id, entry.lane, entry.seq])
@@ -60,7 +60,7 @@ pub(super) fn record_returns(
     store: StoreId,
     entry: &NewEntry,
     receipt: &Receipt,
-) -> Result<Option<String>, HqError> {
+) -> Result<Option<String>> {
     let returns = returns(store, receipt);
     let rows = returns.iter().map(|(code, portion)| {
         let lane = entry.lane;
@@ -97,11 +97,7 @@ pub(super) fn record_returns(
 }
 
 /// Records what `store` states about its own returns in the transfers that it has sent.
-pub(super) fn record_reports(
-    tx: &Tx<'_>,
-    store: StoreId,
-    sent: &[Transfer],
-) -> Result<(), HqError> {
+pub(super) fn record_reports(tx: &Tx<'_>, store: StoreId, sent: &[Transfer]) -> Result<()> {
     let rows = balances::valid(store, sent).filter_map(|one| {
         let ChainBalance::Receipt(code) = ChainBalance::parse(&one.balance)? else {
             return None;
@@ -115,11 +111,7 @@ pub(super) fn record_reports(
     tx.execute_each(sql, rows.collect()).map(drop)
 }
 
-fn sum_by_store(
-    tx: &Tx<'_>,
-    sql: &'static str,
-    code: &str,
-) -> Result<BTreeMap<StoreId, Portion>, HqError> {
+fn sum_by_store(tx: &Tx<'_>, sql: &'static str, code: &str) -> Result<BTreeMap<StoreId, Portion>> {
     let mut sums: BTreeMap<StoreId, Portion> = BTreeMap::new();
     tx.query(sql, params![code], |row| {
         let portion: Portion = row.cbor(1)?;
@@ -130,16 +122,13 @@ fn sum_by_store(
 }
 
 /// Returns what each store had refunded from a receipt when it last handed the receipt over.
-pub(super) fn reported_returns(
-    tx: &Tx<'_>,
-    code: &str,
-) -> Result<BTreeMap<StoreId, Portion>, HqError> {
+pub(super) fn reported_returns(tx: &Tx<'_>, code: &str) -> Result<BTreeMap<StoreId, Portion>> {
     let sql = "SELECT store, portion FROM reported_return WHERE receipt = $1";
     sum_by_store(tx, sql, code)
 }
 
 /// Returns what each store's uploaded receipts have refunded from a receipt.
-fn uploaded_returns(tx: &Tx<'_>, code: &str) -> Result<BTreeMap<StoreId, Portion>, HqError> {
+fn uploaded_returns(tx: &Tx<'_>, code: &str) -> Result<BTreeMap<StoreId, Portion>> {
     let sql = "SELECT store, portion FROM returned WHERE receipt = $1";
     sum_by_store(tx, sql, code)
 }
@@ -212,7 +201,7 @@ fn position(
     tx: &Tx<'_>,
     code: &ReceiptCode<'_>,
     requester: Option<StoreId>,
-) -> Result<Option<(StoreId, LaneId, Seq)>, HqError> {
+) -> Result<Option<(StoreId, LaneId, Seq)>> {
     let own = requester.filter(|store| code.mark == Some(store.mark().as_str()));
     let stores: Vec<StoreId> = match (own, code.mark.and_then(ids_with_mark)) {
         (Some(own), _) => vec![own],
@@ -229,7 +218,7 @@ fn position(
 }
 
 /// Returns the store that issued the receipt with this full code.
-pub(super) fn seller(tx: &Tx<'_>, code: &str) -> Result<Option<StoreId>, HqError> {
+pub(super) fn seller(tx: &Tx<'_>, code: &str) -> Result<Option<StoreId>> {
     // Only one spelling is accepted, because each would otherwise be a balance of its own.
     let is_canonical = |parsed: &ReceiptCode<'_>| {
         let mark = parsed.mark.map(str::to_ascii_uppercase);
@@ -242,7 +231,7 @@ pub(super) fn seller(tx: &Tx<'_>, code: &str) -> Result<Option<StoreId>, HqError
 }
 
 /// Resolves a full receipt code on behalf of the store `requester`. See [`position`].
-fn sold(tx: &Tx<'_>, code: &str, requester: StoreId) -> Result<Option<Sold>, HqError> {
+fn sold(tx: &Tx<'_>, code: &str, requester: StoreId) -> Result<Option<Sold>> {
     let Some(code) = ReceiptCode::parse(code) else {
         return Ok(None);
     };
@@ -263,7 +252,7 @@ fn is_own(code: &str, store: StoreId) -> bool {
     ReceiptCode::to_local_id(code, store) != code
 }
 
-fn find_receipt(tx: &Tx<'_>, store: StoreId, code: &str) -> Result<Option<HqReceipt>, HqError> {
+fn find_receipt(tx: &Tx<'_>, store: StoreId, code: &str) -> Result<Option<HqReceipt>> {
     let Some(sold) = sold(tx, code, store)? else {
         return Ok(None);
     };
@@ -283,13 +272,13 @@ impl HeadOffice {
     /// Looks up a receipt by its code. The result includes the returns made in stores other than `store`.
     /// Returns `None` if no store has uploaded the receipt.
     ///
-    /// Fails with [`HqError::Forbidden`] if the store has reached its hourly limit.
+    /// Fails with [`crate::HqError::Forbidden`] if the store has reached its hourly limit.
     pub async fn find_receipt(
         &self,
         store: StoreId,
         code: &str,
         now_ms: u64,
-    ) -> Result<Option<HqReceipt>, HqError> {
+    ) -> Result<Option<HqReceipt>> {
         let code = ReceiptCode::to_full_code(code, store);
         if is_own(&code, store) {
             return self

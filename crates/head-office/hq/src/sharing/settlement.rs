@@ -15,7 +15,7 @@ use super::custody::HEAD_OFFICE;
 use super::receipts;
 use crate::ingest::NewEntry;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, Result};
 
 /// The largest cumulative amount that is reported for one balance, so that sums cannot overflow.
 const REPORTED_MAX: i64 = 1 << 40;
@@ -50,7 +50,7 @@ pub enum SettledBalance {
 
 /// Records the transfers that a store has journaled. This also rebuilds the state of the protocol after head
 /// office was restored from a backup. The balances must be locked.
-pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<(), HqError> {
+pub(super) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Result<()> {
     let mut flows: BTreeMap<(&str, StoreId, StoreId), i64> = BTreeMap::new();
     let mut days = Vec::new();
     for entry in entries {
@@ -117,7 +117,7 @@ pub(crate) fn transfer_postings(
     tx: &Tx<'_>,
     store: StoreId,
     (from, to): (&str, &str),
-) -> Result<BTreeMap<BusinessDay, PostingSums>, HqError> {
+) -> Result<BTreeMap<BusinessDay, PostingSums>> {
     let sql = "SELECT t.day, t.balance, t.other, t.is_sent, t.total - coalesce((
                  SELECT max(e.total) FROM transfer_day e
                  WHERE e.store = t.store AND e.balance = t.balance AND e.other = t.other
@@ -138,7 +138,7 @@ pub(crate) fn transfer_postings(
 }
 
 /// Returns the settlement of every pair of stores that has exchanged money or points.
-pub(crate) fn settlements(tx: &Tx<'_>) -> Result<Vec<StoreSettlement>, HqError> {
+pub(crate) fn settlements(tx: &Tx<'_>) -> Result<Vec<StoreSettlement>> {
     // The first eight characters of a name give the currency and the kind, as in `USD/gift`.
     let sql = "SELECT sender, receiver, substr(balance, 1, 8),
                  CAST(sum(journaled_sent) AS BIGINT), CAST(sum(journaled_received) AS BIGINT),
@@ -173,7 +173,7 @@ pub(crate) fn settlements(tx: &Tx<'_>) -> Result<Vec<StoreSettlement>, HqError> 
 
 impl HeadOffice {
     /// Returns the settlement of every pair of stores that has exchanged gift card balances or points.
-    pub async fn settlements(&self) -> Result<Vec<StoreSettlement>, HqError> {
+    pub async fn settlements(&self) -> Result<Vec<StoreSettlement>> {
         self.read(settlements).await
     }
 }

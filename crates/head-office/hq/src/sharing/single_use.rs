@@ -7,7 +7,7 @@ use ledger::StoreId;
 use model::{BearerCode, Receipt, parse_voucher_key};
 
 use super::is_storable;
-use crate::HqError;
+use crate::Result;
 use crate::ingest::NewEntry;
 use crate::sql::{Tx, params};
 
@@ -21,7 +21,7 @@ pub(super) fn other_use(
     tx: &Tx<'_>,
     store: StoreId,
     code: &str,
-) -> Result<Option<(StoreId, String)>, HqError> {
+) -> Result<Option<(StoreId, String)>> {
     let sql = "SELECT store, receipt FROM coupon_use WHERE code = $1 AND store <> $2
                ORDER BY store, receipt LIMIT 1";
     tx.fetch_opt(sql, params![code, store])
@@ -34,7 +34,7 @@ pub(super) fn record(
     store: StoreId,
     entry: &NewEntry,
     receipt: &Receipt,
-) -> Result<Option<String>, HqError> {
+) -> Result<Option<String>> {
     let id = receipt.id.as_str();
     let mut twice = None;
     for code in used(receipt) {

@@ -7,7 +7,7 @@
 use ledger::{Epoch, StoreId, WitnessRecord, WitnessRequest};
 
 use crate::sql::{Cbor, SqlValue, ToSqlValue, Tx, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, HqError, Result};
 
 /// The number of epochs that a store may have started before it enrolled. A store starts about one a day.
 const EPOCHS_AT_ENROLLMENT_MAX: u64 = 4_096;
@@ -18,7 +18,7 @@ const COMMANDS_WITHOUT_ENTRIES_MAX: u64 = 1_000_000;
 const COMMANDS_PER_ENTRY_MAX: u64 = 16;
 const RECORD_BYTES_MAX: usize = 1024 * 1024;
 
-fn check_reachable(tx: &Tx<'_>, store: StoreId, index: u64, now_ms: u64) -> Result<(), HqError> {
+fn check_reachable(tx: &Tx<'_>, store: StoreId, index: u64, now_ms: u64) -> Result<()> {
     let enrolled = "SELECT enrolled_ms FROM store WHERE store = $1";
     let enrolled_ms: u64 = tx.fetch_one(enrolled, params![store])?;
     let epoch_max =
@@ -43,7 +43,7 @@ impl HeadOffice {
         store: StoreId,
         request: WitnessRequest,
         now_ms: u64,
-    ) -> Result<WitnessRecord, HqError> {
+    ) -> Result<WitnessRecord> {
         self.write(move |tx: &Tx<'_>| {
             tx.lock_store(store)?;
             let sql = "SELECT record FROM witness WHERE store = $1";

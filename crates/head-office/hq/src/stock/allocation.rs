@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{chain_store, create_transfer, document};
 use crate::sql::{Cbor, Tx, params};
-use crate::{HeadOffice, HqError, audit};
+use crate::{HeadOffice, HqError, Result, audit};
 
 const DAYS_MAX: u32 = 365;
 /// The maximum number of lines that one allocation creates.
@@ -86,7 +86,7 @@ fn divide(available: i64, stores: &[StoreSupply], days: u32) -> Vec<i64> {
     shares.collect()
 }
 
-fn find_store(stores: &[ChainStore], text: &str) -> Result<ChainStore, HqError> {
+fn find_store(stores: &[ChainStore], text: &str) -> Result<ChainStore> {
     let wanted = text.trim().to_lowercase();
     let is_named =
         |one: &&ChainStore| one.name.to_lowercase() == wanted || one.store.to_string() == wanted;
@@ -102,7 +102,7 @@ fn find_store(stores: &[ChainStore], text: &str) -> Result<ChainStore, HqError> 
 }
 
 /// Returns how the open transfers will change each store's stock of each item, in thousandths.
-fn pending_changes(tx: &Tx<'_>) -> Result<BTreeMap<(StoreId, ItemId), i64>, HqError> {
+fn pending_changes(tx: &Tx<'_>) -> Result<BTreeMap<(StoreId, ItemId), i64>> {
     let sql = "SELECT document FROM stock_transfer WHERE is_open = 1 AND is_sender = 1";
     let mut changes = BTreeMap::new();
     for transfer in tx.query(sql, params![], document)? {
@@ -128,7 +128,7 @@ fn allocate(
     request: &AllocationRequest,
     warehouse: StoreId,
     stores: &BTreeMap<StoreId, ChainStore>,
-) -> Result<BTreeMap<StoreId, Vec<StockTransferLine>>, HqError> {
+) -> Result<BTreeMap<StoreId, Vec<StockTransferLine>>> {
     let pending = pending_changes(tx)?;
     let pending = |store, item: &ItemId| pending.get(&(store, item.clone())).copied().unwrap_or(0);
     let sql =
@@ -180,11 +180,7 @@ fn allocate(
     Ok(lines)
 }
 
-fn plan(
-    tx: &Tx<'_>,
-    request: &AllocationRequest,
-    now_ms: u64,
-) -> Result<Vec<StockTransfer>, HqError> {
+fn plan(tx: &Tx<'_>, request: &AllocationRequest, now_ms: u64) -> Result<Vec<StockTransfer>> {
     let sql = "SELECT store, name FROM store WHERE revoked_ms = 0";
     let all = tx.query(sql, params![], chain_store)?;
     let warehouse = find_store(&all, &request.warehouse)?;
@@ -224,7 +220,7 @@ impl HeadOffice {
         request: AllocationRequest,
         actor: &str,
         now_ms: u64,
-    ) -> Result<Vec<StockTransfer>, HqError> {
+    ) -> Result<Vec<StockTransfer>> {
         if !(1..=DAYS_MAX).contains(&request.days) {
             let reason = format!("the days of supply must be between 1 and {DAYS_MAX}");
             return Err(HqError::Invalid(reason));

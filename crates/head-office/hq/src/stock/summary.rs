@@ -8,7 +8,7 @@ use money::{Currency, UnitCost};
 use reports::ReportScope;
 
 use crate::sql::{SqlValue, params};
-use crate::{HeadOffice, HqError};
+use crate::{HeadOffice, Result};
 
 const TRANSFERS_MAX: usize = 2000;
 
@@ -34,8 +34,8 @@ fn query<T>(
     tx: &crate::sql::Tx<'_>,
     sql: &str,
     values: &[SqlValue],
-    map: impl FnMut(&crate::sql::SqlRow) -> Result<T, HqError>,
-) -> Result<Vec<T>, HqError> {
+    map: impl FnMut(&crate::sql::SqlRow) -> Result<T>,
+) -> Result<Vec<T>> {
     let rows = tx.connection().query_each(sql, &[values.to_vec()])?;
     rows.iter().map(map).collect()
 }
@@ -46,7 +46,7 @@ impl HeadOffice {
         &self,
         scope: ReportScope,
         currency: Currency,
-    ) -> Result<Vec<SummedStock>, HqError> {
+    ) -> Result<Vec<SummedStock>> {
         let (within, mut values) = within(scope);
         values.extend(params![currency.to_string()]);
         // The decimal point prevents overflow. A store without stock still contributes its cost.
@@ -81,7 +81,7 @@ impl HeadOffice {
         currency: Currency,
         first: BusinessDay,
         last: BusinessDay,
-    ) -> Result<Vec<(BusinessDay, StockDayTotals)>, HqError> {
+    ) -> Result<Vec<(BusinessDay, StockDayTotals)>> {
         let (within, mut values) = within(scope);
         values.extend(params![currency.to_string(), first, last]);
         let sql = format!(
@@ -106,7 +106,7 @@ impl HeadOffice {
         &self,
         scope: ReportScope,
         is_sender: bool,
-    ) -> Result<Vec<StockTransfer>, HqError> {
+    ) -> Result<Vec<StockTransfer>> {
         let (within, mut values) = within(scope);
         values.extend(params![is_sender, TRANSFERS_MAX]);
         let sql = format!(
