@@ -242,7 +242,7 @@ pub fn run() -> ExitCode {
         Command::Backup(args) => commands::backup::run(&args),
         Command::Restore(args) => commands::restore::run(args),
         Command::Verify(args) => commands::verify::run(&args),
-        Command::Export(args) => commands::export::run(&args),
+        Command::Export(args) => audit::export(&args).map(|json| Report::success("", json)),
         Command::Price(args) => commands::promotions::price(&args),
         Command::Promotions { command } => commands::promotions::run(&command),
         Command::Schema { file } => Ok(commands::schema::run(file)),

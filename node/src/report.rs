@@ -18,6 +18,17 @@ impl Report {
         }
     }
 
+    /// Reports success, and adds `"ok": true` to the JSON object.
+    pub fn ok(text: impl Into<String>, mut json: Value) -> Report {
+        json["ok"] = true.into();
+        Report::success(text, json)
+    }
+
+    /// Reports a success that has no data.
+    pub fn done(text: impl Into<String>) -> Report {
+        Report::ok(text, Value::Null)
+    }
+
     /// Creates a report for a check. The exit code indicates failure unless `passed` is true.
     pub fn from_check(passed: bool, text: String, json: Value) -> Report {
         let exit = if passed { Exit::Done } else { Exit::Failed };

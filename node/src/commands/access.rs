@@ -8,7 +8,7 @@ use anyhow::{Context, anyhow, bail};
 use clap::Args;
 use lane_http::{Authorization, ClientError, LaneClient};
 use reqwest::StatusCode;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::pin::{self, PinArg};
 use crate::report::Report;
@@ -42,10 +42,7 @@ impl AuthArgs {
         } else if authorization_error(&client).await?.is_none() {
             return Ok(client);
         } else if std::io::stdin().is_terminal() {
-            eprint!("Manager's number: ");
-            let mut number = String::new();
-            std::io::stdin().read_line(&mut number)?;
-            manager(&number)?
+            manager(&super::prompt("Manager's number:")?)?
         } else {
             bail!(
                 "only a manager may do this: add --manager NUMBER --pin-file FILE, or --token-file FILE"
@@ -104,12 +101,11 @@ impl CredentialArgs {
         let pin = pin::read(self.pin.pin_file.as_deref())?;
         let body =
             json!({ "manager": self.manager, "pin": pin, "scopes": scopes, "revoke": self.revoke });
-        let mut response = super::runtime()?
+        let response = super::runtime()?
             .block_on(client.post(path, &body))
             .map_err(into_user_error)?;
-        response["ok"] = Value::Bool(true);
         let text = response["secret"].as_str().unwrap_or("Revoked.").to_owned();
-        Ok(Report::success(text, response))
+        Ok(Report::ok(text, response))
     }
 }
 

@@ -14,11 +14,10 @@ use lane::{BackupRecords, Identity, IdentityError, LANE_FILE};
 use lane_http::LaneClient;
 use providers::{Clock, SharedDisk};
 use serde_json::{Value, json};
-use storage::FileDisk;
 use tokio::runtime::Handle;
 
 use super::access::{AuthArgs, into_user_error};
-use crate::production::{SystemBackupMedia, SystemClock, open_key, signing_key};
+use crate::production::{SystemBackupMedia, SystemClock, lock_dir, open_key, signing_key};
 use crate::report::Report;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -96,9 +95,8 @@ pub fn run(args: &StoreBackupArgs) -> anyhow::Result<Report> {
         None => BackupRequest::Start,
     };
     // A running lane holds the directory's lock.
-    let disk: SharedDisk = match FileDisk::new(&args.dir) {
-        Ok(disk) => Arc::new(disk),
-        Err(_) => return runtime.block_on(ask_running_lane(args, request)),
+    let Ok(disk) = lock_dir(&args.dir) else {
+        return runtime.block_on(ask_running_lane(args, request));
     };
     let media = SystemBackupMedia {
         dir: args.dir.clone(),
@@ -176,17 +174,11 @@ pub(super) fn describe_key(key: &str) -> String {
 }
 
 fn key_report(key: &str) -> Report {
-    Report::success(
-        describe_key(key),
-        json!({ "ok": true, "recovery_key": key }),
-    )
+    Report::ok(describe_key(key), json!({ "recovery_key": key }))
 }
 
 fn stopped_report() -> Report {
-    Report::success(
-        "This lane no longer backs up there. The existing backups were kept.",
-        json!({ "ok": true }),
-    )
+    Report::done("This lane no longer backs up there. The existing backups were kept.")
 }
 
 /// Reports success only for the destinations whose last backup began at `started_ms` or later.

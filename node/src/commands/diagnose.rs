@@ -109,6 +109,6 @@ pub fn run(args: &DiagnoseArgs) -> anyhow::Result<Report> {
         );
     }
     text += &format!("To replay an outage, run `simulations replay {out}`.");
-    let json = json!({ "ok": true, "bundle": out.to_string(), "bytes": bytes.len(), "lanes": lanes, "missing": missing });
-    Ok(Report::success(text, json))
+    let json = json!({ "bundle": out.to_string(), "bytes": bytes.len(), "lanes": lanes, "missing": missing });
+    Ok(Report::ok(text, json))
 }

@@ -89,8 +89,5 @@ async fn change(args: &EmployeeArgs) -> anyhow::Result<Report> {
         }
         other => other.into(),
     })?;
-    Ok(Report::success(
-        text,
-        json!({ "ok": true, "employee": employee }),
-    ))
+    Ok(Report::ok(text, json!({ "employee": employee })))
 }

@@ -28,5 +28,5 @@ pub fn run(args: &EnrollStoreArgs) -> anyhow::Result<Report> {
          lanemesh status {}",
         args.dir.display()
     );
-    Ok(Report::success(text, json!({ "ok": true, "hq": url })))
+    Ok(Report::ok(text, json!({ "hq": url })))
 }

@@ -45,23 +45,16 @@ pub fn run(args: &ExceptionsArgs) -> anyhow::Result<Report> {
         runtime
             .block_on(client.post(&path, &body))
             .map_err(into_user_error)?;
-        return Ok(Report::success(
+        return Ok(Report::ok(
             format!("Exception {number} is settled."),
-            json!({ "ok": true, "number": number }),
+            json!({ "number": number }),
         ));
     }
     let mut list: Vec<Value> =
         serde_json::from_value(runtime.block_on(client.get_json("/v1/exceptions"))?)?;
     list.retain(|one| args.all || one["settled"].is_null());
-    let text = if list.is_empty() {
-        "No open exceptions.".to_owned()
-    } else {
-        Vec::from_iter(list.iter().map(describe)).join("\n")
-    };
-    Ok(Report::success(
-        text,
-        json!({ "ok": true, "exceptions": list }),
-    ))
+    let text = super::join_lines(list.iter().map(describe), "No open exceptions.");
+    Ok(Report::ok(text, json!({ "exceptions": list })))
 }
 
 fn describe(exception: &Value) -> String {

@@ -10,10 +10,7 @@ pub fn run(count: u16) -> Report {
     let numbers: Vec<String> = (0..count)
         .map(|_| number(SystemRandom.next_u64()))
         .collect();
-    Report::success(
-        numbers.join("\n"),
-        json!({ "ok": true, "numbers": numbers }),
-    )
+    Report::ok(numbers.join("\n"), json!({ "numbers": numbers }))
 }
 
 /// Returns a 16-digit number with 49 random bits. It starts with 7, which no payment network uses.

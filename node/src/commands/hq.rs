@@ -121,43 +121,43 @@ pub enum HqCommand {
 }
 
 pub fn run(args: &HqArgs, json: bool) -> anyhow::Result<Report> {
-    match (&args.command, &args.dir) {
-        (Some(HqCommand::Status(args)), _) => health::status(args),
-        (Some(HqCommand::Days(args)), _) => health::days(args),
-        (Some(HqCommand::Settlement(office)), _) => settlement::run(office),
-        (Some(HqCommand::Alerts(args)), _) => alerts::run(args),
-        (Some(HqCommand::Enroll(args)), _) => enroll::enroll(args),
-        (Some(HqCommand::Keys(args)), _) => enroll::keys(args),
-        (Some(HqCommand::Revoke(args)), _) => enroll::revoke(args),
-        (Some(HqCommand::Publish(args)), _) => publish::publish(args),
-        (Some(HqCommand::Publications(office)), _) => publications::list(office),
-        (Some(HqCommand::Withdraw(args)), _) => publications::withdraw(args),
-        (Some(HqCommand::Region(args)), _) => publications::region(args),
-        (Some(HqCommand::Stock(args)), _) => stock::stock(args),
-        (Some(HqCommand::Transfers(args)), _) => stock::transfers(args),
-        (Some(HqCommand::Allocate(args)), _) => stock::allocate(args),
-        (Some(HqCommand::User(command)), _) => access::user(command),
-        (Some(HqCommand::Token(command)), _) => access::token(command),
-        (Some(HqCommand::Login(args)), _) => access::login(args),
-        (Some(HqCommand::Link { dir }), _) => link(dir),
-        (Some(HqCommand::Logout), _) => access::logout(),
-        (Some(HqCommand::Audit(args)), _) => access::audit(args),
-        (Some(HqCommand::Backup(args)), _) => copy::backup(args),
-        (Some(HqCommand::Restore(args)), _) => copy::restore(args),
-        (Some(HqCommand::Move(args)), _) => copy::move_to_postgres(args),
-        (Some(HqCommand::Citus), _) => Ok(copy::citus()),
-        (None, Some(dir)) => serve_until_stopped(args, dir, json),
-        (None, None) => anyhow::bail!("specify the data directory for head office"),
+    let Some(command) = &args.command else {
+        let dir = args.dir.as_ref().expect("the parser requires a directory");
+        return serve_until_stopped(args, dir, json);
+    };
+
+    match command {
+        HqCommand::Status(args) => health::status(args),
+        HqCommand::Days(args) => health::days(args),
+        HqCommand::Settlement(office) => settlement::run(office),
+        HqCommand::Alerts(args) => alerts::run(args),
+        HqCommand::Enroll(args) => enroll::enroll(args),
+        HqCommand::Keys(args) => enroll::keys(args),
+        HqCommand::Revoke(args) => enroll::revoke(args),
+        HqCommand::Publish(args) => publish::publish(args),
+        HqCommand::Publications(office) => publications::list(office),
+        HqCommand::Withdraw(args) => publications::withdraw(args),
+        HqCommand::Region(args) => publications::region(args),
+        HqCommand::Stock(args) => stock::stock(args),
+        HqCommand::Transfers(args) => stock::transfers(args),
+        HqCommand::Allocate(args) => stock::allocate(args),
+        HqCommand::User(command) => access::user(command),
+        HqCommand::Token(command) => access::token(command),
+        HqCommand::Login(args) => access::login(args),
+        HqCommand::Link { dir } => link(dir),
+        HqCommand::Logout => access::logout(),
+        HqCommand::Audit(args) => access::audit(args),
+        HqCommand::Backup(args) => copy::backup(args),
+        HqCommand::Restore(args) => copy::restore(args),
+        HqCommand::Move(args) => copy::move_to_postgres(args),
+        HqCommand::Citus => Ok(copy::citus()),
     }
 }
 
 fn link(dir: &Path) -> anyhow::Result<Report> {
     let client = hq_http::OperatorClient::local(dir)?;
     let url = super::runtime()?.block_on(client.office_link())?;
-    Ok(Report::success(
-        url.clone(),
-        json!({ "ok": true, "url": url }),
-    ))
+    Ok(Report::ok(url.clone(), json!({ "url": url })))
 }
 
 fn config(args: &HqArgs, dir: &Path) -> HqConfig {
@@ -200,6 +200,6 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
         super::shutdown_requested().await;
         running.shutdown().await;
         stop_restarting();
-        Ok(Report::success("Closed.", json!({ "ok": true })))
+        Ok(Report::done("Closed."))
     })
 }

@@ -106,13 +106,11 @@ fn parse_summary(report: &Value) -> ImportSummary {
 fn confirm_large_import(file: &Path, preview: &Value) -> anyhow::Result<()> {
     let summary = parse_summary(preview);
     if summary.changed >= CONFIRM_THRESHOLD || !summary.cleared.is_empty() {
-        eprint!(
-            "{}\nGo ahead? [y/N] ",
-            describe_import(file, preview, "would take effect")
+        let summary = describe_import(file, preview, "would take effect");
+        anyhow::ensure!(
+            super::is_confirmed(&summary, "Go ahead?")?,
+            "nothing was changed"
         );
-        let mut answer = String::new();
-        std::io::stdin().read_line(&mut answer)?;
-        anyhow::ensure!(answer.starts_with(['y', 'Y']), "nothing was changed");
     }
     Ok(())
 }

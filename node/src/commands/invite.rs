@@ -22,10 +22,9 @@ pub fn run(dir: &Path, auth: &AuthArgs) -> anyhow::Result<Report> {
         invitation.valid_minutes, invitation.code, invitation.code,
     );
     let json = json!({
-        "ok": true,
         "code": invitation.code,
         "valid_minutes": invitation.valid_minutes,
         "addresses": invitation.addresses,
     });
-    Ok(Report::success(text, json))
+    Ok(Report::ok(text, json))
 }

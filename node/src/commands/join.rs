@@ -1,18 +1,15 @@
 //! `lanemesh join`: joins a store as a new lane.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::time::Duration;
 
 use clap::Args;
 use lane::{Identity, InvitationCode, JoinDeps, JoinError, LANE_FILE, join};
-use providers::SharedDisk;
 use serde_json::json;
-use storage::FileDisk;
 use wire::LaneContact;
 
 use crate::production::{
-    LaneEnvironment, NetworkOptions, parse_peer, prepare_identity, staging_dir,
+    LaneEnvironment, NetworkOptions, lock_dir, parse_peer, prepare_identity, staging_dir,
 };
 use crate::report::Report;
 
@@ -44,18 +41,17 @@ pub fn run(args: JoinArgs) -> anyhow::Result<Report> {
         args.dir.display(),
     );
     let json = json!({
-        "ok": true,
         "store": identity.store,
         "store_name": identity.store_name,
         "lane": identity.lane,
         "number": identity.number,
     });
-    Ok(Report::success(text, json))
+    Ok(Report::ok(text, json))
 }
 
 /// Joins the store and leaves the data directory ready to run.
 pub async fn join_store(args: &JoinArgs) -> anyhow::Result<Identity> {
-    let disk: SharedDisk = Arc::new(FileDisk::new(&args.dir)?);
+    let disk = lock_dir(&args.dir)?;
     lane::discard_unfinished_restore(&disk)?;
     if disk.read(LANE_FILE)?.is_none() {
         drop(disk);

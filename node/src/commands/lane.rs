@@ -98,7 +98,7 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     stop_restarting();
     drop(runtime);
     wait_for_databases(&args.dir);
-    Ok(Report::success("Closed.", json!({ "ok": true })))
+    Ok(Report::done("Closed."))
 }
 
 /// Gives the databases' threads time to merge and remove their write-ahead logs. If the process exits first,

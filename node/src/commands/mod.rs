@@ -7,7 +7,6 @@ pub mod diagnose;
 pub mod employee;
 pub mod enroll;
 pub mod exceptions;
-pub mod export;
 pub mod gift_cards;
 pub mod hq;
 pub mod import;
@@ -43,6 +42,27 @@ fn reject_card_data(name: &str) -> anyhow::Result<()> {
         "that name looks like a payment card number, which is never stored: choose another"
     );
     Ok(())
+}
+
+/// Asks a question on stderr, and returns the answer.
+fn prompt(question: &str) -> anyhow::Result<String> {
+    eprint!("{question} ");
+    let mut line = String::new();
+    std::io::stdin().read_line(&mut line)?;
+    Ok(line.trim().to_owned())
+}
+
+fn is_confirmed(summary: &str, question: &str) -> anyhow::Result<bool> {
+    Ok(prompt(&format!("{summary}\n{question} [y/N]"))?.starts_with(['y', 'Y']))
+}
+
+fn join_lines(lines: impl IntoIterator<Item = String>, if_empty: &str) -> String {
+    let text = Vec::from_iter(lines).join("\n");
+    if text.is_empty() {
+        if_empty.to_owned()
+    } else {
+        text
+    }
 }
 
 pub fn runtime() -> anyhow::Result<Runtime> {

@@ -80,12 +80,11 @@ async fn printer(args: &PrinterArgs) -> anyhow::Result<Report> {
     }
     let view = client.get_json("/v1/printer").await?;
     let mut json = view.clone();
-    json["ok"] = Value::Bool(true);
     if !sent.is_null() {
         json["sent"] = sent;
     }
     text.push_str(&describe(&view));
-    Ok(Report::success(text, json))
+    Ok(Report::ok(text, json))
 }
 
 /// Converts a client error for display. If the lane refused to print, only its message is kept, so that the

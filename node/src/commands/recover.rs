@@ -1,6 +1,6 @@
 //! `lanemesh recover`: continues a store without the lanes that it is waiting for.
 
-use std::io::{IsTerminal, Write};
+use std::io::IsTerminal;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
@@ -13,6 +13,7 @@ use serde_json::json;
 
 use super::access::into_user_error;
 use super::pin::{self, PinArg};
+use super::prompt;
 use crate::report::{Exit, Report};
 
 /// How long a lane that has just lost its quorum may take to name the absent lanes.
@@ -56,12 +57,12 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
             exit: Exit::Failed,
         });
     }
-    if !args.yes && prompt("Continue without them? Type yes: ")? != "yes" {
+    if !args.yes && prompt("Continue without them? Type yes:")? != "yes" {
         bail!("nothing was changed");
     }
     let manager = match &args.manager {
         Some(manager) => manager.clone(),
-        None if can_prompt => prompt("Manager's number (empty if the store has no manager): ")?,
+        None if can_prompt => prompt("Manager's number (empty if the store has no manager):")?,
         None => String::new(),
     };
     let pin = match manager.as_str() {
@@ -75,8 +76,8 @@ async fn recover(args: &RecoverArgs, json: bool) -> anyhow::Result<Report> {
         "The store continues in epoch {epoch}. The absent lanes rejoin automatically when they \
          are switched on. If one is gone for good, remove it with `lanemesh retire`."
     );
-    let json = json!({ "ok": true, "epoch": epoch, "without": without });
-    Ok(Report::success(text, json))
+    let json = json!({ "epoch": epoch, "without": without });
+    Ok(Report::ok(text, json))
 }
 
 /// Returns the lane's view once it names the lanes that the store is waiting for.
@@ -100,14 +101,6 @@ async fn wait_for_diagnosis(client: &LaneClient) -> anyhow::Result<LaneView> {
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-}
-
-fn prompt(question: &str) -> anyhow::Result<String> {
-    eprint!("{question}");
-    std::io::stderr().flush()?;
-    let mut line = String::new();
-    std::io::stdin().read_line(&mut line)?;
-    Ok(line.trim().to_owned())
 }
 
 fn describe_risk(view: &LaneView) -> String {

@@ -11,13 +11,11 @@ use clap::Args;
 use hq_http::{EnrollmentCode, HqBlobs};
 use lane::{EnrollError, RestoreDeps, RestoreError};
 use ledger::LaneRecord;
-use providers::SharedDisk;
 use serde_json::json;
-use storage::FileDisk;
 use sync::HqLinkError;
 use tokio::runtime::Handle;
 
-use crate::production::{HttpHqConnector, SystemClock, SystemRandom, open_key};
+use crate::production::{HttpHqConnector, SystemClock, SystemRandom, lock_dir, open_key};
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -60,9 +58,7 @@ pub fn run(args: StoreRestoreArgs) -> anyhow::Result<Report> {
         describe(&summary),
         args.dir.display()
     );
-    let mut json = json!(summary);
-    json["ok"] = true.into();
-    Ok(Report::success(text, json))
+    Ok(Report::ok(text, json!(summary)))
 }
 
 fn read_key(file: Option<&Path>) -> anyhow::Result<String> {
@@ -108,7 +104,7 @@ pub fn restore(
             )?)
         }
     };
-    let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
+    let disk = lock_dir(dir)?;
     lane::check_restorable(&disk)?;
     let lane_key = open_key(&disk)?;
     let number = LaneRecord::NUMBER_PLACEHOLDER;

@@ -66,13 +66,12 @@ async fn retire(dir: &Path, args: &RetireArgs) -> anyhow::Result<Report> {
     }
 
     let json = json!({
-        "ok": true,
         "lane": lane.lane,
         "number": lane.number,
         "name": lane.name,
         "changes": changes,
     });
-    Ok(Report::success(text, json))
+    Ok(Report::ok(text, json))
 }
 
 fn describe_changes(changes: &[LoggedChangeSet]) -> String {

@@ -36,8 +36,8 @@ pub fn run(args: &ScaleArgs) -> anyhow::Result<Report> {
         }
     }
     let weighed = scale.request_count();
-    Ok(Report::success(
+    Ok(Report::ok(
         format!("Served {weighed} weight requests. Closed."),
-        json!({ "ok": true, "requests": weighed }),
+        json!({ "requests": weighed }),
     ))
 }

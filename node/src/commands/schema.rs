@@ -19,5 +19,5 @@ pub fn run(file: SchemaKind) -> Report {
         SchemaKind::Settings => Settings::schema(),
     };
     let text = format!("{schema:#}");
-    Report::success(text, json!({ "ok": true, "schema": schema }))
+    Report::ok(text, json!({ "schema": schema }))
 }

@@ -20,7 +20,6 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
     let is_encrypted = platform::machine::is_encrypted(dir);
     let disk_use = disk_use::DataDirUse::measure(dir).ok();
     let json = json!({
-        "ok": true,
         "storage": disk_use,
         "disk_encrypted": is_encrypted,
         "store": view.store,
@@ -40,7 +39,7 @@ pub fn run(dir: &Path) -> anyhow::Result<Report> {
              read its customers and gift card numbers. See \"Security\" in the manual.",
         );
     }
-    Ok(Report::success(text, json))
+    Ok(Report::ok(text, json))
 }
 
 fn describe_head_office(hq: &api::HqStatus) -> String {
@@ -88,8 +87,8 @@ pub fn history(dir: &Path, days: u32) -> anyhow::Result<Report> {
     } else if lines.is_empty() {
         lines.push("Nothing changed in this period.".to_owned());
     }
-    let json = json!({ "ok": true, "records": history.records, "truncated": history.truncated });
-    Ok(Report::success(lines.join("\n"), json))
+    let json = json!({ "records": history.records, "truncated": history.truncated });
+    Ok(Report::ok(lines.join("\n"), json))
 }
 
 fn describe(view: &LaneView) -> String {

@@ -1,7 +1,6 @@
 //! `lanemesh store create`: creates a store and its first lane.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use anyhow::{Context, bail};
 use clap::Subcommand;
@@ -9,12 +8,11 @@ use hq_http::EnrollmentCode;
 use lane::{EnrollAttempt, HqConnector, Identity, LANE_FILE};
 use ledger::StoreEnrollment;
 use model::{LaneId, StoreId};
-use providers::{Random, SharedDisk};
+use providers::Random;
 use serde_json::json;
-use storage::FileDisk;
 use wire::{HqLaneKey, HqLaneKeys, HqStoreProfile};
 
-use crate::production::{HttpHqConnector, SystemRandom, open_key};
+use crate::production::{HttpHqConnector, SystemRandom, lock_dir, open_key};
 use crate::report::Report;
 
 #[derive(Debug, Subcommand)]
@@ -75,21 +73,20 @@ pub fn run(command: StoreCommand) -> anyhow::Result<Report> {
         dir.display(),
     );
     let json = json!({
-        "ok": true,
         "store": identity.store,
         "store_name": identity.store_name,
         "lane": identity.lane,
         "hq": enrolled,
         "recovery_key": key,
     });
-    Ok(Report::success(text, json))
+    Ok(Report::ok(text, json))
 }
 
 /// Creates a store and its first lane.
 pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Identity> {
     super::reject_card_data(&name)?;
     super::reject_card_data(&lane_name)?;
-    let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
+    let disk = lock_dir(dir)?;
     lane::discard_unfinished_restore(&disk)?;
     if disk.read(LANE_FILE)?.is_some() {
         bail!(
@@ -116,7 +113,7 @@ pub fn create(dir: &Path, name: String, lane_name: String) -> anyhow::Result<Ide
 /// Enrolls a store that has never started. It has no settings yet, so head office learns its currency and
 /// time zone later.
 fn enroll(dir: &Path, identity: &mut Identity, code: &str) -> anyhow::Result<()> {
-    let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
+    let disk = lock_dir(dir)?;
     let key = open_key(&disk)?;
     let founder = HqLaneKey {
         lane: identity.lane,

@@ -136,10 +136,7 @@ pub fn run(args: &TerminalArgs, json: bool) -> anyhow::Result<Report> {
     });
     let charges = simulator.charges();
     let text = format!("{} charges. Closed.", charges.len());
-    Ok(Report::success(
-        text,
-        json!({ "ok": true, "charges": charges.len() }),
-    ))
+    Ok(Report::ok(text, json!({ "charges": charges.len() })))
 }
 
 /// Tracks which of the simulator's events have already been printed.
@@ -162,13 +159,9 @@ impl EventCursor {
             let number = &charge.service_id;
             let amount = &charge.amount;
             if index >= self.charges {
-                let (name, words) = if charge.refund {
-                    ("refunded", "refunded")
-                } else {
-                    ("charged", "charged")
-                };
+                let name = if charge.refund { "refunded" } else { "charged" };
                 let value = json!({ name: amount, "payment": number });
-                printer.print_line(value, &format!("Payment {number}: {amount} {words}"));
+                printer.print_line(value, &format!("Payment {number}: {amount} {name}"));
             }
             if charge.reversed && !self.reversed.contains(number) {
                 self.reversed.push(number.clone());

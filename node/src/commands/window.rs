@@ -69,7 +69,7 @@ pub fn run(args: &WindowArgs, json: bool) -> anyhow::Result<Report> {
         None
     };
     show(&super::runtime()?, args, announce)?;
-    Ok(Report::success("", json!({ "ok": true })))
+    Ok(Report::done(""))
 }
 
 /// Makes a panic in any thread end the process, which the supervisor then restarts. Otherwise the window could

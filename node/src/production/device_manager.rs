@@ -113,9 +113,7 @@ impl DeviceManager {
             Ok(DeviceReply::Setup(Box::new(setup)))
         };
         reply.await.map_err(|failure| match failure {
-            DeviceFailure::Text(text) => LaneProblem::Unavailable {
-                message: text.localize(language).to_owned(),
-            },
+            DeviceFailure::Text(text) => LaneProblem::unavailable(text.localize(language)),
             DeviceFailure::Localized(message) => LaneProblem::Unavailable { message },
             DeviceFailure::Lane(problem) => problem,
         })

@@ -153,7 +153,7 @@ impl LaneEnvironment {
     /// Opens a data directory and its key, creating them if necessary, and starts the network. A copy of a
     /// lane's directory becomes a new lane first.
     pub async fn open(dir: &Path, options: &NetworkOptions) -> Result<LaneEnvironment, StartError> {
-        let disk: SharedDisk = Arc::new(FileDisk::new(dir)?);
+        let disk = lock_dir(dir)?;
         let random = Arc::new(SystemRandom);
         prepare_identity(dir, &disk)?;
         let key = open_key(&disk)?;
@@ -181,6 +181,11 @@ impl LaneEnvironment {
             discovery,
         })
     }
+}
+
+/// Locks a data directory, creating it if necessary.
+pub fn lock_dir(dir: impl Into<PathBuf>) -> Result<SharedDisk, DiskError> {
+    Ok(Arc::new(FileDisk::new(dir)?))
 }
 
 /// Reads the lane's key, creating it if necessary.

@@ -10,9 +10,11 @@ use lane::{Identity, LaneError};
 use ledger::Ed25519LaneKey;
 use platform::machine::permanent_mac_addresses;
 use providers::{DiskError, SharedClock, SharedDisk};
-use storage::{FileDisk, read_checked, write_checked};
+use storage::{read_checked, write_checked};
 
-use super::{KEY_FILE, StartError, SystemClock, SystemRandom, dir_binding, open_key, signing_key};
+use super::{
+    KEY_FILE, StartError, SystemClock, SystemRandom, dir_binding, lock_dir, open_key, signing_key,
+};
 
 const CONTACTS_FILE: &str = "contacts.json";
 
@@ -30,7 +32,7 @@ pub fn prepare_identity(dir: &Path, disk: &SharedDisk) -> Result<(), StartError>
         return Ok(());
     }
 
-    let staging: SharedDisk = Arc::new(FileDisk::new(staging_dir(dir))?);
+    let staging = lock_dir(staging_dir(dir))?;
     let new_peer = open_key(&staging)?.peer_id();
     drop(staging);
 
@@ -46,7 +48,7 @@ fn install_staged(dir: &Path, disk: &SharedDisk) -> Result<(), StartError> {
     if !path.exists() {
         return Ok(());
     }
-    let staging: SharedDisk = Arc::new(FileDisk::new(&path)?);
+    let staging = lock_dir(&path)?;
 
     if let Ok(joined) = Identity::read(&staging) {
         let old = Identity::read(disk).ok();
@@ -100,11 +102,11 @@ mod tests {
             let dir = root.path();
             let old =
                 crate::commands::store::create(dir, "Shop".to_owned(), "Lane".to_owned()).unwrap();
-            let disk: SharedDisk = Arc::new(FileDisk::new(dir).unwrap());
+            let disk = lock_dir(dir).unwrap();
             let old_key = signing_key(&open_key(&disk).unwrap());
             lane::doubt_identity(&disk, ledger::SuccessionCause::Copied).unwrap();
 
-            let staging: SharedDisk = Arc::new(FileDisk::new(staging_dir(dir)).unwrap());
+            let staging = lock_dir(staging_dir(dir)).unwrap();
             let key = open_key(&staging).unwrap();
             drop(staging);
             if steps > 0 {

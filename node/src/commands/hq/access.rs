@@ -12,6 +12,7 @@ use hq_http::{HqAddress, OperatorClient};
 use serde_json::{Value, json};
 
 use super::connection::{HqConnection, Session};
+use crate::commands::join_lines;
 use crate::report::Report;
 
 #[derive(Debug, Subcommand)]
@@ -123,7 +124,7 @@ pub fn user(command: &HqUserCommand) -> anyhow::Result<Report> {
                     extent(user.region.as_deref())
                 )
             };
-            let text = lines(users.iter().map(line), "There are no accounts.");
+            let text = join_lines(users.iter().map(line), "There are no accounts.");
             Ok(Report::success(text, json!({ "users": users })))
         }
         HqUserCommand::Remove { name, office } => {
@@ -132,7 +133,7 @@ pub fn user(command: &HqUserCommand) -> anyhow::Result<Report> {
                 "Removed {name} and ended their sessions. Tokens that they created still work: \
                  review `lanemesh hq token list`."
             );
-            Ok(Report::success(text, json!({ "ok": true })))
+            Ok(Report::done(text))
         }
     }
 }
@@ -181,15 +182,12 @@ pub fn token(command: &HqTokenCommand) -> anyhow::Result<Report> {
         }
         HqTokenCommand::List(office) => {
             let tokens: Vec<HqToken> = office.list("/v1/tokens")?;
-            let text = lines(tokens.iter().map(describe_token), "There are no tokens.");
+            let text = join_lines(tokens.iter().map(describe_token), "There are no tokens.");
             Ok(Report::success(text, json!({ "tokens": tokens })))
         }
         HqTokenCommand::Revoke { id, office } => {
             delete(office, "/v1/tokens", id)?;
-            Ok(Report::success(
-                format!("Revoked {id}."),
-                json!({ "ok": true }),
-            ))
+            Ok(Report::done(format!("Revoked {id}.")))
         }
     }
 }
@@ -243,7 +241,7 @@ pub fn logout() -> anyhow::Result<Report> {
         // Head office responds with 401 if the session has already ended.
         Err(error) if error.status != Some(401) => Err(error)
             .context("the session was deleted here, but head office accepts it until it expires"),
-        _ => Ok(Report::success("Signed out.", json!({ "ok": true }))),
+        _ => Ok(Report::done("Signed out.")),
     }
 }
 
@@ -261,7 +259,7 @@ pub fn audit(args: &HqAuditArgs) -> anyhow::Result<Report> {
             record.number, record.actor, record.action
         )
     };
-    let text = lines(records.iter().map(line), "There are no records.");
+    let text = join_lines(records.iter().map(line), "There are no records.");
     Ok(Report::success(text, json!({ "records": records })))
 }
 
@@ -295,17 +293,6 @@ fn extent(region: Option<&str>) -> &str {
     region.unwrap_or("the whole chain")
 }
 
-fn lines(lines: impl Iterator<Item = String>, if_empty: &str) -> String {
-    let text = Vec::from_iter(lines).join("\n");
-    if text.is_empty() {
-        if_empty.to_owned()
-    } else {
-        text
-    }
-}
-
 fn utc(unix_ms: u64) -> String {
-    let seconds = i64::try_from(unix_ms / 1000).unwrap_or(i64::MAX);
-    let time = jiff::Timestamp::from_second(seconds).unwrap_or(jiff::Timestamp::MAX);
-    time.to_string()
+    super::publish::time_text(unix_ms / 1000 * 1000)
 }

@@ -8,6 +8,7 @@ use clap::{Args, Subcommand};
 use serde_json::{Value, json};
 
 use super::HqConnection;
+use crate::commands::join_lines;
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -114,10 +115,7 @@ pub fn run(args: &HqAlertsArgs) -> anyhow::Result<Report> {
         Some(AlertsCommand::Remove { name, office }) => {
             let path = format!("/v1/alert-destinations/{name}");
             office.run(async |client| Ok(client.delete(&path).await?))?;
-            Ok(Report::success(
-                format!("Removed {name}."),
-                json!({ "ok": true }),
-            ))
+            Ok(Report::done(format!("Removed {name}.")))
         }
     }
 }
@@ -135,13 +133,8 @@ fn list(args: &HqAlertsArgs) -> anyhow::Result<Report> {
         lines.push(format!("{}. {}{state}", alert.id, alert.message));
         lines.extend(alert.details.iter().map(|detail| format!("   {detail}")));
     }
-    if lines.is_empty() {
-        lines.push("No alerts.".to_owned());
-    }
-    Ok(Report::success(
-        lines.join("\n"),
-        json!({ "ok": true, "alerts": alerts }),
-    ))
+    let text = join_lines(lines, "No alerts.");
+    Ok(Report::ok(text, json!({ "alerts": alerts })))
 }
 
 fn save_email(args: &EmailArgs) -> anyhow::Result<Report> {
@@ -176,10 +169,7 @@ fn save(args: &DestinationArgs, channel: Value, password: Option<&str>) -> anyho
         text +=
             &format!("\nVerify its messages with this secret, which is not shown again: {secret}");
     }
-    Ok(Report::success(
-        text,
-        json!({ "ok": true, "secret": saved["secret"] }),
-    ))
+    Ok(Report::ok(text, json!({ "secret": saved["secret"] })))
 }
 
 fn destinations(office: &HqConnection) -> anyhow::Result<Report> {
@@ -203,11 +193,9 @@ fn destinations(office: &HqConnection) -> anyhow::Result<Report> {
                 .map(|it| format!("  The last attempt failed: {it}")),
         );
     }
-    if lines.is_empty() {
-        lines.push("No destinations. Add one with `lanemesh hq alerts email` or `webhook`.".into());
-    }
-    Ok(Report::success(
-        lines.join("\n"),
-        json!({ "ok": true, "destinations": all }),
-    ))
+    let text = join_lines(
+        lines,
+        "No destinations. Add one with `lanemesh hq alerts email` or `webhook`.",
+    );
+    Ok(Report::ok(text, json!({ "destinations": all })))
 }

@@ -1,16 +1,13 @@
 //! `lanemesh hq move`, `backup`, `restore` and `citus`. These commands use the database directly.
 
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
 use anyhow::Context;
 use clap::Args;
 use hq::sql::SqlConnection;
 use hq::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
 use hq_postgres::{PostgresAddress, PostgresConnection};
-use providers::SharedDisk;
 use serde_json::json;
-use storage::FileDisk;
 
 use crate::report::Report;
 
@@ -73,8 +70,8 @@ fn snapshot(dir: &Path) -> anyhow::Result<Connection> {
 
 /// Opens a directory for writing. Fails if head office is running in it.
 fn lock(dir: &Path) -> anyhow::Result<Connection> {
-    let disk = FileDisk::new(dir).map_err(|error| anyhow::anyhow!("cannot {error}"))?;
-    let disk: SharedDisk = Arc::new(disk);
+    let disk =
+        crate::production::lock_dir(dir).map_err(|error| anyhow::anyhow!("cannot {error}"))?;
     Ok(open_sqlite(&disk)?)
 }
 
@@ -98,7 +95,7 @@ fn copy<T>(
 }
 
 fn report(rows: u64, text: String) -> Report {
-    Report::success(text, json!({ "ok": true, "rows": rows }))
+    Report::ok(text, json!({ "rows": rows }))
 }
 
 pub fn move_to_postgres(args: &HqMoveArgs) -> anyhow::Result<Report> {
@@ -140,8 +137,8 @@ pub fn restore(args: &HqBackupArgs) -> anyhow::Result<Report> {
              Publish it again if it should be in effect."
         );
     }
-    let json = json!({ "ok": true, "rows": rows, "canceled_publications": canceled });
-    Ok(Report::success(text, json))
+    let json = json!({ "rows": rows, "canceled_publications": canceled });
+    Ok(Report::ok(text, json))
 }
 
 pub fn citus() -> Report {

@@ -12,6 +12,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use super::HqConnection;
+use crate::commands::join_lines;
 use crate::report::Report;
 
 #[derive(Debug, Args)]
@@ -56,8 +57,8 @@ pub fn status(args: &HqStatusArgs) -> anyhow::Result<Report> {
                 let until = outage.until.to_iso_string();
                 format!("Offline from {since} to {until}.")
             }));
-            let json = json!({ "ok": true, "store": store, "outages": outages });
-            return Ok(Report::success(lines.join("\n"), json));
+            let json = json!({ "store": store, "outages": outages });
+            return Ok(Report::ok(lines.join("\n"), json));
         }
         let days: Vec<DayVerdict> = client.list("/v1/days").await?;
         stores.sort_by_key(|it| (it.activity != StoreCondition::Silent, it.name.clone()));
@@ -73,8 +74,8 @@ pub fn status(args: &HqStatusArgs) -> anyhow::Result<Report> {
                 .count(),
         )];
         lines.extend(stores.iter().flat_map(|it| describe_store(it, false)));
-        let json = json!({ "ok": true, "stores": stores, "yesterday": days });
-        Ok(Report::success(lines.join("\n"), json))
+        let json = json!({ "stores": stores, "yesterday": days });
+        Ok(Report::ok(lines.join("\n"), json))
     })
 }
 
@@ -129,11 +130,6 @@ pub fn days(args: &HqDaysArgs) -> anyhow::Result<Report> {
         lines.push(format!("{day} {name}: {status}, receipts: {}", it.receipts));
         lines.extend(it.reasons.iter().map(|it| format!("  {}", it.message)));
     }
-    if lines.is_empty() {
-        lines.push("No days to show.".to_owned());
-    }
-    Ok(Report::success(
-        lines.join("\n"),
-        json!({ "ok": true, "days": days }),
-    ))
+    let text = join_lines(lines, "No days to show.");
+    Ok(Report::ok(text, json!({ "days": days })))
 }

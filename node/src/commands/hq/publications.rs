@@ -40,8 +40,8 @@ pub fn list(office: &HqConnection) -> anyhow::Result<Report> {
         lines.push("Nothing was published.".to_owned());
     }
     lines.extend(stores.iter().map(store_line));
-    let json = json!({ "ok": true, "publications": publications, "stores": stores });
-    Ok(Report::success(lines.join("\n"), json))
+    let json = json!({ "publications": publications, "stores": stores });
+    Ok(Report::ok(lines.join("\n"), json))
 }
 
 fn publication_line(publication: &PublicationSummary) -> String {
@@ -95,8 +95,8 @@ pub fn withdraw(args: &HqWithdrawArgs) -> anyhow::Result<Report> {
             finding_text(&outcome.kept)
         );
     }
-    let json = json!({ "ok": true, "number": outcome.number, "kept": outcome.kept });
-    Ok(Report::success(text, json))
+    let json = json!({ "number": outcome.number, "kept": outcome.kept });
+    Ok(Report::ok(text, json))
 }
 
 pub fn region(args: &HqRegionArgs) -> anyhow::Result<Report> {
@@ -109,8 +109,5 @@ pub fn region(args: &HqRegionArgs) -> anyhow::Result<Report> {
         Some(number) => format!("Moved. Publication {number} sends the store its new values."),
         None => "Moved.".to_owned(),
     };
-    Ok(Report::success(
-        text,
-        json!({ "ok": true, "number": number }),
-    ))
+    Ok(Report::ok(text, json!({ "number": number })))
 }

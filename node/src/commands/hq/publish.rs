@@ -23,6 +23,7 @@ use super::HqConnection;
 use crate::commands::import::{
     CONFIRM_THRESHOLD, describe_import, infer_toml_kind, read_column_map, read_import_file,
 };
+use crate::commands::is_confirmed;
 use crate::production::SystemRandom;
 use crate::report::{Exit, Report};
 
@@ -102,10 +103,10 @@ pub fn publish(args: &PublishArgs) -> anyhow::Result<Report> {
 fn confirm(preview: &PublicationPreview) -> anyhow::Result<()> {
     let is_unusual = !preview.cleared.is_empty() || preview.large_price_changes.count > 0;
     if is_unusual || preview.changed >= CONFIRM_THRESHOLD {
-        eprint!("{}\nGo ahead? [y/N] ", preview_text(preview));
-        let mut answer = String::new();
-        std::io::stdin().read_line(&mut answer)?;
-        anyhow::ensure!(answer.starts_with(['y', 'Y']), "nothing was published");
+        anyhow::ensure!(
+            is_confirmed(&preview_text(preview), "Go ahead?")?,
+            "nothing was published"
+        );
     }
     Ok(())
 }

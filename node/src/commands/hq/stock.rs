@@ -62,17 +62,9 @@ pub fn stock(args: &HqStockArgs) -> anyhow::Result<Report> {
             format_milli(store.milli)
         )
     });
-    let mut lines = Vec::from_iter(lines);
-    if lines.is_empty() {
-        lines.push(format!(
-            "No store has received or counted item {}.",
-            args.item
-        ));
-    }
-    Ok(Report::success(
-        lines.join("\n"),
-        json!({ "ok": true, "stores": stores }),
-    ))
+    let if_empty = format!("No store has received or counted item {}.", args.item);
+    let text = crate::commands::join_lines(lines, &if_empty);
+    Ok(Report::ok(text, json!({ "stores": stores })))
 }
 
 fn describe(transfer: &StockTransfer) -> String {
@@ -116,10 +108,7 @@ fn report(transfers: &[StockTransfer], when_empty: &str, footer: Option<&str>) -
         footer
     };
     lines.extend(footer.map(str::to_owned));
-    Report::success(
-        lines.join("\n"),
-        json!({ "ok": true, "transfers": transfers }),
-    )
+    Report::ok(lines.join("\n"), json!({ "transfers": transfers }))
 }
 
 pub fn transfers(args: &HqTransfersArgs) -> anyhow::Result<Report> {

@@ -7,8 +7,6 @@ use catalog::Role;
 use lane::Lane;
 use lane_http::import::{ImportReport, ImportSource, import};
 
-use super::window_server::unavailable_error;
-
 pub async fn handle_query(
     lane: &Lane,
     dir: &Path,
@@ -22,7 +20,7 @@ pub async fn handle_query(
     let locale = lane.view().borrow().locale();
     let failed = |error: &dyn std::fmt::Display| {
         let message = i18n::import::FAILED.localize(locale);
-        unavailable_error(format!(
+        LaneProblem::unavailable(format!(
             "{message} {}",
             i18n::details(format!("{file}: {error}"))
         ))

@@ -237,7 +237,7 @@ impl Host {
     fn lane(&self) -> Result<Lane, LaneProblem> {
         let lane = self.lane.borrow().clone();
         lane.ok_or_else(|| {
-            unavailable_error(i18n::details(
+            LaneProblem::unavailable(i18n::details(
                 "this register does not belong to a store yet",
             ))
         })
@@ -299,7 +299,7 @@ impl Host {
                     .as_ref()
                     .map(|it| it.devices.clone());
                 let closing = i18n::register::SHUTTING_DOWN.localize(lane.view().borrow().language);
-                let devices = devices.ok_or_else(|| unavailable_error(closing))?;
+                let devices = devices.ok_or_else(|| LaneProblem::unavailable(closing))?;
                 devices
                     .handle(&lane, request)
                     .await
@@ -364,11 +364,6 @@ async fn execute(lane: &Lane, mut request: WindowRequest) -> CommandResult {
         WindowRequest::Lookup(_, id) => lane.look_up_command(id).await,
         WindowRequest::Query(..) => unreachable!("queries are not queued"),
     }
-}
-
-pub(super) fn unavailable_error(message: impl Into<String>) -> LaneProblem {
-    let message = message.into();
-    LaneProblem::Unavailable { message }
 }
 
 /// Converts an event into an update for the window. An event is converted only if it carries information that

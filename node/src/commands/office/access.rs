@@ -55,7 +55,7 @@ pub fn run(command: &OfficeAccessCommand) -> anyhow::Result<Report> {
         match command {
             Link(_) => {
                 let link = client.office_link().await.map_err(into_user_error)?;
-                Ok(Report::success(&link, json!({ "ok": true, "link": link })))
+                Ok(Report::ok(&link, json!({ "link": link })))
             }
             Code {
                 code, new_pin_file, ..
@@ -93,15 +93,11 @@ async fn enter_code(
         } => (format!("{summary} (requested by {author})"), *needs_pin),
     };
     let what = what.replace(char::is_control, " ");
-    if std::io::stdin().is_terminal() {
-        eprint!("{what}\nApprove? [y/N] ");
-        let mut answer = String::new();
-        std::io::stdin().read_line(&mut answer)?;
-        if !answer.starts_with(['y', 'Y']) {
-            ask(client, BackOfficeRequest::Decline { code }).await?;
-            bail!("the request was declined");
-        }
+    if std::io::stdin().is_terminal() && !crate::commands::is_confirmed(&what, "Approve?")? {
+        ask(client, BackOfficeRequest::Decline { code }).await?;
+        bail!("the request was declined");
     }
+
     if needs_pin && pin_file.is_none() {
         eprintln!("Enter the employee's new PIN.");
     }
@@ -111,9 +107,9 @@ async fn enter_code(
     {
         bail!(UNKNOWN_CODE);
     }
-    Ok(Report::success(
+    Ok(Report::ok(
         format!("Approved: {what}"),
-        json!({ "ok": true, "request": request }),
+        json!({ "request": request }),
     ))
 }
 
@@ -131,8 +127,5 @@ async fn phones(client: &LaneClient, is_on: Option<bool>) -> anyhow::Result<Repo
         }
         None => "Phone access is off.".to_owned(),
     };
-    Ok(Report::success(
-        text,
-        json!({ "ok": true, "status": status }),
-    ))
+    Ok(Report::ok(text, json!({ "status": status })))
 }

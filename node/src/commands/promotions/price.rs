@@ -134,7 +134,7 @@ pub fn price(args: &PriceArgs) -> anyhow::Result<Report> {
     let explained = explain(&book, &basket, &customer, at);
     let text = priced_text(&basket, &items, &explained, args.explain);
     let json = serde_json::to_value(&explained).context("cannot serialize the pricing as JSON")?;
-    Ok(Report::success(text, json!({ "ok": true, "priced": json })))
+    Ok(Report::ok(text, json!({ "priced": json })))
 }
 
 /// Builds the shopper from the customer file and the command-line options.
