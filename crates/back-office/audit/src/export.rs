@@ -666,7 +666,7 @@ fn write_poslog(
     store: &Store,
     day: Option<&BusinessDay>,
 ) -> anyhow::Result<ExportCounts> {
-    let mut log = PosLog::begin(out)?;
+    let mut log = PosLog::begin(out);
     let count = entries.for_each_event(day, |register_event| {
         let place = Workstation {
             store: &store.number,

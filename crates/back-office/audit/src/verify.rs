@@ -39,7 +39,6 @@ pub use findings::Findings;
 use head_office::HqReader;
 use lane_dirs::LaneDataDir;
 use sealed::SealedSources;
-use union::StoreActivity;
 
 #[derive(Debug, Args)]
 pub struct VerifyArgs {
@@ -85,13 +84,9 @@ pub fn verify(args: &VerifyArgs, show_progress: fn(&str)) -> anyhow::Result<Find
     audit.note_unreplicated();
     audit.note_missing_lane_dirs();
     if let Some(hq) = &hq {
-        let store = if lanes.iter().any(LaneDataDir::may_be_running) {
-            StoreActivity::Running
-        } else {
-            StoreActivity::Stopped
-        };
+        let is_running = lanes.iter().any(LaneDataDir::may_be_running);
         try_head_office(&mut audit, hq, |audit, hq| {
-            union::check_head_office(audit, hq, store)
+            union::check_head_office(audit, hq, is_running)
         });
     }
     audit.check_replicas_match();

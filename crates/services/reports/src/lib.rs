@@ -34,8 +34,8 @@ pub use query::lists::{audit_trail, cash_counts, day_closes, receipts, stock_mov
 pub use query::outages::outages;
 pub use query::store_names;
 pub use query::totals::{
-    daily_quantities, item_sales, loss_prevention, promotions, quantities_sold, sales,
-    sales_before_hour, sales_total, taxes_by_authority, taxes_by_rate, tenders,
+    daily_quantities, item_sales, loss_prevention, promotions, sales, sales_before_hour,
+    sales_total, taxes_by_authority, taxes_by_rate, tenders,
 };
 pub use types::*;
 

@@ -159,9 +159,7 @@ impl OfflineState {
 
     /// Returns the last applied log index, or 0 if nothing has been applied.
     pub fn applied_index(&self) -> Result<u64, StorageError> {
-        state::applied_index(&self.0.connection)
-            .map_err(|error| self.0.classify_error(&error))?
-            .map_err(|reason| self.0.damage_error(reason))
+        state::applied_index(&self.0.connection).map_err(|error| self.0.classify_error(&error))
     }
 }
 
@@ -225,7 +223,10 @@ impl ReadOnly {
     ) -> Result<(), StorageError> {
         match find(&self.connection) {
             Ok(None) => Ok(()),
-            Ok(Some(damage)) => Err(self.damage_error(&damage)),
+            Ok(Some(reason)) => Err(StorageError::Damaged {
+                file: self.file.clone(),
+                reason,
+            }),
             Err(error) => Err(self.classify_error(&error)),
         }
     }
@@ -233,13 +234,6 @@ impl ReadOnly {
     /// Converts the error of a failed read to a [`StorageError`].
     pub fn classify_error(&self, error: &rusqlite::Error) -> StorageError {
         read_error(&self.file, error)
-    }
-
-    fn damage_error(&self, reason: &str) -> StorageError {
-        StorageError::Damaged {
-            file: self.file.clone(),
-            reason: reason.to_owned(),
-        }
     }
 
     fn table_error(&self, error: &rusqlite::Error) -> TableError {
@@ -263,8 +257,7 @@ fn read_error(file: &str, error: &rusqlite::Error) -> StorageError {
 
 impl Tables for ReadOnly {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, TableError> {
-        state::get(&self.connection, NeighborCheck::BothSides, table as u8, key)
-            .map_err(|error| self.table_error(&error))
+        state::get(&self.connection, table as u8, key).map_err(|error| self.table_error(&error))
     }
 
     fn scan(&self, table: Table, from: &[u8], limit: usize) -> Result<Vec<Row>, TableError> {

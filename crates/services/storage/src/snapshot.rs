@@ -18,7 +18,7 @@ use providers::{SharedDisk, SqliteLocation};
 use rusqlite::{Connection, ErrorCode, OpenFlags, OptionalExtension, params};
 
 use crate::database::{Database, connect, is_damage, not_durable_error};
-use crate::state::{self, NeighborCheck, PRIVATE_TABLE, STATE};
+use crate::state::{self, PRIVATE_TABLE, STATE};
 use crate::{StateReader, StorageError};
 use transfer::IncomingSnapshot;
 
@@ -315,13 +315,8 @@ impl SnapshotFile {
     /// Reads a value that is stored outside the ledger's tables. See `StateTransaction::set_private`.
     pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
         let connection = self.connect()?;
-        state::get(
-            &connection,
-            NeighborCheck::BothSides,
-            PRIVATE_TABLE,
-            name.as_bytes(),
-        )
-        .map_err(|error| self.slot.bad_snapshot_error(error))
+        state::get(&connection, PRIVATE_TABLE, name.as_bytes())
+            .map_err(|error| self.slot.bad_snapshot_error(error))
     }
 
     /// Checks that the rows match the hash and row count in the [`SnapshotSeal`].

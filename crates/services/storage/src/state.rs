@@ -288,19 +288,12 @@ impl<'a> View<'a> {
     }
 
     pub fn read_private(&self, name: &str) -> Result<Option<Vec<u8>>, StorageError> {
-        get(
-            self.connection,
-            NeighborCheck::BothSides,
-            PRIVATE_TABLE,
-            name.as_bytes(),
-        )
-        .map_err(|error| self.failed("read", &error))
+        get(self.connection, PRIVATE_TABLE, name.as_bytes())
+            .map_err(|error| self.failed("read", &error))
     }
 
     pub fn applied_index(&self) -> Result<u64, StorageError> {
-        applied_index(self.connection)
-            .map_err(|error| self.failed("read", &error))?
-            .map_err(|reason| self.database.record_damage(reason.to_owned()))
+        applied_index(self.connection).map_err(|error| self.failed("read", &error))
     }
 }
 
@@ -387,11 +380,16 @@ pub(crate) enum NeighborCheck {
 /// Reads a row, if it exists, and verifies its checksum.
 pub(crate) fn get(
     connection: &Connection,
-    neighbors: NeighborCheck,
     table: u8,
     key: &[u8],
 ) -> rusqlite::Result<Option<Vec<u8>>> {
-    get_with_gaps(&mut Gaps::default(), connection, neighbors, table, key)
+    get_with_gaps(
+        &mut Gaps::default(),
+        connection,
+        NeighborCheck::BothSides,
+        table,
+        key,
+    )
 }
 
 /// Like [`get`], but skips the search if `gaps` shows that the key is absent.
@@ -444,24 +442,18 @@ pub(crate) fn scan(
         if in_table != table || rows.len() >= limit {
             return Ok(ControlFlow::Break(()));
         }
-        push_in_order(&mut rows, table, key, value)?;
+
+        // SQLite does not verify the order of the rows in a page.
+        if rows.last().is_some_and(|(last, _)| last.as_slice() >= key) {
+            return Err(checksums::corruption_error(format!(
+                "its table {table} is out of order"
+            )));
+        }
+        rows.push((key.to_vec(), value.to_vec()));
         Ok::<_, rusqlite::Error>(ControlFlow::Continue(()))
     };
     for_each_row(connection, table, from, visit)?;
     Ok(rows)
-}
-
-/// Appends a row after checking its order, because SQLite does not verify the order of rows in a page.
-fn push_in_order(rows: &mut Vec<Row>, table: u8, key: &[u8], value: &[u8]) -> rusqlite::Result<()> {
-    if rows.last().is_some_and(|(last, _)| last.as_slice() >= key) {
-        return Err(out_of_order_error(table));
-    }
-    rows.push((key.to_vec(), value.to_vec()));
-    Ok(())
-}
-
-fn out_of_order_error(table: u8) -> rusqlite::Error {
-    checksums::corruption_error(format!("its table {table} is out of order"))
 }
 
 /// Verifies the checksum of every row. Damage is reported as an error.
@@ -470,24 +462,15 @@ fn find_corrupted_row(connection: &Connection) -> rusqlite::Result<Option<String
     for_each_row(connection, 0, &[], visit).map(|()| None)
 }
 
-/// Reads the applied index, which is 0 if nothing has been applied. The inner error describes a malformed
-/// value.
-pub(crate) fn applied_index(
-    connection: &Connection,
-) -> rusqlite::Result<Result<u64, &'static str>> {
-    let index = match get(
-        connection,
-        NeighborCheck::BothSides,
-        PRIVATE_TABLE,
-        APPLIED_INDEX_KEY.as_bytes(),
-    )? {
-        None => Ok(0),
-        Some(bytes) => bytes
-            .try_into()
-            .map(u64::from_be_bytes)
-            .map_err(|_| "its applied index is unreadable"),
+/// Reads the applied index, which is 0 if nothing has been applied.
+pub(crate) fn applied_index(connection: &Connection) -> rusqlite::Result<u64> {
+    let Some(bytes) = get(connection, PRIVATE_TABLE, APPLIED_INDEX_KEY.as_bytes())? else {
+        return Ok(0);
     };
-    Ok(index)
+    bytes
+        .try_into()
+        .map(u64::from_be_bytes)
+        .map_err(|_| checksums::corruption_error("its applied index is unreadable".to_owned()))
 }
 
 /// Returns the applied index if this is the row that stores it.

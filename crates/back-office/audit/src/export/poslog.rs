@@ -6,7 +6,8 @@
 //! A receipt's `SequenceNumber` is the sequence number of its journal entry, which the lane never reuses. Its
 //! `TransactionID` is the receipt number, which is unique within the store.
 
-use std::io::Write;
+use std::fmt::Display;
+use std::io::{self, Write};
 
 use catalog::{CustomerId, EmployeeId};
 use ledger::Seq;
@@ -21,8 +22,6 @@ use quick_xml::events::{BytesDecl, BytesEnd, BytesStart, BytesText, Event as Xml
 use super::{RegisterEvent, TenderCount, UnpaidSale, drawer_tender_kind, quantity_without_unit};
 
 const NAMESPACE: &str = "http://www.nrf-arts.org/IXRetail/namespace/";
-/// The prefix for values that are not in the standard's enumerations.
-const EXTENSION_PREFIX: &str = "Lanemesh";
 
 type Attributes<'a> = &'a [(&'a str, &'a str)];
 
@@ -45,59 +44,77 @@ struct ControlHeader<'a> {
 
 /// A streaming POSLog writer.
 pub struct PosLog<W: Write> {
-    out: Writer<W>,
+    out: W,
+    document: Document,
 }
 
 impl<W: Write> PosLog<W> {
-    pub fn begin(out: W) -> std::io::Result<PosLog<W>> {
-        let mut out = Writer::new_with_indent(out, b' ', 1);
-        out.write_event(Xml::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)))?;
-        let mut log = PosLog { out };
+    pub fn begin(out: W) -> PosLog<W> {
+        let mut document = Document {
+            xml: Writer::new_with_indent(Vec::new(), b' ', 1),
+            ancestors: Vec::new(),
+        };
+        document.emit(Xml::Decl(BytesDecl::new("1.0", Some("UTF-8"), None)));
+
         let version = [
             ("xmlns", NAMESPACE),
             ("MajorVersion", "6"),
             ("MinorVersion", "0"),
             ("FixVersion", "0"),
         ];
-        log.open("POSLog", &version)?;
-        Ok(log)
-    }
-
-    pub fn finish(mut self) -> std::io::Result<W> {
-        self.close("POSLog")?;
-        let mut out = self.out.into_inner();
-        out.write_all(b"\n")?;
-        Ok(out)
+        document.open_with("POSLog", &version);
+        PosLog { out, document }
     }
 
     /// Writes a register event if the standard can represent it, and returns whether it was written.
     pub fn write_event(
         &mut self,
         place: &Workstation<'_>,
-        register_event: &RegisterEvent<'_>,
-    ) -> std::io::Result<bool> {
+        event: &RegisterEvent<'_>,
+    ) -> io::Result<bool> {
+        let is_written = self.document.write_event(place, event);
+        self.out
+            .write_all(&std::mem::take(self.document.xml.get_mut()))?;
+        Ok(is_written)
+    }
+
+    pub fn finish(mut self) -> io::Result<W> {
+        self.document.close();
+        self.out.write_all(self.document.xml.get_ref())?;
+        self.out.write_all(b"\n")?;
+        Ok(self.out)
+    }
+}
+
+/// The XML that has not been written to the output yet.
+struct Document {
+    xml: Writer<Vec<u8>>,
+    /// The names of the open elements.
+    ancestors: Vec<String>,
+}
+
+impl Document {
+    fn write_event(&mut self, place: &Workstation<'_>, register_event: &RegisterEvent<'_>) -> bool {
         let Some((at, by)) = register_event.time_and_employee() else {
-            return Ok(false);
+            return false;
         };
         let head = ControlHeader { place, at, by };
         match register_event.event {
-            Event::Sale(SaleEvent::Completed { receipt, .. }) => {
-                self.write_receipt(place, receipt)?
-            }
+            Event::Sale(SaleEvent::Completed { receipt, .. }) => self.write_receipt(place, receipt),
             Event::Sale(SaleEvent::Suspended { .. } | SaleEvent::CartVoided { .. }) => {
                 let Some(unpaid) = register_event.unpaid_sale() else {
-                    return Ok(false);
+                    return false;
                 };
-                self.write_unpaid(place, &unpaid, at, by)?;
+                self.write_unpaid(place, &unpaid, at, by);
             }
             Event::Session(SessionEvent::SignedIn { .. }) => {
-                self.write_control(head, None, |log| log.session("OperatorSignOn", at))?;
+                self.write_control(head, None, |log| log.session("OperatorSignOn", at));
             }
             Event::Session(SessionEvent::SignedOut { .. }) => {
-                self.write_control(head, None, |log| log.session("OperatorSignOff", at))?;
+                self.write_control(head, None, |log| log.session("OperatorSignOff", at));
             }
             Event::Drawer(DrawerEvent::NoSale { reason, .. }) => {
-                self.write_control(head, None, |log| log.no_sale(reason, at))?;
+                self.write_control(head, None, |log| log.no_sale(reason, at));
             }
             Event::Drawer(DrawerEvent::CashMoved {
                 movement,
@@ -105,28 +122,28 @@ impl<W: Write> PosLog<W> {
                 reason,
                 ..
             }) => {
-                self.tender_control(head, *amount, |log| log.cash(*movement, *amount, reason))?;
+                self.tender_control(head, *amount, |log| log.cash(*movement, *amount, reason));
             }
             Event::Drawer(DrawerEvent::DrawerOpened { float, .. }) => {
-                self.tender_control(head, *float, |log| log.loan(*float))?;
+                self.tender_control(head, *float, |log| log.loan(*float));
             }
             Event::Drawer(DrawerEvent::TenderDropped { kind, amount, .. }) => {
                 let kind = tender_type(drawer_tender_kind(kind));
-                self.tender_control(head, *amount, |log| log.pickup(kind, *amount))?;
+                self.tender_control(head, *amount, |log| log.pickup(kind, *amount));
             }
             Event::Drawer(DrawerEvent::DrawerCounted { counted, .. }) => {
                 self.tender_control(head, *counted, |log| {
-                    log.open("TillSettle", &[])?;
+                    log.open("TillSettle");
                     for count in register_event.tender_counts() {
-                        log.write_count(&count)?;
+                        log.write_count(&count);
                     }
-                    log.close("TillSettle")
-                })?;
+                    log.close()
+                });
             }
             // The standard has no element for other events.
-            _ => return Ok(false),
+            _ => return false,
         }
-        Ok(true)
+        true
     }
 
     /// Writes a transaction that is not a sale.
@@ -134,19 +151,19 @@ impl<W: Write> PosLog<W> {
         &mut self,
         head: ControlHeader<'_>,
         currency: Option<Currency>,
-        body: impl FnOnce(&mut Self) -> std::io::Result<()>,
-    ) -> std::io::Result<()> {
-        self.open("Transaction", &[])?;
-        self.write_header(head.place, None)?;
+        body: impl FnOnce(&mut Self),
+    ) {
+        self.open("Transaction");
+        self.write_header(head.place, None);
         if let Some(by) = head.by {
-            self.text("OperatorID", &[], &by.to_string())?;
+            self.text("OperatorID", by);
         }
         if let Some(currency) = currency {
-            self.text("CurrencyCode", &[], currency.code())?;
+            self.text("CurrencyCode", currency.code());
         }
-        self.text("BeginDateTime", &[], &head.at.to_iso_string())?;
-        body(self)?;
-        self.close("Transaction")
+        self.text("BeginDateTime", head.at.to_iso_string());
+        body(self);
+        self.close()
     }
 
     /// Writes a drawer operation in the currency of `amount`.
@@ -154,106 +171,104 @@ impl<W: Write> PosLog<W> {
         &mut self,
         head: ControlHeader<'_>,
         amount: Money,
-        body: impl FnOnce(&mut Self) -> std::io::Result<()>,
-    ) -> std::io::Result<()> {
+        body: impl FnOnce(&mut Self),
+    ) {
         self.write_control(head, Some(amount.currency()), |log| {
-            log.open("TenderControlTransaction", &[])?;
-            body(log)?;
-            log.close("TenderControlTransaction")
+            log.open("TenderControlTransaction");
+            body(log);
+            log.close()
         })
     }
 
-    fn no_sale(&mut self, reason: &str, at: LocalTime) -> std::io::Result<()> {
-        self.open("ControlTransaction", &[])?;
-        self.text("ReasonCode", &[], reason)?;
-        self.text("NoSale", &[], &at.to_iso_string())?;
-        self.close("ControlTransaction")
+    fn no_sale(&mut self, reason: &str, at: LocalTime) {
+        self.open("ControlTransaction");
+        self.text("ReasonCode", reason);
+        self.text("NoSale", at.to_iso_string());
+        self.close()
     }
 
-    fn loan(&mut self, float: Money) -> std::io::Result<()> {
-        self.open("TenderLoan", &[("TenderType", "Cash")])?;
-        self.open("Totals", &[])?;
-        self.amount("Amount", float)?;
-        self.close("Totals")?;
-        self.close("TenderLoan")
+    fn loan(&mut self, float: Money) {
+        self.open_with("TenderLoan", &[("TenderType", "Cash")]);
+        self.open("Totals");
+        self.amount("Amount", float);
+        self.close();
+        self.close()
     }
 
-    fn pickup(&mut self, kind: &str, amount: Money) -> std::io::Result<()> {
-        self.open("TenderPickup", &[("TenderType", kind)])?;
-        self.tender_amount("Totals", kind, amount)?;
-        self.close("TenderPickup")
+    fn pickup(&mut self, kind: &str, amount: Money) {
+        self.open_with("TenderPickup", &[("TenderType", kind)]);
+        self.tender_amount("Totals", kind, amount);
+        self.close()
     }
 
-    fn session(&mut self, name: &str, at: LocalTime) -> std::io::Result<()> {
-        self.open("ControlTransaction", &[])?;
-        self.open(name, &[])?;
+    fn session(&mut self, name: &str, at: LocalTime) {
+        self.open("ControlTransaction");
+        self.open(name);
         let word = match name {
             "OperatorSignOn" => "StartDateTimestamp",
             _ => "EndDateTimestamp",
         };
-        self.text(word, &[], &at.to_iso_string())?;
-        self.close(name)?;
-        self.close("ControlTransaction")
+        self.text(word, at.to_iso_string());
+        self.close();
+        self.close()
     }
 
-    fn cash(&mut self, movement: CashMovement, amount: Money, reason: &str) -> std::io::Result<()> {
+    fn cash(&mut self, movement: CashMovement, amount: Money, reason: &str) {
         let name = match movement {
             CashMovement::Drop => "TenderPickup",
             CashMovement::PayIn => "PaidIn",
             CashMovement::PayOut => "PaidOut",
         };
-        self.open(name, &[("TenderType", "Cash")])?;
+        self.open_with(name, &[("TenderType", "Cash")]);
         if movement == CashMovement::Drop {
-            self.open("Totals", &[("TenderType", "Cash")])?;
+            self.open_with("Totals", &[("TenderType", "Cash")]);
         }
-        self.amount("Amount", amount)?;
+        self.amount("Amount", amount);
         if !reason.is_empty() {
-            self.text("Reason", &[], reason)?;
+            self.text("Reason", reason);
         }
         if movement == CashMovement::Drop {
-            self.close("Totals")?;
+            self.close();
         }
-        self.close(name)
+        self.close()
     }
 
     /// Writes the drawer count for one tender, either by denomination or as a total.
-    fn write_count(&mut self, of: &TenderCount<'_>) -> std::io::Result<()> {
+    fn write_count(&mut self, of: &TenderCount<'_>) {
         let kind = tender_type(of.tender);
         for (denomination, count) in of.pieces {
             let all = denomination.times(i64::from(*count));
             let denomination = denomination.to_string();
-            let count = count.to_string();
             let piece = [
                 ("TenderType", kind),
                 ("Denomination", denomination.as_str()),
             ];
-            self.open("TenderSummary", &[])?;
-            self.open("Ending", &piece)?;
-            self.amount("Amount", all)?;
-            self.text("Count", &[], &count)?;
-            self.close("Ending")?;
-            self.close("TenderSummary")?;
+            self.open("TenderSummary");
+            self.open_with("Ending", &piece);
+            self.amount("Amount", all);
+            self.text("Count", count);
+            self.close();
+            self.close();
         }
         let over = of.counted - of.expected;
         if !of.pieces.is_empty() && over.is_zero() {
-            return Ok(());
+            return;
         }
-        self.open("TenderSummary", &[])?;
+        self.open("TenderSummary");
         if of.pieces.is_empty() {
-            self.tender_amount("Ending", kind, of.counted)?;
+            self.tender_amount("Ending", kind, of.counted);
         }
-        match (over.is_zero(), over.is_negative()) {
-            (true, _) => {}
-            (false, false) => self.tender_amount("Over", kind, over)?,
-            (false, true) => self.tender_amount("Short", kind, over)?,
+        if !over.is_zero() {
+            let name = if over.is_negative() { "Short" } else { "Over" };
+            self.tender_amount(name, kind, over);
         }
-        self.close("TenderSummary")
+        self.close()
     }
 
-    fn tender_amount(&mut self, name: &str, kind: &str, amount: Money) -> std::io::Result<()> {
-        self.open(name, &[("TenderType", kind)])?;
-        self.amount("Amount", amount)?;
-        self.close(name)
+    fn tender_amount(&mut self, name: &str, kind: &str, amount: Money) {
+        self.open_with(name, &[("TenderType", kind)]);
+        self.amount("Amount", amount);
+        self.close()
     }
 
     /// Writes a suspended or voided sale.
@@ -263,110 +278,105 @@ impl<W: Write> PosLog<W> {
         unpaid: &UnpaidSale<'_>,
         at: LocalTime,
         by: Option<&EmployeeId>,
-    ) -> std::io::Result<()> {
+    ) {
         let cart = unpaid.cart;
-        self.open("Transaction", &[("TypeCode", "SaleTransaction")])?;
-        self.write_header(place, unpaid.ticket)?;
+        self.open_with("Transaction", &[("TypeCode", "SaleTransaction")]);
+        self.write_header(place, unpaid.ticket);
         if let Some(by) = by {
-            self.text("OperatorID", &[], &by.to_string())?;
+            self.text("OperatorID", by);
         }
         if let Some(line) = cart.lines.first() {
             let currency = line.unit_price.currency();
-            self.text("CurrencyCode", &[], currency.code())?;
+            self.text("CurrencyCode", currency.code());
         }
         // In POSLog, a sale abandoned before payment is "canceled". Only a paid sale is "voided".
         let status = match unpaid.ticket {
             Some(_) => "Suspended",
             None => "Canceled",
         };
-        self.open("RetailTransaction", &[("TransactionStatus", status)])?;
+        self.open_with("RetailTransaction", &[("TransactionStatus", status)]);
         let mut lines = LineItemWriter::new(self, &cart.lines);
         for line in cart.live_lines() {
-            lines.item_line(line, unpaid.line_total(line.number))?;
+            lines.item_line(line, unpaid.line_total(line.number));
         }
         for tender in &cart.tenders {
-            lines.line_item(None, |log| log.tender(tender))?;
+            lines.line_item(None, |log| log.tender(tender));
         }
         if let Some(kept) = &cart.document {
-            self.totals(&kept.totals)?;
+            self.totals(&kept.totals);
         }
         if let Some((customer, _)) = &cart.customer {
-            self.customer(customer)?;
+            self.customer(customer);
         }
         if let Some(reason) = unpaid.reason {
-            self.text("Reason", &[], reason)?;
+            self.text("Reason", reason);
         }
-        self.close("RetailTransaction")?;
-        self.text("BusinessDayDate", &[], &cart.day.to_string())?;
-        self.text("BeginDateTime", &[], &cart.opened_at.to_iso_string())?;
-        self.text("EndDateTime", &[], &at.to_iso_string())?;
-        self.close("Transaction")
+        self.close();
+        self.text("BusinessDayDate", cart.day);
+        self.text("BeginDateTime", cart.opened_at.to_iso_string());
+        self.text("EndDateTime", at.to_iso_string());
+        self.close()
     }
 
-    fn customer(&mut self, customer: &CustomerId) -> std::io::Result<()> {
-        self.open("Customer", &[])?;
-        self.text("CustomerID", &[], &customer.to_string())?;
-        self.close("Customer")
+    fn customer(&mut self, customer: &CustomerId) {
+        self.open("Customer");
+        self.text("CustomerID", customer);
+        self.close()
     }
 
     /// Writes the store, lane and sequence number that start every transaction.
-    fn write_header(&mut self, place: &Workstation<'_>, id: Option<&str>) -> std::io::Result<()> {
-        self.open("BusinessUnit", &[])?;
+    fn write_header(&mut self, place: &Workstation<'_>, id: Option<&str>) {
+        self.open("BusinessUnit");
         let unit = [("Name", place.store_name), ("TypeCode", "RetailStore")];
-        self.text("UnitID", &unit, place.store)?;
-        self.close("BusinessUnit")?;
-        self.text(
-            "WorkstationID",
-            &[("TypeCode", "POS")],
-            &place.lane.to_string(),
-        )?;
-        self.text("SequenceNumber", &[], &place.seq.to_string())?;
-        match id {
-            Some(id) => self.text("TransactionID", &[], id),
-            None => Ok(()),
+        self.text_with("UnitID", &unit, place.store);
+        self.close();
+        self.text_with("WorkstationID", &[("TypeCode", "POS")], place.lane);
+        self.text("SequenceNumber", place.seq);
+        if let Some(id) = id {
+            self.text("TransactionID", id);
         }
     }
 
-    fn write_receipt(&mut self, place: &Workstation<'_>, receipt: &Receipt) -> std::io::Result<()> {
+    fn write_receipt(&mut self, place: &Workstation<'_>, receipt: &Receipt) {
         let kind = kind(receipt);
-        self.open("Transaction", &[("TypeCode", kind)])?;
-        self.write_header(place, Some(&receipt.id))?;
+        self.open_with("Transaction", &[("TypeCode", kind)]);
+        self.write_header(place, Some(&receipt.id));
         let operator = [
             ("OperatorName", receipt.cashier_name.as_str()),
             ("OperatorType", "Cashier"),
         ];
-        self.text("OperatorID", &operator, &receipt.cashier.to_string())?;
+        self.text_with("OperatorID", &operator, &receipt.cashier);
         let currency = receipt.totals.total.currency();
-        self.text("CurrencyCode", &[], currency.code())?;
-        self.text("ReceiptDateTime", &[], &receipt.priced_at.to_iso_string())?;
-        self.text("ReceiptNumber", &[], &receipt.id)?;
+        self.text("CurrencyCode", currency.code());
+        self.text("ReceiptDateTime", receipt.priced_at.to_iso_string());
+        self.text("ReceiptNumber", &receipt.id);
         let voids = receipt.detail.voids.as_deref();
         let status = voids.map_or("Finished", |_| "PostVoided");
-        self.open("RetailTransaction", &[("TransactionStatus", status)])?;
+        self.open_with("RetailTransaction", &[("TransactionStatus", status)]);
         let mut lines = LineItemWriter::new(self, &receipt.lines);
         for (line, total) in receipt.lines.iter().zip(&receipt.totals.lines) {
-            lines.item_line(line, Some(total))?;
+            lines.item_line(line, Some(total));
         }
-        lines.taxes(&receipt.totals.taxes)?;
-        lines.tenders(receipt)?;
-        self.totals(&receipt.totals)?;
+        lines.taxes(&receipt.totals.taxes);
+        lines.tenders(receipt);
+        self.totals(&receipt.totals);
         if let Some(customer) = &receipt.customer {
-            self.customer(customer)?;
+            self.customer(customer);
         }
         if let Some(voids) = voids {
-            self.open("TransactionLink", &[("ReasonCode", "Voided")])?;
-            self.text("TransactionID", &[], &voids.receipt)?;
-            self.close("TransactionLink")?;
-            self.text("Reason", &[], &voids.reason.reason)?;
+            self.open_with("TransactionLink", &[("ReasonCode", "Voided")]);
+            self.text("TransactionID", &voids.receipt);
+            self.close();
+            self.text("Reason", &voids.reason.reason);
         }
-        self.close("RetailTransaction")?;
-        self.text("BusinessDayDate", &[], &receipt.day.to_string())?;
-        self.text("BeginDateTime", &[], &receipt.opened_at.to_iso_string())?;
-        self.text("EndDateTime", &[], &receipt.priced_at.to_iso_string())?;
-        self.close("Transaction")
+        self.close();
+        self.text("BusinessDayDate", receipt.day);
+        self.text("BeginDateTime", receipt.opened_at.to_iso_string());
+        self.text("EndDateTime", receipt.priced_at.to_iso_string());
+        self.close()
     }
 
-    fn totals(&mut self, totals: &Totals) -> std::io::Result<()> {
+    fn totals(&mut self, totals: &Totals) {
         let currency = totals.total.currency();
         let currency = currency.code();
         for (name, amount) in [
@@ -379,56 +389,66 @@ impl<W: Write> PosLog<W> {
             ("TransactionGrandAmount", totals.total),
         ] {
             let attributes = [("TotalType", name), ("CurrencyCode", currency)];
-            self.text("Total", &attributes, &amount.to_string())?;
+            self.text_with("Total", &attributes, amount);
         }
-        Ok(())
     }
 
-    fn open(&mut self, name: &str, attributes: Attributes<'_>) -> std::io::Result<()> {
+    fn emit(&mut self, event: Xml<'_>) {
+        self.xml
+            .write_event(event)
+            .expect("writing to memory cannot fail");
+    }
+
+    fn open(&mut self, name: &str) {
+        self.open_with(name, &[]);
+    }
+
+    fn open_with(&mut self, name: &str, attributes: Attributes<'_>) {
         let mut start = BytesStart::new(name);
         for (key, value) in attributes {
             start.push_attribute((*key, sanitize(value).as_str()));
         }
-        self.out.write_event(Xml::Start(start))
+        self.emit(Xml::Start(start));
+        self.ancestors.push(name.to_owned());
     }
 
-    fn close(&mut self, name: &str) -> std::io::Result<()> {
-        self.out.write_event(Xml::End(BytesEnd::new(name)))
+    /// Closes the innermost open element.
+    fn close(&mut self) {
+        let name = self.ancestors.pop().expect("an element is open");
+        self.emit(Xml::End(BytesEnd::new(name)));
     }
 
-    fn text(&mut self, name: &str, attributes: Attributes<'_>, text: &str) -> std::io::Result<()> {
-        self.open(name, attributes)?;
-        let text = sanitize(text);
-        self.out.write_event(Xml::Text(BytesText::new(&text)))?;
-        self.close(name)
+    fn text(&mut self, name: &str, text: impl Display) {
+        self.text_with(name, &[], text);
+    }
+
+    fn text_with(&mut self, name: &str, attributes: Attributes<'_>, text: impl Display) {
+        self.open_with(name, attributes);
+        self.emit(Xml::Text(BytesText::new(&sanitize(&text.to_string()))));
+        self.close();
     }
 
     /// Writes an amount without its sign.
-    fn amount(&mut self, name: &str, amount: Money) -> std::io::Result<()> {
+    fn amount(&mut self, name: &str, amount: Money) {
         self.amount_with(name, amount, &[])
     }
 
-    fn amount_with(
-        &mut self,
-        name: &str,
-        amount: Money,
-        more: Attributes<'_>,
-    ) -> std::io::Result<()> {
+    fn amount_with(&mut self, name: &str, amount: Money, more: Attributes<'_>) {
         let currency = amount.currency();
         let attributes = [&[("Currency", currency.code())], more].concat();
-        self.text(name, &attributes, &absolute(amount).to_string())
+        self.text_with(name, &attributes, absolute(amount))
     }
 }
 
 /// Writes the line items of a receipt. Items keep their line numbers. Deposits, taxes and tenders are
 /// numbered after them.
-struct LineItemWriter<'l, W: Write> {
-    log: &'l mut PosLog<W>,
+struct LineItemWriter<'l> {
+    log: &'l mut Document,
     number: u32,
 }
 
-impl<'l, W: Write> LineItemWriter<'l, W> {
-    fn new(log: &'l mut PosLog<W>, lines: &[Line]) -> LineItemWriter<'l, W> {
+impl<'l> LineItemWriter<'l> {
+    fn new(log: &'l mut Document, lines: &[Line]) -> LineItemWriter<'l> {
         let last = lines.iter().map(|line| line.number).max();
         LineItemWriter {
             log,
@@ -436,160 +456,145 @@ impl<'l, W: Write> LineItemWriter<'l, W> {
         }
     }
 
-    fn line_item(
-        &mut self,
-        number: Option<u32>,
-        write: impl FnOnce(&mut PosLog<W>) -> std::io::Result<()>,
-    ) -> std::io::Result<()> {
+    fn line_item(&mut self, number: Option<u32>, write: impl FnOnce(&mut Document)) {
         let number = number.unwrap_or_else(|| {
             self.number += 1;
             self.number
         });
-        self.log.open("LineItem", &[])?;
-        write(self.log)?;
-        self.log.text("SequenceNumber", &[], &number.to_string())?;
-        self.log.close("LineItem")
+        self.log.open("LineItem");
+        write(self.log);
+        self.log.text("SequenceNumber", number);
+        self.log.close()
     }
 
     /// Writes an item line, including its totals if they are known.
-    fn item_line(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
-        self.line_item(Some(line.number), |log| log.sale_or_return(line, total))?;
-        match total.filter(|total| !total.deposit.is_zero()) {
-            Some(total) => self.line_item(None, |log| log.write_deposit(line, total)),
-            None => Ok(()),
+    fn item_line(&mut self, line: &Line, total: Option<&LineTotal>) {
+        self.line_item(Some(line.number), |log| log.sale_or_return(line, total));
+        if let Some(total) = total
+            && !total.deposit.is_zero()
+        {
+            self.line_item(None, |log| log.write_deposit(line, total));
         }
     }
 
-    fn taxes(&mut self, taxes: &[TaxTotal]) -> std::io::Result<()> {
+    fn taxes(&mut self, taxes: &[TaxTotal]) {
         for tax in taxes.iter().filter(|tax| !tax.amount.is_zero()) {
-            self.line_item(None, |log| {
-                log.open("Tax", &[("TaxType", tax_type(tax.included))])?;
-                log.tax_amounts(None, tax.taxable, tax.included, tax.amount, &tax.rate)?;
-                log.text("TaxGroupID", &[("Name", &tax.name)], &tax.tax.0)?;
-                log.close("Tax")
-            })?;
+            self.line_item(None, |log| log.tax_group(tax));
         }
-        Ok(())
     }
 
-    fn tenders(&mut self, receipt: &Receipt) -> std::io::Result<()> {
+    fn tenders(&mut self, receipt: &Receipt) {
         for tender in &receipt.tenders {
-            self.line_item(None, |log| log.tender(tender))?;
+            self.line_item(None, |log| log.tender(tender));
         }
         if receipt.change.is_zero() {
-            return Ok(());
+            return;
         }
         self.line_item(None, |log| {
-            log.open("TenderChange", &[("TenderType", "Cash")])?;
-            log.amount("Amount", receipt.change)?;
-            log.close("TenderChange")
+            log.open_with("TenderChange", &[("TenderType", "Cash")]);
+            log.amount("Amount", receipt.change);
+            log.close()
         })
     }
 }
 
-impl<W: Write> PosLog<W> {
-    fn sale_or_return(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
+impl Document {
+    fn sale_or_return(&mut self, line: &Line, total: Option<&LineTotal>) {
         let returned = line.detail.returned.as_deref();
         let name = if returned.is_some() { "Return" } else { "Sale" };
-        self.open(name, &[("ItemType", "Stock")])?;
-        self.open("POSIdentity", &[])?;
-        self.text("POSItemID", &[], &line.code)?;
-        self.close("POSIdentity")?;
-        self.text("ItemID", &[], &line.item.0)?;
+        self.open_with(name, &[("ItemType", "Stock")]);
+        self.open("POSIdentity");
+        self.text("POSItemID", &line.code);
+        self.close();
+        self.text("ItemID", &line.item.0);
         let department = [("Level", "Department")];
-        self.text("MerchandiseHierarchy", &department, &line.department.0)?;
+        self.text_with("MerchandiseHierarchy", &department, &line.department.0);
         if let Some(lot) = &line.detail.marks.lot {
-            self.text("LotNumber", &[], lot)?;
+            self.text("LotNumber", lot);
         }
-        self.text("Description", &[("TypeCode", "Short")], &line.description)?;
+        self.text_with("Description", &[("TypeCode", "Short")], &line.description);
         let unit = unit(line);
-        self.unit_price("RegularSalesUnitPrice", line.exact_price(), unit)?;
-        self.unit_price("ActualSalesUnitPrice", line.exact_price(), unit)?;
+        self.unit_price("RegularSalesUnitPrice", line.exact_price(), unit);
+        self.unit_price("ActualSalesUnitPrice", line.exact_price(), unit);
         if let Some(total) = total {
-            self.amount("ExtendedAmount", total.net())?;
+            self.amount("ExtendedAmount", total.net());
             if !total.discount.is_zero() {
-                self.amount("ExtendedDiscountAmount", total.discount)?;
+                self.amount("ExtendedDiscountAmount", total.discount);
             }
         }
         let quantity = quantity_without_unit(line.quantity);
-        self.text("Quantity", &[("UnitOfMeasureCode", unit)], &quantity)?;
-        self.write_modifiers(line, total)?;
+        self.text_with("Quantity", &[("UnitOfMeasureCode", unit)], quantity);
+        self.write_modifiers(line, total);
         if let Some(total) = total {
-            self.line_tax(line, total)?;
+            self.line_tax(line, total);
         }
         if let Some(serial) = &line.detail.marks.serial {
-            self.text("SerialNumber", &[], serial)?;
+            self.text("SerialNumber", serial);
         }
         if let Some((receipt, number, _)) = line.receipted_return() {
-            self.open("TransactionLink", &[("ReasonCode", "Return")])?;
-            self.text("TransactionID", &[], receipt)?;
-            self.text("LineItemSequenceNumber", &[], &number.to_string())?;
-            self.close("TransactionLink")?;
+            self.open_with("TransactionLink", &[("ReasonCode", "Return")]);
+            self.text("TransactionID", receipt);
+            self.text("LineItemSequenceNumber", number);
+            self.close();
         }
         if let Some(with) = line.detail.linked_to {
-            self.text("ItemLink", &[], &with.to_string())?;
+            self.text("ItemLink", with);
         }
-        let included = if line.tax.included { "true" } else { "false" };
-        self.text("TaxIncludedInPriceFlag", &[], included)?;
+        self.text("TaxIncludedInPriceFlag", line.tax.included);
         if let Some(of) = returned {
             let method = if of.restock {
                 "ReturnToStock"
             } else {
                 "WriteOff"
             };
-            self.open("Disposal", &[("Method", method)])?;
-            self.close("Disposal")?;
-            self.text("Reason", &[], &of.reason)?;
+            self.open_with("Disposal", &[("Method", method)]);
+            self.close();
+            self.text("Reason", &of.reason);
         }
-        self.close(name)
+        self.close()
     }
 
-    fn unit_price(
-        &mut self,
-        name: &str,
-        price: money::UnitPrice,
-        unit: &str,
-    ) -> std::io::Result<()> {
+    fn unit_price(&mut self, name: &str, price: money::UnitPrice, unit: &str) {
         let currency = price.ceiling.currency();
         let attributes = [("Currency", currency.code()), ("UnitOfMeasureCode", unit)];
-        self.text(name, &attributes, price.to_string().trim_start_matches('-'))
+        self.text_with(name, &attributes, price.to_string().trim_start_matches('-'))
     }
 
     /// Writes a line's price override and promotion discounts.
-    fn write_modifiers(&mut self, line: &Line, total: Option<&LineTotal>) -> std::io::Result<()> {
+    fn write_modifiers(&mut self, line: &Line, total: Option<&LineTotal>) {
         let mut number = 0;
         let mut next = || {
             number += 1;
-            number.to_string()
+            number
         };
         if let Some(set) = &line.price_override {
-            self.open("RetailPriceModifier", &[("MethodCode", "PriceOverride")])?;
-            self.text("SequenceNumber", &[], &next())?;
-            self.unit_price("NewPrice", line.exact_price(), unit(line))?;
-            self.text("ReasonCode", &[], &set.reason)?;
-            self.close("RetailPriceModifier")?;
+            self.open_with("RetailPriceModifier", &[("MethodCode", "PriceOverride")]);
+            self.text("SequenceNumber", next());
+            self.unit_price("NewPrice", line.exact_price(), unit(line));
+            self.text("ReasonCode", &set.reason);
+            self.close();
         }
         let promotions = total.iter().flat_map(|total| &total.promotions);
         for part in promotions.filter(|part| !part.amount.is_zero()) {
-            self.open("RetailPriceModifier", &[("MethodCode", "Promotion")])?;
-            self.text("SequenceNumber", &[], &next())?;
-            self.amount_with("Amount", part.amount, &[("Action", "Subtract")])?;
-            self.text("PromotionID", &[], &part.promotion)?;
-            self.text("Description", &[], &part.name)?;
-            self.close("RetailPriceModifier")?;
+            self.open_with("RetailPriceModifier", &[("MethodCode", "Promotion")]);
+            self.text("SequenceNumber", next());
+            self.amount_with("Amount", part.amount, &[("Action", "Subtract")]);
+            self.text("PromotionID", &part.promotion);
+            self.text("Description", &part.name);
+            self.close();
         }
-        Ok(())
     }
 
-    fn line_tax(&mut self, line: &Line, total: &LineTotal) -> std::io::Result<()> {
+    fn line_tax(&mut self, line: &Line, total: &LineTotal) {
         let detail = &total.tax_detail;
         if !detail.split.is_empty() {
-            return detail
-                .split
-                .iter()
-                .try_for_each(|tax| self.taxes_of_category(tax));
+            for tax in &detail.split {
+                self.taxes_of_category(tax);
+            }
+            return;
         }
-        self.taxes_of_category(&model::TaxTotal {
+
+        self.taxes_of_category(&TaxTotal {
             tax: line.tax.id.clone(),
             name: line.tax.name.clone(),
             rate: line.tax.rate,
@@ -602,147 +607,132 @@ impl<W: Write> PosLog<W> {
     }
 
     /// Writes a line's tax in one category, with one element per authority.
-    fn taxes_of_category(&mut self, tax: &model::TaxTotal) -> std::io::Result<()> {
-        let kind = [("TaxType", tax_type(tax.included))];
+    fn taxes_of_category(&mut self, tax: &TaxTotal) {
         if tax.parts.is_empty() {
-            self.open("Tax", &kind)?;
-            self.tax_amounts(None, tax.taxable, tax.included, tax.amount, &tax.rate)?;
-            self.text("TaxGroupID", &[("Name", &tax.name)], &tax.tax.0)?;
-            return self.close("Tax");
+            return self.tax_group(tax);
         }
+
         for part in &tax.parts {
-            self.open("Tax", &kind)?;
-            let authority = Some(part.name.as_str());
-            self.tax_amounts(
-                authority,
-                part.taxable,
-                tax.included,
-                part.amount,
-                &part.rate,
-            )?;
-            self.close("Tax")?;
+            self.open_with("Tax", &[("TaxType", tax_type(tax.included))]);
+            self.text("TaxAuthority", &part.name);
+            self.tax_amounts(part.taxable, tax.included, part.amount, &part.rate);
+            self.close();
         }
-        Ok(())
     }
 
-    fn tax_amounts(
-        &mut self,
-        authority: Option<&str>,
-        taxable: Money,
-        included: bool,
-        amount: Money,
-        rate: &money::Rate,
-    ) -> std::io::Result<()> {
-        if let Some(authority) = authority {
-            self.text("TaxAuthority", &[], authority)?;
-        }
+    fn tax_group(&mut self, tax: &TaxTotal) {
+        self.open_with("Tax", &[("TaxType", tax_type(tax.included))]);
+        self.tax_amounts(tax.taxable, tax.included, tax.amount, &tax.rate);
+        self.text_with("TaxGroupID", &[("Name", &tax.name)], &tax.tax.0);
+        self.close();
+    }
+
+    fn tax_amounts(&mut self, taxable: Money, included: bool, amount: Money, rate: &money::Rate) {
         let flag = if included { "true" } else { "false" };
         let flag = [("TaxIncludedInTaxableAmountFlag", flag)];
-        self.amount_with("TaxableAmount", taxable, &flag)?;
-        self.amount("Amount", amount)?;
-        self.text("Percent", &[], rate.to_string().trim_end_matches('%'))
+        self.amount_with("TaxableAmount", taxable, &flag);
+        self.amount("Amount", amount);
+        self.text("Percent", rate.to_string().trim_end_matches('%'))
     }
 
-    fn write_deposit(&mut self, line: &Line, total: &LineTotal) -> std::io::Result<()> {
+    fn write_deposit(&mut self, line: &Line, total: &LineTotal) {
         let (name, kind) = match line.detail.returned {
             None => ("Sale", "Deposit"),
             Some(_) => ("Return", "DepositRefund"),
         };
-        self.open(name, &[("ItemType", kind)])?;
-        self.text("ItemID", &[], &line.item.0)?;
-        self.text("Description", &[("TypeCode", "Short")], &line.description)?;
-        self.amount("ExtendedAmount", total.deposit)?;
-        self.text("ItemLink", &[], &line.number.to_string())?;
-        self.close(name)
+        self.open_with(name, &[("ItemType", kind)]);
+        self.text("ItemID", &line.item.0);
+        self.text_with("Description", &[("TypeCode", "Short")], &line.description);
+        self.amount("ExtendedAmount", total.deposit);
+        self.text("ItemLink", line.number);
+        self.close()
     }
 
-    fn tender(&mut self, tender: &Tender) -> std::io::Result<()> {
+    fn tender(&mut self, tender: &Tender) {
         let amount = tender.amount();
         if let Tender::Rounding { .. } = tender {
             // A positive rounding tender means that the customer pays less, so the total was rounded down.
             let direction = if amount.is_negative() { "Up" } else { "Down" };
             return self.amount_with("Rounding", amount, &[("RoundingDirection", direction)]);
         }
-        let own = format!("{EXTENSION_PREFIX}:StoreCredit");
-        let points = format!("{EXTENSION_PREFIX}:Points");
-        let custom = format!("{EXTENSION_PREFIX}:Custom");
+        // Values outside the standard's enumeration need a prefix.
         let kind = match tender {
             Tender::Cash { .. } | Tender::Rounding { .. } | Tender::ForeignCash { .. } => "Cash",
             Tender::Voucher { .. } => "Voucher",
             Tender::Check { .. } => "Check",
             Tender::Ebt { .. } => "FoodStamps",
-            Tender::StoreCredit { .. } => &own,
+            Tender::StoreCredit { .. } => "Lanemesh:StoreCredit",
             Tender::GiftCard { .. } => "GiftCard",
-            Tender::Points { .. } => &points,
+            Tender::Points { .. } => "Lanemesh:Points",
             Tender::Account { .. } => "CustomerAccount",
             Tender::Card { .. } | Tender::StandaloneCard { .. } => "CreditDebit",
-            Tender::Custom { .. } => &custom,
+            Tender::Custom { .. } => "Lanemesh:Custom",
         };
         let code = if amount.is_negative() {
             "Refund"
         } else {
             "Sale"
         };
-        self.open("Tender", &[("TenderType", kind), ("TypeCode", code)])?;
-        self.amount("Amount", amount)?;
-        self.tender_details(tender)?;
-        self.close("Tender")
+        self.open_with("Tender", &[("TenderType", kind), ("TypeCode", code)]);
+        self.amount("Amount", amount);
+        self.tender_details(tender);
+        self.close()
     }
 
-    fn tender_details(&mut self, tender: &Tender) -> std::io::Result<()> {
+    fn tender_details(&mut self, tender: &Tender) {
         match tender {
             Tender::ForeignCash { given, rate, .. } => {
-                self.open("ForeignCurrency", &[])?;
-                self.text("CurrencyCode", &[], given.currency().code())?;
-                self.amount("OriginalFaceAmount", *given)?;
-                self.text("ExchangeRate", &[], rate)?;
-                self.close("ForeignCurrency")?;
+                self.open("ForeignCurrency");
+                self.text("CurrencyCode", given.currency().code());
+                self.amount("OriginalFaceAmount", *given);
+                self.text("ExchangeRate", rate);
+                self.close();
             }
             Tender::Voucher { number, face, .. } => {
-                self.open("Voucher", &[("TypeCode", "Voucher")])?;
-                self.amount("FaceValueAmount", *face)?;
-                self.text("SerialNumber", &[], number.expose())?;
-                self.close("Voucher")?;
+                self.open_with("Voucher", &[("TypeCode", "Voucher")]);
+                self.amount("FaceValueAmount", *face);
+                self.text("SerialNumber", number.expose());
+                self.close();
             }
             Tender::StoreCredit { number, .. } => {
-                self.open("Voucher", &[("TypeCode", "Voucher")])?;
-                self.text("SerialNumber", &[], number.expose())?;
-                self.close("Voucher")?;
+                self.open_with("Voucher", &[("TypeCode", "Voucher")]);
+                self.text("SerialNumber", number.expose());
+                self.close();
             }
             Tender::GiftCard {
                 number, balance, ..
             } => {
-                self.open("GiftCard", &[])?;
-                self.text("CardNumber", &[], number.expose())?;
-                self.amount("CurrentBalance", *balance)?;
-                self.close("GiftCard")?;
+                self.open("GiftCard");
+                self.text("CardNumber", number.expose());
+                self.amount("CurrentBalance", *balance);
+                self.close();
             }
             Tender::Card { card, .. } => {
                 if let Some(cash) = card.approval.cash_back {
-                    self.amount("Cashback", cash)?;
+                    self.amount("Cashback", cash);
                 }
                 if let Some(code) = &card.approval.approval_code {
-                    self.open("Authorization", &[])?;
-                    self.text("AuthorizationCode", &[], code)?;
-                    self.text("ReferenceNumber", &[], &card.approval.transaction.id)?;
-                    self.close("Authorization")?;
+                    self.open("Authorization");
+                    self.text("AuthorizationCode", code);
+                    self.text("ReferenceNumber", &card.approval.transaction.id);
+                    self.close();
                 }
                 if let Some(tip) = card.approval.tip {
-                    self.amount("Tip", tip)?;
+                    self.amount("Tip", tip);
                 }
                 if let Some(surcharge) = tender.surcharge() {
                     // This element is an extension in our own namespace.
-                    self.amount_with("Surcharge", surcharge, &[("xmlns", "urn:lanemesh:poslog")])?;
+                    self.amount_with("Surcharge", surcharge, &[("xmlns", "urn:lanemesh:poslog")]);
                 }
             }
             Tender::Account { customer, .. } | Tender::Points { customer, .. } => {
-                self.open("StoreAccount", &[])?;
-                self.text("AccountID", &[], &customer.to_string())?;
-                self.close("StoreAccount")?;
+                self.open("StoreAccount");
+                self.text("AccountID", customer);
+                self.close();
             }
             Tender::Custom { kind, .. } => {
                 let name = model::custom_tender_name(kind).unwrap_or(kind);
-                self.text("TenderName", &[("xmlns", "urn:lanemesh:poslog")], name)?;
+                self.text_with("TenderName", &[("xmlns", "urn:lanemesh:poslog")], name);
             }
             Tender::Cash { .. }
             | Tender::Rounding { .. }
@@ -750,7 +740,6 @@ impl<W: Write> PosLog<W> {
             | Tender::Check { .. }
             | Tender::Ebt { .. } => {}
         }
-        Ok(())
     }
 }
 

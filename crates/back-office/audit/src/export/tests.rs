@@ -160,7 +160,7 @@ fn for_each_event(mut take: impl FnMut(&RegisterEvent<'_>)) {
 }
 
 fn poslog() -> String {
-    let mut log = PosLog::begin(Vec::new()).unwrap();
+    let mut log = PosLog::begin(Vec::new());
     for_each_event(|register_event| {
         let place = Workstation {
             store: "0042",

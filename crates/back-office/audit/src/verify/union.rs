@@ -19,13 +19,6 @@ const IDLE_TIMEOUT: Duration = Duration::from_secs(10);
 const WAIT_MAX: Duration = Duration::from_secs(120);
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
-/// Whether any lanes are running that could still upload missing entries to head office.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum StoreActivity {
-    Running,
-    Stopped,
-}
-
 /// Records how many entries head office holds. This runs before the journals are read, so the journals must
 /// hold at least as many.
 pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> anyhow::Result<()> {
@@ -36,12 +29,8 @@ pub fn record_heads(audit: &mut Audit, hq: &HqReader) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Compares head office with all entries read from the journals.
-pub fn check_head_office(
-    audit: &mut Audit,
-    hq: &HqReader,
-    store: StoreActivity,
-) -> anyhow::Result<()> {
+/// Compares head office with all entries read from the journals. If the store `is_running`, waits for its uploads.
+pub fn check_head_office(audit: &mut Audit, hq: &HqReader, is_running: bool) -> anyhow::Result<()> {
     let mut hq_check = HeadOfficeCheck {
         keys: audit.lane_keys(),
         tally: EntryTally::default().with_duplicate_lanes(audit.duplicate_lanes()),
@@ -50,7 +39,7 @@ pub fn check_head_office(
         chains: BTreeMap::new(),
         read: 0,
     };
-    let snapshot = hq_check.read_until_complete(store)?;
+    let snapshot = hq_check.read_until_complete(is_running)?;
     hq_check.finish(&snapshot);
     Ok(())
 }
@@ -72,7 +61,7 @@ impl HeadOfficeCheck<'_> {
     }
 
     /// Keeps reading until no entries are missing, or until the wait for a running store times out.
-    fn read_until_complete(&mut self, store: StoreActivity) -> anyhow::Result<HqSnapshot> {
+    fn read_until_complete(&mut self, is_running: bool) -> anyhow::Result<HqSnapshot> {
         let began = Instant::now();
         let mut last_progress = Instant::now();
         loop {
@@ -85,7 +74,7 @@ impl HeadOfficeCheck<'_> {
                 last_progress = Instant::now();
             }
             let waited = last_progress.elapsed() >= IDLE_TIMEOUT || began.elapsed() >= WAIT_MAX;
-            if store == StoreActivity::Stopped || waited || self.missing(&snapshot).is_empty() {
+            if !is_running || waited || self.missing(&snapshot).is_empty() {
                 return Ok(snapshot);
             }
             std::thread::sleep(POLL_INTERVAL);
@@ -97,8 +86,8 @@ impl HeadOfficeCheck<'_> {
     fn read_lane(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
         let store = self.audit.store;
         loop {
-            let chain = self.chains.entry(lane);
-            let next = chain.or_insert_with(|| Chain::new(store)).head().next_seq;
+            let chain = self.chains.entry(lane).or_insert_with(|| Chain::new(store));
+            let next = chain.head().next_seq;
             if next > last {
                 return Ok(());
             }
@@ -107,21 +96,13 @@ impl HeadOfficeCheck<'_> {
             let held: Vec<StoredEntry> = page.into_iter().filter(|e| e.seq <= last).collect();
             if held.is_empty() {
                 // Report the gap once and do not look for these entries again.
-                return self.report_missing(lane, last);
+                if let Some(broken) = chain.skip_missing(last) {
+                    self.report_chain_fault(lane, &broken);
+                }
+                return Ok(());
             }
             held.iter().for_each(|held| self.check_entry(lane, held));
         }
-    }
-
-    fn report_missing(&mut self, lane: LaneId, last: Seq) -> anyhow::Result<()> {
-        let broken = self
-            .chains
-            .get_mut(&lane)
-            .and_then(|c| c.skip_missing(last));
-        if let Some(broken) = broken {
-            self.report_chain_fault(lane, &broken);
-        }
-        Ok(())
     }
 
     fn report_chain_fault(&mut self, lane: LaneId, broken: &ChainFault) {

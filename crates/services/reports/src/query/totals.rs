@@ -340,14 +340,6 @@ pub fn daily_quantities(
     Ok(sold)
 }
 
-/// Returns the thousandths sold of every item that is on any receipt.
-pub fn quantities_sold(db: &dyn ReportDb, filter: &ReportFilter) -> Result<BTreeMap<ItemId, i64>> {
-    let Rollups { args, from } = Rollups::new(filter, Kind::Item, Span::Year);
-    let sql = format!("SELECT id, CAST(sum(quantity) AS BIGINT) FROM {from} GROUP BY id");
-    args.query(db, &sql, |row| Ok((ItemId(row.take()?), row.take()?)))
-        .map(BTreeMap::from_iter)
-}
-
 /// Returns the takings by tender. As on a Z report, they include payments on suspended sales.
 pub fn tenders(db: &dyn ReportDb, filter: &ReportFilter) -> Result<Vec<TenderReportRow>> {
     let sums = ranked(db, filter, Kind::Tender, "sum(total)", RowRange::ALL)?;

@@ -195,7 +195,6 @@ pub fn everything(db: &dyn ReportDb, scope: &ReportScope) -> Result<Vec<String>,
         days,
         std::slice::from_ref(&roll),
     )?);
-    add(&reports::quantities_sold(db, days)?);
     add(&reports::tenders(db, days)?);
     add(&reports::taxes_by_rate(db, days)?);
     add(&reports::taxes_by_authority(db, days)?);
