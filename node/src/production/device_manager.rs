@@ -13,12 +13,12 @@ use api::{
     DeviceChange, DeviceKind, DeviceReply, DeviceRequest, DeviceSecret, DeviceSetup, LaneProblem,
     TerminalSetup,
 };
-use catalog::{Language, MailSecurity, MailServer, Record, Reference, Role, Settings, is_email};
+use catalog::{Language, MailSecurity, MailServer, Record, Role, Settings, is_email};
 use devices::printer::PrinterAddress;
 use devices::scale::{ScaleAddress, ScaleError};
 use i18n::{Text, device, mail};
 use lane::{CardTerminal, Email, Identity, Lane, Mailer, ReceiptPrinter, Scale};
-use ledger::{AuditedChange, Edit, StoreView};
+use ledger::{AuditedChange, Edit};
 use model::Refusal;
 use providers::{DiskError, SharedDisk};
 use tokio::sync::Mutex;
@@ -366,7 +366,7 @@ impl DeviceManager {
 }
 
 fn settings(lane: &Lane) -> Result<Settings, DeviceFailure> {
-    let settings = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
+    let settings = lane.settings();
     settings.map(Arc::unwrap_or_clone).map_err(not_saved)
 }
 

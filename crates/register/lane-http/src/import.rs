@@ -17,7 +17,7 @@ use flate2::read::MultiGzDecoder;
 use futures::future::BoxFuture;
 use lane::validation;
 use lane::{EditError, Lane, LaneError};
-use ledger::{Edit, StoreView};
+use ledger::Edit;
 use money::Currency;
 use promotions::{CompiledBook, PromotionFile};
 use providers::SharedRandom;
@@ -135,7 +135,7 @@ async fn parse_and_commit(
     source: ImportSource,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    let settings = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+    let settings = lane.settings()?;
     let now_ms = lane.providers().clock.wall_ms();
     let parse = |text| validation::parse_start_time(text, &settings.time_zone, now_ms);
     let starts_ms = source.starts_at.as_deref().map(parse).transpose();
@@ -162,8 +162,7 @@ async fn commit(
     report: &mut ImportReport,
 ) -> Result<(), ImportError> {
     if source.dry_run {
-        let reasons = lane
-            .read_tentative(|tables| StoreView::new(tables).remove_unusable(&mut edit.records))?;
+        let reasons = lane.view_tentative(|store| store.remove_unusable(&mut edit.records))?;
         if let Some(reason) = reasons.into_iter().next() {
             return Err(EditError::Refused(reason).into());
         }
@@ -213,10 +212,7 @@ async fn import_rows(
     mut first: Edit,
     progress: &mut (dyn FnMut(u64) + Send),
 ) -> Result<ImportReport, ImportError> {
-    let (settings, taxes) = lane.read_tentative(|tables| {
-        let store = StoreView::new(tables);
-        Ok((store.settings(), store.taxes()?))
-    })?;
+    let (settings, taxes) = lane.view_tentative(|store| Ok((store.settings(), store.taxes()?)))?;
     let random = lane.providers().random.clone();
     let (rows, mut report) = open_rows(source, kind, settings.currency, random);
     let fields = report
@@ -318,9 +314,8 @@ fn read_batches(
 ) -> Result<(FileRows, ImportReport), LaneError> {
     let mut characters = BTreeSet::from_iter(report.missing_characters.chars());
     loop {
-        let records = lane.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            let records = next_records(|| rows.next_merged_record(&store), &mut report);
+        let records = lane.view_tentative(|store| {
+            let records = next_records(|| rows.next_merged_record(store), &mut report);
             store.check_read_errors().map(|()| records)
         })?;
         characters.extend(records.iter().flat_map(non_ascii_characters));
@@ -384,15 +379,14 @@ async fn import_promotions(
     source: &ImportSource,
     edit: &mut Edit,
 ) -> Result<ImportReport, ImportError> {
-    let currency = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings().currency))?;
+    let currency = lane.view_tentative(|store| Ok(store.settings().currency))?;
     let (text, mut report) = read_promotions(source, currency)?;
     if let Some(text) = text {
         report
             .warnings
             .extend(crate::unknown_names::check_promotions(lane, &text).await?);
-        report.summary = lane.read_tentative(|tables| {
-            validation::summarize_promotion_changes(&StoreView::new(tables), &text)
-        })?;
+        report.summary =
+            lane.view_tentative(|store| validation::summarize_promotion_changes(store, &text))?;
         edit.records.push(Record::Promotions(text));
         report.imported = 1;
     }
@@ -437,7 +431,7 @@ async fn import_settings(
     source: &ImportSource,
     edit: &mut Edit,
 ) -> Result<ImportReport, ImportError> {
-    let old = lane.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+    let old = lane.settings()?;
     let text = read_text(source)?;
     let (settings, summary) = read_settings(&old, &text)?;
     let report = ImportReport {

@@ -43,7 +43,7 @@ use futures::StreamExt;
 use futures::future::BoxFuture;
 use i18n::{Text, missing};
 use lane::{Authorization, INVITATION_MINUTES, Lane, LaneEvent, LookupError};
-use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq, StoreView};
+use ledger::{DayFigures, ExceptionKind, ExceptionRecord, LaneId, Outcome, Seq};
 use model::{BusinessDay, MaskCodes, Pin};
 use openapi::{DescribeHandler, DescribeResponse, Operation};
 use schemars::{JsonSchema, Schema, SchemaGenerator, json_schema};
@@ -497,8 +497,7 @@ async fn item(State(local): Shared, Path(code): Path<String>) -> Result<Json<Ite
 /// Looks up the item for a code.
 fn find_item(local: &ServerState, code: &str) -> Result<Option<Item>, ApiError> {
     let this_year = local.lane.view().borrow().now.year();
-    let found = local.lane.read_tentative(|tables| {
-        let store = StoreView::new(tables);
+    let found = local.lane.view_tentative(|store| {
         let settings = store.settings();
         let internal = store.item_by_code(&ItemCode::Internal(code.to_owned()));
         let found = internal.or_else(|| {
@@ -534,10 +533,7 @@ async fn totals(State(local): Shared) -> Result<Json<Vec<TotalRow>>, ApiError> {
     let may_see_tenders = local.lane.require_permission(Permission::ReportX).is_ok();
     let (totals, lanes) = local
         .lane
-        .read_committed(|tables| {
-            let store = StoreView::new(tables);
-            Ok((store.daily_totals()?, store.lanes()?))
-        })
+        .view_committed(|store| Ok((store.daily_totals()?, store.lanes()?)))
         .map_err(unavailable)?;
     let rows: Vec<_> = totals
         .into_iter()
@@ -594,9 +590,7 @@ impl Exception {
 }
 
 async fn exceptions(State(local): Shared) -> Result<Json<Vec<Exception>>, ApiError> {
-    let list = local
-        .lane
-        .read_committed(|tables| StoreView::new(tables).exception_list());
+    let list = local.lane.view_committed(|store| store.exception_list());
     let list = list.map_err(unavailable)?.into_iter();
     let localized = list.map(|record| Exception::localize(record, local.locale()));
     Ok(Json(localized.collect()))

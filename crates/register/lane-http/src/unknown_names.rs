@@ -3,7 +3,6 @@
 
 use catalog::{Reference, Settings};
 use lane::{Lane, LaneError};
-use ledger::StoreView;
 use promotions::{CheckItem, PromotionFile, UnknownNames};
 
 /// The number of items read at once.
@@ -16,9 +15,7 @@ pub(crate) async fn check_promotions(lane: &Lane, text: &str) -> Result<Vec<Stri
     let mut names = UnknownNames::new(&file);
     let mut after = None;
     while !names.is_empty() {
-        let page = lane.read_tentative(|tables| {
-            StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
-        })?;
+        let page = lane.view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
         let Some(last) = page.last() else { break };
         after = Some(last.id.clone());
         for item in page {
@@ -43,8 +40,7 @@ pub(crate) async fn check_settings(
         .chain(settings.not_sold.iter().map(|ban| &ban.goods))
         .collect();
     let mut warnings = Vec::new();
-    lane.read_tentative(|tables| {
-        let store = StoreView::new(tables);
+    lane.view_tentative(|store| {
         for goods in &filters {
             for id in goods.items.iter().filter(|id| store.item(id).is_none()) {
                 warnings.push(format!("the store has no item {id}: check its number"));
@@ -67,9 +63,7 @@ pub(crate) async fn check_settings(
     let mut attributes: Vec<_> = filters.iter().flat_map(|goods| &goods.attributes).collect();
     let mut after = None;
     while !attributes.is_empty() {
-        let page = lane.read_tentative(|tables| {
-            StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
-        })?;
+        let page = lane.view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
         let Some(last) = page.last() else { break };
         after = Some(last.id.clone());
         for item in page {

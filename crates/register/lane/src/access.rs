@@ -41,7 +41,7 @@ impl Lane {
                 return Ok(self.authenticate(number, pin, Role::Manager).await?.id.0);
             }
             Authorization::Token(token) => {
-                self.read_tentative(|tables| StoreView::new(tables).credential_holder(token))
+                self.view_tentative(|store| store.credential_holder(token))
             }
             Authorization::None => Ok(None),
         };
@@ -64,11 +64,9 @@ impl Lane {
         let clock = &self.shared.core.clock;
         let deadline = clock.monotonic_time() + MANAGER_TIMEOUT;
         while clock.monotonic_time() < deadline {
-            let own =
-                self.read_committed(|tables| StoreView::new(tables).lane(self.identity().lane));
-            let own = own.map_err(unavailable)?;
-            let has_managers = self.read_tentative(|tables| Authority::new(tables).has_managers());
-            let has_managers = has_managers.map_err(unavailable)?;
+            let own = self.view_committed(|store| store.lane(self.identity().lane))?;
+            let has_managers =
+                self.read_tentative(|tables| Authority::new(tables).has_managers())?;
             let needed = if self.raft_status().has_quorum {
                 seq
             } else {
@@ -100,7 +98,7 @@ impl Lane {
         let Some(name) = author.strip_prefix(PROGRAM_PREFIX) else {
             return Ok(());
         };
-        let all = self.read_tentative(|tables| StoreView::new(tables).credentials());
+        let all = self.view_tentative(|store| store.credentials());
         let all = all.map_err(|error| error.to_string())?;
         let token = all.get(&CredentialHolder::Program(name.to_owned()));
         match needed.find(|scope| !token.is_some_and(|token| token.scopes.contains(scope))) {
@@ -176,8 +174,8 @@ impl Lane {
             let own = StoreView::new(tables).lane(self.identity().lane)?;
             let has_caught_up = own.is_some_and(|own| own.head.next_seq > 1);
             Ok(!has_caught_up || Authority::new(tables).has_managers()?)
-        });
-        let author = if !needs_manager.map_err(unavailable)? {
+        })?;
+        let author = if !needs_manager {
             NO_MANAGER_AUTHOR.to_owned()
         } else if pin.0.is_empty() {
             let needs = Role::Manager;
@@ -209,8 +207,8 @@ impl Lane {
                 format!("{:032x}", u128::from_be_bytes(random.next_id()))
             }
             CredentialHolder::Employee(id) => {
-                let known = self.read_tentative(|tables| Ok(StoreView::new(tables).employee(id)));
-                if known.map_err(unavailable)?.is_none_or(|known| known.left) {
+                let known = self.view_tentative(|store| Ok(store.employee(id)))?;
+                if known.is_none_or(|known| known.left) {
                     let employee = id.to_string();
                     return Err(self.refusal_problem(Refusal::UnknownEmployee { employee }));
                 }
@@ -228,8 +226,8 @@ impl Lane {
         manager: EmployeeId,
         holder: CredentialHolder,
     ) -> Result<bool, LaneProblem> {
-        let all = self.read_tentative(|tables| StoreView::new(tables).credentials());
-        if !all.map_err(unavailable)?.contains_key(&holder) {
+        let all = self.view_tentative(|store| store.credentials())?;
+        if !all.contains_key(&holder) {
             return Ok(false);
         }
         self.set_credential(manager, holder, None).await?;

@@ -3,7 +3,7 @@
 use api::{AccessNotice, LaneProblem, QueryReply};
 use catalog::{Locale, Reference as _, Role};
 use i18n::register;
-use ledger::{AccessChange, AccessGrant, AuditAction, LaneId, LoggedChangeSet, StoreView};
+use ledger::{AccessChange, AccessGrant, AuditAction, LaneId, LoggedChangeSet};
 use model::Register;
 
 use crate::replies::unavailable;
@@ -35,8 +35,7 @@ impl Lane {
         mut read: Vec<u64>,
     ) -> Result<QueryReply, LaneProblem> {
         let manager = self.require_role(Role::Manager)?.employee;
-        let notices = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        let mut notices: Vec<AccessNotice> = self.view_tentative(|store| {
             let settings = store.settings();
             let mut changes = store.access_changes()?;
             changes.retain(|change| change.is_new_to(&manager, self.identity().lane));
@@ -59,8 +58,7 @@ impl Lane {
                 })
             });
             notices.collect()
-        });
-        let mut notices: Vec<AccessNotice> = notices.map_err(unavailable)?;
+        })?;
         read.sort_unstable();
         read.dedup();
         read.retain(|id| notices.iter().any(|notice| notice.id == *id));
@@ -75,6 +73,6 @@ impl Lane {
 
     /// Returns the change sets that a lane has made, newest first.
     pub fn change_sets_of(&self, lane: LaneId) -> Result<Vec<LoggedChangeSet>, LaneError> {
-        self.read_tentative(|tables| StoreView::new(tables).change_sets_of(lane))
+        self.view_tentative(|store| store.change_sets_of(lane))
     }
 }

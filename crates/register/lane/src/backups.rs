@@ -19,7 +19,7 @@ use api::{
 use backup::{BackupError, BlobStore, MemoryBlobs, RecoveryKey};
 use catalog::Role;
 use futures::future::BoxFuture;
-use ledger::{StoreEnrollment, StoreView};
+use ledger::StoreEnrollment;
 use providers::SharedDisk;
 use replica::{RestoreDeps, RestoreError};
 use tokio::sync::oneshot;
@@ -111,10 +111,10 @@ fn status(core: &Core) -> Result<BackupStatus, LaneProblem> {
     let now_ms = core.clock.wall_ms();
     let status = core
         .tentative
-        .read(|tables| records.status(&StoreView::new(tables), &core.identity, now_ms));
+        .view(|store| records.status(store, &core.identity, now_ms));
     Ok(BackupStatus {
         percent_done,
-        ..status.map_err(unavailable)?.map_err(unavailable)?
+        ..status.map_err(unavailable)?
     })
 }
 

@@ -76,7 +76,7 @@ impl Lane {
             ready = self.prepare_to_decide() => ready?,
         }
 
-        let mut members = self.read_committed(|tables| StoreView::new(tables).lanes())?;
+        let mut members = self.view_committed(|store| store.lanes())?;
         members.retain(|record| record.is_member());
         let departure = Departure {
             members: members.iter().map(|record| record.lane).collect(),
@@ -156,14 +156,12 @@ impl Lane {
 
     /// Applies the head office records that were held back for a manager's decision on an exception.
     async fn accept_published(&self, manager: &str, number: u64) -> Result<(), LaneProblem> {
-        let held = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        let (records, is_open) = self.view_tentative(|store| {
             Ok((
                 store.held_back_records(number)?,
                 store.is_exception_open(number)?,
             ))
-        });
-        let (records, is_open) = held.map_err(unavailable)?;
+        })?;
         if !is_open {
             return Ok(());
         }
@@ -187,8 +185,7 @@ impl Lane {
         settlement: Settlement,
     ) -> Result<Outcome, DecisionError> {
         // A new epoch may renumber the exceptions while this lane catches up.
-        let read_key =
-            || self.read_committed(|tables| StoreView::new(tables).exception_key(number));
+        let read_key = || self.view_committed(|store| store.exception_key(number));
         let seen = read_key()?;
         self.prepare_to_decide().await?;
 
@@ -221,8 +218,7 @@ impl Lane {
     /// Journals a decision, unless it would change nothing, and waits for its outcome.
     async fn commit_decision(&self, decision: Decision) -> Result<Outcome, DecisionError> {
         let me = self.identity().lane;
-        let known =
-            self.read_committed(|tables| StoreView::new(tables).decision_outcome(me, &decision))?;
+        let known = self.view_committed(|store| store.decision_outcome(me, &decision))?;
         if let Some(outcome) = known {
             return Ok(outcome);
         }
@@ -252,7 +248,7 @@ impl Lane {
         let search = async {
             loop {
                 applied.mark_unchanged();
-                let found = self.read_committed(|tables| find(&StoreView::new(tables)))?;
+                let found = self.view_committed(&find)?;
                 if found.is_some() || applied.changed().await.is_err() {
                     return Ok::<_, LaneError>(found);
                 }

@@ -158,10 +158,8 @@ async fn write(
 
 /// Returns the next sequence number of this lane's journal that the committed state expects.
 fn applied_next(core: &Core) -> Option<Seq> {
-    let record = core
-        .state
-        .read(|tables| StoreView::new(tables).lane(core.identity.lane));
-    Some(record.ok()?.ok()??.head.next_seq)
+    let record = core.state.view(|store| store.lane(core.identity.lane));
+    Some(record.ok()??.head.next_seq)
 }
 
 /// Waits until the store has applied this lane's entries through `seq`. Returns `false` immediately without a
@@ -195,10 +193,8 @@ pub async fn start_scheduled(register: RegisterHandle) {
         let applied = Some(raft.borrow().applied);
         if applied != read_at || changes.has_changed().unwrap_or(false) {
             changes.mark_unchanged();
-            let read = core
-                .tentative
-                .read(|tables| StoreView::new(tables).scheduled_change_sets());
-            if let Ok(Ok(scheduled)) = read {
+            let read = core.tentative.view(|store| store.scheduled_change_sets());
+            if let Ok(scheduled) = read {
                 next = scheduled.first().copied();
                 read_at = applied;
             }

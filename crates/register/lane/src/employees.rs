@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use api::{EmployeeEdit, EmployeeSummary, LaneProblem, QueryReply, RecoveryCode};
 use catalog::{Employee, EmployeeId, Record, Role};
-use ledger::{Credential, CredentialHolder, Edit, StoreView};
+use ledger::{Credential, CredentialHolder, Edit};
 use model::{Pin, Refusal};
 
 use crate::Lane;
@@ -18,8 +18,7 @@ const NAME_CHARS_MAX: usize = 60;
 
 impl Lane {
     fn employees(&self) -> Result<Vec<Employee>, LaneProblem> {
-        let all = self.read_tentative(|tables| StoreView::new(tables).employees());
-        all.map_err(unavailable)
+        Ok(self.view_tentative(|store| store.employees())?)
     }
 
     /// Returns the employee with this id, even if they have left.
@@ -87,7 +86,7 @@ impl Lane {
         let mut change = Edit::new(author.to_string(), vec![Record::Employee(employee.clone())]);
         // Revoke the badge, so that it does not work again if the employee is rehired.
         let badge = CredentialHolder::Employee(employee.id.clone());
-        let badges = self.read_tentative(|tables| StoreView::new(tables).credentials());
+        let badges = self.view_tentative(|store| store.credentials());
         if employee.left && badges.map_err(unavailable)?.contains_key(&badge) {
             change.credentials.push((badge, None));
         }
@@ -130,9 +129,8 @@ impl Lane {
 
     fn is_recovery_code(&self, code: &RecoveryCode) -> Result<bool, LaneProblem> {
         let secret = code.normalized();
-        let holder =
-            self.read_tentative(|tables| StoreView::new(tables).credential_holder(&secret));
-        Ok(holder.map_err(unavailable)? == Some(CredentialHolder::Recovery))
+        let holder = self.view_tentative(|store| store.credential_holder(&secret))?;
+        Ok(holder == Some(CredentialHolder::Recovery))
     }
 
     /// Sets a manager's PIN with the recovery code, and returns the code that replaces it.

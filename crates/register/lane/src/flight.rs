@@ -10,9 +10,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use api::{LaneStatus, LaneView, PeerStatus};
-use catalog::{OfflinePolicy, Reference};
+use catalog::OfflinePolicy;
 use futures::future::{BoxFuture, join_all};
-use ledger::StoreView;
 use providers::{PeerId, SharedClock, StreamClass, timeout};
 use recording::{
     FlightBundle, FlightEvent, FlightFiles, FlightLog, FlightStatus, LaneRecording, PULSE_MS,
@@ -159,10 +158,7 @@ async fn work(
 }
 
 fn read_policy(core: &Core) -> Option<OfflinePolicy> {
-    let settings = core
-        .tentative
-        .read(|tables| StoreView::new(tables).settings())
-        .ok()?;
+    let settings = core.tentative.settings().ok()?;
     Some(OfflinePolicy {
         // The default depends on the currency, which is not recorded.
         risk_max_minor: settings
@@ -247,7 +243,7 @@ impl Lane {
     pub fn flight_bundle(&self, period_ms: u64) -> BoxFuture<'_, FlightBundle> {
         Box::pin(async move {
             let core = &self.shared.core;
-            let members = self.read_committed(|tables| StoreView::new(tables).lanes());
+            let members = self.view_committed(|store| store.lanes());
             let members = members.into_iter().flatten().filter(|it| it.is_member());
             let mut lanes = Vec::from_iter(members.map(|it| (it.number, PeerId(it.peer))));
             let connected = core.network.connected_peers();

@@ -7,8 +7,6 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use catalog::Reference;
-use ledger::StoreView;
 use model::LockReason;
 use replica::Tasks;
 
@@ -92,7 +90,7 @@ impl IdleLock {
         if reason == LockReason::Idle && state.register.cards.in_flight.is_some() {
             return self.record_activity();
         }
-        let settings = (core.tentative).read(|tables| StoreView::new(tables).settings());
+        let settings = core.tentative.settings();
         let limit = settings
             .ok()
             .and_then(|settings| settings.idle_limit(core.identity.number));

@@ -11,7 +11,7 @@ use catalog::{
     Department, DepartmentId, Item, ItemId, Permission, Record, Reference, SellingOptions,
     TaxCategory, fold_text,
 };
-use ledger::{Edit, StoreView};
+use ledger::Edit;
 use model::{Reason, Refusal, truncate_text};
 use money::{Money, Unit, UnitPrice};
 use sale::Context;
@@ -90,8 +90,8 @@ impl Lane {
 
     /// Returns the author of an edit that needs `permission`.
     pub(crate) fn permitted_author(&self, permission: Permission) -> Result<String, LaneProblem> {
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
-        let role = settings.map_err(unavailable)?.required_role(permission);
+        let settings = self.settings()?;
+        let role = settings.required_role(permission);
         Ok(self.require_role(role)?.employee.0)
     }
 
@@ -103,8 +103,8 @@ impl Lane {
         if self.working_register().is_training {
             return Err(self.refusal_problem(Refusal::InTraining));
         }
-        let departments = self.read_tentative(|tables| StoreView::new(tables).departments());
-        Ok((author, departments.map_err(unavailable)?))
+        let departments = self.view_tentative(|store| store.departments())?;
+        Ok((author, departments))
     }
 
     async fn finish_item_edit(&self, id: &ItemId, edit: Edit) -> Result<QueryReply, LaneProblem> {
@@ -116,8 +116,7 @@ impl Lane {
 
     pub(crate) fn unknown_codes(&self) -> Result<QueryReply, LaneProblem> {
         self.permitted_author(Permission::AddItem)?;
-        let sold = self.read_tentative(|tables| StoreView::new(tables).unknown_codes());
-        let mut sold = sold.map_err(unavailable)?;
+        let mut sold = self.view_tentative(|store| store.unknown_codes())?;
         sold.sort_by_key(|record| Reverse(record.at.unix_ms));
         self.try_with_context(|ctx| {
             let unknown = sold

@@ -320,6 +320,27 @@ impl Lane {
         Ok(self.shared.core.tentative.read(|tables| read(tables))??)
     }
 
+    /// Like [`Lane::read_committed`], for typed queries.
+    pub fn view_committed<T>(
+        &self,
+        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> Result<T, LaneError> {
+        Ok(self.shared.core.state.view(read)?)
+    }
+
+    /// Like [`Lane::read_tentative`], for typed queries.
+    pub fn view_tentative<T>(
+        &self,
+        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> Result<T, LaneError> {
+        Ok(self.shared.core.tentative.view(read)?)
+    }
+
+    /// Returns the store's tentative settings.
+    pub fn settings(&self) -> Result<Arc<catalog::Settings>, LaneError> {
+        Ok(self.shared.core.tentative.settings()?)
+    }
+
     /// Queries the tentative state: the committed state plus the local journal entries that are not yet
     /// committed.
     pub fn query<T>(
@@ -466,7 +487,7 @@ impl Lane {
     fn committed_seq(&self) -> Result<Seq, LaneError> {
         let lane = self.shared.core.identity.lane;
         let agreed = *self.shared.committed_seq.borrow();
-        let applied = self.read_committed(|tables| StoreView::new(tables).lane(lane))?;
+        let applied = self.view_committed(|store| store.lane(lane))?;
         Ok(agreed.max(applied.map_or(0, |record| record.head.next_seq - 1)))
     }
 }

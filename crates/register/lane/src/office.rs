@@ -13,7 +13,7 @@ pub mod stock;
 
 use api::LaneProblem;
 use catalog::{Employee, Role};
-use ledger::{AuditAction, Fact, StoreView};
+use ledger::{AuditAction, Fact};
 use serde::{Deserialize, Serialize};
 
 use crate::{EditError, Lane, LaneError};
@@ -175,8 +175,7 @@ impl Lane {
         action: impl Future<Output = Result<T, OfficeFault>>,
     ) -> Result<Option<T>, OfficeFault> {
         let _turn = self.shared.form_turn.lock().await;
-        let is_submitted =
-            || self.read_tentative(|tables| StoreView::new(tables).is_form_submitted(&caller.form));
+        let is_submitted = || self.view_tentative(|store| store.is_form_submitted(&caller.form));
         if is_submitted()? {
             return Ok(None);
         }

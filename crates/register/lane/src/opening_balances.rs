@@ -108,11 +108,11 @@ impl Lane {
         }
         let _turn = self.shared.register.edit_turn.lock().await;
         let read = || {
-            let planned = self.read_tentative(|tables| plan(imported, &StoreView::new(tables)));
+            let planned = self.view_tentative(|store| plan(imported, store));
             planned.map_err(failed)
         };
         let (new, outcome) = read()?;
-        let refusal = self.read_tentative(|tables| chain_refusal(&StoreView::new(tables)));
+        let refusal = self.view_tentative(chain_refusal);
         let is_in_chain = self.shared.core.replica.refresh_head_office().is_some();
         if let Some(reason) = refusal.map_err(failed)?
             && is_in_chain
@@ -134,7 +134,7 @@ impl Lane {
 
     async fn become_importer(&self, author: &str) -> Result<(), EditError> {
         let importer = || {
-            let lane = self.read_committed(|tables| StoreView::new(tables).balance_importer());
+            let lane = self.view_committed(|store| store.balance_importer());
             lane.map_err(failed)
         };
         if importer()?.is_none() && self.raft_status().has_quorum {

@@ -190,7 +190,7 @@ impl ConditionReader {
 /// lane's replica shows the shutdown.
 fn is_switched_off(core: &Core, peer: LaneId) -> Result<bool, LaneError> {
     let held = core.journal.head(peer).next_seq;
-    let record = (core.state).read(|tables| StoreView::new(tables).lane(peer))??;
+    let record = core.state.view(|store| store.lane(peer))?;
     if let Some(record) = record.filter(|record| record.head.next_seq >= held) {
         return Ok(record.closed || record.head.next_seq == 1);
     }

@@ -1,8 +1,8 @@
 //! Answers the window's queries about tenders.
 
 use api::{LaneProblem, PaymentTypes, QueryReply};
-use catalog::{Record, Reference, Role, Settings};
-use ledger::{Edit, StoreView};
+use catalog::{Record, Role, Settings};
+use ledger::Edit;
 use model::Refusal;
 
 use crate::Lane;
@@ -21,7 +21,7 @@ impl Lane {
         types: PaymentTypes,
     ) -> Result<QueryReply, LaneProblem> {
         let manager = self.require_role(Role::Manager)?;
-        let before = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
+        let before = self.settings();
         let settings = Settings {
             standalone_terminal: types.standalone_terminal,
             disabled_tenders: types.disabled,

@@ -7,7 +7,6 @@ use catalog::{Reference as _, Role, Settings, is_email};
 use devices::{
     Document, DocumentFormat, DocumentTitle, PrintKind, ReceiptAttachment, receipt_style,
 };
-use ledger::StoreView;
 use model::{MaskCodes, Receipt, ReceiptCode, SoldReceipt};
 use peripherals::{
     Email, PrintRequestError, RedirectError, RedirectedJobs, attachment_document, receipt_document,
@@ -126,7 +125,7 @@ impl Lane {
             let last = self.working_register().last_receipt?;
             (last.detail.training && last.id == id).then(|| SoldReceipt::new(*last))
         });
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+        let settings = self.settings()?;
         let Some(found) = found else {
             let receipt = id.clone();
             self.confirm_missing(&model::Refusal::UnknownReceipt { receipt })

@@ -114,10 +114,7 @@ pub async fn start(
     supports: u16,
 ) -> Result<StartedRegister, LaneError> {
     let lane = parts.core.identity.lane;
-    let applied = parts
-        .core
-        .state
-        .read(|tables| StoreView::new(tables).lane(lane))??;
+    let applied = parts.core.state.view(|store| store.lane(lane))?;
     let applied_next = applied.map_or(1, |record| record.head.next_seq);
     let (receipts_out, receipts) = mpsc::unbounded_channel();
     let (mut task, last_event_ms) = RegisterTask::rebuild(parts, receipts_out).await?;
@@ -303,9 +300,7 @@ impl RegisterTask {
     fn lock_for_shutdown(&mut self) -> Option<Fact> {
         let core = &self.parts.core;
         let register = &self.current.register;
-        let settings = core
-            .tentative
-            .read(|tables| catalog::Reference::settings(&StoreView::new(tables)));
+        let settings = core.tentative.settings();
         let settings = settings.unwrap_or_default();
         let is_attended = !settings.self_checkout_lanes.contains(&core.identity.number);
         let at = self
@@ -409,7 +404,8 @@ impl RegisterTask {
     async fn change_customers(&mut self, facts: Vec<Fact>) -> Result<Seq, LaneError> {
         let core = &self.parts.core;
         let outbox = &mut self.outbox;
-        (core.tentative).read(|tables| outbox.save(core, &StoreView::new(tables), facts))??;
+        core.tentative
+            .read(|tables| outbox.save(core, &StoreView::new(tables), facts))??;
         Ok(self.write(Vec::new()).await?)
     }
 

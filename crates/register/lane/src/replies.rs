@@ -11,7 +11,6 @@ use catalog::{CustomerId, Permission, Reference, Role, Settings};
 use devices::ReceiptAttachment;
 use futures::future::BoxFuture;
 use i18n::missing;
-use ledger::StoreView;
 use model::{Cashier, Refusal, account_balance_key, points_key};
 use money::Money;
 
@@ -336,8 +335,7 @@ impl Lane {
     fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
         self.require_role(Role::Manager)?;
         let locale = self.locale();
-        let found = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        let found = self.view_tentative(|store| {
             let open = store
                 .exception_list()?
                 .into_iter()
@@ -352,8 +350,8 @@ impl Lane {
                 })
             })
             .collect()
-        });
-        Ok(QueryReply::Exceptions(found.map_err(unavailable)?))
+        })?;
+        Ok(QueryReply::Exceptions(found))
     }
 
     async fn invitation(&self) -> Result<QueryReply, LaneProblem> {
@@ -374,16 +372,15 @@ impl Lane {
             return Err(self.refusal_problem(Refusal::Locked));
         }
         let present = register.cashier.iter().chain(register.manager.as_deref());
-        let highest = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        let highest = self.view_tentative(|store| {
             // An employee may have been deactivated or demoted since entering their PIN.
             let current = present.filter(|person| {
                 let known = store.employee(&person.employee);
                 known.is_none_or(|known| !known.left && known.role >= person.role)
             });
             Ok(current.max_by_key(|person| person.role).cloned())
-        });
-        match highest.map_err(unavailable)? {
+        })?;
+        match highest {
             None => Err(self.refusal_problem(Refusal::NotSignedIn)),
             Some(person) if person.role < role => {
                 Err(self.refusal_problem(Refusal::NotAllowed { needs: role }))
@@ -394,8 +391,7 @@ impl Lane {
 
     /// Checks that the signed-in cashier has `permission`, and returns the settings used for the check.
     pub fn require_permission(&self, permission: Permission) -> Result<Arc<Settings>, LaneProblem> {
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
-        let settings = settings.map_err(unavailable)?;
+        let settings = self.settings()?;
         self.require_role(settings.required_role(permission))?;
         Ok(settings)
     }

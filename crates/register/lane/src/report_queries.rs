@@ -102,12 +102,10 @@ impl Lane {
         let report = self.store_day(day)?;
         let day = report.day;
         let shows_closed_days = self.require_permission(Permission::ReportZ).is_ok();
-        let read = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            let week = week_until(&store, day, shows_closed_days)?;
-            Ok((week, named_cashiers(&store, day)?))
-        });
-        let (week, cashiers) = read.map_err(unavailable)?;
+        let (week, cashiers) = self.view_tentative(|store| {
+            let week = week_until(store, day, shows_closed_days)?;
+            Ok((week, named_cashiers(store, day)?))
+        })?;
         Ok(StoreSales {
             day,
             today: self.current_business_day(&settings),
@@ -130,9 +128,8 @@ impl Lane {
             best.truncate(BEST_SELLERS_MAX);
         };
         for _ in 0..ITEM_PAGES_MAX {
-            let page = self.read_tentative(|tables| {
-                StoreView::new(tables).item_sales(&day, after.as_deref(), ITEM_PAGE_SIZE)
-            })?;
+            let page = self
+                .view_tentative(|store| store.item_sales(&day, after.as_deref(), ITEM_PAGE_SIZE))?;
             let Some((last, _)) = page.last() else {
                 break;
             };

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use api::LaneProblem;
 use catalog::{Permission, Reference as _, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
-use ledger::{Entry, JournalMark, StoreView};
+use ledger::{Entry, JournalMark};
 use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};
 use peripherals::{report_names, z_report_document};
 use sale::StoreQueries as _;
@@ -87,7 +87,7 @@ impl Lane {
 
     /// Looks up the names used in a report. Falls back to ids if the store's data cannot be read.
     pub fn report_names(&self, report: &Tally) -> ReportNames {
-        let names = self.read_tentative(|tables| report_names(report, &StoreView::new(tables)));
+        let names = self.view_tentative(|store| report_names(report, store));
         names.unwrap_or_default()
     }
 
@@ -159,7 +159,7 @@ impl Lane {
 
     /// Lays out the store's report for printing.
     pub fn store_day_document(&self, report: &StoreDay) -> Document {
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
+        let settings = self.settings();
         let names = self.report_names(&report.sum);
         let now = self.shared.view.borrow().now;
         let reprint_log = &self.shared.peripherals.reprint_log;

@@ -123,12 +123,10 @@ impl Lane {
         if self.working_register().cart.is_some() {
             return Err(self.refusal_problem(Refusal::SaleOpen));
         }
-        let found = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            let found = (removal_records(&store)?, sample_customers(&store));
+        let (records, customers) = self.view_tentative(|store| {
+            let found = (removal_records(store)?, sample_customers(store));
             store.check_read_errors().map(|()| found)
-        });
-        let (records, customers) = found.map_err(unavailable)?;
+        })?;
         let at = self.shared.view.borrow().now;
         let erasures = customers.into_iter().map(|customer| {
             Event::Customer(CustomerEvent::CustomerErased {

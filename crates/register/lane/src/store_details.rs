@@ -2,10 +2,9 @@
 
 use api::{LaneProblem, NewStore, QueryReply, RecoveryCode, SetupFault, StoreDetails, StoreTax};
 use catalog::{Employee, Locale, Record, Reference, Role, Settings, TaxCategory, TaxId};
-use ledger::{Edit, StoreView};
+use ledger::Edit;
 use money::Rate;
 
-use crate::replies::unavailable;
 use crate::{Authorization, EditError, Lane, sample_data};
 
 pub(crate) const STANDARD_TAX: &str = "standard";
@@ -30,10 +29,8 @@ impl Lane {
         // employees until it catches up. Authorizing without credentials succeeds only if there really are none.
         let authorized = self.authorize(&Authorization::None).await;
         authorized.map_err(|_| SetupFault::AlreadySetUp)?;
-        let current = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            Ok((store.settings(), store.promotions_at(store.version())?))
-        });
+        let current = self
+            .view_tentative(|store| Ok((store.settings(), store.promotions_at(store.version())?)));
         let (current, promotions) = current.map_err(not_saved)?;
         let mut settings = Settings {
             store_name: new.name,
@@ -84,8 +81,7 @@ impl Lane {
     pub(crate) fn store_details(&self) -> Result<QueryReply, LaneProblem> {
         self.require_role(Role::Manager)?;
         let name = self.shared.view.borrow().store_name.clone();
-        let read = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        Ok(self.view_tentative(|store| {
             let settings = store.settings();
             let mut taxes = store.taxes()?;
             taxes.retain(|tax| tax.id.0 != NO_TAX);
@@ -108,10 +104,9 @@ impl Lane {
             };
             Ok(QueryReply::StoreDetails {
                 details: Box::new(details),
-                has_sample_data: sample_data::is_present(&store),
+                has_sample_data: sample_data::is_present(store),
             })
-        });
-        read.map_err(unavailable)
+        })?)
     }
 
     /// Saves the store details on behalf of a manager.
@@ -126,11 +121,7 @@ impl Lane {
         {
             return Ok(QueryReply::SetupFailed(fault));
         }
-        let read = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            Ok((store.settings(), store.taxes()?))
-        });
-        let (old, taxes) = read.map_err(unavailable)?;
+        let (old, taxes) = self.view_tentative(|store| Ok((store.settings(), store.taxes()?)))?;
         let has_default_footer = details.receipt_footer == default_footer(old.language);
         let settings = Settings {
             store_name: details.name,

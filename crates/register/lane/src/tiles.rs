@@ -54,14 +54,13 @@ fn to_tiles(ids: &[ItemId], store: &StoreView<'_>) -> Vec<ItemMatch> {
 impl Lane {
     pub(crate) async fn tiles(&self) -> Result<QueryReply, LaneProblem> {
         let mut surveys = self.survey_departments().await.map_err(unavailable)?;
-        let catalog = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        let catalog = self.view_tentative(|store| {
             let settings = store.settings();
             let departments = store.departments()?.into_iter().map(|department| {
                 let survey = surveys.remove(&department.id).unwrap_or_default();
                 let arranged = settings.tiles.get(&department.id).cloned();
                 DepartmentTiles {
-                    tiles: to_tiles(&arranged.unwrap_or_else(|| survey.default_tiles()), &store),
+                    tiles: to_tiles(&arranged.unwrap_or_else(|| survey.default_tiles()), store),
                     tax: most_common(survey.taxes),
                     age_min: most_common(survey.ages).flatten(),
                     id: department.id,
@@ -73,8 +72,8 @@ impl Lane {
                 .get(&DepartmentId::from(TileCatalog::FAVORITES));
             Ok(TileCatalog {
                 departments: departments.collect(),
-                favorites: favorites.map_or_else(Vec::new, |ids| to_tiles(ids, &store)),
-                default_tax: Some(sale::default_tax(&store)),
+                favorites: favorites.map_or_else(Vec::new, |ids| to_tiles(ids, store)),
+                default_tax: Some(sale::default_tax(store)),
             })
         });
         catalog.map(QueryReply::Tiles).map_err(unavailable)
@@ -84,9 +83,7 @@ impl Lane {
         let mut surveys: BTreeMap<DepartmentId, Survey> = BTreeMap::new();
         let mut after: Option<ItemId> = None;
         for _ in 0..CATALOG_PAGES_MAX {
-            let page = self.read_tentative(|tables| {
-                StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE)
-            })?;
+            let page = self.view_tentative(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
             let Some(last) = page.last() else {
                 break;
             };

@@ -16,7 +16,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::Reference;
 use devices::nexo::TerminalPreferences;
 use futures::future::BoxFuture;
 use ledger::StoreView;
@@ -323,7 +322,7 @@ impl CardTerminalActor {
 
     /// Returns the terminal options from the store's settings.
     fn preferences(&self) -> TerminalPreferences {
-        let settings = self.state.read(|tables| StoreView::new(tables).settings());
+        let settings = self.state.settings();
         settings.map_or_else(
             |error| {
                 tracing::warn!(%error, "failed to read the settings; using the default terminal options");

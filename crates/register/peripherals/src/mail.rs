@@ -7,8 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use catalog::{Locale, MailServer, Reference};
-use ledger::StoreView;
+use catalog::{Locale, MailServer};
 use providers::{DiskError, timeout};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -144,11 +143,7 @@ impl MailQueue {
     pub fn warning(&self) -> Option<String> {
         let why = self.waiting().values().flatten().next()?.clone();
         let count = self.waiting().len();
-        let settings = self
-            .services
-            .tentative
-            .read(|tables| StoreView::new(tables).settings())
-            .ok()?;
+        let settings = self.services.tentative.settings().ok()?;
         let why = why.localize(settings.locale());
         Some(i18n::mail::Waiting { count, why }.localize(settings.locale()))
     }
@@ -209,7 +204,7 @@ impl MailQueue {
         let settings = self
             .services
             .tentative
-            .read(|tables| StoreView::new(tables).settings())
+            .settings()
             .map_err(temporary_error)?;
         let bytes = self
             .services

@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use consensus::{RaftStatus, VoteRelease};
-use ledger::{LaneRecord, StoreView};
+use ledger::LaneRecord;
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
@@ -170,10 +170,8 @@ fn holds_idle_vote(core: &Core) -> bool {
     }
 
     // A lane may have started, or begun a sale, without committing that yet.
-    let is_over = core
-        .tentative
-        .read(|tables| StoreView::new(tables).is_day_over());
-    matches!(is_over, Ok(Ok(true)))
+    let is_over = core.tentative.view(|store| store.is_day_over());
+    matches!(is_over, Ok(true))
 }
 
 async fn wait_for_release(core: &Core) -> Exit {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use i18n::enroll;
-use ledger::{StoreEnrollment, StoreView};
+use ledger::StoreEnrollment;
 use providers::timeout;
 use sync::{HqLink, HqLinkError, UploadStatus, UploaderHandle};
 use tokio::sync::watch;
@@ -96,10 +96,8 @@ impl HqSlot {
 impl Core {
     /// Switches to the latest enrollment that this lane knows of, and returns it.
     pub(crate) fn refresh_head_office(&self) -> Option<HqTarget> {
-        let committed = self
-            .state
-            .read(|tables| StoreView::new(tables).enrollment());
-        let committed = committed.ok().and_then(Result::ok).flatten();
+        let committed = self.state.view(|store| store.enrollment());
+        let committed = committed.ok().flatten();
         let latest = committed.max(self.identity.hq.clone())?;
         let mut slot = self.hq.lock();
         if slot.as_ref().is_none_or(|known| known.enrollment < latest) {

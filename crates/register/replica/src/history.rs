@@ -14,7 +14,7 @@ mod sources;
 
 use std::time::Duration;
 
-use ledger::{LaneId, Seq, StoreView};
+use ledger::{LaneId, Seq};
 use storage::{Segment, SegmentId, SegmentPresence, StorageError};
 use tokio::sync::{oneshot, watch};
 
@@ -68,7 +68,7 @@ impl Core {
     ) -> Result<Vec<SegmentId>, LaneError> {
         let sealed = self
             .state
-            .read(|tables| StoreView::new(tables).segments_from(lane, from, limit))??;
+            .view(|store| store.segments_from(lane, from, limit))?;
         Ok(sealed.iter().map(SegmentId::from).collect())
     }
 

@@ -94,6 +94,12 @@ pub enum LaneError {
     Outdated { supports: u16, store: u16 },
 }
 
+impl From<LaneError> for api::LaneProblem {
+    fn from(error: LaneError) -> Self {
+        Self::unavailable(i18n::details(error.to_string()))
+    }
+}
+
 /// The services shared by the replica's tasks. Clones refer to the same services.
 #[derive(Clone)]
 struct Core {

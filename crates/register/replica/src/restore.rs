@@ -279,19 +279,11 @@ impl<'a> Attempt<'a> {
                 Ok::<_, RestoreError>(state.set(table, key, Some(value))?)
             })
         })?;
-        if self
-            .state
-            .reader
-            .read(|tables| StoreView::new(tables).cluster_version())??
-            > ledger::CLUSTER_VERSION
-        {
+        if self.state.reader.view(|store| store.cluster_version())? > ledger::CLUSTER_VERSION {
             return Err(BackupError::Newer.into());
         }
         CustomerDb::open(&self.deps.disk)?.0.merge(customers)?;
-        let lanes = self
-            .state
-            .reader
-            .read(|tables| StoreView::new(tables).lanes())??;
+        let lanes = self.state.reader.view(|store| store.lanes())?;
         self.lanes
             .extend(lanes.into_iter().map(|record| (record.lane, record)));
         (self.deps.progress)(10);
@@ -313,9 +305,10 @@ impl<'a> Attempt<'a> {
         for lane in self.lanes.keys() {
             let mut next = Some(1);
             while let Some(from) = next {
-                let page = self.state.reader.read(|tables| {
-                    StoreView::new(tables).segments_from(*lane, from, PAGE_SEGMENTS)
-                })??;
+                let page = self
+                    .state
+                    .reader
+                    .view(|store| store.segments_from(*lane, from, PAGE_SEGMENTS))?;
                 next = page.last().map(|last| SegmentId::from(last).end.next_seq);
                 ids.extend(page.iter().map(SegmentId::from));
             }

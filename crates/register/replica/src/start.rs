@@ -6,7 +6,7 @@
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use consensus::LogLimits;
-use ledger::{StoreView, SuccessionCause};
+use ledger::SuccessionCause;
 use providers::{AbortHandle, Discovery, Providers};
 use storage::{Journal, StateDb, StateReader};
 
@@ -105,7 +105,7 @@ impl DataDir {
 /// Refuses to start if this release is older than the store's cluster version. An older release cannot read
 /// newer entries, so its totals would differ from the other lanes'.
 fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneError> {
-    let store = state.read(|tables| StoreView::new(tables).cluster_version())??;
+    let store = state.view(|store| store.cluster_version())?;
     if supports < store {
         Err(LaneError::Outdated { supports, store })
     } else {

@@ -7,9 +7,7 @@ pub mod evidence;
 
 use std::time::Duration;
 
-use ledger::{
-    Admission, LaneId, LaneRecord, LaneSigner, StoreView, SuccessionCause, short_lane_number,
-};
+use ledger::{Admission, LaneId, LaneRecord, LaneSigner, SuccessionCause, short_lane_number};
 use model::RECEIPT_SERIES;
 use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk};
 use storage::{StateDb, remove_checked, write_checked};
@@ -119,9 +117,7 @@ fn read_lanes(disk: &SharedDisk) -> Result<Vec<LaneRecord>, LaneError> {
     if let Some(quarantined) = quarantined {
         quarantined.leave_note(disk.as_ref());
     }
-    Ok(state
-        .reader
-        .read(|tables| StoreView::new(tables).lanes())??)
+    Ok(state.reader.view(|store| store.lanes())?)
 }
 
 /// Returns a random lane number. Its short form differs from those of `taken`, unless all of them are in use.

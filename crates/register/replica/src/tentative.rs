@@ -19,6 +19,7 @@ use std::cell::OnceCell;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
 use std::time::Duration;
 
+use catalog::{Reference, Settings};
 use futures::channel::oneshot;
 use ledger::{
     Certificate, Entry, Epoch, Journals, LaneId, LaneRecord, LaneVerifier, Row, Seq, StoreView,
@@ -119,6 +120,18 @@ impl TentativeReader {
     /// Reads a consistent snapshot of the tentative state.
     pub fn read<T>(&self, query: impl FnOnce(&LaneTables<'_>) -> T) -> Result<T, StorageError> {
         self.0.read(query)
+    }
+
+    /// Like [`TentativeReader::read`], for typed queries.
+    pub fn view<T>(
+        &self,
+        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> Result<T, StorageError> {
+        Ok(self.read(|tables| read(&StoreView::new(tables)))??)
+    }
+
+    pub fn settings(&self) -> Result<Arc<Settings>, StorageError> {
+        self.view(|store| Ok(store.settings()))
     }
 
     /// Makes every change set in the journals visible, however long that takes. The worker also does this

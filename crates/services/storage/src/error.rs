@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use ledger::EntryError;
+use ledger::{EntryError, TableError};
 use providers::DiskError;
 
 use crate::state::STATE;
@@ -47,6 +47,9 @@ pub enum StorageError {
     /// An entry does not continue its lane's hash chain. No part of the request was written.
     #[error("refused: {0}")]
     Refused(#[from] EntryError),
+    /// A row of the state cannot be decoded.
+    #[error(transparent)]
+    Table(#[from] TableError),
     /// A snapshot is unreadable or does not match its recorded hash and row count.
     #[error("snapshot {file} cannot be used: {reason}")]
     BadSnapshot { file: String, reason: String },

@@ -11,7 +11,7 @@ use std::cell::RefCell;
 use std::ops::ControlFlow;
 use std::sync::Arc;
 
-use ledger::{Row, Table, TableError, Tables};
+use ledger::{Row, StoreView, Table, TableError, Tables};
 use parking_lot::Mutex;
 use providers::SharedDisk;
 use rusqlite::{Connection, params};
@@ -494,6 +494,14 @@ impl StateReader {
     /// Runs `read` on a consistent view of the state, blocking until it returns.
     pub fn read<T>(&self, read: impl FnOnce(&dyn Tables) -> T) -> Result<T, StorageError> {
         self.with_view(|view| Ok(read(view)))
+    }
+
+    /// Like [`StateReader::read`], for typed queries.
+    pub fn view<T>(
+        &self,
+        read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
+    ) -> Result<T, StorageError> {
+        Ok(self.read(|tables| read(&StoreView::new(tables)))??)
     }
 
     /// Like [`StateReader::read`], but also passes the view's applied index.

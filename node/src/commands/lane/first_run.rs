@@ -10,7 +10,7 @@ use catalog::Language;
 use jiff::tz::TimeZone;
 use lane::{InvitationCode, JoinError, LANE_FILE, Lane};
 use lane_http::pins;
-use ledger::{LaneRecord, StoreView};
+use ledger::LaneRecord;
 
 use super::LaneArgs;
 use crate::commands::join::{JoinArgs, join_again, join_store};
@@ -30,7 +30,7 @@ pub fn required_step(lane: Option<&Lane>) -> Option<FirstRun> {
     let Some(lane) = lane else {
         return Some(FirstRun::NoLane);
     };
-    let people = lane.read_tentative(|tables| StoreView::new(tables).employees());
+    let people = lane.view_tentative(|store| store.employees());
     // Only the first lane needs setup. A lane that has joined will receive the employees shortly.
     let is_first = lane.identity().number == 1;
     let nobody = people.is_ok_and(|people| people.is_empty());

@@ -12,7 +12,7 @@ use crate::Result;
 use strum::VariantArray;
 
 /// An error reading or writing a table. It is never caused by the command being applied.
-#[derive(Clone, Debug, thiserror::Error)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the store's state cannot be {action}: {reason}")]
 pub struct TableError {
     pub action: &'static str,

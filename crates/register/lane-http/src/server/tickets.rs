@@ -7,7 +7,7 @@ use axum::extract::{Path, Query, State};
 use catalog::ResourceKind;
 use devices::{Document, DocumentTitle};
 use i18n::missing;
-use ledger::{ReservationTotals, StoreView};
+use ledger::ReservationTotals;
 use model::{Cart, MaskCodes, Refusal};
 use sale::StoreQueries as _;
 use schemars::JsonSchema;
@@ -132,7 +132,7 @@ struct ReservationsReport {
 async fn reservations(State(local): Shared) -> Result<Json<ReservationsReport>, ApiError> {
     let kinds = local
         .lane
-        .read_committed(|tables| StoreView::new(tables).reservation_totals());
+        .view_committed(|store| store.reservation_totals());
     let (round_trips, waited) = local.lane.reservation_wait_stats();
     Ok(Json(ReservationsReport {
         kinds: kinds.map_err(unavailable)?,

@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use api::BackupDestination;
 use backup::{BackupError, WrittenBackup};
-use ledger::StoreView;
 use providers::timeout;
 use replica::Tasks;
 use tokio::sync::{Mutex, watch};
@@ -154,11 +153,9 @@ impl Scheduler {
             let destination = &target.destination;
             let records = core.backups.records();
             let at_ms = core.clock.wall_ms();
-            let now = core
-                .tentative
-                .read(|tables| records.occasion(&StoreView::new(tables), at_ms));
+            let now = core.tentative.view(|store| records.occasion(store, at_ms));
             // If the state is unreadable, the backup fails and reports that.
-            let now = now.ok().and_then(Result::ok).unwrap_or(Occasion {
+            let now = now.unwrap_or(Occasion {
                 at_ms,
                 marker: String::new(),
             });

@@ -204,11 +204,10 @@ async fn follow_journals(core: &Core, position: &mut HistoryPosition) -> Result<
             return Ok(());
         };
         next.position = *last;
-        let records = core.tentative.read(|tables| {
-            let store = StoreView::new(tables);
+        let records = core.tentative.view(|store| {
             let behind = |(_, id): &(u64, _)| store.record_behind_journals(id, core.identity.store);
             changed.iter().map(behind).collect::<Result<Vec<_>, _>>()
-        })??;
+        })?;
         core.customers
             .add(records.into_iter().flatten().collect())
             .await?;

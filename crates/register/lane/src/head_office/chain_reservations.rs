@@ -144,11 +144,9 @@ impl ChainReservations {
 
     /// Reads the committed state. An error is logged.
     fn read<T>(&self, read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>) -> Option<T> {
-        let read = self.core.state.read(|tables| read(&StoreView::new(tables)));
-        let warn =
-            |error: &dyn std::fmt::Display| tracing::warn!(%error, "failed to read the state");
-        let read = read.inspect_err(|error| warn(error)).ok()?;
-        read.inspect_err(|error| warn(error)).ok()
+        let read = self.core.state.view(read);
+        read.inspect_err(|error| tracing::warn!(%error, "failed to read the state"))
+            .ok()
     }
 
     async fn recall_balance(self: Arc<Self>, resource: LimitedResource) -> Option<()> {

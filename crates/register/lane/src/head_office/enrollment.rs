@@ -7,9 +7,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::LaneProblem;
-use catalog::Reference;
 use i18n::enroll;
-use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment, StoreView};
+use ledger::{LaneRecord, Outcome, Proposal, StoreEnrollment};
 use providers::timeout;
 use replica::EnrollAttempt;
 use sync::{HqLink, HqLinkError};
@@ -120,8 +119,7 @@ impl Lane {
             .replica
             .refresh_head_office()
             .map(|target| target.enrollment);
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()));
-        let settings = settings.map_err(unavailable)?;
+        let settings = self.settings()?;
         let attempt = EnrollAttempt {
             code: code.trim(),
             current: current.as_ref().map(|current| current.address.as_str()),

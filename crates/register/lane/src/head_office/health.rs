@@ -7,8 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use api::{LaneView, Mode};
-use catalog::Reference;
-use ledger::{LaneId, StoreView};
+use ledger::LaneId;
 use replica::MembershipFault;
 use tokio::sync::watch;
 use wire::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
@@ -84,10 +83,7 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
 pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
     let own = vitals(core)?;
     let view = core.health.sources.get()?.view.borrow().clone();
-    let settings = core
-        .tentative
-        .read(|tables| StoreView::new(tables).settings());
-    let settings = settings.ok()?;
+    let settings = core.tentative.settings().ok()?;
     let now = core.clock.monotonic_time();
     let peers = core.health.peers();
     let lanes = view.status.lanes.iter().map(|lane| {

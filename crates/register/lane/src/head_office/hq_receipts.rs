@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use catalog::{Reference as _, Settings};
 use futures::future::join_all;
-use ledger::{StoreId, StoreView};
+use ledger::StoreId;
 use model::{Event, Portion, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
 use peripherals::PrintRequestError;
 use providers::{SharedClock, timeout};
@@ -204,7 +204,7 @@ impl Lane {
             return self.find_receipt(lookup).await;
         }
         let found = self.query(|queries| Ok(queries.receipt(&code)))?;
-        let settings = self.read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+        let settings = self.settings()?;
         match found {
             Some(sold) => Ok((sold, Arc::unwrap_or_clone(settings))),
             None if cache.is_unanswered(&code) => Err(PrintRequestError::NoHeadOffice(code)),

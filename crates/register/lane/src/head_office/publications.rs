@@ -59,8 +59,8 @@ impl PublicationJournal {
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, CommittedStateError> {
         let tentative = &self.0.sources.core.tentative;
-        let result = tentative.read(|tables| read(&StoreView::new(tables)));
-        result.map_err(sink_error)?.map_err(sink_error)
+        let result = tentative.view(read);
+        result.map_err(sink_error)
     }
 }
 

@@ -35,10 +35,7 @@ const TRANSFER_PAGE_ROWS: usize = 1000;
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
 fn read<T>(core: &Core, read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>) -> Option<T> {
-    core.tentative
-        .read(|tables| read(&StoreView::new(tables)))
-        .ok()?
-        .ok()
+    core.tentative.view(read).ok()
 }
 
 /// Returns `None` if head office does not respond in time.

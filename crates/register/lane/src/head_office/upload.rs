@@ -21,8 +21,8 @@ const REPORT_TIMEOUT: Duration = Duration::from_millis(500);
 
 /// Returns the lanes in the committed state, or none if it cannot be read.
 pub fn lane_records(core: &Core) -> Vec<LaneRecord> {
-    let lanes = core.state.read(|tables| StoreView::new(tables).lanes());
-    lanes.ok().and_then(Result::ok).unwrap_or_default()
+    let lanes = core.state.view(|store| store.lanes());
+    lanes.unwrap_or_default()
 }
 
 pub fn saved_heads(core: &Core) -> HqJournals {

@@ -239,8 +239,7 @@ impl Lane {
     }
 
     fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>, LaneProblem> {
-        let all = self.read_tentative(|tables| StoreView::new(tables).credentials());
-        all.map_err(unavailable)
+        Ok(self.view_tentative(|store| store.credentials())?)
     }
 
     fn new_office_secret(&self) -> String {
@@ -278,8 +277,7 @@ impl Lane {
             }
             let employee = StoreView::new(tables).employee(id).filter(|one| !one.left);
             Ok(employee.map(|one| (one.name, one.role)))
-        });
-        let found = found.map_err(unavailable)?;
+        })?;
         let id = id.clone();
         Ok(found.map(|(name, role)| OfficeUser { id, name, role }))
     }
@@ -293,8 +291,7 @@ impl Lane {
     }
 
     fn session_with(&self, token: &str) -> Result<Option<BrowserSession>, LaneProblem> {
-        let holder = self.read_tentative(|tables| StoreView::new(tables).credential_holder(token));
-        let holder = holder.map_err(unavailable)?;
+        let holder = self.view_tentative(|store| store.credential_holder(token))?;
         Ok(holder.and_then(|holder| self.live_session(holder)))
     }
 
@@ -511,8 +508,7 @@ impl Lane {
         {
             return Err(OfficeFault::Forbidden);
         }
-        let lines =
-            self.read_tentative(|tables| sensitive_changes(records, &StoreView::new(tables)))?;
+        let lines = self.view_tentative(|store| sensitive_changes(records, store))?;
         if !lines.is_empty() {
             self.require_office_approval(&caller.token, &caller.form, &lines.join("\n"), &records)?;
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use catalog::{Record, Reference, Role};
-use ledger::{Edit, FormOrigin, Revision, StoreView};
+use ledger::{Edit, FormOrigin, Revision};
 use serde::{Deserialize, Serialize};
 
 use super::{OfficeCaller, OfficeFault, OfficeReply, reply};
@@ -71,8 +71,7 @@ fn edited_promotions(old: Option<String>, records: &[Record]) -> BTreeSet<String
 }
 
 fn inverse(lane: &Lane, id: Revision) -> Result<Option<Edit>, OfficeFault> {
-    Ok(lane.read_tentative(|tables| {
-        let store = StoreView::new(tables);
+    Ok(lane.view_tentative(|store| {
         let is_waiting = store.scheduled_change_sets()?.contains(&id);
         let records = store.inverse_records(id)?;
         let stated = edited_promotions(store.promotions_at(store.version())?, &records);
@@ -102,8 +101,7 @@ impl Lane {
             .get_or_insert_default()
             .id
             .clone_from(&caller.form);
-        let stored =
-            self.read_tentative(|tables| Ok(StoreView::new(tables).settings().currency))?;
+        let stored = self.view_tentative(|store| Ok(store.settings().currency))?;
         if let Some(reason) = edit
             .records
             .iter()
@@ -121,10 +119,8 @@ impl Lane {
         &self,
         form: &str,
     ) -> Result<Option<ChangeProgress>, OfficeFault> {
-        let committed =
-            self.read_committed(|tables| StoreView::new(tables).change_set_of_form(form))?;
-        Ok(self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        let committed = self.view_committed(|store| store.change_set_of_form(form))?;
+        Ok(self.view_tentative(|store| {
             let Some(id) = store.change_set_of_form(form)? else {
                 return Ok(None);
             };

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Customer, CustomerField, CustomerId, Permission, Reference, Role};
-use ledger::{AuditAction, Fact, StoreView};
+use catalog::{Customer, CustomerField, CustomerId, Permission, Role};
+use ledger::{AuditAction, Fact};
 use model::{CustomerEvent, Event, LocalTime, Reason, Refusal};
 use replica::StoreTime;
 use serde::{Deserialize, Serialize};
@@ -119,9 +119,7 @@ impl Desk<'_> {
 
     /// Checks the caller's role, and returns the store's time.
     fn begin(&self, action: Permission) -> Result<LocalTime, OfficeFault> {
-        let settings = self
-            .lane
-            .read_tentative(|tables| Ok(StoreView::new(tables).settings()))?;
+        let settings = self.lane.settings()?;
         self.caller.require(settings.required_role(action))?;
         let now_ms = self.lane.shared.core.clock.wall_ms();
         Ok(StoreTime::default().local_time(now_ms, &settings.time_zone))
@@ -148,10 +146,7 @@ impl Desk<'_> {
             Refusal::BadNumber
         } else if self.lane.read_customer_profile(number)?.is_some() {
             Refusal::CustomerExists { customer }
-        } else if self
-            .lane
-            .read_tentative(|tables| StoreView::new(tables).is_erased(number))?
-        {
+        } else if self.lane.view_tentative(|store| store.is_erased(number))? {
             Refusal::CustomerNumberRetired { customer }
         } else {
             return Ok(());

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use catalog::Role;
-use ledger::{LaneId, Outcome, StoreView};
+use ledger::{LaneId, Outcome};
 use providers::{PeerId, StreamClass};
 use serde::{Deserialize, Serialize};
 use wire::{LaneRequest, LaneResponse};
@@ -32,7 +32,7 @@ pub(super) async fn vitals(lane: &Lane, caller: &OfficeCaller) -> OfficeReply {
     caller.require(Role::Cashier)?;
     let core = &lane.shared.core;
     let view = lane.view().borrow().clone();
-    let mut peers = lane.read_committed(|tables| StoreView::new(tables).lanes())?;
+    let mut peers = lane.view_committed(|store| store.lanes())?;
     let reachable = || {
         view.status
             .lanes

@@ -111,9 +111,7 @@ impl StockDesk<'_> {
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, OfficeFault> {
-        Ok(self
-            .lane
-            .read_tentative(|tables| read(&StoreView::new(tables)))?)
+        Ok(self.lane.view_tentative(read)?)
     }
 
     fn require(&self, permission: Permission) -> Result<(), OfficeFault> {

@@ -16,7 +16,7 @@ use api::{CommandRequest, CommandResult, LaneProblem};
 use catalog::{Employee, EmployeeId, Language, Reference, Role};
 use futures::future::join_all;
 use i18n::approval;
-use ledger::{LaneId, StoreView};
+use ledger::LaneId;
 use model::{
     ApprovalOutcome, ApprovalRequest, Approver, ClosedApproval, Command, Event, Pin, Refusal,
     SessionCommand, SessionEvent,
@@ -460,13 +460,11 @@ impl Lane {
             min_role,
         };
         self.shared.register.submit(proof).await?;
-        let found = self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        let found = self.view_tentative(|store| {
             Ok(store
                 .badge_holder(&pin.0)
                 .or_else(|| store.employee(employee)))
-        });
-        let found = found.map_err(unavailable)?;
+        })?;
         let language = self.shared.view.borrow().language;
         found.ok_or_else(|| LaneProblem::from_refusal(Refusal::WrongPin, language))
     }

@@ -4,7 +4,6 @@ use std::sync::{Mutex, PoisonError};
 
 use api::LaneProblem;
 use catalog::Reference;
-use ledger::StoreView;
 use model::{BearerCode, PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key};
 use money::Money;
 use replica::StoreTime;
@@ -90,9 +89,8 @@ impl Lane {
         };
         let caches = shared.prices.0.lock();
         let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
-        self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
-            let book = books.get_or_compile(cart.book, &store)?;
+        self.view_tentative(|store| {
+            let book = books.get_or_compile(cart.book, store)?;
             let settings = store.settings();
             let now = time.local_time(shared.providers.clock.wall_ms(), &settings.time_zone);
             store.check_read_errors()?;
@@ -105,8 +103,7 @@ impl Lane {
     pub(crate) fn cart_total(&self, cart: &model::Cart) -> Result<Option<Money>, LaneError> {
         let caches = self.shared.prices.0.lock();
         let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
-        self.read_tentative(|tables| {
-            let store = StoreView::new(tables);
+        self.view_tentative(|store| {
             let settings = store.settings();
             if cart.validate(settings.currency).is_err() {
                 return Ok(None);
@@ -114,7 +111,7 @@ impl Lane {
             if let model::CartPhase::Paying { due, .. } = cart.phase {
                 return Ok(Some(due));
             }
-            let book = books.get_or_compile(cart.book, &store)?;
+            let book = books.get_or_compile(cart.book, store)?;
             let now = time.local_time(self.shared.providers.clock.wall_ms(), &settings.time_zone);
             Ok(Some(
                 sale::price_cart(cart, &book, now, settings.currency).total,

@@ -7,9 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use consensus::RaftStatus;
-use ledger::{
-    Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, TableError, Wallet,
-};
+use ledger::{Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, Wallet};
 use model::{CartEvent, Event, LimitedResource, Reservation, Share, Shortage};
 use providers::timeout;
 use sale::Lookups;
@@ -263,10 +261,7 @@ impl ReservationClient {
     }
 
     fn unapplied_entries(&self, lane: LaneId) -> Result<Vec<Entry>, LaneError> {
-        let record = self
-            .core
-            .state
-            .read(|tables| StoreView::new(tables).lane(lane))??;
+        let record = self.core.state.view(|store| store.lane(lane))?;
         let from = record.map_or(1, |record| record.head.next_seq);
         Ok((self.core)
             .replica
@@ -342,8 +337,7 @@ impl ReservationClient {
         if state.stopped.is_some() {
             return Ok(());
         }
-        let (is_taken, stray, shares, share_requests) = self.core.state.read(|tables| {
-            let store = StoreView::new(tables);
+        let (is_taken, stray, shares, share_requests) = self.core.state.view(|store| {
             let taken_over_by = state
                 .register
                 .cart
@@ -363,13 +357,13 @@ impl ReservationClient {
             if stray.is_some() {
                 register.flush_signal.mark_due(state.seq);
             }
-            Ok::<_, TableError>((
+            Ok((
                 taken_over_by.flatten().is_some(),
                 if is_applied { stray } else { None },
-                wallet.shares_to_return(&store, lane, self.now_ms())?,
-                wallet.start_top_ups(&store, self.now_ms())?,
+                wallet.shares_to_return(store, lane, self.now_ms())?,
+                wallet.start_top_ups(store, self.now_ms())?,
             ))
-        })??;
+        })?;
         if !share_requests.is_empty() {
             failpoints::sometimes!("a share is topped up");
             providers::spawn(self.clone().claim(share_requests));

@@ -38,8 +38,7 @@ impl ItemSearch {
     ) -> Result<Vec<ItemMatch>, LaneError> {
         let index = self.index(state).await?;
         let ids = index.find(words, RESULTS_MAX, with_archived);
-        let found = state.read(|tables| {
-            let store = StoreView::new(tables);
+        let found = state.view(|store| {
             // An exact code comes before the many barcodes that merely contain its digits.
             let own = ItemCode::Internal(words.trim().to_owned());
             let mut codes = [own].into_iter().chain(ItemCode::parse(words));
@@ -52,9 +51,9 @@ impl ItemSearch {
             let items = items
                 .filter(|item| with_archived || !item.archived)
                 .take(RESULTS_MAX);
-            let found: Vec<ItemMatch> = items.map(|item| to_item_match(&item, &store)).collect();
+            let found: Vec<ItemMatch> = items.map(|item| to_item_match(&item, store)).collect();
             store.check_read_errors().map(|()| found)
-        })??;
+        })?;
         Ok(found)
     }
 
@@ -83,8 +82,7 @@ impl ItemSearch {
         let mut index = ItemIndex::new(version, language);
         let mut after: Option<ItemId> = None;
         loop {
-            let page = state
-                .read(|tables| StoreView::new(tables).items_after(after.as_ref(), PAGE_SIZE))??;
+            let page = state.view(|store| store.items_after(after.as_ref(), PAGE_SIZE))?;
             let Some(last) = page.last() else {
                 break;
             };
@@ -106,13 +104,12 @@ pub async fn find_customers(
 ) -> Result<Vec<Customer>, LaneError> {
     let number = CustomerId(words.trim().to_owned());
     // The number may be an alias left behind when two customers were merged.
-    let by_number = tentative.read(|tables| StoreView::new(tables).resolve_customer(&number))??;
+    let by_number = tentative.view(|store| store.resolve_customer(&number))?;
     let by_number = by_number.map(|customer| (customer.id.clone(), customer));
     let mut found: BTreeMap<CustomerId, Customer> = by_number.into_iter().collect();
     let mut after: Option<CustomerId> = None;
     while found.len() < RESULTS_MAX {
-        after = tentative.read(|tables| {
-            let store = StoreView::new(tables);
+        after = tentative.view(|store| {
             let mut page = store.customer_records_after(after.as_ref(), PAGE_SIZE)?;
             let customers = page.iter().filter_map(ledger::CustomerRecord::customer);
             for matching in customers.filter(|customer| customer.matches_search(words)) {
@@ -123,8 +120,8 @@ pub async fn find_customers(
                     found.insert(customer.id.clone(), customer);
                 }
             }
-            Ok::<_, ledger::TableError>(page.pop().map(|last| last.id))
-        })??;
+            Ok(page.pop().map(|last| last.id))
+        })?;
         if after.is_none() {
             break;
         }

@@ -4,9 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::Reference;
 use futures::future::BoxFuture;
-use ledger::StoreView;
 use providers::SharedClock;
 use replica::TentativeReader;
 
@@ -51,8 +49,7 @@ impl CustomerDisplay {
         if totals.is_none() && self.rows.len() <= 1 {
             return None;
         }
-        let settings = self.state.read(|tables| StoreView::new(tables).settings());
-        let settings = settings.ok()?;
+        let settings = self.state.settings().ok()?;
         let rows = match totals {
             Some(totals) => devices::customer_display_rows(totals, settings.locale()),
             None => vec![settings.store_name.clone()],

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use ledger::{LaneId, LaneRecord, StoreView, TableError};
+use ledger::{LaneId, LaneRecord};
 use model::{CardTenderRef, CartPhase, OfflineCardPayment, Register};
 use replica::LaneError;
 
@@ -87,8 +87,7 @@ impl OfflinePaymentQueue {
             let is_here = connected.iter().any(|peer| peer.0 == record.peer);
             record.lane != services.identity.lane && !is_here
         };
-        let read = services.tentative.read(|tables| {
-            let store = StoreView::new(tables);
+        let read = services.tentative.view(|store| {
             let mut away = BTreeMap::new();
             for record in store.lanes()?.iter().filter(|record| is_away(record)) {
                 let since = self.offline_since.get(&record.lane).copied();
@@ -110,9 +109,9 @@ impl OfflinePaymentQueue {
             };
             let left = left.into_iter().filter(|card| long.contains(&card.lane));
             let left = left.map(|card| card.payment).collect();
-            Ok::<_, TableError>((away, left))
+            Ok((away, left))
         });
-        let (away, left) = read??;
+        let (away, left) = read?;
         self.offline_since = away;
         Ok(left)
     }

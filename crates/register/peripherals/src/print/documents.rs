@@ -160,7 +160,7 @@ impl Layout {
     }
 
     pub fn settings(&self) -> Settings {
-        let read = self.state.read(|tables| StoreView::new(tables).settings());
+        let read = self.state.settings();
         read.map(Arc::unwrap_or_clone).unwrap_or_else(|error| {
             tracing::warn!(%error, "failed to read the settings; printing with the defaults");
             Settings::default()

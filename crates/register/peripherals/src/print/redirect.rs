@@ -11,7 +11,7 @@ use std::time::Duration;
 use catalog::{Language, Reference as _, Settings};
 use devices::Document;
 use i18n::{Text, unsent};
-use ledger::{LaneRecord, StoreView};
+use ledger::LaneRecord;
 use providers::{NetworkError, PeerId, StreamClass};
 use replica::RpcError;
 use schemars::JsonSchema;
@@ -83,8 +83,7 @@ impl PrintRedirector {
         let lanes = self
             .services
             .state
-            .read(|tables| StoreView::new(tables).lanes())
-            .map_err(|error| RedirectError::Unreadable(error.to_string()))?
+            .view(|store| store.lanes())
             .map_err(|error| RedirectError::Unreadable(error.to_string()))?;
         let others = lanes
             .into_iter()
@@ -148,9 +147,7 @@ impl PrintRedirector {
     }
 
     fn settings(&self) -> Arc<Settings> {
-        let state = &self.services.tentative;
-        let settings = state.read(|tables| StoreView::new(tables).settings());
-        settings.unwrap_or_default()
+        self.services.tentative.settings().unwrap_or_default()
     }
 
     /// Sends jobs to a lane until the lane stops accepting them. Each job that the lane received, or may have

@@ -207,7 +207,7 @@ impl Custody {
 
 impl Core {
     pub(crate) fn lanes(&self) -> Result<Vec<LaneRecord>, LaneError> {
-        Ok(self.state.read(|tables| StoreView::new(tables).lanes())??)
+        Ok(self.state.view(|store| store.lanes())?)
     }
 
     pub(crate) fn raft_status(&self) -> RaftStatus {

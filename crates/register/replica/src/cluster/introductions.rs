@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use futures::future::{join, join_all};
-use ledger::{Certificate, LaneKeys, StoreView};
+use ledger::{Certificate, LaneKeys};
 use providers::{PeerId, StreamClass, timeout};
 use tokio::sync::watch;
 use wire::{Frame, JoinRefusal, LaneContact, LaneRequest, LaneResponse};
@@ -85,9 +85,7 @@ pub fn receive(
         }
 
         let lane = certificate.admission.lane;
-        let lanes = core
-            .state
-            .read(|tables| StoreView::new(tables).lanes_with(&[certificate]))??;
+        let lanes = core.state.view(|store| store.lanes_with(&[certificate]))?;
         let record = lanes.into_iter().find(|record| record.lane == lane);
         if let Some(left) = record.and_then(|record| record.departure) {
             let reason = left.reason.description().localize(core.locale()).to_owned();

@@ -241,7 +241,7 @@ impl MembershipTracker {
         let is_duplicate = self
             .core
             .state
-            .read(|tables| StoreView::new(tables).has_duplicate_number(own.lane))??;
+            .view(|store| store.has_duplicate_number(own.lane))?;
         Ok(is_duplicate.then_some(SuccessionCause::DuplicateNumber))
     }
 

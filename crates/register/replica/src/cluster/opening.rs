@@ -115,9 +115,7 @@ pub fn note_start(core: &Core) -> Result<(), LaneError> {
 /// Whether a lane was shut down, has closed its day, or has been idle for a night.
 fn has_been_closed(core: &Core, record: &LaneRecord) -> Result<bool, LaneError> {
     // After a power cut, the close may be in the journal but not in the committed state.
-    let day = core
-        .tentative
-        .read(|tables| StoreView::new(tables).lane_day(record.lane))??;
+    let day = core.tentative.view(|store| store.lane_day(record.lane))?;
     let is_day_closed = day.closed.is_some() && day.open.or(day.unclosed).or(day.sale).is_none();
     let used_ms = last_event_time_ms(&core.journal, record.lane)?;
     let has_rested =

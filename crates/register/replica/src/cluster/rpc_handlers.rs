@@ -349,10 +349,8 @@ impl RpcHandlers {
         let is_open = self
             .core
             .state
-            .read(|tables| StoreView::new(tables).has_open_invitation(now_ms));
-        if !matches!(is_open, Ok(Ok(true)))
-            && !self.core.address_book.allowed_peers().contains(peer)
-        {
+            .view(|store| store.has_open_invitation(now_ms));
+        if !matches!(is_open, Ok(true)) && !self.core.address_book.allowed_peers().contains(peer) {
             return refused("it has no open invitation");
         }
 
@@ -372,9 +370,8 @@ impl RpcHandlers {
         let invitation = self
             .core
             .state
-            .read(|tables| StoreView::new(tables).invitation(request.invitation));
+            .view(|store| store.invitation(request.invitation));
         let invitation = invitation
-            .map_err(|e| e.to_string())?
             .map_err(|e| e.to_string())?
             .ok_or(JOIN_REFUSED_MESSAGE)?;
         let key = &invitation.code_hash;
@@ -383,13 +380,8 @@ impl RpcHandlers {
         if !proof_matches(&expected, &request.proof) {
             return Err(JOIN_REFUSED_MESSAGE.to_owned());
         }
-        let version = self
-            .core
-            .state
-            .read(|tables| StoreView::new(tables).cluster_version());
-        let version = version
-            .map_err(|e| e.to_string())?
-            .map_err(|e| e.to_string())?;
+        let version = self.core.state.view(|store| store.cluster_version());
+        let version = version.map_err(|e| e.to_string())?;
         if request.supports < version {
             return Err(OLDER_RELEASE_MESSAGE.to_owned());
         }

@@ -105,7 +105,7 @@ impl Core {
         &self,
         query: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
     ) -> Result<T, LaneError> {
-        Ok(self.state.read(|tables| query(&StoreView::new(tables)))??)
+        Ok(self.state.view(query)?)
     }
 
     async fn sealed_receipt(&self, id: &str) -> Result<Option<(Entry, Receipt)>, LaneError> {
@@ -120,10 +120,7 @@ impl Core {
 
     /// Returns one of this store's receipts, whether or not it is sealed.
     pub(crate) async fn any_receipt(&self, id: &str) -> Result<Option<Receipt>, LaneError> {
-        match self
-            .tentative
-            .read(|tables| StoreView::new(tables).sold_receipt(id, None))??
-        {
+        match self.tentative.view(|store| store.sold_receipt(id, None))? {
             Some(sold) => Ok(Some(sold.receipt)),
             None => Ok(Box::pin(self.sealed_receipt(id))
                 .await?
@@ -156,7 +153,7 @@ impl Core {
     ) -> Result<Vec<Receipt>, LaneError> {
         let mut page = self
             .tentative
-            .read(|tables| StoreView::new(tables).recent_receipts(day.as_ref(), after, limit))??;
+            .view(|store| store.recent_receipts(day.as_ref(), after, limit))?;
         let until = day.or(after.map(|after| after.day));
         let mut previous = None;
         while let Some(part) =

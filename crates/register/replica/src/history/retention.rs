@@ -92,7 +92,7 @@ fn expired_ends(core: &Core, days: u32) -> Result<BTreeMap<LaneId, Seq>, LaneErr
         loop {
             let page = core
                 .state
-                .read(|tables| StoreView::new(tables).segments_from(lane, *end, PAGE_SEGMENTS))??;
+                .view(|store| store.segments_from(lane, *end, PAGE_SEGMENTS))?;
             match page
                 .iter()
                 .take_while(|segment| segment.last_ms < cutoff_ms)

@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use futures::future::join_all;
-use ledger::{Outcome, Proposal, StoreView};
+use ledger::{Outcome, Proposal};
 use providers::{PeerId, StreamClass};
 use wire::{LaneRequest, LaneResponse};
 
@@ -42,9 +42,7 @@ async fn seal_next(core: &Core) -> Result<bool, LaneError> {
     let now_ms = core.clock.wall_ms();
     let day_ms = core.timeouts.history_day.as_millis() as u64;
     let due = core.on_history_worker(|core| async move {
-        Ok(core
-            .state
-            .read(|tables| StoreView::new(tables).next_seal(now_ms, day_ms))??)
+        Ok(core.state.view(|store| store.next_seal(now_ms, day_ms))?)
     });
     let Some(proposal) = due.await? else {
         return Ok(false);

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ledger::{Entry, LaneId, Seq, StoreView};
+use ledger::{Entry, LaneId, Seq};
 use providers::{PeerId, StreamClass};
 use storage::{Segment, SegmentId, SegmentPresence, StorageError};
 use wire::{LaneRequest, LaneResponse, PackedEntries};
@@ -104,8 +104,8 @@ impl Core {
         self.sign_own_entries(entries);
         let listed = self
             .state
-            .read(|tables| StoreView::new(tables).segments_from(id.lane, id.first_seq, 1));
-        if let Ok(Ok(listed)) = listed
+            .view(|store| store.segments_from(id.lane, id.first_seq, 1));
+        if let Ok(listed) = listed
             && let Some(sealed) = listed.first().filter(|sealed| sealed.end == id.end)
             && let Some(last) = entries.last_mut()
         {
@@ -163,9 +163,7 @@ impl Core {
         let verified = self.on_history_worker(|core| async move {
             let store = core.identity.store;
             let segment = Segment::from_bytes(store, id, bytes)?;
-            let author = core
-                .state
-                .read(|tables| StoreView::new(tables).lane(id.lane))??;
+            let author = core.state.view(|store| store.lane(id.lane))?;
             let signed = || {
                 segment
                     .entries()

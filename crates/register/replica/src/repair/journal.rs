@@ -45,10 +45,7 @@ fn recorded_end(disk: &dyn Disk) -> Result<Option<Seq>, LaneError> {
 pub async fn rebuild_if_needed(parts: &ReplicaDeps, dir: &mut DataDir) -> Result<(), LaneError> {
     let disk = &*parts.providers.disk;
     let me = dir.identity.lane;
-    let applied = dir
-        .state
-        .reader
-        .read(|tables| StoreView::new(tables).lane(me))??;
+    let applied = dir.state.reader.view(|store| store.lane(me))?;
     let recorded = recorded_end(disk)?;
     let held = dir.journal.head(me);
 

@@ -6,8 +6,7 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use ledger::{
-    Decision, Departure, DepartureReason, Fact, Head, LaneId, LaneRecord, Seq, StoreView,
-    TableError, lease_expiry_ms,
+    Decision, Departure, DepartureReason, Fact, Head, LaneId, LaneRecord, Seq, lease_expiry_ms,
 };
 use model::ShareId;
 use providers::PeerId;
@@ -45,7 +44,7 @@ impl Core {
 
 /// Asks peers for any entries that are missing from the local replica of a lane's journal.
 pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> {
-    let lanes = core.state.read(|tables| StoreView::new(tables).lanes())??;
+    let lanes = core.state.view(|store| store.lanes())?;
     let other = lanes
         .iter()
         .find(|lane| lane.number == number && lane.lane != core.identity.lane);
@@ -124,8 +123,7 @@ fn due_reports(
 ) -> Result<Vec<Fact>, LaneError> {
     let now = core.clock.monotonic_time();
     let before = std::mem::take(away);
-    Ok(core.state.read(|tables| {
-        let store = StoreView::new(tables);
+    Ok(core.state.view(|store| {
         let mut reports = Vec::new();
         for record in store.lanes()? {
             let lane = record.lane;
@@ -169,6 +167,6 @@ fn due_reports(
         if !own.is_some_and(|own| own.is_member() && own.head.next_seq > written) {
             reports.clear();
         }
-        Ok::<_, TableError>(reports)
-    })??)
+        Ok(reports)
+    })?)
 }

@@ -8,7 +8,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use ledger::{Entry, LaneId, Seq, StoreId, StoreView};
+use ledger::{Entry, LaneId, Seq, StoreId};
 use providers::{Clock, PeerId, SharedClock, StreamClass, timeout};
 use storage::StateReader;
 use sync::HqLink;
@@ -170,16 +170,12 @@ impl AppliedEntries {
         lane: LaneId,
         from: Seq,
     ) -> Result<Option<Vec<Entry>>, LaneError> {
-        let record = self
-            .state
-            .read(|tables| StoreView::new(tables).lane(lane))??;
+        let record = self.state.view(|store| store.lane(lane))?;
         let end = record.map_or(1, |record| record.head.next_seq);
         if from >= end {
             return Ok(Some(Vec::new()));
         }
-        let sealed = self
-            .state
-            .read(|tables| StoreView::new(tables).sealed_head(lane))??;
+        let sealed = self.state.view(|store| store.sealed_head(lane))?;
         if from < sealed.next_seq {
             return Ok(None);
         }
@@ -216,9 +212,7 @@ impl AppliedEntries {
 
     /// Returns a position that precedes `lane`'s entry `from`, by searching backward in steps of doubling size.
     fn position_before(&self, lane: LaneId, from: Seq) -> Result<u64, LaneError> {
-        let count = self
-            .state
-            .read(|tables| StoreView::new(tables).entry_count())??;
+        let count = self.state.view(|store| store.entry_count())?;
         let is_early = |(_, entry): &(u64, Entry)| entry.lane == lane && entry.seq <= from;
 
         let mut after = count.min(self.hint.load(Ordering::Relaxed));
@@ -235,8 +229,8 @@ impl AppliedEntries {
     fn rows_after(&self, after: u64) -> Result<Vec<(u64, Entry)>, LaneError> {
         let rows = self
             .state
-            .read(|tables| StoreView::new(tables).entries_after(after, SCAN_ENTRIES));
-        Ok(rows??)
+            .view(|store| store.entries_after(after, SCAN_ENTRIES));
+        Ok(rows?)
     }
 }
 

@@ -16,7 +16,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use ledger::{
-    ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, SignedHead, StoreView, TableError, end_at_signature,
+    ENTRY_BYTES_MAX, Entry, Fact, Head, LaneId, SignedHead, TableError, end_at_signature,
 };
 use storage::{Journal, StateReader, StorageError};
 use tokio::sync::watch;
@@ -105,18 +105,16 @@ fn find_applied(
     lane: LaneId,
     is_wanted: &dyn Fn(Head) -> Result<bool, StorageError>,
 ) -> Result<Option<Head>, BranchError> {
-    let read = |after| {
-        state.read(|tables| StoreView::new(tables).entries_after(after, PAGE_ENTRIES as usize))
-    };
+    let read = |after| state.view(|store| store.entries_after(after, PAGE_ENTRIES as usize));
     // Search backward in ranges of doubling size, which cross the gaps that seals have made in a few steps.
-    let mut until = state.read(|tables| StoreView::new(tables).entry_count())??;
+    let mut until = state.view(|store| store.entry_count())?;
     let mut size = PAGE_ENTRIES;
     while until > 0 {
         let start = until.saturating_sub(size);
         let mut after = start;
         let mut heads = Vec::new();
         while after < until {
-            let page = read(after)??;
+            let page = read(after)?;
             after = page.last().map_or(until, |(global, _)| *global);
             let own = page
                 .iter()
@@ -172,10 +170,7 @@ impl ForkRescue {
 
     /// Checks the replica of a lane's journal and salvages any forked branch. `end` is the replica's head.
     async fn check_replica(&self, lane: LaneId, end: Head) -> Result<ReplicaStatus, BranchError> {
-        let applied = self
-            .core
-            .state
-            .read(|tables| StoreView::new(tables).lane(lane))??;
+        let applied = self.core.state.view(|store| store.lane(lane))?;
         let Some(applied) = applied.map(|record| record.head) else {
             return Ok(ReplicaStatus::Undecided);
         };
@@ -221,9 +216,7 @@ impl ForkRescue {
         {
             return Ok(head);
         }
-        let sealed = core
-            .state
-            .read(|tables| StoreView::new(tables).sealed_head(lane))??;
+        let sealed = core.state.view(|store| store.sealed_head(lane))?;
         let mut last = end.next_seq.min(sealed.next_seq) - 1;
         while last > 0 {
             let id = core.sealed_from(lane, last, 1)?.pop();
@@ -276,7 +269,7 @@ impl ForkRescue {
             let is_salvaged = self
                 .core
                 .state
-                .read(|tables| StoreView::new(tables).is_salvaged(entry.hash()))??;
+                .view(|store| store.is_salvaged(entry.hash()))?;
             if is_salvaged {
                 continue;
             }

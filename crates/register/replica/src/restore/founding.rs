@@ -4,9 +4,7 @@
 //! anyone knowing.
 
 use consensus::Member;
-use ledger::{
-    Epoch, EpochCause, LaneRecord, Outcome, Proposal, Restoration, StoreView, TableError,
-};
+use ledger::{Epoch, EpochCause, LaneRecord, Outcome, Proposal, Restoration, TableError};
 use model::RECEIPT_SERIES;
 
 use super::{Attempt, RestoreError};
@@ -22,10 +20,7 @@ const SKIPPED_EPOCHS_MAX: u64 = 750;
 impl Attempt<'_> {
     /// Returns the round number after which the new lane is named, and from which further lanes are numbered.
     pub(super) fn next_lane_count(&self) -> Result<u32, RestoreError> {
-        let counted = self
-            .state
-            .reader
-            .read(|tables| StoreView::new(tables).lane_count())??;
+        let counted = self.state.reader.view(|store| store.lane_count())?;
         let claimed = self.deps.vault.last_claimed_number()?;
 
         let known = self.lanes.values().map(|lane| lane.number);
@@ -52,9 +47,7 @@ impl Attempt<'_> {
         let skipped = (SKIPPED_EPOCHS_MIN + age_ms / EPOCH_INTERVAL_MS).min(SKIPPED_EPOCHS_MAX);
         let epoch = (0..skipped).fold(last_epoch, |epoch, _| epoch.next(number));
 
-        let version = state
-            .reader
-            .read(|tables| StoreView::new(tables).cluster_version())??;
+        let version = state.reader.view(|store| store.cluster_version())?;
         let name = LaneRecord::admitted_name(&deps.lane_name, lane_count);
         let record = LaneRecord {
             admitted_ms: now_ms,

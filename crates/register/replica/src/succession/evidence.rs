@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use ledger::{Entry, Head, LaneSigner, StoreView, SuccessionCause};
+use ledger::{Entry, Head, LaneSigner, SuccessionCause};
 use providers::{PeerId, timeout};
 use storage::Journal;
 use tokio::sync::watch;
@@ -31,10 +31,7 @@ pub fn remote_sources(parts: &ReplicaDeps, dir: &DataDir) -> Result<Vec<Source>,
     peers.remove(&network.local_peer());
     network.set_members(peers.clone());
 
-    let committed = dir
-        .state
-        .reader
-        .read(|tables| StoreView::new(tables).enrollment())??;
+    let committed = dir.state.reader.view(|store| store.enrollment())?;
     let enrollment = committed.max(dir.identity.hq.clone());
     let link = enrollment.and_then(|hq| parts.hq.connect(&hq.address).ok());
 
@@ -68,10 +65,7 @@ fn holds_evidence(
 /// a lane must sell without them.
 pub async fn is_overtaken(parts: &ReplicaDeps, dir: &mut DataDir) -> Result<bool, LaneError> {
     let lane = dir.identity.lane;
-    let applied = dir
-        .state
-        .reader
-        .read(|tables| StoreView::new(tables).lane(lane))??;
+    let applied = dir.state.reader.view(|store| store.lane(lane))?;
     if let Some(applied) = applied
         && has_foreign_entries(&dir.journal, lane, applied.head)?
     {

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use api::{BackOfficeStatus, LaneProblem};
 use catalog::EmployeeId;
-use ledger::{Credential, CredentialHolder, DepartureReason, StoreView};
+use ledger::{Credential, CredentialHolder, DepartureReason};
 use serde::{Deserialize, Serialize};
 
 use super::peers::{self, PeerCall, PeerReply};
@@ -87,8 +87,8 @@ impl Lane {
             Some(expected) => self.fetch_certificates(expected).await?,
             None => None,
         };
-        let lanes = self.read_tentative(|tables| StoreView::new(tables).lanes());
-        let lanes = lanes.map_err(unavailable)?.into_iter();
+        let lanes = self.view_tentative(|store| store.lanes())?;
+        let lanes = lanes.into_iter();
         let departures = lanes.filter_map(|lane| lane.departure);
         let retired = departures.filter(|left| left.reason == DepartureReason::Retired);
         let view = self.shared.view.borrow().clone();
