@@ -1,8 +1,8 @@
 //! Applies the decisions of [`crate::autopilot`] while this node is the leader.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use openraft::async_runtime::watch::WatchReceiver;
@@ -10,6 +10,7 @@ use openraft::metrics::RaftMetrics;
 use openraft::type_config::TypeConfigExt;
 use openraft::type_config::alias::InstantOf;
 use openraft::{ChangeMembers, Instant, ServerState};
+use parking_lot::Mutex;
 use providers::{SharedClock, timeout};
 use tokio::sync::{Notify, watch};
 
@@ -42,7 +43,7 @@ pub struct Control {
 
 impl Control {
     pub fn closed_lanes(&self) -> BTreeSet<NodeId> {
-        let closed = self.closed.lock().unwrap_or_else(PoisonError::into_inner);
+        let closed = self.closed.lock();
         closed.1.clone()
     }
 }

@@ -10,9 +10,9 @@
 //! So are requests from a provisional epoch that lacks part of this node's history (see [`Lineage`]).
 
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use ledger::{Epoch, Lineage};
+use parking_lot::{Mutex, MutexGuard};
 use storage::StateDb;
 
 use crate::codec::decode;
@@ -49,7 +49,7 @@ impl ElectionGate {
     }
 
     pub fn lock(&self) -> MutexGuard<'_, GateState> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub fn provisional_lineage(&self) -> Option<Lineage> {

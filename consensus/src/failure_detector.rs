@@ -8,9 +8,10 @@
 //! Safety does not depend on this module. It only starts a pre-vote, which every voter that still hears from
 //! the leader refuses.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use providers::SharedClock;
 use tokio::sync::watch;
 
@@ -42,13 +43,9 @@ struct History {
 }
 
 impl FailureDetector {
-    fn history(&self) -> MutexGuard<'_, History> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Records an append or a heartbeat from `leader`, which is a term and a node.
     pub fn record_message(&self, leader: (u64, NodeId), now: Duration, timing: &Timing) {
-        let mut history = self.history();
+        let mut history = self.0.lock();
         let is_late = now > history.heard_at + (timing.heartbeat + timing.election_max) / 2;
         // A message from a deposed leader shows that it had only stalled.
         if leader < history.leader || (leader == history.leader && is_late) {
@@ -63,12 +60,12 @@ impl FailureDetector {
 
     /// Records that another node has started an election, which this node must not disturb.
     pub fn record_candidate(&self) {
-        self.history().is_armed = false;
+        self.0.lock().is_armed = false;
     }
 
     /// Returns when it is this node's turn to replace the leader, unless it must leave that to openraft.
     fn deadline(&self, status: &RaftStatus, timing: &Timing) -> Option<Duration> {
-        let history = self.history();
+        let history = self.0.lock();
         let (term, leader) = history.leader;
         // The highest id goes first, because it would win a tie.
         let mut candidates = status.voters.iter().rev().filter(|node| **node != leader);
@@ -114,7 +111,7 @@ impl EarlyElections {
 
             let now = self.clock.monotonic_time();
             if now > wake_at + TIMER_DELAY_MAX {
-                detector.history().cautious_until = now + CAUTION_TIME;
+                detector.0.lock().cautious_until = now + CAUTION_TIME;
             }
         }
     }

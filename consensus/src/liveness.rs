@@ -1,9 +1,9 @@
 //! Tracks whether this node is in contact with a leader or a quorum.
 
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use providers::SharedClock;
 
 use crate::epochs::ElectionGate;
@@ -67,10 +67,7 @@ impl Liveness {
         let at_ms = self.now_ms();
         let heard = if has_quorum { at_ms + 1 } else { 0 };
         self.leader_heard_ms.store(heard, Ordering::Relaxed);
-        let mut reported = self
-            .reported
-            .lock()
-            .unwrap_or_else(|poison| poison.into_inner());
+        let mut reported = self.reported.lock();
         if self.applied.load(Ordering::Relaxed) >= reported.committed {
             *reported = ReportedCommit { committed, at_ms };
         }
@@ -88,10 +85,7 @@ impl Liveness {
     /// A node can fall behind on a bad link that delivers only small messages, such as heartbeats.
     pub fn is_behind(&self, applied: u64) -> bool {
         self.applied.store(applied, Ordering::Relaxed);
-        let reported = self
-            .reported
-            .lock()
-            .unwrap_or_else(|poison| poison.into_inner());
+        let reported = self.reported.lock();
         let since_ms = self.now_ms().saturating_sub(reported.at_ms);
         applied < reported.committed && since_ms > BEHIND_TIMEOUT.as_millis() as u64
     }

@@ -8,12 +8,13 @@ use std::collections::{BTreeMap, VecDeque};
 use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, Range, RangeBounds};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use futures::{Stream, stream};
 use openraft::entry::RaftEntry;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
 use openraft::{LogState, OptionalSend};
+use parking_lot::Mutex;
 use providers::SharedDisk;
 use storage::{DamageRecord, QuarantinedFile, RaftLogDb, RaftWrite, StorageError, WriteRetry};
 use tokio::sync::oneshot;
@@ -104,7 +105,7 @@ impl TailCache {
 impl LogStore {
     /// Hides the saved commit index from openraft, which then does not apply anything at startup.
     pub fn forget_committed(&self) {
-        self.log().committed = None;
+        self.log.lock().committed = None;
     }
 
     /// Opens the log, and reports whether a corrupt log file was quarantined.
@@ -129,7 +130,7 @@ impl LogStore {
             Some(last) => store.read_disk(last..last + 1, usize::MAX)?.pop(),
             None => None,
         };
-        let mut log = store.log();
+        let mut log = store.log.lock();
         log.last = last_entry.map(|entry| entry.log_id).or(log.purged);
         drop(log);
         Ok((store, quarantined))
@@ -149,18 +150,18 @@ impl LogStore {
 
     /// Whether the log is unused, meaning that no vote or entry has ever been written.
     pub fn is_pristine(&self) -> bool {
-        let log = self.log();
+        let log = self.log.lock();
         log.vote.is_none() && log.last.is_none()
     }
 
     /// Returns the index of the last entry, including purged ones, or 0 if there has never been one.
     pub fn last_index(&self) -> u64 {
-        self.log().last.map_or(0, |last| last.index())
+        self.log.lock().last.map_or(0, |last| last.index())
     }
 
     /// Returns the term of the stored vote, or 0 if there is none.
     pub fn term(&self) -> u64 {
-        self.log().vote.map_or(0, |vote| vote.leader_id.term)
+        self.log.lock().vote.map_or(0, |vote| vote.leader_id.term)
     }
 
     /// Returns the handle that records the first corruption found in the log.
@@ -170,12 +171,7 @@ impl LogStore {
 
     /// Returns the index of the last entry that was purged.
     pub fn purged_index(&self) -> Option<u64> {
-        self.log().purged.map(|purged| purged.index())
-    }
-
-    fn log(&self) -> MutexGuard<'_, Log> {
-        // Ignoring lock poisoning is safe, because no code can panic partway through a change to the log.
-        self.log.lock().unwrap_or_else(PoisonError::into_inner)
+        self.log.lock().purged.map(|purged| purged.index())
     }
 
     fn read_disk(
@@ -195,7 +191,7 @@ impl LogStore {
     /// Reads entries from the start of `range`, stopping early if the disk read would exceed `bytes_max`.
     fn read(&self, range: Range<u64>, bytes_max: usize) -> io::Result<Vec<LogEntry>> {
         let (recent, recent_from): (Vec<LogEntry>, u64) = {
-            let log = self.log();
+            let log = self.log.lock();
             let entries = &log.recent.entries;
             let from = entries.keys().next().copied().unwrap_or(u64::MAX);
             let wanted = range.start.max(from)..range.end.max(from).max(range.start);
@@ -322,7 +318,7 @@ impl RaftLogReader<Types> for LogStore {
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {
-        Ok(self.log().vote)
+        Ok(self.log.lock().vote)
     }
 }
 
@@ -330,7 +326,7 @@ impl RaftLogStorage<Types> for LogStore {
     type LogReader = LogStore;
 
     async fn get_log_state(&mut self) -> Result<LogState<Types>, io::Error> {
-        let log = self.log();
+        let log = self.log.lock();
         Ok(LogState {
             last_purged_log_id: log.purged,
             last_log_id: log.last,
@@ -345,12 +341,12 @@ impl RaftLogStorage<Types> for LogStore {
         if !failpoints::is("vote-not-persisted") {
             self.write(RaftWrite::Set(VOTE_KEY, encode(vote))).await?;
         }
-        self.log().vote = Some(*vote);
+        self.log.lock().vote = Some(*vote);
         Ok(())
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
-        self.log().committed = committed;
+        self.log.lock().committed = committed;
         // The commit index needs no fsync of its own. If a power failure loses it, the leader sends it again.
         if let Some(committed) = committed {
             let write = RaftWrite::SetLazily(COMMITTED_KEY, encode(&committed));
@@ -360,7 +356,7 @@ impl RaftLogStorage<Types> for LogStore {
     }
 
     async fn read_committed(&mut self) -> Result<Option<LogId>, io::Error> {
-        Ok(self.log().committed)
+        Ok(self.log.lock().committed)
     }
 
     async fn append<I>(&mut self, entries: I, callback: IOFlushed<Types>) -> Result<(), io::Error>
@@ -370,7 +366,7 @@ impl RaftLogStorage<Types> for LogStore {
     {
         let mut encoded = Vec::new();
         {
-            let mut log = self.log();
+            let mut log = self.log.lock();
             for entry in entries {
                 let bytes = if failpoints::every(7, "log-entry-without-payload") {
                     encode(&LogEntry::new_blank(entry.log_id()))
@@ -383,13 +379,13 @@ impl RaftLogStorage<Types> for LogStore {
             }
         }
 
-        let last = self.log().last;
+        let last = self.log.lock().last;
         let log = self.log.clone();
         let done = move |result: Result<(), StorageError>| {
             if result.is_ok()
                 && let Some(last) = last
             {
-                let mut log = log.lock().unwrap_or_else(PoisonError::into_inner);
+                let mut log = log.lock();
                 log.recent.set_durable(&last);
             }
             callback.io_completed(result.map_err(io::Error::other));
@@ -406,7 +402,7 @@ impl RaftLogStorage<Types> for LogStore {
     async fn truncate_after(&mut self, last: Option<LogId>) -> Result<(), io::Error> {
         let from = last.map_or(0, |last| last.index() + 1);
         {
-            let mut log = self.log();
+            let mut log = self.log.lock();
             log.recent.truncate_from(from);
             // Truncating past the last entry removes nothing, so `log.last` must stay unchanged in that case.
             if log.last.is_some_and(|end| end.index() >= from) {
@@ -420,7 +416,7 @@ impl RaftLogStorage<Types> for LogStore {
 
     async fn purge(&mut self, purged: LogId) -> Result<(), io::Error> {
         {
-            let mut log = self.log();
+            let mut log = self.log.lock();
             log.recent.purge_to(purged.index());
             log.purged = Some(purged);
             log.last = log.last.max(Some(purged));

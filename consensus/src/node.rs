@@ -5,7 +5,7 @@ pub mod lost_log;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -481,8 +481,7 @@ impl Consensus {
 
     /// Tells the autopilot which lanes had shut down cleanly as of the applied index `index`.
     pub fn set_closed_lanes(&self, index: u64, lanes: BTreeSet<NodeId>) {
-        let closed = self.inner.control.closed.lock();
-        let mut closed = closed.unwrap_or_else(PoisonError::into_inner);
+        let mut closed = self.inner.control.closed.lock();
         if index >= closed.0 {
             *closed = (index, lanes);
         }

@@ -5,7 +5,8 @@
 //! The follower therefore counts as unreachable until the autopilot has readmitted it as a learner.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+
+use parking_lot::Mutex;
 
 use crate::NodeId;
 
@@ -21,12 +22,8 @@ struct Follower {
 pub struct AcknowledgedLogs(Mutex<BTreeMap<NodeId, Follower>>);
 
 impl AcknowledgedLogs {
-    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, Follower>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub fn record(&self, node: NodeId, term: u64, index: Option<u64>) {
-        let mut all = self.lock();
+        let mut all = self.0.lock();
         let known = all.entry(node).or_default();
         if (term, index) > (known.term, known.index) {
             *known = Follower {
@@ -38,25 +35,28 @@ impl AcknowledgedLogs {
     }
 
     pub fn includes(&self, node: NodeId, term: u64, index: u64) -> bool {
-        self.lock()
+        self.0
+            .lock()
             .get(&node)
             .is_some_and(|it| it.term == term && it.index >= Some(index))
     }
 
     pub fn mark_rolled_back(&self, node: NodeId) {
-        self.lock()
+        self.0
+            .lock()
             .entry(node)
             .and_modify(|it| it.is_rolled_back = true);
     }
 
     pub fn is_rolled_back(&self, node: NodeId, term: u64) -> bool {
-        self.lock()
+        self.0
+            .lock()
             .get(&node)
             .is_some_and(|it| it.term == term && it.is_rolled_back)
     }
 
     /// Call this once openraft has forgotten the node's progress too.
     pub fn forget(&self, node: NodeId) {
-        self.lock().remove(&node);
+        self.0.lock().remove(&node);
     }
 }

@@ -5,13 +5,14 @@
 
 mod requests;
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use api::{LaneStatus, LaneView, PeerStatus};
 use catalog::OfflinePolicy;
 use futures::future::{BoxFuture, join_all};
+use parking_lot::Mutex;
 use providers::{PeerId, SharedClock, StreamClass, timeout};
 use recording::{
     FlightBundle, FlightEvent, FlightFiles, FlightLog, FlightStatus, LaneRecording, PULSE_MS,

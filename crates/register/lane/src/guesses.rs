@@ -1,10 +1,10 @@
 //! Rate-limits failed attempts to enter a code, to prevent brute-force guessing. This covers gift cards,
 //! store credit, receipts and the tickets of suspended sales.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::{Command, ItemCommand, PaymentMethod, Refusal, SessionCommand, TenderCommand};
+use parking_lot::Mutex;
 
 /// The maximum number of wrong codes allowed in any [`WINDOW`]. A correct code does not reset the count.
 const MISSES_MAX: usize = 5;
@@ -16,7 +16,7 @@ pub struct GuessLimit(Mutex<Vec<Duration>>);
 
 impl GuessLimit {
     pub fn check_allowed(&self, now: Duration) -> Result<(), Refusal> {
-        let mut misses = self.misses();
+        let mut misses = self.0.lock();
         misses.retain(|at| now < *at + WINDOW);
         if misses.len() < MISSES_MAX {
             return Ok(());
@@ -27,11 +27,7 @@ impl GuessLimit {
     }
 
     pub fn record_miss(&self, now: Duration) {
-        self.misses().push(now);
-    }
-
-    fn misses(&self) -> MutexGuard<'_, Vec<Duration>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock().push(now);
     }
 }
 

@@ -4,10 +4,11 @@
 //! therefore continues unlocked, but one that lost power overnight starts locked. A clean shutdown always
 //! locks the register.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::LockReason;
+use parking_lot::Mutex;
 use replica::Tasks;
 
 use crate::register::RegisterHandle;
@@ -70,14 +71,10 @@ impl IdleLock {
 
     /// Restarts the idle time.
     pub fn record_activity(&self) {
-        *self.idle() = IdleTime {
+        *self.idle.lock() = IdleTime {
             since: self.register.sources.core.clock.monotonic_time(),
             before_start: Duration::ZERO,
         };
-    }
-
-    fn idle(&self) -> MutexGuard<'_, IdleTime> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn lock_if_idle(&self, reason: LockReason) {
@@ -94,7 +91,7 @@ impl IdleLock {
         let limit = settings
             .ok()
             .and_then(|settings| settings.idle_limit(core.identity.number));
-        let elapsed = self.idle().at(core.clock.monotonic_time());
+        let elapsed = self.idle.lock().at(core.clock.monotonic_time());
         if limit.is_some_and(|limit| elapsed >= limit)
             && let Err(problem) = self.register.submit(Input::Lock(reason)).await
         {

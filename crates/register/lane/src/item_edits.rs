@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 
 use api::{ItemChanges, ItemDetails, LaneProblem, NewItem, QueryReply, UnknownBarcode};
 use catalog::{
-    Department, DepartmentId, Item, ItemId, Permission, Record, Reference, SellingOptions,
-    TaxCategory, fold_text,
+    Department, DepartmentId, Item, ItemId, Permission, Record, SellingOptions, TaxCategory,
+    fold_text,
 };
 use ledger::Edit;
 use model::{Reason, Refusal, truncate_text};

@@ -41,7 +41,6 @@ mod tiles;
 mod warnings;
 
 use std::sync::Arc;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, ItemMatch, LaneProblem, LaneView};
@@ -490,9 +489,4 @@ impl Lane {
         let applied = self.view_committed(|store| store.lane(lane))?;
         Ok(agreed.max(applied.map_or(0, |record| record.head.next_seq - 1)))
     }
-}
-
-/// Locks a mutex, even if a thread panicked while holding it.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -7,7 +7,7 @@
 mod recorder;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::{HqStatus, LaneStatus, LaneView, Mode, OutageHistory, OutageRecord, PeerStatus};
@@ -15,6 +15,7 @@ use catalog::Reference;
 use futures::future::BoxFuture;
 use ledger::{Entry, Fact, LaneId, StoreView};
 use model::{LaneCondition, ModeKind, PeerLink, Refusal, StatusChange};
+use parking_lot::{Mutex, MutexGuard};
 use providers::await_optional;
 use replica::StoreTime;
 use tokio::sync::watch;
@@ -46,7 +47,7 @@ impl OutageLog {
     }
 
     fn recorder(&self) -> MutexGuard<'_, Recorder> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     /// Returns a fact with all changes that are not journaled yet, regardless of the rate limit. The register

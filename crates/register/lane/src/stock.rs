@@ -1,7 +1,7 @@
 //! Answers the queries about stock: its lists, its levels in other stores, and delivery notes.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::{LaneProblem, ListedStock, StockList, StockListKind};
@@ -9,6 +9,7 @@ use catalog::{ItemId, Permission, Reference};
 use devices::Document;
 use ledger::{StoreView, TableError};
 use model::{PriceCheck, Refusal, StockInStore};
+use parking_lot::Mutex;
 use providers::timeout;
 use tokio::sync::Semaphore;
 use wire::HqStockRequest;
@@ -49,12 +50,8 @@ impl Default for StockLookups {
 }
 
 impl StockLookups {
-    fn lock(&self) -> MutexGuard<'_, VecDeque<Lookup>> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn record(&self, item: ItemId, now: Duration, stores: Vec<StockInStore>) {
-        let mut lookups = self.lock();
+        let mut lookups = self.answers.lock();
         lookups.retain(|(known, ..)| *known != item);
         if lookups.len() == LOOKUPS_KEPT {
             lookups.pop_front();
@@ -64,6 +61,7 @@ impl StockLookups {
 
     fn get(&self, item: &ItemId, now: Duration) -> Vec<StockInStore> {
         let known = self
+            .answers
             .lock()
             .iter()
             .find(|(known, ..)| known == item)

@@ -3,11 +3,12 @@
 //! message id. Addresses are never journaled or logged, and erasing a customer removes their queued messages.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use catalog::{Locale, MailServer};
+use parking_lot::Mutex;
 use providers::{DiskError, timeout};
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -102,17 +103,13 @@ impl MailQueue {
         }))
     }
 
-    fn waiting(&self) -> MutexGuard<'_, Pending> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn write(&self, file: &str, value: &impl Serialize) -> Result<(), DiskError> {
         let bytes = serde_json::to_vec(value).expect("plain data always encodes");
         storage::write_checked(self.services.disk.as_ref(), file, &bytes)
     }
 
     pub fn is_full(&self) -> bool {
-        self.waiting().len() >= WAITING_MAX
+        self.waiting.lock().len() >= WAITING_MAX
     }
 
     /// Queues an email durably.
@@ -122,7 +119,7 @@ impl MailQueue {
 
     fn store(&self, email: Email) -> Result<(), DiskError> {
         self.write(&file_name(&email.id), &email)?;
-        let mut waiting = self.waiting();
+        let mut waiting = self.waiting.lock();
         self.write(
             INDEX_FILE,
             &Vec::from_iter(waiting.keys().chain([&email.id])),
@@ -133,7 +130,7 @@ impl MailQueue {
     }
 
     fn remove(&self, id: &str) -> Result<(), DiskError> {
-        let mut waiting = self.waiting();
+        let mut waiting = self.waiting.lock();
         waiting.remove(id);
         storage::remove_checked(self.services.disk.as_ref(), &file_name(id))?;
         self.write(INDEX_FILE, &Vec::from_iter(waiting.keys()))
@@ -141,8 +138,8 @@ impl MailQueue {
 
     /// Returns a localized warning if emails are stuck in the queue.
     pub fn warning(&self) -> Option<String> {
-        let why = self.waiting().values().flatten().next()?.clone();
-        let count = self.waiting().len();
+        let why = self.waiting.lock().values().flatten().next()?.clone();
+        let count = self.waiting.lock().len();
         let settings = self.services.tentative.settings().ok()?;
         let why = why.localize(settings.locale());
         Some(i18n::mail::Waiting { count, why }.localize(settings.locale()))
@@ -151,7 +148,7 @@ impl MailQueue {
     pub(crate) async fn run(self: Arc<Self>, mailer: Arc<dyn Mailer>) {
         let mut pause = RETRY_DELAY_MIN;
         loop {
-            let ids: Vec<String> = self.waiting().keys().cloned().collect();
+            let ids: Vec<String> = self.waiting.lock().keys().cloned().collect();
             for id in ids {
                 match self.send(&id, mailer.as_ref()).await {
                     Ok(()) => {}
@@ -175,7 +172,7 @@ impl MailQueue {
         let customers = &self.services.customers;
         let mut changes = customers.watch_buckets();
         loop {
-            let ids: Vec<String> = self.waiting().keys().cloned().collect();
+            let ids: Vec<String> = self.waiting.lock().keys().cloned().collect();
             for id in ids {
                 let bytes = storage::read_checked(self.services.disk.as_ref(), &file_name(&id))
                     .ok()
@@ -195,7 +192,7 @@ impl MailQueue {
     }
 
     fn record_failure(&self, id: &str, why: MailError) {
-        if let Some(failure) = self.waiting().get_mut(id) {
+        if let Some(failure) = self.waiting.lock().get_mut(id) {
             *failure = Some(why);
         }
     }

@@ -2,9 +2,10 @@
 //!
 //! The log is kept in memory. Anything created before the lane started counts as already printed.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 use model::{BusinessDay, Tally};
+use parking_lot::Mutex;
 
 /// The most recently printed receipt and reports.
 pub struct ReprintLog(Mutex<Printed>);
@@ -33,7 +34,7 @@ impl ReprintLog {
 
     /// Records that a Z report is being printed and returns whether it is a reprint.
     pub fn record_z_report(&self, number: u64) -> bool {
-        let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut out = self.0.lock();
         let before = number <= out.z;
         out.z = out.z.max(number);
         before
@@ -42,7 +43,7 @@ impl ReprintLog {
     /// Records that a receipt is being printed and returns whether it is a reprint. `last` is the id of this
     /// lane's latest receipt, which is the only receipt that can be an original.
     pub fn record_receipt(&self, id: &str, last: Option<&str>) -> bool {
-        let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut out = self.0.lock();
         if last != Some(id) || out.receipt.as_deref() == Some(id) {
             return true;
         }
@@ -52,13 +53,13 @@ impl ReprintLog {
 
     /// Undoes [`ReprintLog::record_receipt`] when nothing was printed after all.
     pub fn forget_receipt(&self, id: &str) {
-        let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut out = self.0.lock();
         out.receipt.take_if(|newest| newest == id);
     }
 
     /// Records that an X report is being printed and returns whether the same totals were printed before.
     pub fn record_x(&self, reports_z: u64, tally: &Arc<Tally>) -> bool {
-        let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut out = self.0.lock();
         let newest = (reports_z, tally.clone());
         out.x.replace(newest.clone()) == Some(newest)
     }
@@ -66,7 +67,7 @@ impl ReprintLog {
     /// Records that a store day report is being printed and returns whether the same report was printed
     /// before.
     pub fn record_day(&self, day: &BusinessDay, closed: bool, tally: &Arc<Tally>) -> bool {
-        let mut out = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut out = self.0.lock();
         let newest = (*day, closed, tally.clone());
         out.day.replace(newest.clone()) == Some(newest)
     }

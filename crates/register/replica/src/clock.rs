@@ -15,12 +15,13 @@
 //! The machine's own clock is never changed.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
 use ledger::{Fact, LaneId};
 use model::LocalTime;
+use parking_lot::{Mutex, MutexGuard};
 use providers::{Clock, SharedClock};
 use storage::{Journal, StorageError};
 
@@ -233,7 +234,7 @@ impl LaneClock {
     }
 
     fn state(&self) -> MutexGuard<'_, State> {
-        let mut state = self.state.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = self.state.lock();
         state.advance(
             to_signed_ms(self.machine.wall_ms()),
             to_signed_ms(self.machine.monotonic_time().as_millis()),

@@ -3,12 +3,13 @@
 //! A lane uses the greatest enrollment that it has seen in its committed state or in its identity file. It
 //! copies each new one to that file, so that it can still upload its sales if it loses its state.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use i18n::enroll;
 use ledger::StoreEnrollment;
+use parking_lot::{Mutex, MutexGuard};
 use providers::timeout;
 use sync::{HqLink, HqLinkError, UploadStatus, UploaderHandle};
 use tokio::sync::watch;
@@ -76,7 +77,7 @@ pub struct HqSlot(Mutex<Option<HqTarget>>);
 
 impl HqSlot {
     fn lock(&self) -> MutexGuard<'_, Option<HqTarget>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub fn target(&self) -> Option<HqTarget> {

@@ -22,12 +22,13 @@ mod succession;
 mod tentative;
 mod timeouts;
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{Locale, Reference};
 use consensus::{Consensus, ConsensusError};
 use ledger::{Incarnation, StoreView, TableError};
+use parking_lot::Mutex;
 use providers::{DiskError, Random, SharedClock, SharedDisk, SharedNetwork};
 use storage::{CustomerDb, Journal, StateReader, StorageError};
 
@@ -153,9 +154,4 @@ fn new_incarnation(random: &dyn Random) -> Incarnation {
     let mut bytes = [0; 8];
     random.fill(&mut bytes);
     Incarnation(u64::from_be_bytes(bytes))
-}
-
-/// Locks a mutex, even if a thread panicked while holding it.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

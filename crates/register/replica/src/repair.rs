@@ -8,14 +8,13 @@ pub mod journal;
 pub mod raft_log;
 mod scrub;
 
-use std::sync::Mutex;
 use std::time::Duration;
 
+use parking_lot::Mutex;
 use providers::SharedDisk;
 use serde::{Deserialize, Serialize};
 use storage::{StorageError, read_checked, write_checked};
 
-use crate::lock;
 use crate::start::Tasks;
 use crate::{Core, LaneError};
 
@@ -64,7 +63,7 @@ impl RepairLog {
 
     pub fn record(&self, now_ms: u64, description: String) {
         tracing::warn!("repaired: {description}");
-        let mut history = lock(&self.history);
+        let mut history = self.history.lock();
         history
             .repairs
             .retain(|(_, earlier)| *earlier != description);
@@ -75,7 +74,7 @@ impl RepairLog {
 
     /// Describes the recent repairs, if there were any.
     pub fn recent(&self, now_ms: u64) -> Option<String> {
-        let history = lock(&self.history);
+        let history = self.history.lock();
         let recent =
             (history.repairs.iter()).filter(|(at_ms, _)| at_ms.abs_diff(now_ms) < SHOWN_FOR_MS);
         let recent: Vec<&str> = recent.map(|(_, text)| text.as_str()).collect();
@@ -84,7 +83,7 @@ impl RepairLog {
 
     /// Whether the last restart was long enough ago. A disk that fails for a few seconds must not use up all restarts.
     fn has_backed_off(&self, now_ms: u64) -> bool {
-        let history = lock(&self.history);
+        let history = self.history.lock();
         let pause_ms = RESTART_PAUSE_MS << history.restarts_ms.len().min(RESTARTS_MAX);
         history
             .restarts_ms
@@ -93,7 +92,7 @@ impl RepairLog {
     }
 
     fn claim_restart(&self, now_ms: u64) -> bool {
-        let mut history = lock(&self.history);
+        let mut history = self.history.lock();
         (history.restarts_ms).retain(|at_ms| at_ms.abs_diff(now_ms) < RESTART_WINDOW_MS);
         let is_allowed = history.restarts_ms.len() < RESTARTS_MAX;
         if is_allowed {
@@ -111,7 +110,7 @@ impl Core {
             .or_else(|| self.state.first_damage())
             .or_else(|| self.customers.first_damage())
             .or_else(|| self.consensus.first_corruption())
-            .or_else(|| lock(&self.repairs.found).clone())
+            .or_else(|| self.repairs.found.lock().clone())
     }
 }
 

@@ -3,10 +3,11 @@
 //! If running with this data or this release would produce wrong totals or entries, startup fails with an
 //! error that explains what to do.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use consensus::LogLimits;
 use ledger::SuccessionCause;
+use parking_lot::Mutex;
 use providers::{AbortHandle, Discovery, Providers};
 use storage::{Journal, StateDb, StateReader};
 
@@ -39,9 +40,9 @@ impl Tasks {
     pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
         let handle = providers::spawn(Box::pin(task)).abort_handle();
         if let Some(parent) = &self.parent {
-            parent.handles().push(handle.clone());
+            parent.handles.lock().push(handle.clone());
         }
-        self.handles().push(handle);
+        self.handles.lock().push(handle);
     }
 
     /// Returns a group whose tasks can be aborted separately, and are also aborted with this group's.
@@ -53,11 +54,7 @@ impl Tasks {
     }
 
     pub fn abort_all(&self) {
-        self.handles().iter().for_each(AbortHandle::abort);
-    }
-
-    fn handles(&self) -> MutexGuard<'_, Vec<AbortHandle>> {
-        self.handles.lock().unwrap_or_else(PoisonError::into_inner)
+        self.handles.lock().iter().for_each(AbortHandle::abort);
     }
 }
 

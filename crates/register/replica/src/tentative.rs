@@ -16,7 +16,7 @@ mod cart_edits;
 pub mod pending_changes;
 
 use std::cell::OnceCell;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use catalog::{Reference, Settings};
@@ -26,6 +26,7 @@ use ledger::{
     Table, TableError, Tables, TentativeBook, TentativeState, TentativeTables,
 };
 use model::BusinessDay;
+use parking_lot::{Mutex, MutexGuard};
 use providers::{SharedClock, SharedDisk, timeout};
 use storage::{CustomerDb, Journal, StateReader, StorageError};
 use tokio::sync::watch;
@@ -168,7 +169,7 @@ impl Shared {
     }
 
     fn overlay(&self) -> MutexGuard<'_, Arc<Overlay>> {
-        self.overlay.lock().unwrap_or_else(PoisonError::into_inner)
+        self.overlay.lock()
     }
 
     /// Updates and returns the overlay for the given committed state. Updates that are too expensive to do
@@ -417,11 +418,7 @@ impl LaneTables<'_> {
     }
 
     fn has_only_cart_edits(&self) -> Result<bool, TableError> {
-        let mut edits = self
-            .reader
-            .cart_edits
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let mut edits = self.reader.cart_edits.lock();
         let journal = &self.reader.journal;
         Ok(
             edits.are_all_that_is_pending(journal, self.applied_index, self.applied)?

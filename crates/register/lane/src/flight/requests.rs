@@ -2,8 +2,6 @@
 //!
 //! A request that needs several resources is recorded as one: a refund, or else its tender, or else a coupon.
 
-use std::sync::PoisonError;
-
 use catalog::ResourceKind;
 use model::{
     Cart, CartCommand, CartEvent, CartPhase, Command, Event, ItemCommand, LimitedResource,
@@ -223,7 +221,7 @@ impl FlightRecorder {
                 };
                 self.record_request(key, 0, FlightOutcome::Refused);
             }
-            *self.refused.lock().unwrap_or_else(PoisonError::into_inner) = None;
+            *self.refused.lock() = None;
             self.record(FlightEvent::Sale);
         }
     }
@@ -231,7 +229,7 @@ impl FlightRecorder {
     fn record_request(&self, key: FlightRequestKey, minor: i64, outcome: FlightOutcome) {
         let kind = key.kind;
         let request = Some(key);
-        let mut refused = self.refused.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut refused = self.refused.lock();
         let retry = *refused == request;
         *refused = if outcome.is_refusal() { request } else { None };
         let minor = u32::try_from(minor.max(0)).unwrap_or(u32::MAX);

@@ -6,12 +6,13 @@
 //! one store. A return waits only if its receipt is in another store.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::Reference as _;
 use ledger::{Outcome, Proposal, StoreView, TableError};
 use model::{BusinessDay, LimitedResource};
+use parking_lot::Mutex;
 use providers::timeout;
 use replica::StoreTime;
 use tokio::sync::watch;
@@ -71,29 +72,26 @@ impl ChainReservations {
         })
     }
 
-    fn cache(&self) -> MutexGuard<'_, Cache> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     pub fn has_head_office(&self) -> bool {
         self.core.hq.link().is_some()
     }
 
     pub fn is_held_by_other_store(&self, resource: &LimitedResource) -> bool {
-        self.cache()
+        self.cache
+            .lock()
             .known
             .contains(&(resource.clone(), HqCustody::InUse))
     }
 
     pub fn is_unconfirmed(&self, resource: &LimitedResource) -> bool {
-        let cache = self.cache();
+        let cache = self.cache.lock();
         self.has_head_office()
             && cache.has_other_stores != Some(false)
             && !cache.known.contains(&(resource.clone(), HqCustody::Here))
     }
 
     fn record(&self, resource: &LimitedResource, custody: HqCustody) {
-        let known = &mut self.cache().known;
+        let known = &mut self.cache.lock().known;
         known.retain(|(other, _)| other != resource);
         known.push_back((resource.clone(), custody));
         known.drain(..known.len().saturating_sub(CACHED_MAX));
@@ -106,7 +104,7 @@ impl ChainReservations {
             .link()?
             .request_reservations(self.core.identity.store, request)
             .await;
-        let mut cache = self.cache();
+        let mut cache = self.cache.lock();
         cache.is_reachable = !matches!(answer, Err(sync::HqLinkError::Unreachable(_)));
         let answer = answer
             .inspect_err(
@@ -121,7 +119,7 @@ impl ChainReservations {
     /// it is cached for the next command.
     pub async fn fetch(self: &Arc<Self>, resource: LimitedResource, is_required: bool) {
         let (has_other_stores, is_reachable) = {
-            let cache = self.cache();
+            let cache = self.cache.lock();
             (cache.has_other_stores == Some(true), cache.is_reachable)
         };
         // A receipt is requested only if it is known to be in another store.

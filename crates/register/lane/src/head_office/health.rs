@@ -3,11 +3,12 @@
 //! Peers return their vitals in response to the syncing lane's reports, so this needs no messages of its own.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use api::{LaneView, Mode};
 use ledger::LaneId;
+use parking_lot::Mutex;
 use replica::MembershipFault;
 use tokio::sync::watch;
 use wire::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
@@ -34,11 +35,7 @@ pub struct HealthCollector {
 
 impl HealthCollector {
     pub fn record_peer(&self, lane: LaneId, now: Duration, vitals: LaneVitals) {
-        self.peers().insert(lane, (now, vitals));
-    }
-
-    fn peers(&self) -> MutexGuard<'_, BTreeMap<LaneId, (Duration, LaneVitals)>> {
-        self.peers.lock().unwrap_or_else(PoisonError::into_inner)
+        self.peers.lock().insert(lane, (now, vitals));
     }
 }
 
@@ -85,7 +82,7 @@ pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
     let view = core.health.sources.get()?.view.borrow().clone();
     let settings = core.tentative.settings().ok()?;
     let now = core.clock.monotonic_time();
-    let peers = core.health.peers();
+    let peers = core.health.peers.lock();
     let lanes = view.status.lanes.iter().map(|lane| {
         let presence = match peers.get(&lane.lane) {
             _ if lane.this_lane => LanePresence::Running(own.clone()),

@@ -5,13 +5,14 @@
 //! cached here, where `sale::decide` reads it through [`sale::StoreQueries`]. A late response is still cached.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use catalog::{Reference as _, Settings};
 use futures::future::join_all;
 use ledger::StoreId;
 use model::{Event, Portion, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
+use parking_lot::Mutex;
 use peripherals::PrintRequestError;
 use providers::{SharedClock, timeout};
 use sale::StoreQueries as _;
@@ -72,14 +73,10 @@ impl HqReceiptCache {
         })
     }
 
-    fn state(&self) -> MutexGuard<'_, CacheState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Returns head office's latest data for a receipt, given its number or barcode.
     pub fn get(&self, receipt: &str) -> Option<RemoteReceipt> {
         let code = ReceiptCode::to_full_code(receipt, self.store);
-        let state = self.state();
+        let state = self.state.lock();
         let lookup = state.receipts.iter().find(|lookup| lookup.code == code);
         lookup?.remote.clone()
     }
@@ -87,7 +84,7 @@ impl HqReceiptCache {
     /// Whether the last request for a receipt is still unanswered.
     pub fn is_unanswered(&self, receipt: &str) -> bool {
         let code = ReceiptCode::to_full_code(receipt, self.store);
-        let state = self.state();
+        let state = self.state.lock();
         let mut lookup = state.receipts.iter();
         lookup.any(|lookup| lookup.code == code && !lookup.is_answered)
     }
@@ -115,7 +112,7 @@ impl HqReceiptCache {
         } else {
             OWN_STORE_TIMEOUT
         };
-        self.state().mark_requested(&codes);
+        self.state.lock().mark_requested(&codes);
         let request = providers::spawn(self.clone().fetch_all(link, codes));
         if timeout(self.clock.as_ref(), limit, request).await.is_none() {
             tracing::debug!("head office is slow to respond");
@@ -136,7 +133,7 @@ impl HqReceiptCache {
         match answer {
             Ok(found) => {
                 let remote = found.and_then(|found| self.decode(code, found));
-                self.state().mark_answered(code, remote);
+                self.state.lock().mark_answered(code, remote);
             }
             Err(error) => {
                 tracing::warn!(%error, code, "failed to fetch a receipt from head office")
@@ -245,7 +242,7 @@ mod tests {
         let others = cache();
         let code = "1-000042-K7QG";
         assert!(!others.is_unanswered(code));
-        others.state().mark_requested(&[code.to_owned()]);
+        others.state.lock().mark_requested(&[code.to_owned()]);
         assert!(others.is_unanswered(code));
         others.record_receipt(code, Err(HqLinkError::Unreachable(String::new())));
         assert!(others.is_unanswered(code));

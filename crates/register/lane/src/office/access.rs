@@ -9,13 +9,13 @@ mod peers;
 mod register;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use api::{BackOfficeStatus, BrowserRequest, LaneProblem};
 use catalog::{EmployeeId, Record, Reference, Role, Settings};
 use ledger::{BrowserSession, Credential, CredentialHolder, Edit, StoreView, TableError};
 use model::{Pin, Refusal};
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 
 pub use network::PhoneAccessPlan;
@@ -62,7 +62,7 @@ struct Kiosk {
 
 impl OfficeAccess {
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        self.state.lock()
     }
 }
 

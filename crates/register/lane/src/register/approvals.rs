@@ -9,7 +9,7 @@
 //! whose register either executes the command once or reports that the request no longer applies.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use api::{CommandRequest, CommandResult, LaneProblem};
@@ -21,12 +21,12 @@ use model::{
     ApprovalOutcome, ApprovalRequest, Approver, ClosedApproval, Command, Event, Pin, Refusal,
     SessionCommand, SessionEvent,
 };
+use parking_lot::Mutex;
 use providers::{PeerId, StreamClass};
 use sale::OpenApprovalRequest;
 use tokio::sync::watch;
 use wire::LaneRequest;
 
-use crate::lock;
 use crate::register::inputs::{ApprovedBy, Input};
 use crate::register::{RegisterHandle, RegisterState};
 use crate::replies::unavailable;
@@ -115,7 +115,7 @@ impl Approvals {
     /// Records another lane's current approval request. `None` means that the lane has no open request.
     pub fn receive_request(&self, lane: LaneId, peer: PeerId, asked: Option<ApprovalRequest>) {
         let received_at = self.core.clock.monotonic_time();
-        let mut remote = lock(&self.remote);
+        let mut remote = self.remote.lock();
         match asked {
             Some(asked) => {
                 remote.insert(
@@ -136,7 +136,7 @@ impl Approvals {
     }
 
     fn find_remote(&self, id: &str) -> Option<(ApprovalRequest, PeerId)> {
-        let remote = lock(&self.remote);
+        let remote = self.remote.lock();
         let found = remote.values().find(|other| other.asked.id == id)?;
         Some((found.asked.clone(), found.peer.clone()))
     }
@@ -147,7 +147,7 @@ impl Approvals {
             .borrow()
             .as_ref()
             .map(|own| own.open.request.clone());
-        let remote = lock(&self.remote);
+        let remote = self.remote.lock();
         let others = remote.values().map(|other| other.asked.clone());
         let mut asked: Vec<ApprovalRequest> = others.collect();
         drop(remote);
@@ -269,7 +269,8 @@ impl Approvals {
         if let (Some(over), Ok(_turn)) = (over, self.turn.try_lock()) {
             self.close(&over.open.request.id, ApprovalOutcome::Withdrawn);
         }
-        lock(&self.remote)
+        self.remote
+            .lock()
             .retain(|_, other| now.saturating_sub(other.received_at) < REMOTE_REQUEST_TTL);
         self.publish();
     }

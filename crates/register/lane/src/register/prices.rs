@@ -1,11 +1,10 @@
 //! Price checks and gift card balance queries, which do not go through the register.
 
-use std::sync::{Mutex, PoisonError};
-
 use api::LaneProblem;
 use catalog::Reference;
 use model::{BearerCode, PriceCheck, PromotionVerdict, Refusal, Register, gift_card_key};
 use money::Money;
+use parking_lot::Mutex;
 use replica::StoreTime;
 use sale::{Context, Reservations, explain_promotions, price_check};
 
@@ -34,8 +33,8 @@ impl Lane {
     ) -> Result<T, LaneError> {
         let shared = &self.shared;
         let state = shared.register.state.borrow().clone();
-        let caches = shared.prices.0.lock();
-        let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
+        let mut caches = shared.prices.0.lock();
+        let (books, time) = &mut *caches;
         self.query(|queries| {
             let store = &queries.store;
             let open = state.register.active_register().cart.as_ref();
@@ -87,8 +86,8 @@ impl Lane {
         let Some(cart) = &state.register.active_register().cart else {
             return Err(self.refusal_problem(Refusal::NoSale));
         };
-        let caches = shared.prices.0.lock();
-        let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
+        let mut caches = shared.prices.0.lock();
+        let (books, time) = &mut *caches;
         self.view_tentative(|store| {
             let book = books.get_or_compile(cart.book, store)?;
             let settings = store.settings();
@@ -101,8 +100,8 @@ impl Lane {
 
     /// Returns the total of a sale that is suspended or open at another lane, or `None` if it is invalid.
     pub(crate) fn cart_total(&self, cart: &model::Cart) -> Result<Option<Money>, LaneError> {
-        let caches = self.shared.prices.0.lock();
-        let (books, time) = &mut *caches.unwrap_or_else(PoisonError::into_inner);
+        let mut caches = self.shared.prices.0.lock();
+        let (books, time) = &mut *caches;
         self.view_tentative(|store| {
             let settings = store.settings();
             if cart.validate(settings.currency).is_err() {

@@ -3,12 +3,13 @@
 //! them.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use consensus::RaftStatus;
 use ledger::{Entry, Fact, Grant, LaneId, Outcome, Proposal, ShareRequest, StoreView, Wallet};
 use model::{CartEvent, Event, LimitedResource, Reservation, Share, Shortage};
+use parking_lot::{Mutex, MutexGuard};
 use providers::timeout;
 use sale::Lookups;
 
@@ -85,7 +86,7 @@ impl ReservationClient {
     }
 
     pub fn wallet(&self) -> MutexGuard<'_, Wallet> {
-        let mut wallet = self.wallet.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut wallet = self.wallet.lock();
         wallet.enter_epoch(self.core.replica.newest_epoch());
         wallet
     }
@@ -128,10 +129,7 @@ impl ReservationClient {
                 failpoints::sometimes!("a command stops waiting for a reservation");
             }
         }
-        let (count, waited) = &mut *self
-            .round_trips
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
+        let (count, waited) = &mut *self.round_trips.lock();
         *count += 1;
         *waited += self.core.clock.monotonic_time() - began;
     }
@@ -407,6 +405,6 @@ impl crate::Lane {
     /// spent waiting for them. Both are counted since this process started.
     pub fn reservation_wait_stats(&self) -> (u64, Duration) {
         let counted = &self.shared.register.sources.reservations.round_trips;
-        *counted.lock().unwrap_or_else(PoisonError::into_inner)
+        *counted.lock()
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{Language, Reference as _, Settings};
+use catalog::{Language, Settings};
 use devices::Document;
 use i18n::{Text, unsent};
 use ledger::LaneRecord;

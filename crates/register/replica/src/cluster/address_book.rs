@@ -2,12 +2,10 @@
 //! other again without multicast.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Mutex;
 
+use parking_lot::Mutex;
 use providers::{PeerId, SharedDisk, SharedNetwork};
 use wire::LaneContact;
-
-use crate::lock;
 
 const CONTACTS_FILE: &str = "contacts.json";
 /// The maximum number of addresses stored per lane. The newest come first.
@@ -60,7 +58,7 @@ impl AddressBook {
         if *peer == self.network.local_peer() {
             return false;
         }
-        let mut known = lock(&self.known);
+        let mut known = self.known.lock();
         if known.len() >= CONTACTS_MAX && !known.contains_key(peer) {
             return false;
         }
@@ -100,8 +98,8 @@ impl AddressBook {
 
     /// Marks peers as members because the store or another member lists them. Returns whether any were new.
     pub fn add_members(&self, peers: impl IntoIterator<Item = PeerId>) -> bool {
-        let left = lock(&self.left);
-        let mut members = lock(&self.members);
+        let left = self.left.lock();
+        let mut members = self.members.lock();
         let before = members.len();
         let peers = peers.into_iter().filter(|peer| !left.contains(peer));
         members.extend(peers.take(CONTACTS_MAX));
@@ -110,21 +108,21 @@ impl AddressBook {
 
     /// Replaces the set of peers that have left the store.
     pub fn set_former_members(&self, peers: BTreeSet<PeerId>) {
-        let mut left = lock(&self.left);
-        lock(&self.members).retain(|peer| !peers.contains(peer));
+        let mut left = self.left.lock();
+        self.members.lock().retain(|peer| !peers.contains(peer));
         *left = peers;
     }
 
     /// Whether the peer's lane has left the store.
     pub fn has_left(&self, peer: &PeerId) -> bool {
-        lock(&self.left).contains(peer)
+        self.left.lock().contains(peer)
     }
 
     /// Returns the peers that may connect: all members and former members. Former members may connect so that
     /// they can be told that they have left the store.
     pub fn allowed_peers(&self) -> BTreeSet<PeerId> {
-        let left = lock(&self.left);
-        lock(&self.members).union(&left).cloned().collect()
+        let left = self.left.lock();
+        self.members.lock().union(&left).cloned().collect()
     }
 
     /// Returns every member with its known addresses, this lane first.
@@ -133,8 +131,8 @@ impl AddressBook {
             peer: self.network.local_peer().0,
             addresses: self.network.local_addresses(),
         };
-        let members = lock(&self.members);
-        let known = lock(&self.known);
+        let members = self.members.lock();
+        let known = self.known.lock();
         let others = known.iter().filter(|(peer, _)| members.contains(*peer));
         let others = others.map(|(peer, addresses)| LaneContact {
             peer: peer.0.clone(),
@@ -144,19 +142,19 @@ impl AddressBook {
     }
 
     pub fn members(&self) -> BTreeSet<PeerId> {
-        lock(&self.members).clone()
+        self.members.lock().clone()
     }
 
     /// Returns the discovered lanes that claim to be in this store, but are not known or former members.
     pub fn unknown_peers(&self) -> BTreeSet<PeerId> {
         let allowed = self.allowed_peers();
-        let known = lock(&self.known);
+        let known = self.known.lock();
         let unknown = known.keys().filter(|peer| !allowed.contains(peer));
         unknown.cloned().collect()
     }
 
     pub fn save(&self) {
-        let disk = lock(&self.disk);
+        let disk = self.disk.lock();
         write(&disk, &self.contacts()[1..]);
     }
 }

@@ -10,7 +10,7 @@
 //! that it needs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use consensus::RaftStatus;
@@ -18,6 +18,7 @@ use ledger::{
     ClosingRecord, Epoch, EpochCause, LaneRecord, Lineage, Promises, StoreView, WitnessRecord,
     WitnessRequest,
 };
+use parking_lot::Mutex;
 use providers::{DiskError, PeerId, SharedDisk, timeout};
 use tokio::sync::watch;
 use wire::{ClusterReport, HelloResponse};
@@ -25,7 +26,6 @@ use wire::{ClusterReport, HelloResponse};
 use crate::cluster::heartbeat::MembershipFault;
 use crate::cluster::opening::Standing;
 use crate::cluster::replay;
-use crate::lock;
 use crate::replication::fork_rescue::has_foreign_entries;
 use crate::{Core, LaneError};
 
@@ -100,12 +100,12 @@ impl Custody {
     }
 
     pub fn promises(&self) -> Promises {
-        lock(&self.promises).clone()
+        self.promises.lock().clone()
     }
 
     /// Changes the promises durably. Returns whether the change is in effect.
     pub fn promise(&self, change: impl FnOnce(&mut Promises)) -> bool {
-        let mut promises = lock(&self.promises);
+        let mut promises = self.promises.lock();
         let mut changed = promises.clone();
         change(&mut changed);
 
@@ -130,13 +130,14 @@ impl Custody {
 
     /// Whether `test` holds for the report of any peer that has a state.
     pub(crate) fn any_peer(&self, test: impl Fn(&PeerId, &ClusterReport) -> bool) -> bool {
-        lock(&self.peers)
+        self.peers
+            .lock()
             .iter()
             .any(|(peer, (applied, report))| *applied > 0 && test(peer, report))
     }
 
     pub fn record_hello(&self, peer: &PeerId, response: Option<&HelloResponse>) {
-        let mut peers = lock(&self.peers);
+        let mut peers = self.peers.lock();
         match response {
             Some(response) => {
                 peers.insert(peer.clone(), (response.applied, response.cluster.clone()))
@@ -147,25 +148,26 @@ impl Custody {
 
     /// Starts over in the first epoch. Only a lane that never had a peer may do this.
     pub fn forget_promises(&self) -> Result<(), DiskError> {
-        *lock(&self.promises) = Promises::default();
+        *self.promises.lock() = Promises::default();
         storage::remove_checked(self.disk.as_ref(), CUSTODY_FILE)
     }
 
     /// Whether `peer` answered the last hello.
     pub fn has_answered(&self, peer: &PeerId) -> bool {
-        lock(&self.peers).contains_key(peer)
+        self.peers.lock().contains_key(peer)
     }
 
     /// Whether a peer has applied an entry beyond `index`, in the same epoch.
     pub fn is_peer_ahead_of(&self, index: u64) -> bool {
-        lock(&self.peers)
+        self.peers
+            .lock()
             .values()
             .any(|(applied, _)| *applied > index && Epoch::of(*applied) == Epoch::of(index))
     }
 
     /// Counts the peers whose states are newer than that of the lane `me`. Peer ids break a tie.
     pub fn count_newer_peers(&self, me: &PeerId, applied: u64) -> usize {
-        let peers = lock(&self.peers);
+        let peers = self.peers.lock();
         peers
             .iter()
             .filter(|(peer, (theirs, _))| (*theirs, *peer) > (applied, me))
@@ -174,7 +176,7 @@ impl Custody {
 
     /// Whether head office knows of an entry beyond `index`, in the same epoch.
     pub fn is_witness_ahead_of(&self, index: u64) -> bool {
-        let witness = lock(&self.witness);
+        let witness = self.witness.lock();
         // A lane takes its vote back by reporting the next index before it has written that entry.
         let known = witness
             .index
@@ -185,12 +187,12 @@ impl Custody {
     /// Whether head office names a voter that is not among `lanes`.
     pub fn has_witness_seen_other_voters(&self, lanes: &[LaneRecord]) -> bool {
         let is_unknown = |voter: &u32| find_voter(*voter, lanes).is_none();
-        lock(&self.witness).voters.iter().any(is_unknown)
+        self.witness.lock().voters.iter().any(is_unknown)
     }
 
     /// Returns a peer that is part of a quorum in `epoch`.
     pub fn peer_with_quorum(&self, epoch: Epoch) -> Option<PeerId> {
-        let peers = lock(&self.peers);
+        let peers = self.peers.lock();
         let working = peers
             .iter()
             .find(|(_, (_, report))| report.voters.is_none() && report.epoch == epoch);
@@ -263,7 +265,7 @@ impl Core {
         if !self.consensus.lineage().is_provisional() {
             self.consensus.observe_epoch(Epoch::of(record.index));
         }
-        lock(&self.custody.witness).clone_from(&record);
+        self.custody.witness.lock().clone_from(&record);
         Some(record)
     }
 
@@ -315,8 +317,8 @@ impl Core {
     /// Returns the numbers of the voters, according to whoever knows most.
     fn latest_voters(&self, raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {
         let newest = self.consensus.newest_epoch();
-        let witness = lock(&self.custody.witness).clone();
-        let peers = lock(&self.custody.peers).clone();
+        let witness = self.custody.witness.lock().clone();
+        let peers = self.custody.peers.lock().clone();
 
         let reported = peers
             .into_values()
@@ -537,7 +539,10 @@ impl Custodian {
 
         // Give the lane that closed last a moment to take its vote back, which avoids a new epoch. Among the
         // other lanes, the one with the newest state goes first.
-        let is_freshest = lock(&core.custody.peers)
+        let is_freshest = core
+            .custody
+            .peers
+            .lock()
             .values()
             .all(|(applied, _)| *applied <= raft.applied);
         let is_turn = is_claiming && rounds > if is_freshest { 1 } else { 2 };

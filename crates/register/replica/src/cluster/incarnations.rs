@@ -10,13 +10,11 @@
 //! Two machines that no lane hears both of can each form a quorum. See [`crate::repair::divergence`].
 
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use ledger::{Head, LaneId, SignedHead};
+use parking_lot::Mutex;
 use providers::{PeerId, SharedClock};
-
-use crate::lock;
 
 /// A process that has been silent for this long is considered dead.
 const LIVENESS_TIMEOUT: Duration = Duration::from_secs(5);
@@ -59,7 +57,7 @@ impl IncarnationRegistry {
             return Some(proof);
         }
 
-        let mut accepted = lock(&self.accepted);
+        let mut accepted = self.accepted.lock();
         if let Some(known) = accepted.get(peer)
             && known.lane == lane
             && known.supersedes(started.head)
@@ -80,7 +78,7 @@ impl IncarnationRegistry {
     }
 
     pub fn accepts(&self, peer: &PeerId, started: Head) -> bool {
-        let accepted = lock(&self.accepted);
+        let accepted = self.accepted.lock();
         accepted
             .get(peer)
             .is_some_and(|known| known.started.head == started)
@@ -89,7 +87,7 @@ impl IncarnationRegistry {
 
     /// Whether a process is known to be overtaken. One that reaches this lane only through relays is never introduced.
     pub fn is_superseded(&self, peer: &PeerId, started: Head) -> bool {
-        let accepted = lock(&self.accepted);
+        let accepted = self.accepted.lock();
         accepted
             .get(peer)
             .is_some_and(|known| known.supersedes(started))
@@ -97,7 +95,7 @@ impl IncarnationRegistry {
 
     /// Returns the start of the peer's process, if it was heard from in the last few seconds.
     pub fn live_process(&self, peer: &PeerId) -> Option<Head> {
-        let accepted = lock(&self.accepted);
+        let accepted = self.accepted.lock();
         let known = accepted.get(peer)?;
         (self.clock.monotonic_time() < known.heard_at + LIVENESS_TIMEOUT)
             .then_some(known.started.head)

@@ -2,16 +2,16 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::join_all;
 use ledger::{AppliedOrder, Epoch, LaneId, Seq, StoreView};
+use parking_lot::Mutex;
 use providers::{PeerId, StreamClass};
 use storage::StateReader;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::{Core, LaneError, lock};
+use crate::{Core, LaneError};
 
 /// How long a peer may hold up a new epoch.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(1);
@@ -22,7 +22,7 @@ pub struct PeerOrders(Mutex<(Epoch, Vec<AppliedOrder>)>);
 
 impl PeerOrders {
     pub fn of_epoch(&self, epoch: Epoch) -> Vec<AppliedOrder> {
-        let kept = lock(&self.0);
+        let kept = self.0.lock();
         let (founded, orders) = &*kept;
         if *founded == epoch {
             orders.clone()
@@ -56,7 +56,7 @@ pub async fn collect_orders(core: &Core, epoch: Epoch) -> Result<(), LaneError> 
         }
     }
 
-    *lock(&core.peer_orders.0) = (epoch, orders.into_values().collect());
+    *core.peer_orders.0.lock() = (epoch, orders.into_values().collect());
     Ok(())
 }
 

@@ -8,11 +8,12 @@
 //! responses count only while [`crate::cluster::incarnations`] accepts that process.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
 use ledger::Head;
+use parking_lot::Mutex;
 use providers::{
     FrameSink, FrameSource, NetworkError, PeerId, SharedClock, SharedNetwork, StreamClass, timeout,
 };
@@ -20,7 +21,6 @@ use tokio::sync::{mpsc, oneshot, watch};
 use wire::{Frame, Hello, LaneRequest, LaneResponse, WireError};
 
 use crate::cluster::incarnations::IncarnationRegistry;
-use crate::lock;
 
 /// The maximum number of requests in flight on one stream. Further requests are rejected.
 const PENDING_MAX: usize = 1024;
@@ -113,7 +113,7 @@ impl RpcClient {
     }
 
     fn link(&self, peer: &PeerId, class: StreamClass) -> mpsc::Sender<Call> {
-        let mut links = lock(&self.calls);
+        let mut links = self.calls.lock();
         let link = links
             .entry((peer.clone(), class))
             .or_insert_with(|| self.spawn(peer, class));
@@ -272,7 +272,7 @@ impl Link {
             sent = self.send(call, sink.as_mut(), &in_flight).await;
         };
 
-        let unanswered = std::mem::take(&mut *lock(&in_flight));
+        let unanswered = std::mem::take(&mut *in_flight.lock());
         for reply in unanswered.into_values() {
             let _ = reply.send(Err(error.clone().into()));
         }
@@ -298,7 +298,7 @@ impl Link {
             }
         };
         {
-            let mut in_flight = lock(in_flight);
+            let mut in_flight = in_flight.lock();
             // Free the slots of callers that have stopped waiting.
             if in_flight.len() >= PENDING_MAX {
                 in_flight.retain(|_, answer| !answer.is_closed());
@@ -329,7 +329,7 @@ async fn read_responses(
                     {
                         break closed(WRONG_PROCESS);
                     }
-                    if let Some(caller) = lock(&in_flight).remove(&id) {
+                    if let Some(caller) = in_flight.lock().remove(&id) {
                         let _ = caller.send(Ok(response));
                     }
                 }

@@ -1,12 +1,13 @@
 //! Handles requests from peers, as well as join requests from invited non-members.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
 use consensus::{ProposeError, VoteRelease};
 use ledger::{Admission, Entry, LaneId, LaneRecord, Outcome, Proposal, SignedHead, StoreView};
+use parking_lot::{Mutex, MutexGuard};
 use providers::{PeerId, StreamClass};
 use serde_bytes::ByteBuf;
 use storage::StateReader;
@@ -72,7 +73,7 @@ impl LaneRecordCache {
         // Read the index first, so that entries applied in the meantime invalidate the cache at the next
         // hello.
         let applied = *self.applied.borrow();
-        let mut read = self.read.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut read = self.read.lock();
         if read.applied != applied {
             *read = CachedRecords {
                 applied,

@@ -5,11 +5,11 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ledger::{Entry, Proposal, SealedDayPart, SegmentRef, StoreView, TableError, receipts_in};
 use model::{BusinessDay, ItemSales, Receipt, ReceiptCode};
+use parking_lot::Mutex;
 use storage::{Journal, SegmentId};
 
 use crate::{Core, LaneError};
@@ -40,19 +40,16 @@ fn find_receipt(entries: &[Entry], id: &str) -> Option<(Entry, Receipt)> {
 pub struct SealedReceiptCache(Mutex<VecDeque<Receipt>>);
 
 impl SealedReceiptCache {
-    fn receipts(&self) -> MutexGuard<'_, VecDeque<Receipt>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     fn get(&self, id: &str) -> Option<Receipt> {
-        self.receipts()
+        self.0
+            .lock()
             .iter()
             .find(|one| one.id.as_str() == id)
             .cloned()
     }
 
     fn insert(&self, receipt: Receipt) {
-        let mut receipts = self.receipts();
+        let mut receipts = self.0.lock();
         receipts.push_front(receipt);
         receipts.truncate(CACHED_RECEIPTS_MAX);
     }

@@ -9,12 +9,12 @@
 //! connected, and downloads only entries that continue the committed ones.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Mutex;
 use std::time::Duration;
 
 use async_trait::async_trait;
 use futures::future::{join_all, try_join_all};
 use ledger::{Entry, LaneId, LaneRecord, Seq};
+use parking_lot::Mutex;
 use providers::{PeerId, StreamClass};
 use tokio::sync::watch;
 use wire::{Heads, LaneRequest, LaneResponse};
@@ -22,7 +22,7 @@ use wire::{Heads, LaneRequest, LaneResponse};
 use super::download::{Downloader, Sink, Source};
 use super::fork_rescue::has_diverged;
 use crate::head_office::HqSync;
-use crate::{Core, LaneError, lock};
+use crate::{Core, LaneError};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The delay after a round that left entries missing.
@@ -65,7 +65,7 @@ impl Drop for RunningDownload<'_> {
 
 impl Downloads {
     fn with<T>(&self, lane: LaneId, access: impl FnOnce(&mut Progress) -> T) -> T {
-        access(lock(&self.0).entry(lane).or_default())
+        access(self.0.lock().entry(lane).or_default())
     }
 
     fn begin(&self, lane: LaneId) -> RunningDownload<'_> {
@@ -81,7 +81,7 @@ impl Core {
 
     /// Whether a reachable source holds entries that this lane lacks, and their download is making progress.
     pub(crate) fn is_downloading(&self) -> bool {
-        lock(&self.downloads.0).iter().any(|(lane, progress)| {
+        self.downloads.0.lock().iter().any(|(lane, progress)| {
             progress.running > 0 && progress.stalled_at != Some(self.journal.head(*lane).next_seq)
         })
     }

@@ -6,9 +6,10 @@
 //! lane's wall clock when it arrived. Timestamps only order events and never affect prices or decisions.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 
 use ledger::{Entry, Hlc, LaneId, Seq};
+use parking_lot::Mutex;
 use providers::SharedClock;
 use storage::{Journal, StorageError};
 
@@ -79,14 +80,10 @@ impl HybridClock {
         Ok(())
     }
 
-    fn latest(&self) -> MutexGuard<'_, Latest> {
-        self.latest.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
     /// Advances to this lane's own newest timestamp after a restart. Unlike a peer's timestamp, it is
     /// accepted however far ahead it is.
     pub fn resume_from(&self, own: Hlc) {
-        let mut latest = self.latest();
+        let mut latest = self.latest.lock();
         latest.timestamp = latest.timestamp.max(own);
     }
 
@@ -94,14 +91,14 @@ impl HybridClock {
     /// written.
     pub fn next_timestamp(&self) -> Hlc {
         let wall_ms = self.clock.wall_ms();
-        let mut latest = self.latest();
+        let mut latest = self.latest.lock();
         latest.timestamp = latest.timestamp.tick(wall_ms);
         latest.timestamp
     }
 
     /// Returns the newest timestamp that was issued or observed.
     pub fn latest_timestamp(&self) -> Hlc {
-        self.latest().timestamp
+        self.latest.lock().timestamp
     }
 
     /// Advances past the timestamps of newly received entries, ignoring timestamps that are too far ahead.
@@ -123,7 +120,7 @@ impl HybridClock {
             return true;
         }
         let wall_ms = self.clock.wall_ms();
-        let mut latest = self.latest();
+        let mut latest = self.latest.lock();
         latest.timestamp = latest.timestamp.merge(seen, wall_ms);
         let is_ahead = seen.is_ahead_of(wall_ms);
         if is_ahead && !std::mem::replace(&mut latest.warned, true) {

@@ -5,11 +5,12 @@
 //! batches. The peer acknowledges each batch once it is durable.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 
 use consensus::BatchSizer;
 use ledger::{LaneId, LaneRecord, LaneSigner, Seq, StoreId, sign_entries};
+use parking_lot::Mutex;
 use providers::{AbortHandle, PeerId, SharedClock, StreamClass, timeout};
 use storage::Journal;
 use tokio::sync::watch;
@@ -112,7 +113,7 @@ impl JournalMirror {
 
     /// Starts a sender for each new peer and stops the senders for lanes that have left, whose replicas no longer count.
     pub fn set_peers(self: &Arc<Self>, lanes: &[LaneRecord]) {
-        let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut senders = self.senders.lock();
         for left in lanes.iter().filter(|record| !record.is_member()) {
             if let Some(sender) = senders.remove(&left.lane) {
                 sender.abort();
@@ -132,7 +133,7 @@ impl JournalMirror {
 
     /// Stops all senders.
     pub fn close(&self) {
-        let mut senders = self.senders.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut senders = self.senders.lock();
         for (_, sender) in std::mem::take(&mut *senders) {
             sender.abort();
         }

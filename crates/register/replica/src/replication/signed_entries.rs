@@ -6,7 +6,7 @@ use ledger::{Entry, LaneId, LaneKeys, LaneSigner, Seq, end_at_signature, sign_en
 use providers::SharedDisk;
 use storage::StorageError;
 
-use crate::{Core, Identity, LaneError, lock};
+use crate::{Core, Identity, LaneError};
 
 impl Core {
     /// Reads durable entries for sending, starting at `from`. The last one is signed. A replica exceeds the
@@ -54,7 +54,7 @@ impl Core {
 
     /// Returns the keys of these entries' lanes, and of any lane that may have certified one of them.
     fn keys_for(&self, entries: &[Entry]) -> Result<LaneKeys, LaneError> {
-        let cached = lock(&self.lane_keys).clone();
+        let cached = self.lane_keys.lock().clone();
         if entries
             .iter()
             .all(|entry| cached.peers.contains_key(&entry.lane))
@@ -63,7 +63,7 @@ impl Core {
         }
 
         let keys = LaneKeys::of_lanes(self.identity.store, &self.known_lanes()?);
-        lock(&self.lane_keys).clone_from(&keys);
+        self.lane_keys.lock().clone_from(&keys);
         Ok(keys)
     }
 }
