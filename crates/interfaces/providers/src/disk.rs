@@ -74,3 +74,14 @@ impl WorkerHandle {
 }
 
 pub type SharedDisk = Arc<dyn Disk>;
+
+/// Runs `work` on a new worker. The receiver yields its result, or fails if the worker could not run.
+pub fn run_on_worker<T: Send + 'static>(
+    disk: &SharedDisk,
+    name: &str,
+    work: impl Future<Output = T> + Send + 'static,
+) -> oneshot::Receiver<T> {
+    let (reply, result) = oneshot::channel();
+    disk.spawn_worker(name, Box::pin(async move { drop(reply.send(work.await)) }));
+    result
+}

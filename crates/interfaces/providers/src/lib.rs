@@ -17,7 +17,7 @@ mod task;
 
 pub use clock::{Clock, SharedClock, timeout};
 pub use discovery::{Announcement, DiscoveredLane, Discovery};
-pub use disk::{Disk, DiskError, SharedDisk, SqliteLocation, WorkerHandle};
+pub use disk::{Disk, DiskError, SharedDisk, SqliteLocation, WorkerHandle, run_on_worker};
 pub use network::{
     FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, Incoming, Network, NetworkError, PeerId,
     SharedNetwork, StreamClass,

@@ -20,9 +20,8 @@ use backup::{BackupError, BlobStore, MemoryBlobs, RecoveryKey};
 use catalog::Role;
 use futures::future::BoxFuture;
 use ledger::StoreEnrollment;
-use providers::SharedDisk;
+use providers::{SharedDisk, run_on_worker};
 use replica::{RestoreDeps, RestoreError};
-use tokio::sync::oneshot;
 
 use crate::replies::unavailable;
 use crate::{Core, Lane};
@@ -76,11 +75,7 @@ async fn on_worker<T: Send + 'static>(
     disk: &SharedDisk,
     work: impl Future<Output = Result<T, BackupError>> + Send + 'static,
 ) -> Result<T, BackupError> {
-    let (reply, result) = oneshot::channel();
-    disk.spawn_worker(
-        "backup",
-        Box::pin(async move { drop(reply.send(work.await)) }),
-    );
+    let result = run_on_worker(disk, "backup", work);
     result.await.map_err(BackupError::failed)?
 }
 

@@ -9,9 +9,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::channel::oneshot;
 use ledger::{CustomerRecord, Epoch, Head, StoreView};
-use providers::{PeerId, SharedDisk, timeout};
+use providers::{PeerId, SharedDisk, run_on_worker, timeout};
 use replica::Tasks;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -70,15 +69,14 @@ impl Directory {
         &self,
         write: impl FnOnce(&CustomerDb) -> Result<(), StorageError> + Send + 'static,
     ) -> Result<(), StorageError> {
-        let (reply, written) = oneshot::channel();
         let db = self.db.clone();
         let disk = self.disk.clone();
         let work = async move {
             let result = write(&db);
             disk.flushed().await;
-            drop(reply.send(result));
+            result
         };
-        self.disk.spawn_worker("customers", Box::pin(work));
+        let written = run_on_worker(&self.disk, "customers", work);
         written.await.unwrap_or(Err(StorageError::Closed {
             file: "customers.db".to_owned(),
         }))

@@ -6,9 +6,8 @@
 use std::time::Duration;
 
 use catalog::{BookVersion, Reference};
-use futures::channel::oneshot;
 use ledger::{AuditAction, ChangeSet, ChangeSource, Edit, Fact, Seq, StoreView};
-use providers::timeout;
+use providers::{run_on_worker, timeout};
 
 use crate::register::RegisterHandle;
 use crate::register::handle::audit_facts;
@@ -39,15 +38,10 @@ fn failed(error: impl ToString) -> EditError {
 /// Journals an edit and returns the price book version afterward. The edit continues if the future is
 /// dropped.
 pub async fn submit(register: &RegisterHandle, edit: Edit) -> Result<BookVersion, EditError> {
-    let (reply, result) = oneshot::channel();
     let handle = register.clone();
     // A large import takes too long to run on the threads that also send heartbeats.
-    let work = async move { drop(reply.send(journal_edit(&handle, edit).await)) };
-    register
-        .sources
-        .core
-        .disk
-        .spawn_worker("edit", Box::pin(work));
+    let work = async move { journal_edit(&handle, edit).await };
+    let result = run_on_worker(&register.sources.core.disk, "edit", work);
     result.await.map_err(failed)?
 }
 
@@ -220,9 +214,8 @@ async fn report_due(register: &RegisterHandle, due: Fact) -> bool {
         return false;
     }
     let core = &register.sources.core;
-    let (reply, refreshed) = oneshot::channel();
     let tentative = core.tentative.clone();
-    let work = async move { drop(reply.send(tentative.refresh_changes())) };
-    core.disk.spawn_worker("edit", Box::pin(work));
+    let work = async move { tentative.refresh_changes() };
+    let refreshed = run_on_worker(&core.disk, "edit", work);
     matches!(refreshed.await, Ok(Ok(())))
 }

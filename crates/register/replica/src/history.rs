@@ -15,8 +15,9 @@ mod sources;
 use std::time::Duration;
 
 use ledger::{LaneId, Seq};
+use providers::run_on_worker;
 use storage::{Segment, SegmentId, SegmentPresence, StorageError};
-use tokio::sync::{oneshot, watch};
+use tokio::sync::watch;
 
 use crate::start::Tasks;
 use crate::{Core, LaneError};
@@ -49,12 +50,8 @@ impl Core {
         T: Send + 'static,
         F: Future<Output = Result<T, LaneError>> + Send + 'static,
     {
-        let (reply, result) = oneshot::channel();
         let work = work(self.clone());
-        self.disk.spawn_worker(
-            "history",
-            Box::pin(async move { drop(reply.send(work.await)) }),
-        );
+        let result = run_on_worker(&self.disk, "history", work);
         let file = storage::SEGMENTS_FOLDER.to_owned();
         result.await.map_err(|_| StorageError::Closed { file })?
     }

@@ -93,10 +93,7 @@ impl ReportBatch {
                 return clear(db, store).map(|()| false);
             }
             if is_next {
-                *head = Head {
-                    next_seq: entry.seq + 1,
-                    hash: entry.hash(),
-                };
+                *head = entry.head();
                 moved.insert(entry.lane);
                 if let Some(body) = body {
                     derived.add(state, body, &assemble_parts(db, body)?);

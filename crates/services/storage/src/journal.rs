@@ -320,26 +320,17 @@ impl Shared {
 
         let followers = entries[1..].iter().chain(&next);
         let mut pairs = entries.iter().zip(followers);
-        let flaw = pairs.find_map(|(entry, follower)| {
-            follower.check_follows(self.store, &head_after(entry)).err()
-        });
+        let flaw = pairs
+            .find_map(|(entry, follower)| follower.check_follows(self.store, &entry.head()).err());
         Ok(match flaw {
             Some(flaw) => Some(flaw.to_string()),
             // The last entry can be checked only against an up-to-date head. A new entry reaches the file
             // before the head is updated, so skip the check if the head has not caught up yet.
-            None if end.is_some_and(|end| end != head_after(last)) => {
+            None if end.is_some_and(|end| end != last.head()) => {
                 Some(format!("the last entry {last:?} is corrupted"))
             }
             None => None,
         })
-    }
-}
-
-/// Returns the head of a chain that ends with `entry`.
-pub(crate) fn head_after(entry: &Entry) -> Head {
-    Head {
-        next_seq: entry.seq + 1,
-        hash: entry.hash(),
     }
 }
 
@@ -355,7 +346,7 @@ fn find_broken_chain(connection: &Connection) -> rusqlite::Result<Option<String>
         let entry = entry_from_row(LaneId(row.get(3)?), row)?;
         let previous = before.take().filter(|previous| previous.lane == entry.lane);
         let base = bases.get(&entry.lane).copied().unwrap_or_default();
-        let end = previous.as_ref().map_or(base, head_after);
+        let end = previous.as_ref().map_or(base, Entry::head);
         // The rows of a lane's own journal can start inside a segment.
         if previous.is_none() && entry.seq < base.next_seq {
             before = Some(entry);
@@ -578,7 +569,7 @@ pub(crate) fn heads(connection: &Connection) -> rusqlite::Result<BTreeMap<LaneId
     {
         let lane = LaneId(lane);
         let entry = last.query_row([&lane.0[..]], |row| entry_from_row(lane, row))?;
-        heads.insert(lane, head_after(&entry));
+        heads.insert(lane, entry.head());
         after = lane.0.to_vec();
     }
 

@@ -87,7 +87,7 @@ impl Segment {
         let id = SegmentId {
             lane: first.lane,
             first_seq: first.seq,
-            end: crate::journal::head_after(last),
+            end: last.head(),
         };
 
         thin_signatures(&mut entries);
@@ -105,9 +105,7 @@ impl Segment {
         let entries = packed.unpack(store).map_err(|error| id.unusable(error))?;
 
         let first = entries.first().filter(|first| first.seq == id.first_seq);
-        let mut head = crate::journal::head_after(
-            first.ok_or_else(|| id.unusable("its first entry is missing"))?,
-        );
+        let mut head = Entry::head(first.ok_or_else(|| id.unusable("its first entry is missing"))?);
         for entry in &entries[1..] {
             head = entry
                 .check_follows(store, &head)

@@ -500,10 +500,7 @@ impl Backlog {
         let mut remote = self.remote.clone();
         for (lane, entry) in last {
             if !self.tracks.get(&lane).is_some_and(Track::is_forked) {
-                remote.entry(lane).or_default().head = Head {
-                    next_seq: entry.seq + 1,
-                    hash: entry.hash(),
-                };
+                remote.entry(lane).or_default().head = entry.head();
             }
         }
         remote

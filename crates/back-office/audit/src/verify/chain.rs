@@ -75,10 +75,7 @@ impl Chain {
             let checked = self.check(entry);
             self.linked = checked.is_ok();
             faults.extend(checked.err().map(ChainFault::Invalid));
-            self.head = Head {
-                next_seq: entry.seq.saturating_add(1),
-                hash: entry.hash(),
-            };
+            self.head = entry.head();
         }
         self.intact &= faults.is_empty();
         faults

@@ -49,7 +49,7 @@ impl Candidate {
         );
         self.globals.push(global);
         if entry.signature.is_some() {
-            self.signed = Some((self.globals.len(), head_after(entry)));
+            self.signed = Some((self.globals.len(), entry.head()));
         }
         true
     }
@@ -58,13 +58,6 @@ impl Candidate {
         let (count, end) = self.signed?;
         let globals = self.globals[..count].to_vec();
         Some(Proposal::Seal { lane, end, globals })
-    }
-}
-
-fn head_after(entry: &Entry) -> Head {
-    Head {
-        next_seq: entry.seq + 1,
-        hash: entry.hash(),
     }
 }
 

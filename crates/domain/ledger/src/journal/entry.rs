@@ -183,6 +183,14 @@ impl Entry {
         EntryHash::compute(&self.bytes)
     }
 
+    /// Returns the head of a chain that ends with this entry.
+    pub fn head(&self) -> Head {
+        Head {
+            next_seq: self.seq.saturating_add(1),
+            hash: self.hash(),
+        }
+    }
+
     fn unreadable_error(&self, error: impl fmt::Display) -> EntryError {
         EntryError::Unreadable {
             lane: self.lane,
@@ -285,10 +293,7 @@ impl Entry {
             return Err(broken("its previous hash does not match".to_owned()));
         }
 
-        Ok(Head {
-            next_seq: self.seq + 1,
-            hash: self.hash(),
-        })
+        Ok(self.head())
     }
 }
 

@@ -42,13 +42,6 @@ impl StoredFork {
     }
 }
 
-fn head_after(entry: &Entry) -> Head {
-    Head {
-        next_seq: entry.seq + 1,
-        hash: entry.hash(),
-    }
-}
-
 /// The effects of the entries that were removed from a main branch.
 #[derive(Default)]
 struct Displaced {
@@ -171,14 +164,14 @@ impl Journal {
     /// Adds at least one entry to a fork, and creates the fork if it is new.
     fn extend_fork(&mut self, tx: &Tx<'_>, id: i64, entries: &[Entry]) -> Result<()> {
         self.main.fork(id).append(tx, entries)?;
-        let head = head_after(&entries[entries.len() - 1]);
+        let head = Entry::head(&entries[entries.len() - 1]);
         let sales = entries.iter().filter(|entry| is_receipt(entry)).count() as u64;
         if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
             fork.position.head = head;
             fork.sales += sales;
         } else {
             let position = HqFork {
-                first: head_after(&entries[0]),
+                first: Entry::head(&entries[0]),
                 head,
                 displaced_in: None,
             };

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{Entry, EntryBody, EntryError, EntryHash, Fact, Head, Hlc, LaneId, Seq, StoreId};
+use ledger::{Entry, EntryBody, EntryError, Fact, Head, Hlc, LaneId, Seq, StoreId};
 use model::{BusinessDay, Event};
 use wire::{HQ_PROBES_MAX, HqBatch, PackedEntries};
 
@@ -120,10 +120,7 @@ impl PreparedEntries {
                 Err(error) => prepared.invalid.push((place, error)),
             }
             bytes += entry.bytes.len();
-            heads.push(Head {
-                next_seq: seq.saturating_add(1),
-                hash: EntryHash::compute(&entry.bytes),
-            });
+            heads.push(entry.head());
             run.push(entry);
         }
         prepared.push_run(store, run, heads)?;

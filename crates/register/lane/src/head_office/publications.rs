@@ -10,8 +10,8 @@ use catalog::{
     EmployeeId, ImportKind, Item, ItemCode, ItemId, Merger, Recall, Record, RecordKind, Reference,
     RowPatch, Settings, TaxCategory, TaxId,
 };
-use futures::channel::oneshot;
 use ledger::{ChangeSource, Edit, StoreId, StoreView, TableError};
+use providers::run_on_worker;
 use sync::{CommittedStateError, PublicationSink};
 use wire::HqPublication;
 
@@ -37,16 +37,9 @@ impl PublicationJournal {
         start: String,
         rows: Vec<RowPatch>,
     ) -> Result<(), CommittedStateError> {
-        let (reply, built) = oneshot::channel();
         let journal = PublicationJournal(self.0.clone());
-        let work = async move {
-            drop(reply.send(journal.read(|store| scheduled_edit(author, &start, rows, store))));
-        };
-        self.0
-            .sources
-            .core
-            .disk
-            .spawn_worker("edit", Box::pin(work));
+        let work = async move { journal.read(|store| scheduled_edit(author, &start, rows, store)) };
+        let built = run_on_worker(&self.0.sources.core.disk, "edit", work);
         let edit = built.await.map_err(sink_error)??;
         if !edit.records.is_empty() {
             edits::submit(&self.0, edit).await.map_err(sink_error)?;
@@ -81,14 +74,11 @@ impl PublicationSink for PublicationJournal {
         publication: HqPublication,
     ) -> Result<(), CommittedStateError> {
         let number = publication.number;
-        let (reply, built) = oneshot::channel();
         let journal = PublicationJournal(self.0.clone());
         // Merging a catalog takes too long to run on the threads that also send heartbeats.
-        let work = async move {
-            drop(reply.send(journal.read(|store| publication_edit(&publication, after, store))));
-        };
-        let disk = &self.0.sources.core.disk;
-        disk.spawn_worker("edit", Box::pin(work));
+        let work =
+            async move { journal.read(|store| publication_edit(&publication, after, store)) };
+        let built = run_on_worker(&self.0.sources.core.disk, "edit", work);
         let (edit, announced) = built.await.map_err(sink_error)??;
         let author = edit.author.clone();
         edits::submit(&self.0, edit).await.map_err(sink_error)?;

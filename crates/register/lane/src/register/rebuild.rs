@@ -92,10 +92,7 @@ impl RegisterTask {
 
     /// Applies the next journal entry to the register. `fact` is `None` if the entry is quarantined.
     fn fold_entry(&mut self, entry: &Entry, fact: Option<&Fact>) {
-        self.current.head = Head {
-            next_seq: entry.seq + 1,
-            hash: entry.hash(),
-        };
+        self.current.head = entry.head();
         let timestamp = entry.timestamp().unwrap_or_default();
         self.parts.core.hybrid_clock.resume_from(timestamp);
         let register = &mut self.current.register;

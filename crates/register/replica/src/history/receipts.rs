@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
-use ledger::{Entry, Proposal, SealedDayPart, SegmentRef, StoreView, TableError, receipts_in};
+use ledger::{Entry, Proposal, SealedDayPart, SegmentRef, receipts_in};
 use model::{BusinessDay, ItemSales, Receipt, ReceiptCode};
 use parking_lot::Mutex;
 use storage::{Journal, SegmentId};
@@ -98,15 +98,8 @@ fn position(receipt: &Receipt) -> (BusinessDay, u64, &str) {
 }
 
 impl Core {
-    fn read_sealed<T>(
-        &self,
-        query: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
-    ) -> Result<T, LaneError> {
-        Ok(self.state.view(query)?)
-    }
-
     async fn sealed_receipt(&self, id: &str) -> Result<Option<(Entry, Receipt)>, LaneError> {
-        let Some(segment) = self.read_sealed(|store| store.segment_of_receipt(id))? else {
+        let Some(segment) = self.state.view(|store| store.segment_of_receipt(id))? else {
             return Ok(None);
         };
         let segment = self.obtain_segment((&segment).into()).await?;
@@ -130,7 +123,9 @@ impl Core {
         self.on_history_worker(|core| async move {
             let mut receipts = BTreeMap::new();
             for (_, receipt) in receipts_in(segment.entries()) {
-                let indexed = core.read_sealed(|store| store.segment_of_receipt(&receipt.id))?;
+                let indexed = core
+                    .state
+                    .view(|store| store.segment_of_receipt(&receipt.id))?;
                 if receipt.day == part.day && indexed.as_ref() == Some(&part.segment) {
                     receipts.insert(receipt.id.clone(), receipt);
                 }
@@ -153,8 +148,9 @@ impl Core {
             .view(|store| store.recent_receipts(day.as_ref(), after, limit))?;
         let until = day.or(after.map(|after| after.day));
         let mut previous = None;
-        while let Some(part) =
-            self.read_sealed(|store| store.next_sealed_part(until.as_ref(), previous.as_ref()))?
+        while let Some(part) = self
+            .state
+            .view(|store| store.next_sealed_part(until.as_ref(), previous.as_ref()))?
         {
             let time = |receipt: &Receipt| (receipt.day, receipt.priced_at.unix_ms);
             let last = if page.len() == limit {
@@ -189,7 +185,8 @@ impl Core {
         let mut sums = BTreeMap::new();
         let mut previous = None;
         while let Some(part) = self
-            .read_sealed(|store| store.next_sealed_part(Some(&day), previous.as_ref()))?
+            .state
+            .view(|store| store.next_sealed_part(Some(&day), previous.as_ref()))?
             .filter(|part| part.day == day)
         {
             for receipt in self.receipts_of_part(part.clone()).await? {
@@ -223,7 +220,8 @@ pub async fn supply_reviews(core: Core) {
         core.clock.sleep(REVIEW_INTERVAL).await;
         applied.mark_unchanged();
         let waiting = core
-            .read_sealed(|store| store.receipts_to_review(REVIEWS_MAX))
+            .state
+            .view(|store| store.receipts_to_review(REVIEWS_MAX))
             .unwrap_or_default();
         let mut has_failed = false;
         for id in &waiting {

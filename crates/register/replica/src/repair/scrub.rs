@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use providers::run_on_worker;
 use storage::{PageScrub, SNAPSHOT_FILES, SegmentId, StorageError, read_checked, take_repair_note};
-use tokio::sync::oneshot;
 
 use crate::Core;
 
@@ -115,13 +115,12 @@ pub async fn run(core: Core) {
     };
     loop {
         core.clock.sleep(core.timeouts.scrub_interval).await;
-        let (reply, done) = oneshot::channel();
         let worker_core = core.clone();
         let step = async move {
             scrubber.step(&worker_core);
-            drop(reply.send(scrubber));
+            scrubber
         };
-        core.disk.spawn_worker("scrub", Box::pin(step));
+        let done = run_on_worker(&core.disk, "scrub", step);
         scrubber = done.await.unwrap_or_default();
     }
 }

@@ -94,7 +94,7 @@ pub fn prove_fork(journal: &Journal, lane: LaneId, started: Head) -> Option<Sign
     let last_seq = journal.head(lane).next_seq - 1;
     let last = journal.read_cached(lane, last_seq, 1, 1).ok()?.pop()?;
     Some(SignedHead {
-        head: head_after(&last),
+        head: last.head(),
         signature: last.signature?,
     })
 }
@@ -119,7 +119,7 @@ fn find_applied(
             let own = page
                 .iter()
                 .filter(|(global, entry)| *global <= until && entry.lane == lane);
-            heads.extend(own.map(|(_, entry)| head_after(entry)));
+            heads.extend(own.map(|(_, entry)| entry.head()));
         }
         for head in heads.into_iter().rev() {
             if is_wanted(head)? {
@@ -130,13 +130,6 @@ fn find_applied(
         size = size.saturating_mul(2);
     }
     Ok(None)
-}
-
-fn head_after(entry: &Entry) -> Head {
-    Head {
-        next_seq: entry.seq + 1,
-        hash: entry.hash(),
-    }
 }
 
 impl ForkRescue {
@@ -225,8 +218,8 @@ impl ForkRescue {
                 return Ok(id.end);
             }
             for entry in core.obtain_segment(id).await?.entries().iter().rev() {
-                if is_common(head_after(entry))? {
-                    return Ok(head_after(entry));
+                if is_common(entry.head())? {
+                    return Ok(entry.head());
                 }
             }
             last = id.first_seq - 1;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
-use ledger::{Entry, Head, LaneSigner, SuccessionCause};
+use ledger::{Entry, LaneSigner, SuccessionCause};
 use providers::{PeerId, timeout};
 use storage::Journal;
 use tokio::sync::watch;
@@ -53,10 +53,7 @@ fn holds_evidence(
         return false;
     };
 
-    let head = Head {
-        next_seq: last.seq.saturating_add(1),
-        hash: last.hash(),
-    };
+    let head = last.head();
     last.is_signed_by(identity.store, &me.0, key)
         && has_foreign_entries(journal, identity.lane, head).unwrap_or(false)
 }

@@ -74,10 +74,7 @@ impl EditRun {
                 body.is_ok_and(|body| body.prev == self.end.hash && is_deferrable(&body.fact))
             });
             let Some(edit) = edit else { return false };
-            self.end = Head {
-                next_seq: edit.seq + 1,
-                hash: edit.hash(),
-            };
+            self.end = edit.head();
         }
         self.end == head || head.next_seq <= self.applied.next_seq
     }

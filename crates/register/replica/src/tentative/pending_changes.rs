@@ -179,10 +179,7 @@ fn search(
         let Some(last) = page.last() else {
             break;
         };
-        range.end = Head {
-            next_seq: last.seq + 1,
-            hash: last.hash(),
-        };
+        range.end = last.head();
         let is_change = |entry: &Entry| {
             entry
                 .body()

@@ -151,7 +151,7 @@ pub(crate) fn repack(
     entries: Vec<Entry>,
 ) -> Result<Option<Segment>, StorageError> {
     let is_whole =
-        entries.len() == id.entry_count() && entries.last().map(super::head_after) == Some(id.end);
+        entries.len() == id.entry_count() && entries.last().map(Entry::head) == Some(id.end);
     if !is_whole {
         return Ok(None);
     }
