@@ -164,14 +164,14 @@ impl Journal {
     /// Adds at least one entry to a fork, and creates the fork if it is new.
     fn extend_fork(&mut self, tx: &Tx<'_>, id: i64, entries: &[Entry]) -> Result<()> {
         self.main.fork(id).append(tx, entries)?;
-        let head = Entry::head(&entries[entries.len() - 1]);
+        let head = entries[entries.len() - 1].head();
         let sales = entries.iter().filter(|entry| is_receipt(entry)).count() as u64;
         if let Some(fork) = self.forks.iter_mut().find(|fork| fork.id == id) {
             fork.position.head = head;
             fork.sales += sales;
         } else {
             let position = HqFork {
-                first: Entry::head(&entries[0]),
+                first: entries[0].head(),
                 head,
                 displaced_in: None,
             };

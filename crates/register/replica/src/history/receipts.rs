@@ -135,7 +135,7 @@ impl Core {
         .await
     }
 
-    /// Like [`StoreView::recent_receipts`], but includes sealed receipts. It reads only the segments that can
+    /// Like [`ledger::StoreView::recent_receipts`], but includes sealed receipts. It reads only the segments that can
     /// contribute to the page.
     pub(crate) async fn list_receipts(
         &self,
@@ -177,7 +177,7 @@ impl Core {
         Ok(page)
     }
 
-    /// Returns the sales by item id that [`StoreView::item_sales`] lacks because their receipts are sealed.
+    /// Returns the sales by item id that [`ledger::StoreView::item_sales`] lacks because their receipts are sealed.
     pub(crate) async fn sealed_item_sales(
         &self,
         day: BusinessDay,

@@ -74,7 +74,7 @@ impl Scrubber {
             let result = self.databases.entry(file).or_default().step(disk, file);
             if let Err(damage @ StorageError::Damaged { reason, .. }) = &result {
                 results.push(storage::request_check(disk, file, reason));
-                *super::lock(&core.repairs.found) = Some(damage.clone());
+                *core.repairs.found.lock() = Some(damage.clone());
             }
             results.push(result);
         }

@@ -337,7 +337,7 @@ impl ForkRescue {
             from = last.seq.saturating_add(1);
 
             page.retain(|entry| {
-                has_foreign_entries(&core.journal, lane, head_after(entry)).unwrap_or(false)
+                has_foreign_entries(&core.journal, lane, entry.head()).unwrap_or(false)
             });
             self.salvage_page(&page, None).await?;
         }
