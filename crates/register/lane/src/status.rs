@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::{HqStatus, LaneStatus, LaneView, Mode, PeerStatus, PrinterStatus};
-use catalog::{Language, Locale, Reference, Settings};
+use catalog::{Reference, Settings};
 use consensus::{Member, RaftStatus};
 use ledger::{LaneId, LaneRecord, Seq, StoreView, stored_hash};
 use model::LocalTime;
@@ -52,7 +52,7 @@ pub struct StatusDeps {
 }
 
 /// The values needed from the committed state and the tentative reference data, read in one transaction.
-#[cfg_attr(test, derive(Default))]
+#[derive(Default)]
 struct AppliedState {
     /// A lower bound on the applied log index at the time the values were read.
     index: u64,
@@ -103,7 +103,6 @@ struct ViewBuilder {
     parts: StatusDeps,
     unreplicated: UnreplicatedReceipts,
     offline_since: Option<LocalTime>,
-    raft_ended: bool,
     time: StoreTime,
     /// The values from the committed state. They are cached until more entries are applied, so that a scan
     /// does not reread the state.
@@ -111,15 +110,6 @@ struct ViewBuilder {
     /// The connected peers and the wall-clock minute at the time the view was last built.
     connected: BTreeSet<PeerId>,
     minute: u64,
-}
-
-/// The reason the view builder woke up.
-enum Wakeup {
-    Changed,
-    /// It is time to poll for changes.
-    Tick,
-    /// The lane has closed.
-    Closed,
 }
 
 /// Starts building the view. Register changes appear immediately, and all other changes within
@@ -131,7 +121,6 @@ pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
             copied_next: 1,
         },
         offline_since: None,
-        raft_ended: false,
         time: StoreTime::default(),
         applied: None,
         connected: BTreeSet::new(),
@@ -140,15 +129,9 @@ pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
     };
     let (sender, view) = watch::channel(Arc::new(builder.view()));
     providers::spawn(async move {
-        loop {
-            let has_changed = match builder.select().await {
-                Wakeup::Closed => return,
-                Wakeup::Changed => true,
-                Wakeup::Tick => builder.has_polled_changes(),
-            };
-            if sender.is_closed() {
-                return;
-            }
+        while let Some(has_changed) = builder.select().await
+            && !sender.is_closed()
+        {
             if !has_changed {
                 continue;
             }
@@ -165,38 +148,30 @@ pub fn start(parts: StatusDeps) -> watch::Receiver<Arc<LaneView>> {
     view
 }
 
-impl Wakeup {
-    fn from_register(register: Result<(), watch::error::RecvError>) -> Wakeup {
-        register.map_or(Wakeup::Closed, |()| Wakeup::Changed)
-    }
-}
-
 fn minute_of(unix_ms: u64) -> u64 {
     unix_ms / MINUTE_MS
 }
 
 impl ViewBuilder {
-    /// Waits until something may have changed.
-    async fn select(&mut self) -> Wakeup {
+    /// Waits for an input or the next poll. Returns whether anything has changed, or `None` once the lane has closed.
+    async fn select(&mut self) -> Option<bool> {
         let clock = self.parts.clock.clone();
         tokio::select! {
             biased;
-            changed = self.parts.register.changed() => return Wakeup::from_register(changed),
+            changed = self.parts.register.changed() => return changed.is_ok().then_some(true),
             // Keep publishing the status even after this lane's Raft node has stopped.
-            changed = self.parts.raft.changed(), if !self.raft_ended => {
-                self.raft_ended = changed.is_err();
-            }
+            Ok(()) = self.parts.raft.changed() => {}
             _ = self.parts.mirror_progress.changed() => {}
             _ = self.parts.approvals.changed() => {}
             // `applied` marks the change as seen.
             Ok(()) = self.parts.changes.changed() => self.parts.changes.mark_changed(),
-            () = clock.sleep(POLL_INTERVAL) => return Wakeup::Tick,
+            () = clock.sleep(POLL_INTERVAL) => return Some(self.has_polled_changes()),
         }
         // Throttle other updates, but never delay a register change.
         tokio::select! {
             biased;
-            changed = self.parts.register.changed() => Wakeup::from_register(changed),
-            () = clock.sleep(THROTTLE_INTERVAL) => Wakeup::Changed,
+            changed = self.parts.register.changed() => changed.is_ok().then_some(true),
+            () = clock.sleep(THROTTLE_INTERVAL) => Some(true),
         }
     }
 
@@ -290,17 +265,8 @@ impl ViewBuilder {
         self.applied.clone().unwrap_or_else(|| {
             Arc::new(AppliedState {
                 index,
-                lanes: Vec::new(),
-                missing: BTreeSet::new(),
-                is_replaying: false,
-                state_hash: String::new(),
-                book_version: 0,
-                items: 0,
-                exceptions: 0,
-                access_changes: Vec::new(),
-                published: 0,
-                taxes: Default::default(),
                 settings: Arc::new(settings()),
+                ..AppliedState::default()
             })
         })
     }
@@ -367,9 +333,16 @@ impl ViewBuilder {
         let custody = self.parts.custody.borrow_and_update().clone();
         let lanes = self.peer_statuses(&raft, applied, &custody.waiting_for);
         let mode = self.mode(register, is_connected(&raft, applied), &lanes, now);
-        let mut warnings = absence_warnings(&custody, applied, &lanes, &mode);
-        warnings.splice(0..0, self.fault_warning(applied.settings.locale()));
-        warnings.extend(self.warnings(applied.settings.language));
+
+        let locale = applied.settings.locale();
+        let fault = self.parts.fault.borrow_and_update().clone();
+        let mut warnings = Vec::from_iter(fault.as_ref().map(|fault| fault.localize(locale)));
+        warnings.extend(absence_warnings(&custody, applied, &lanes, &mode));
+        if raft.is_behind {
+            warnings.push(i18n::register::LAGGING.localize(locale).to_owned());
+        }
+        warnings.extend(self.parts.warnings.borrow_and_update().iter().cloned());
+
         let hq = self.hq_status(applied);
         let printer = self.parts.printer.borrow_and_update().clone();
         LaneStatus {
@@ -397,7 +370,7 @@ impl ViewBuilder {
             hq,
             printer,
             waiting_for: custody.waiting_for,
-            has_left: matches!(*self.parts.fault.borrow(), Some(MembershipFault::Left(_))),
+            has_left: matches!(fault, Some(MembershipFault::Left(_))),
             warnings,
         }
     }
@@ -464,18 +437,6 @@ impl ViewBuilder {
             published: applied.published,
             ..status
         }
-    }
-
-    fn fault_warning(&mut self, locale: Locale) -> Option<String> {
-        let fault = self.parts.fault.borrow_and_update().clone();
-        fault.map(|fault| fault.localize(locale))
-    }
-
-    fn warnings(&mut self, language: Language) -> Vec<String> {
-        let others = self.parts.warnings.borrow_and_update().clone();
-        let behind = self.parts.raft.borrow().is_behind;
-        let behind = behind.then(|| i18n::register::LAGGING.localize(language).to_owned());
-        behind.into_iter().chain(others).collect()
     }
 
     fn update_unreplicated(&mut self, applied_next: Seq) {

@@ -3,8 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::Reference;
-use ledger::StoreView;
+use i18n::register::{DiskProblem, DiskRepaired, NO_ADDRESS, NoDiscovery, Stuck};
 use peripherals::{MailQueue, Peripherals};
 use providers::Discovery;
 use replica::Tasks;
@@ -20,31 +19,38 @@ struct WarningSources {
 }
 
 impl WarningSources {
-    fn damage(&self) -> Option<String> {
-        let reason = self.core.replica.unrepaired_damage()?.to_string();
-        Some(i18n::register::DiskProblem { reason }.localize(self.core.locale()))
-    }
+    fn collect(&self) -> Vec<String> {
+        let core = &self.core;
+        let replica = &core.replica;
+        let locale = core.locale();
 
-    fn repairs(&self) -> Option<String> {
-        let reason = self
-            .core
-            .replica
-            .recent_repairs(self.core.clock.wall_ms())?;
-        Some(i18n::register::DiskRepaired { reason }.localize(self.core.locale()))
-    }
+        let damage = replica.unrepaired_damage();
+        let repairs = replica.recent_repairs(core.clock.wall_ms());
+        let discovery = if self.lacks_address() {
+            Some(NO_ADDRESS.localize(locale).to_owned())
+        } else {
+            self.discovery
+                .unavailable_reason()
+                .map(|reason| NoDiscovery { reason }.localize(locale))
+        };
 
-    /// Returns a warning if this lane has stopped applying the store's log.
-    fn stuck(&self) -> Option<String> {
-        let reason = self.core.replica.fatal_error()?;
-        Some(i18n::register::Stuck { reason }.localize(self.core.locale()))
-    }
-
-    fn clock(&self) -> Option<String> {
-        let language = self
-            .core
-            .tentative
-            .read(|tables| StoreView::new(tables).settings().language);
-        self.core.time.warning(language.unwrap_or_default())
+        let warnings = [
+            damage.map(|error| {
+                DiskProblem {
+                    reason: error.to_string(),
+                }
+                .localize(locale)
+            }),
+            replica
+                .fatal_error()
+                .map(|reason| Stuck { reason }.localize(locale)),
+            self.mail.as_ref().and_then(|mail| mail.warning()),
+            discovery,
+            core.time.warning(locale.language),
+            crate::backups::warning(core),
+            repairs.map(|reason| DiskRepaired { reason }.localize(locale)),
+        ];
+        warnings.into_iter().flatten().collect()
     }
 
     /// Whether this machine needs a network address and has none. A store on one machine needs none.
@@ -60,33 +66,11 @@ impl WarningSources {
             .any(|lane| lane.is_member() && lane.lane != core.identity.lane)
     }
 
-    fn discovery(&self) -> Option<String> {
-        if self.lacks_address() {
-            return Some(
-                i18n::register::NO_ADDRESS
-                    .localize(self.core.locale())
-                    .to_owned(),
-            );
-        }
-
-        let reason = self.discovery.unavailable_reason()?;
-        Some(i18n::register::NoDiscovery { reason }.localize(self.core.locale()))
-    }
-
     /// Keeps the list of warnings up to date.
     async fn watch(self, warnings: watch::Sender<Vec<String>>) {
         const POLL_INTERVAL: Duration = Duration::from_secs(5);
         loop {
-            let now: Vec<String> = self
-                .damage()
-                .into_iter()
-                .chain(self.stuck())
-                .chain(self.mail.as_ref().and_then(|mail| mail.warning()))
-                .chain(self.discovery())
-                .chain(self.clock())
-                .chain(crate::backups::warning(&self.core))
-                .chain(self.repairs())
-                .collect();
+            let now = self.collect();
             warnings.send_if_modified(|old| {
                 for warning in now.iter().filter(|warning| !old.contains(warning)) {
                     tracing::warn!("{warning}");
