@@ -9,7 +9,7 @@
 //! that used a new term with an old log could depose the founder. Requests from earlier epochs are refused.
 //! So are requests from a provisional epoch that lacks part of this node's history (see [`Lineage`]).
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use ledger::{Epoch, Lineage};
 use parking_lot::{Mutex, MutexGuard};
@@ -17,8 +17,26 @@ use storage::StateDb;
 
 use crate::codec::decode;
 use crate::snapshots::MEMBERSHIP_KEY;
-use crate::types::StoredMembership;
-use crate::{ConsensusError, NodeId};
+use crate::types::{LogId, StoredMembership, Vote};
+use crate::{ConsensusError, Member, NodeId};
+
+/// No real node has the id 0, so the founder still has to win an election.
+pub fn first_vote(epoch: Epoch) -> Vote {
+    Vote::new_committed(epoch.base(), 0)
+}
+
+pub fn first_membership(
+    epoch: Epoch,
+    founder: NodeId,
+    members: BTreeMap<NodeId, Member>,
+) -> (LogId, StoredMembership) {
+    let id = LogId::new(first_vote(epoch).leader_id, epoch.base());
+    let membership = openraft::Membership::new(vec![BTreeSet::from([founder])], members);
+    (
+        id,
+        StoredMembership::new(Some(id), membership.expect("the founder is a member")),
+    )
+}
 
 /// Decides whether a node may start elections.
 pub struct ElectionGate(Mutex<GateState>);

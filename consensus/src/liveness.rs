@@ -1,6 +1,6 @@
 //! Tracks whether this node is in contact with a leader or a quorum.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use parking_lot::Mutex;
@@ -14,15 +14,19 @@ use crate::rollback::AcknowledgedLogs;
 /// than it takes to resend a lost append.
 const BEHIND_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A commit index reported by the leader, and when it was received.
+/// What a follower knows about its leader.
 #[derive(Default)]
-struct ReportedCommit {
-    committed: u64,
-    at_ms: u64,
+struct Following {
+    /// When this node last heard from the leader, unless the leader had no quorum then.
+    heard_at: Option<Duration>,
+    applied: u64,
+    /// The commit index that this node is trying to reach. A newer report replaces it only once it is applied.
+    target: u64,
+    target_since: Duration,
 }
 
 /// Liveness state shared by the outgoing connections, the request handler and the status task. Times are
-/// milliseconds on the lane's monotonic clock.
+/// on the lane's monotonic clock.
 pub struct Liveness {
     clock: SharedClock,
     pub gate: ElectionGate,
@@ -30,14 +34,7 @@ pub struct Liveness {
     pub acknowledged: AcknowledgedLogs,
     /// Whether this node is the leader and has recently heard from a quorum.
     leads_quorum: AtomicBool,
-    /// When this node last heard from a leader that had a quorum. The stored time is offset by 1 ms so that
-    /// zero can mean "never".
-    leader_heard_ms: AtomicU64,
-    /// The last index this node has applied.
-    applied: AtomicU64,
-    /// The commit index that this node is trying to reach. A newer report from the leader replaces it only
-    /// after the node has applied up to this index.
-    reported: Mutex<ReportedCommit>,
+    following: Mutex<Following>,
 }
 
 impl Liveness {
@@ -48,9 +45,7 @@ impl Liveness {
             detector: FailureDetector::default(),
             acknowledged: AcknowledgedLogs::default(),
             leads_quorum: AtomicBool::new(false),
-            leader_heard_ms: AtomicU64::new(0),
-            applied: AtomicU64::new(0),
-            reported: Mutex::default(),
+            following: Mutex::default(),
         }
     }
 
@@ -64,19 +59,19 @@ impl Liveness {
 
     /// Records an accepted append from the leader, along with the leader's commit index.
     pub fn record_leader_contact(&self, has_quorum: bool, committed: u64) {
-        let at_ms = self.now_ms();
-        let heard = if has_quorum { at_ms + 1 } else { 0 };
-        self.leader_heard_ms.store(heard, Ordering::Relaxed);
-        let mut reported = self.reported.lock();
-        if self.applied.load(Ordering::Relaxed) >= reported.committed {
-            *reported = ReportedCommit { committed, at_ms };
+        let now = self.clock.monotonic_time();
+        let mut following = self.following.lock();
+        following.heard_at = has_quorum.then_some(now);
+        if following.applied >= following.target {
+            following.target = committed;
+            following.target_since = now;
         }
     }
 
     /// Whether this node has heard from a leader with a quorum in the last `span`.
     pub fn has_recent_leader_contact(&self, span: Duration) -> bool {
-        let heard_ms = self.leader_heard_ms.load(Ordering::Relaxed);
-        heard_ms > 0 && self.now_ms().saturating_sub(heard_ms - 1) <= span.as_millis() as u64
+        let heard_at = self.following.lock().heard_at;
+        heard_at.is_some_and(|at| self.clock.monotonic_time() <= at + span)
     }
 
     /// Records the applied index, and returns whether it has trailed the leader's commit index for longer
@@ -84,20 +79,17 @@ impl Liveness {
     ///
     /// A node can fall behind on a bad link that delivers only small messages, such as heartbeats.
     pub fn is_behind(&self, applied: u64) -> bool {
-        self.applied.store(applied, Ordering::Relaxed);
-        let reported = self.reported.lock();
-        let since_ms = self.now_ms().saturating_sub(reported.at_ms);
-        applied < reported.committed && since_ms > BEHIND_TIMEOUT.as_millis() as u64
-    }
-
-    fn now_ms(&self) -> u64 {
-        self.clock.monotonic_time().as_millis() as u64
+        let mut following = self.following.lock();
+        following.applied = applied;
+        applied < following.target
+            && self.clock.monotonic_time() > following.target_since + BEHIND_TIMEOUT
     }
 }
 
 #[cfg(test)]
 mod tests {
     use std::sync::Arc;
+    use std::sync::atomic::AtomicU64;
 
     use futures::future::BoxFuture;
     use providers::Clock;

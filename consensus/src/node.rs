@@ -13,17 +13,15 @@ use futures::future::BoxFuture;
 use ledger::{Epoch, Lineage};
 use openraft::async_runtime::watch::WatchReceiver;
 use openraft::errors::{ClientWriteError, InitializeError, RaftError};
-use openraft::impls::leader_id_adv::LeaderId;
 use openraft::type_config::TypeConfigExt;
-use openraft::vote::RaftLeaderIdExt;
-use openraft::{ChangeMembers, Membership, Raft, ServerState};
-use providers::{SharedClock, SharedDisk, StreamClass, timeout};
+use openraft::{ChangeMembers, Raft, ServerState};
+use providers::{SharedClock, SharedDisk, timeout};
 use storage::{DamageRecord, Snapshots, StateDb, StorageError, WriteRetry};
 use tokio::sync::watch;
 
 use crate::autopilot_task::{Control, silent_for};
 use crate::codec::{decode, encode};
-use crate::epochs::{ElectionGate, GateState, read_voters};
+use crate::epochs::{ElectionGate, GateState, first_membership, first_vote, read_voters};
 use crate::failure_detector::EarlyElections;
 use crate::liveness::Liveness;
 use crate::network::ConnectionFactory;
@@ -32,7 +30,7 @@ use crate::rpc::{FollowerLogEnd, RaftRequest, RaftResponse, Request};
 use crate::snapshots::{SnapshotActor, to_openraft_snapshot};
 use crate::state_machine::StateMachine;
 use crate::status::{self, RaftStatus};
-use crate::types::{LogId, Payload, StoredMembership, Types, Vote};
+use crate::types::{LogId, Payload, Types, Vote};
 use crate::{Applier, ConsensusConfig, Member, NodeId, Timing, Transport, autopilot_task};
 
 /// The delay before retrying a membership change while another is in progress.
@@ -89,6 +87,9 @@ pub enum VoteRelease {
     Pending,
 }
 
+/// A response, or the reason for refusing the request.
+type Handled = Result<RaftResponse, Box<dyn std::error::Error + Send + Sync>>;
+
 pub type RaftNode = Raft<Types, StateMachine>;
 
 /// A handle to this lane's Raft node. Clones share the node, which stops on [`Consensus::shutdown`] or when
@@ -130,43 +131,16 @@ impl Inner {
             status: self.status.clone(),
         };
         Types::spawn(elections.run(stopping.clone()));
-        Types::spawn(self.autopilot().run(stopping));
-    }
 
-    fn autopilot(&self) -> autopilot_task::Autopilot {
-        autopilot_task::Autopilot {
+        let autopilot = autopilot_task::Autopilot {
             raft: self.raft.clone(),
             timing: self.timing.clone(),
             clock: self.clock.clone(),
             liveness: self.liveness.clone(),
             control: self.control.clone(),
-        }
+        };
+        Types::spawn(autopilot.run(stopping));
     }
-}
-
-/// Spawns the task that keeps the node's status up to date until the `stopping` channel closes.
-fn spawn_status_task(
-    raft: &RaftNode,
-    liveness: &Arc<Liveness>,
-    timing: &Timing,
-    clock: &SharedClock,
-    stopping: watch::Receiver<()>,
-) -> watch::Receiver<RaftStatus> {
-    let metrics = status::Metrics {
-        all: raft.metrics(),
-        group: raft.server_metrics(),
-        log: raft.data_metrics(),
-    };
-    let (sender, status) = watch::channel(metrics.current_status(liveness, timing));
-    Types::spawn(status::publish_updates(
-        metrics,
-        liveness.clone(),
-        timing.clone(),
-        clock.clone(),
-        sender,
-        stopping,
-    ));
-    status
 }
 
 impl Consensus {
@@ -232,7 +206,13 @@ impl Consensus {
             .map_err(stopped)?;
 
         let (stop, stopping) = watch::channel(());
-        let status = spawn_status_task(&raft, &liveness, &timing, &clock, stopping.clone());
+        let status = status::publish(
+            &raft,
+            liveness.clone(),
+            timing.clone(),
+            clock.clone(),
+            stopping.clone(),
+        );
         let inner = Inner {
             raft,
             group,
@@ -355,8 +335,6 @@ impl Consensus {
             let inner = self.inner.as_ref();
             let failed = |error: &dyn std::fmt::Display| ConsensusError::Other(error.to_string());
 
-            // No real node has the id 0, so the founder still has to win an election.
-            let id = LogId::new(LeaderId::new_committed(epoch.base(), 0), epoch.base());
             let current = inner
                 .raft
                 .with_raft_state(|state| state.membership_state.effective().clone());
@@ -368,9 +346,7 @@ impl Consensus {
             members.retain(|_, member| member.lane != me.lane);
             members.insert(inner.me, me);
 
-            let membership = Membership::new(vec![BTreeSet::from([inner.me])], members);
-            let membership = StoredMembership::new(Some(id), membership.map_err(|e| failed(&e))?);
-
+            let (id, membership) = first_membership(epoch, inner.me, members);
             let file = inner.snapshot_actor.build_epoch(id, &membership, proposal);
             let snapshot = to_openraft_snapshot(file.await?).map_err(|error| failed(&error))?;
 
@@ -379,7 +355,7 @@ impl Consensus {
                 return Err(failed(&"another lane has started a newer epoch"));
             }
 
-            let vote = Vote::new_committed(epoch.base(), 0);
+            let vote = first_vote(epoch);
             let installed = inner.raft.install_full_snapshot(vote, snapshot).await;
             installed.map_err(stopped)?;
 
@@ -415,25 +391,18 @@ impl Consensus {
             }
 
             let nodes = BTreeSet::from([node]);
+            let mut changes = Vec::new();
             if status.voters == nodes {
                 let successor = self.inner.wait_for_successor(&status.learners).await;
-                let successor = BTreeSet::from([successor.ok_or(ConsensusError::LastVoter)?]);
-                let changes = [
-                    ChangeMembers::ReplaceAllVoters(successor),
-                    ChangeMembers::RemoveNodes(nodes),
-                ];
-                return self.change_membership(changes).await;
+                changes.push(ChangeMembers::ReplaceAllVoters(
+                    [successor.ok_or(ConsensusError::LastVoter)?].into(),
+                ));
+            } else if status.voters.contains(&node) {
+                changes.push(ChangeMembers::RemoveVoters(nodes.clone()));
             }
 
-            if !status.voters.contains(&node) {
-                return self
-                    .change_membership([ChangeMembers::RemoveNodes(nodes)])
-                    .await;
-            }
-
-            let demoted = ChangeMembers::RemoveVoters(nodes.clone());
-            let removed = ChangeMembers::RemoveNodes(nodes);
-            self.change_membership([demoted, removed]).await
+            changes.push(ChangeMembers::RemoveNodes(nodes));
+            self.change_membership(changes).await
         })
     }
 
@@ -533,80 +502,59 @@ impl Consensus {
 
     /// Handles a request from another node's [`Transport::call`]. Requests from the same stream must be
     /// handled sequentially.
-    pub fn handle_request(&self, _class: StreamClass, request: Bytes) -> BoxFuture<'_, Bytes> {
+    pub fn handle_request(&self, request: Bytes) -> BoxFuture<'_, Bytes> {
         Box::pin(async move {
-            let answer = match decode::<Request>(&request) {
-                Ok(request) => self.dispatch(request).await,
-                Err(error) => refused(error),
-            };
+            let answer = self
+                .dispatch(&request)
+                .await
+                .unwrap_or_else(|error| RaftResponse::Refused(error.to_string()));
             Bytes::from(encode(&answer))
         })
     }
 
-    async fn dispatch(&self, request: Request) -> RaftResponse {
+    async fn dispatch(&self, request: &[u8]) -> Handled {
+        let request: Request = decode(request)?;
         let inner = self.inner.as_ref();
         if request.group != inner.group {
-            return refused("this node belongs to a different store");
+            return Err("this node belongs to a different store".into());
         }
         if request.to != inner.me {
-            return RaftResponse::Refused(format!("this is node {}", inner.me));
+            return Err(format!("this is node {}", inner.me).into());
         }
 
         let position = request.ask.position();
         if inner.liveness.gate.is_superseded(position) {
-            return refused("the store has started a newer epoch");
+            return Err("the store has started a newer epoch".into());
         }
         if !self.meet_epoch(Epoch::of(position), request.lineage.unwrap_or_default()) {
-            return refused("this node has more of the store's history");
+            return Err("this node has more of the store's history".into());
         }
 
-        if matches!(request.ask, RaftRequest::Vote(_)) {
-            inner.liveness.detector.record_candidate();
-        }
-
-        let leads_quorum = request.leads_quorum;
-        let response = match request.ask {
-            RaftRequest::Append(append) => inner.append(append, leads_quorum).await,
-            RaftRequest::LogEnd { .. } => Ok(RaftResponse::LogEnd(inner.log_end())),
-            RaftRequest::Vote(vote) => inner
-                .raft
-                .vote(vote)
-                .await
-                .map(RaftResponse::Vote)
-                .map_err(refused),
-            RaftRequest::PreVote(vote) => inner
-                .raft
-                .pre_vote(vote)
-                .await
-                .map(RaftResponse::Vote)
-                .map_err(refused),
-            RaftRequest::TransferLeader(transfer) => inner
-                .raft
-                .handle_transfer_leader(transfer)
-                .await
-                .map(RaftResponse::TransferLeader)
-                .map_err(refused),
-            RaftRequest::SnapshotBegin(seal) => inner
-                .snapshot_actor
-                .begin_transfer(seal)
-                .await
-                .map(RaftResponse::SnapshotProgress)
-                .map_err(refused),
+        let raft = &inner.raft;
+        let snapshots = &inner.snapshot_actor;
+        Ok(match request.ask {
+            RaftRequest::Append(append) => inner.append(append, request.leads_quorum).await?,
+            RaftRequest::LogEnd { .. } => RaftResponse::LogEnd(inner.log_end()),
+            RaftRequest::Vote(vote) => {
+                inner.liveness.detector.record_candidate();
+                RaftResponse::Vote(raft.vote(vote).await?)
+            }
+            RaftRequest::PreVote(vote) => RaftResponse::Vote(raft.pre_vote(vote).await?),
+            RaftRequest::TransferLeader(transfer) => {
+                RaftResponse::TransferLeader(raft.handle_transfer_leader(transfer).await?)
+            }
+            RaftRequest::SnapshotBegin(seal) => {
+                RaftResponse::SnapshotProgress(snapshots.begin_transfer(seal).await?)
+            }
             RaftRequest::SnapshotChunk {
                 seal,
                 request,
                 chunk,
-            } => inner
-                .snapshot_actor
-                .receive_chunk(seal, request, chunk.into())
-                .await
-                .map(RaftResponse::SnapshotProgress)
-                .map_err(refused),
-            RaftRequest::SnapshotEnd { seal, vote } => {
-                Box::pin(inner.install(seal, vote)).await.map_err(refused)
-            }
-        };
-        response.unwrap_or_else(|refusal| refusal)
+            } => RaftResponse::SnapshotProgress(
+                snapshots.receive_chunk(seal, request, chunk.into()).await?,
+            ),
+            RaftRequest::SnapshotEnd { seal, vote } => Box::pin(inner.install(seal, vote)).await?,
+        })
     }
 
     /// Subscribes to this node's view of the group.
@@ -716,18 +664,18 @@ impl Inner {
         &self,
         append: openraft::raft::AppendEntriesRequest<Types>,
         leads_quorum: bool,
-    ) -> Result<RaftResponse, RaftResponse> {
+    ) -> Handled {
         let entries = append.entries.iter().map(|entry| entry.log_id);
         let ids = entries
             .chain(append.prev_log_id)
             .chain(append.leader_commit);
         if self.is_contradicted(&append.vote, ids) {
-            return Err(RaftResponse::Diverged);
+            return Ok(RaftResponse::Diverged);
         }
 
         let committed = crate::status::index_or_zero(append.leader_commit.as_ref());
         let leader = (append.vote.leader_id.term, append.vote.leader_id.node_id);
-        let response = self.raft.append_entries(append).await.map_err(refused)?;
+        let response = self.raft.append_entries(append).await?;
 
         let now = self.clock.monotonic_time();
         self.liveness
@@ -750,25 +698,15 @@ impl Inner {
         }
     }
 
-    async fn install(
-        &self,
-        seal: storage::SnapshotSeal,
-        vote: Vote,
-    ) -> Result<RaftResponse, String> {
-        let file = self
-            .snapshot_actor
-            .finish_transfer(seal)
-            .await
-            .map_err(|e| e.to_string())?;
-        let snapshot = to_openraft_snapshot(file).map_err(|error| error.to_string())?;
+    async fn install(&self, seal: storage::SnapshotSeal, vote: Vote) -> Handled {
+        let file = self.snapshot_actor.finish_transfer(seal).await?;
+        let snapshot = to_openraft_snapshot(file)?;
         if self.is_contradicted(&vote, snapshot.meta.last_log_id.into_iter()) {
             return Ok(RaftResponse::Diverged);
         }
 
-        let installed = self.raft.install_full_snapshot(vote, snapshot).await;
-        installed
-            .map(RaftResponse::SnapshotInstalled)
-            .map_err(|error| error.to_string())
+        let installed = self.raft.install_full_snapshot(vote, snapshot).await?;
+        Ok(RaftResponse::SnapshotInstalled(installed))
     }
 
     /// Like [`Inner::best_successor`], but waits briefly for a candidate. Right after a membership change,
@@ -809,10 +747,6 @@ impl Inner {
 /// Whether the proposal that begins the epoch of `applied` has been applied.
 fn has_begun(applied: u64) -> bool {
     applied > Epoch::of(applied).base()
-}
-
-fn refused(reason: impl ToString) -> RaftResponse {
-    RaftResponse::Refused(reason.to_string())
 }
 
 fn stopped(error: impl ToString) -> ConsensusError {

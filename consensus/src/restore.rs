@@ -1,24 +1,16 @@
 //! Prepares the files of a stopped node, so that it starts as the only member of a new epoch.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use futures::future::BoxFuture;
 use ledger::Epoch;
-use openraft::Membership;
 use openraft::storage::RaftLogStorage;
 use providers::{SharedClock, SharedDisk};
 use storage::{StateTransaction, StorageError, WriteRetry};
 
 use crate::codec::encode;
+use crate::epochs::{first_membership, first_vote};
 use crate::log_store::LogStore;
 use crate::snapshots::{APPLIED_KEY, EPOCH_PROPOSAL_KEY, MEMBERSHIP_KEY};
-use crate::types::{LogId, StoredMembership, Vote};
 use crate::{ConsensusError, Member};
-
-/// No real node has the id 0, so the founder still has to win an election.
-fn first_vote(epoch: Epoch) -> Vote {
-    Vote::new_committed(epoch.base(), 0)
-}
 
 /// Marks a state as the start of `epoch`, whose only member has the epoch's base as its node id.
 pub fn seed_state(
@@ -27,15 +19,7 @@ pub fn seed_state(
     member: Member,
 ) -> Result<(), StorageError> {
     let node = epoch.base();
-    let id = LogId::new(
-        openraft::vote::RaftLeaderId::to_committed(&first_vote(epoch).leader_id),
-        epoch.base(),
-    );
-    let membership = Membership::new(
-        vec![BTreeSet::from([node])],
-        BTreeMap::from([(node, member)]),
-    );
-    let membership = StoredMembership::new(Some(id), membership.expect("the voter is a member"));
+    let (id, membership) = first_membership(epoch, node, [(node, member)].into());
 
     state.set_private(APPLIED_KEY, &encode(&id))?;
     state.set_private(MEMBERSHIP_KEY, &encode(&membership))?;

@@ -12,14 +12,11 @@ use crate::Member;
 /// The reason a request failed.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum TransportError {
-    /// There is no connection, so an immediate retry will not help.
+    /// There is no connection or the request was refused, so an immediate retry will not help.
     #[error("cannot be reached: {0}")]
     Unreachable(String),
     #[error("did not answer in time")]
     Timeout,
-    /// The other node is reachable but rejected the request.
-    #[error("refused: {0}")]
-    Refused(String),
 }
 
 /// Delivers requests to [`crate::Consensus::handle_request`] on other nodes.

@@ -15,7 +15,6 @@ use consensus::{
 };
 use in_process::{Node, Store, member};
 use ledger::Epoch;
-use providers::StreamClass;
 use serde_json::json;
 
 /// The timeout for every wait. It is much longer than any step takes, so it expires only if the expected
@@ -837,9 +836,7 @@ async fn a_malformed_request_is_rejected_and_changes_nothing() {
         b"\x01\xa1\x61\x61\x01",
         &[0xff; 4096],
     ] {
-        let answer = node
-            .handle_request(StreamClass::Control, Bytes::copy_from_slice(request))
-            .await;
+        let answer = node.handle_request(Bytes::copy_from_slice(request)).await;
         let text = String::from_utf8_lossy(&answer).into_owned();
         assert!(text.contains("Refused"), "{text}");
     }

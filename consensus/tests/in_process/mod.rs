@@ -143,7 +143,7 @@ impl Transport for LinkTransport {
         let node = node.ok_or_else(unreachable)?;
         let request_bytes = request.len();
         self.links.record_request(request_bytes);
-        let answer = tokio::time::timeout(limit, node.handle_request(class, request)).await;
+        let answer = tokio::time::timeout(limit, node.handle_request(request)).await;
         let answer = answer.map_err(|_| TransportError::Timeout)?;
         if class == StreamClass::Snapshot {
             self.links.0.lock().unwrap().snapshot_bytes += request_bytes + answer.len();

@@ -11,7 +11,6 @@
 //! Both halves are cancel-safe. If a `send` is canceled, the next `send` or the close finishes the frame. If
 //! a `recv` is canceled, the bytes it read are kept for the next `recv`.
 
-use std::fmt;
 use std::future::poll_fn;
 use std::pin::Pin;
 use std::sync::Arc;
@@ -25,7 +24,8 @@ use libp2p::Stream;
 use parking_lot::Mutex;
 use providers::{FRAME_BYTES_MAX, FrameSink, FrameSource, FrameStream, NetworkError};
 
-use crate::activity::LastActivity;
+/// When a connection last received data. On a bad link, a ping can be late while data keeps arriving.
+pub(crate) type LastActivity = Mutex<Instant>;
 
 const HEADER_BYTES: usize = 4;
 /// The length value that marks a clean end of the stream.
@@ -124,6 +124,7 @@ impl Decoder {
     }
 }
 
+#[derive(Debug)]
 struct StreamState {
     stream: Option<Stream>,
     reader: Option<Waker>,
@@ -133,16 +134,10 @@ struct StreamState {
 
 /// A libp2p stream shared by its sink, its source and the gate. The gate closes the stream when the peer
 /// loses access or stops responding.
+#[derive(Debug)]
 pub(crate) struct SharedStream {
     state: Mutex<StreamState>,
-    /// The activity tracker of the stream's connection.
     activity: Arc<LastActivity>,
-}
-
-impl fmt::Debug for SharedStream {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("Line")
-    }
 }
 
 impl SharedStream {
@@ -193,7 +188,7 @@ impl SharedStream {
             Poll::Ready(Err(_)) | Poll::Pending => 0,
         };
         if read > 0 {
-            self.activity.record(Instant::now());
+            *self.activity.lock() = Instant::now();
         }
         arrived.truncate(start + read);
         update_waker(reader, context, outcome.is_pending());

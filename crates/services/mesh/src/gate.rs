@@ -37,16 +37,15 @@ use libp2p::swarm::handler::{
 };
 use libp2p::swarm::{
     CloseConnection, ConnectionDenied, ConnectionHandler, ConnectionHandlerEvent, ConnectionId,
-    FromSwarm, NetworkBehaviour, NotifyHandler, StreamProtocol, StreamUpgradeError,
-    SubstreamProtocol, THandler, THandlerInEvent, THandlerOutEvent, ToSwarm,
+    FromSwarm, NetworkBehaviour, NotifyHandler, StreamUpgradeError, SubstreamProtocol, THandler,
+    THandlerInEvent, THandlerOutEvent, ToSwarm,
 };
 use libp2p::{Multiaddr, PeerId, Stream};
 use providers::StreamClass;
 use tokio::sync::oneshot;
 
-use crate::activity::LastActivity;
 use crate::address::TransportKind;
-use crate::frame::SharedStream;
+use crate::frame::{LastActivity, SharedStream};
 
 /// The maximum number of concurrent guest connections. Further non-members are rejected.
 const GUESTS_MAX: usize = 8;
@@ -68,7 +67,7 @@ const HANDSHAKES_PER_ADDRESS_MAX: usize = 32;
 /// The maximum number of queued streams per connection and direction. Further streams are dropped.
 const WAITING_STREAMS_MAX: usize = 64;
 /// A connection that receives nothing for this long, not even a ping response, is considered dead.
-const SILENCE_MS_MAX: u64 = 3_000;
+const SILENCE_MAX: Duration = Duration::from_secs(3);
 /// The timeout for negotiating the class of a new stream.
 const NEGOTIATION_TIME_MAX: Duration = Duration::from_secs(3);
 
@@ -157,22 +156,8 @@ pub(crate) struct IncomingStream {
     pub stream: Arc<SharedStream>,
 }
 
-#[derive(Debug, thiserror::Error)]
-#[error("refused")]
-struct Refused;
-
 fn refused() -> ConnectionDenied {
-    ConnectionDenied::new(Refused)
-}
-
-fn protocol(class: StreamClass) -> StreamProtocol {
-    StreamProtocol::new(match class {
-        StreamClass::Control => "/lanemesh/control/1",
-        StreamClass::Append => "/lanemesh/append/1",
-        StreamClass::Replication => "/lanemesh/copies/1",
-        StreamClass::Snapshot => "/lanemesh/snapshot/1",
-        StreamClass::Join => "/lanemesh/join/1",
-    })
+    ConnectionDenied::new("refused")
 }
 
 struct Connection {
@@ -181,7 +166,6 @@ struct Connection {
     dialed_by: PeerId,
     transport: TransportKind,
     since: Instant,
-    /// Tracks when the connection last received data.
     activity: Arc<LastActivity>,
     /// Whether the connection stays open while idle.
     keep_alive: bool,
@@ -296,14 +280,14 @@ impl Gate {
     /// Records that the peer answered a ping.
     pub fn record_ping(&self, id: ConnectionId) {
         if let Some(connection) = self.connections.get(&id) {
-            connection.activity.record(Instant::now());
+            *connection.activity.lock() = Instant::now();
         }
     }
 
     /// Closes unresponsive connections and expired guest connections.
     pub fn close_expired(&mut self, now: Instant) {
         let overdue = |live: &Connection| {
-            if live.activity.idle_ms(now) > SILENCE_MS_MAX {
+            if now > *live.activity.lock() + SILENCE_MAX {
                 Some("its peer does not answer")
             } else if live.access == Access::Guest
                 && now.saturating_duration_since(live.since) > GUEST_TIME_MAX
@@ -710,27 +694,26 @@ pub(crate) struct ClassUpgrade(Vec<StreamClass>);
 
 impl UpgradeInfo for ClassUpgrade {
     type Info = NamedClass;
-    type InfoIter = std::vec::IntoIter<NamedClass>;
+    type InfoIter = Vec<NamedClass>;
 
     fn protocol_info(&self) -> Self::InfoIter {
-        let named = self.0.iter().map(|class| NamedClass {
-            class: *class,
-            protocol: protocol(*class),
-        });
-        named.collect::<Vec<_>>().into_iter()
+        self.0.iter().copied().map(NamedClass).collect()
     }
 }
 
-/// A stream class paired with its protocol name, which avoids a reverse lookup after negotiation.
+/// Gives a stream class its protocol name.
 #[derive(Clone, Debug)]
-pub(crate) struct NamedClass {
-    class: StreamClass,
-    protocol: StreamProtocol,
-}
+pub(crate) struct NamedClass(StreamClass);
 
 impl AsRef<str> for NamedClass {
     fn as_ref(&self) -> &str {
-        self.protocol.as_ref()
+        match self.0 {
+            StreamClass::Control => "/lanemesh/control/1",
+            StreamClass::Append => "/lanemesh/append/1",
+            StreamClass::Replication => "/lanemesh/copies/1",
+            StreamClass::Snapshot => "/lanemesh/snapshot/1",
+            StreamClass::Join => "/lanemesh/join/1",
+        }
     }
 }
 
@@ -740,7 +723,7 @@ impl InboundUpgrade<Stream> for ClassUpgrade {
     type Future = Ready<Result<Self::Output, Infallible>>;
 
     fn upgrade_inbound(self, stream: Stream, agreed: NamedClass) -> Self::Future {
-        ready(Ok((stream, agreed.class)))
+        ready(Ok((stream, agreed.0)))
     }
 }
 
@@ -750,7 +733,7 @@ impl OutboundUpgrade<Stream> for ClassUpgrade {
     type Future = Ready<Result<Self::Output, Infallible>>;
 
     fn upgrade_outbound(self, stream: Stream, agreed: NamedClass) -> Self::Future {
-        ready(Ok((stream, agreed.class)))
+        ready(Ok((stream, agreed.0)))
     }
 }
 

@@ -11,7 +11,6 @@
 //! - `address`: address parsing and the address book.
 //! - `frame`: the frame layout, and a libp2p stream split into a frame sink and source.
 //! - `gate`: a libp2p behavior that controls which peers may open which stream classes.
-//! - `activity`: tracks when a connection last received data.
 //! - `driver`: the task that owns the swarm and handles dialing, liveness and shutdown.
 //! - `mesh`: the handle that implements `providers::Network`.
 //! - `mdns`, `fixed`: `providers::Discovery` by multicast and from a static list.
@@ -24,7 +23,6 @@
 //! - It opens streams on a random connection, which may already be dead.
 //! - It keeps a sender for every connection that ever existed.
 
-mod activity;
 mod address;
 mod driver;
 mod error;

@@ -192,10 +192,7 @@ impl RpcHandlers {
                     LaneRequest::Relay(relayed) => {
                         Box::pin(self.relay(&peer, &caller, class, relayed)).await
                     }
-                    direct => {
-                        self.handle_peer_request(peer, caller.lane, class, direct)
-                            .await
-                    }
+                    direct => self.handle_peer_request(peer, caller.lane, direct).await,
                 }
             }
         }
@@ -205,13 +202,12 @@ impl RpcHandlers {
         &self,
         peer: PeerId,
         lane: LaneId,
-        class: StreamClass,
         lane_request: LaneRequest,
     ) -> LaneResponse {
         match lane_request {
             LaneRequest::Raft(request) => {
                 let request = Bytes::from(request.into_vec());
-                let answer = self.core.consensus.handle_request(class, request).await;
+                let answer = self.core.consensus.handle_request(request).await;
                 LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
             }
             LaneRequest::AppliedOrder { from } => {
@@ -270,7 +266,7 @@ impl RpcHandlers {
             return forwarded.unwrap_or_else(refused);
         }
         core.router.record_relayed_request(&origin);
-        self.handle_peer_request(origin, relayed.lane, class, relayed.request)
+        self.handle_peer_request(origin, relayed.lane, relayed.request)
             .await
     }
 

@@ -28,10 +28,7 @@ impl Transport for RaftTransport {
         let peer = PeerId(to.peer.clone());
         match self.0.call(&peer, class, lane_request, limit).await {
             Ok(LaneResponse::Raft(answer)) => Ok(Bytes::from(answer.into_vec())),
-            Ok(LaneResponse::Refused { reason }) => Err(TransportError::Refused(reason)),
-            Ok(other) => Err(TransportError::Refused(format!(
-                "unexpected response: {other:?}"
-            ))),
+            Ok(other) => Err(TransportError::Unreachable(format!("{other:?}"))),
             Err(RpcError::Timeout(..)) => Err(TransportError::Timeout),
             Err(error) => Err(TransportError::Unreachable(error.to_string())),
         }
