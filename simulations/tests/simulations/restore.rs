@@ -208,7 +208,8 @@ fn assert_restored(device: &SimDevice, entries: &[Entry]) -> anyhow::Result<()> 
         Vec::from_iter(members.iter().map(|lane| (lane.lane, lane.number))),
         [(identity.lane, identity.number)]
     );
-    assert_eq!(consensus::read_voters(&state)?, [identity.node].into());
+    let epoch = ledger::Epoch::of(state.reader.applied_index()?);
+    assert_eq!(consensus::read_voters(&state)?, [epoch.base()].into());
     let (journal, damage) = Journal::open(disk, STORE)?;
     assert!(damage.is_none() && device.file_names().contains(&"raft.db".to_owned()));
     assert_eq!(journal.head(OLD_LANE).next_seq, entries.len() as u64 + 1);

@@ -197,7 +197,6 @@ async fn add_lane(member: &Lane, dir: &Path) -> anyhow::Result<Lane> {
         dir: dir.to_owned(),
         code: invitation.code,
         lane_name: "Lane 2".to_owned(),
-        again: false,
         wait: 30,
         network: NetworkOptions {
             peers: invitation.addresses,

@@ -9,9 +9,9 @@ use crate::log::apply::{Rules, refused};
 use crate::state::overlay::Overlay;
 use crate::state::store::{LANE_COUNT_KEY, STORE_KEY, counter};
 use crate::{
-    AccessGrant, Admission, Certificate, Decision, Departure, DepartureReason, Entry, Epoch,
-    EpochCause, ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Outcome, Result,
-    Settlement, StoreRecord, StoreView, Subject, Table,
+    AccessGrant, Admission, Certificate, Departure, DepartureReason, Entry, Epoch, EpochCause,
+    ExceptionKind, Head, InvitationId, InvitationRecord, LaneRecord, Outcome, Result, Settlement,
+    StoreRecord, StoreView, Subject, Table,
 };
 
 /// The rule name recorded when a machine replaces its previous lane.
