@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api::LaneProblem;
-use catalog::{Reference as _, Role, Settings, is_email};
+use catalog::{Role, Settings, is_email};
 use devices::{
     Document, DocumentFormat, DocumentTitle, PrintKind, ReceiptAttachment, receipt_style,
 };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use api::LaneProblem;
-use catalog::{Permission, Reference as _, Settings};
+use catalog::{Permission, Settings};
 use devices::{Document, DocumentTitle, ReportHeader, ReportKind, ReportNames};
 use ledger::{Entry, JournalMark};
 use model::{BusinessDay, DrawerEvent, Event, LocalTime, Tally};

@@ -43,7 +43,7 @@ impl Rules<'_, '_> {
                     return Ok(());
                 }
 
-                let is_shared = crate::self.view().is_card_shared(request)?;
+                let is_shared = self.view().is_card_shared(request)?;
                 let Some(found) = resolution_note(request, response, is_shared) else {
                     return Ok(());
                 };

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use catalog::{Reference as _, Settings};
+use catalog::Settings;
 use futures::future::join_all;
 use ledger::StoreId;
 use model::{Event, Portion, Receipt, ReceiptCode, SaleEvent, SoldReceipt};
