@@ -102,7 +102,7 @@ impl Lane {
             }),
             hq_sync: hq_sync.clone(),
         };
-        let committed_seq = opened.start(host, &mut tasks).await;
+        let committed_seq = opened.start(host, &mut tasks);
 
         crate::backups::start(&core, &fault, &mut tasks);
         let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);

@@ -12,8 +12,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::PrinterStatus;
-use catalog::{Language};
-use devices::{Document};
+use catalog::Language;
+use devices::Document;
 use futures::future::BoxFuture;
 use i18n::{printer, unsent};
 use ledger::{Fact, LaneId, Seq};

@@ -14,19 +14,35 @@ use providers::{PeerId, Random};
 use storage::{CustomerDb, Journal, Segment, SegmentId, StateReader, StorageError};
 use tokio::sync::watch;
 
-use crate::cluster::{self, ClusterDeps, Participant, invitation, replay};
+use crate::base::clock::LaneClock;
+use crate::base::error::LaneError;
+use crate::base::fault::MembershipFault;
+use crate::base::flush_signal::FlushSignal;
+use crate::base::hybrid_clock::HybridClock;
+use crate::base::identity::Identity;
+use crate::base::tasks::Tasks;
+use crate::base::timeouts::MANAGER_TIMEOUT;
+use crate::context::Core;
+use crate::directory::DataDir;
+use crate::directory::journal::record_end;
+use crate::directory::succession::{self, evidence};
+use crate::epochs::{close, replay};
+use crate::history::receipts::SealedReceiptCache;
+use crate::membership::invitation::{self, InvitationCode};
+use crate::membership::time_check;
+use crate::participant::{self, ClusterDeps, Participant};
+use crate::repair;
 use crate::replication::backfill::Backfill;
 use crate::replication::fork_rescue::ForkRescue;
-use crate::replication::journal_mirror::JournalMirror;
+use crate::replication::hq_sync::HqSync;
+use crate::replication::journal_mirror::{JournalMirror, ReplicaWatch};
 use crate::replication::{self, absent_lanes};
-use crate::start::DataDir;
-use crate::succession::{self, evidence};
-use crate::{
-    Application, Core, CustodyStatus, FlushSignal, HqSlot, HqSync, HqTarget, HybridClock, Identity,
-    InvitationCode, LaneClock, LaneError, MANAGER_TIMEOUT, MembershipFault, OwnJournal,
-    ProposeFailure, ReplicaDeps, ReplicaWatch, RpcClient, SealedReceiptCache, Tasks,
-    TentativeReader, clock, close, repair,
-};
+use crate::rpc::rpc_client::RpcClient;
+use crate::services::custody::CustodyStatus;
+use crate::services::head_office::{HqSlot, HqTarget};
+use crate::services::host::{Application, OwnJournal, ReplicaDeps};
+use crate::services::propose::ProposeFailure;
+use crate::tentative::TentativeReader;
 
 /// A lane's replica of its store. Cloning returns another handle to the same replica.
 #[derive(Clone)]
@@ -67,7 +83,7 @@ pub struct Host {
 
 impl OpenedReplica {
     /// Starts the replica's tasks. Returns a channel that reports this lane's last committed sequence number.
-    pub async fn start(self, host: Host, tasks: &mut Tasks) -> watch::Receiver<Seq> {
+    pub fn start(self, host: Host, tasks: &mut Tasks) -> watch::Receiver<Seq> {
         let core = self.participant.core.clone();
         let Replica {
             mirror,
@@ -83,7 +99,7 @@ impl OpenedReplica {
             host.hq_sync.clone(),
             fault.clone(),
         ));
-        tasks.spawn(clock::report(core.clone(), register.clone()));
+        tasks.spawn(time_check::report(core.clone(), register.clone()));
         repair::start(&core, tasks);
 
         let deps = ClusterDeps {
@@ -121,14 +137,14 @@ fn start_cluster(
 ) {
     let head = *started.borrow();
     if let Some(head) = head {
-        return cluster::start(participant, &parts, head, deps, tasks);
+        return participant::start(participant, &parts, head, deps, tasks);
     }
 
     let mut later = tasks.clone();
     tasks.spawn(async move {
         let head = started.wait_for(Option::is_some).await.map(|head| *head);
         if let Ok(Some(head)) = head {
-            cluster::start(participant, &parts, head, deps, &mut later);
+            participant::start(participant, &parts, head, deps, &mut later);
         }
     });
 }
@@ -140,7 +156,7 @@ impl Replica {
         Box::pin(async move {
             let dir = Box::pin(DataDir::open(&parts)).await?;
             parts.providers.clock = dir.time.clone();
-            let participant = cluster::connect(&parts, dir).await?;
+            let participant = participant::connect(&parts, dir).await?;
 
             let core = participant.core.clone();
             let replica = Replica {
@@ -169,7 +185,7 @@ impl Replica {
 
     /// Waits briefly until two clocks agree on the time.
     pub fn wait_for_witnesses(&self) -> BoxFuture<'_, ()> {
-        Box::pin(clock::wait_for_witnesses(&self.core))
+        Box::pin(time_check::wait_for_witnesses(&self.core))
     }
 
     pub fn is_time_unconfirmed(&self) -> bool {
@@ -216,7 +232,7 @@ impl Replica {
     pub fn close(&self, has_register_finished: bool) {
         self.mirror.close();
         if has_register_finished {
-            repair::journal::record_end(&self.core);
+            record_end(&self.core);
         }
     }
 }
@@ -293,10 +309,6 @@ impl Replica {
         Box::pin(self.core.proposer.propose(command, limit))
     }
 
-    pub fn raft_status(&self) -> RaftStatus {
-        self.core.raft_status()
-    }
-
     pub fn watch_status(&self) -> watch::Receiver<RaftStatus> {
         self.core.consensus.watch_status()
     }
@@ -327,7 +339,7 @@ impl Replica {
 
     /// Whether this lane is the only voter, and has not put its vote aside.
     pub fn is_leading_alone(&self) -> bool {
-        !self.core.consensus.is_frozen() && self.core.can_lead_alone(&self.raft_status())
+        !self.core.consensus.is_frozen() && self.core.can_lead_alone(&self.core.raft_status())
     }
 
     /// Whether this lane is cut off from a quorum. If so, the store cannot grant it reservations.

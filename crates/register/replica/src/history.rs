@@ -19,8 +19,9 @@ use providers::run_on_worker;
 use storage::{Segment, SegmentId, SegmentPresence, StorageError};
 use tokio::sync::watch;
 
-use crate::start::Tasks;
-use crate::{Core, LaneError};
+use crate::base::error::LaneError;
+use crate::base::tasks::Tasks;
+use crate::context::Core;
 
 /// The number of its own newest entries that a lane keeps as rows even if they are sealed. Startup reads
 /// fewer, so it does not depend on a segment.

@@ -2,10 +2,8 @@
 
 pub mod absent_lanes;
 pub mod backfill;
-pub mod download;
-pub mod flush_signal;
 pub mod fork_rescue;
-pub mod hybrid_clock;
+pub mod hq_sync;
 pub mod ingestor;
 pub mod journal_mirror;
 pub mod signed_entries;
@@ -13,12 +11,12 @@ pub mod signed_entries;
 use ledger::Seq;
 use tokio::sync::watch;
 
-use crate::Core;
-use crate::host::JournalWriter;
-use crate::start::Tasks;
-use fork_rescue::ForkRescue;
-use ingestor::Ingestor;
-use journal_mirror::JournalMirror;
+use crate::base::tasks::Tasks;
+use crate::context::Core;
+use crate::replication::fork_rescue::ForkRescue;
+use crate::replication::ingestor::Ingestor;
+use crate::replication::journal_mirror::JournalMirror;
+use crate::services::host::JournalWriter;
 
 /// Starts the tasks that submit journal entries to the store's Raft log. They submit this lane's entries, as
 /// well as any that other lanes have failed to submit. Returns a channel that reports this lane's last

@@ -31,9 +31,9 @@ use providers::{SharedClock, SharedDisk, timeout};
 use storage::{CustomerDb, Journal, StateReader, StorageError};
 use tokio::sync::watch;
 
-use crate::LaneError;
-use crate::replication::flush_signal::DEFERRED_ENTRIES_MAX;
-use pending_changes::{PendingChanges, PendingChangesCell};
+use crate::base::error::LaneError;
+use crate::base::flush_signal::DEFERRED_ENTRIES_MAX;
+use crate::tentative::pending_changes::{PendingChanges, PendingChangesCell};
 
 /// The maximum number of pending entries in the overlay, enough for about 70,000 sales. Further entries wait
 /// until the store applies the oldest ones and frees up room.
@@ -86,7 +86,7 @@ struct Overlay {
 
 impl TentativeReader {
     /// Applies all pending entries, however long that takes, and starts the worker.
-    pub fn start(
+    pub(crate) fn start(
         own: LaneId,
         verifier: Arc<dyn LaneVerifier>,
         (journal, state, customers): (Journal, StateReader, CustomerDb),
@@ -516,7 +516,7 @@ mod tests {
     use tempfile::TempDir;
 
     use super::*;
-    use crate::manual_clock::ManualClock;
+    use crate::base::manual_clock::ManualClock;
 
     const STORE: StoreId = StoreId([1; 16]);
     const OWN: LaneId = LaneId([2; 16]);

@@ -12,7 +12,8 @@ use model::{BusinessDay, ItemSales, Receipt, ReceiptCode};
 use parking_lot::Mutex;
 use storage::{Journal, SegmentId};
 
-use crate::{Core, LaneError};
+use crate::base::error::LaneError;
+use crate::context::Core;
 
 const CACHED_RECEIPTS_MAX: usize = 32;
 const REVIEWS_MAX: usize = 256;

@@ -13,9 +13,10 @@ use storage::SegmentId;
 use storage::SegmentPresence::{self, Dropped, Held, Missing};
 use tokio::sync::watch;
 
-use super::{PAGE_SEGMENTS, POLL_INTERVAL, SEGMENT_PAUSE};
-use crate::replication::download::Source;
-use crate::{Core, LaneError};
+use crate::base::error::LaneError;
+use crate::context::Core;
+use crate::history::{PAGE_SEGMENTS, POLL_INTERVAL, SEGMENT_PAUSE};
+use crate::services::download::Source;
 
 /// The interval between reviews, as a multiple of the sealer's.
 const REVIEW_ROUNDS: u32 = 10;

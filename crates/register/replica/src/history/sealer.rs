@@ -11,8 +11,9 @@ use ledger::{Outcome, Proposal};
 use providers::{PeerId, StreamClass};
 use wire::{LaneRequest, LaneResponse};
 
-use super::SEGMENT_PAUSE;
-use crate::{Core, LaneError};
+use crate::base::error::LaneError;
+use crate::context::Core;
+use crate::history::SEGMENT_PAUSE;
 
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 

@@ -9,8 +9,9 @@ use providers::{PeerId, StreamClass};
 use storage::{Segment, SegmentId, SegmentPresence, StorageError};
 use wire::{LaneRequest, LaneResponse, PackedEntries};
 
-use crate::replication::download::{Sink, Source};
-use crate::{Core, LaneError};
+use crate::base::error::LaneError;
+use crate::context::Core;
+use crate::services::download::{Sink, Source};
 
 const PEER_TIMEOUT: Duration = Duration::from_secs(15);
 

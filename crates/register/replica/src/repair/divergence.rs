@@ -15,8 +15,10 @@ use providers::PeerId;
 use tokio::sync::watch;
 use wire::StateDigest;
 
-use crate::cluster::replay::force_epoch_if;
-use crate::{Core, LaneError, MembershipFault};
+use crate::base::error::LaneError;
+use crate::base::fault::MembershipFault;
+use crate::context::Core;
+use crate::epochs::replay::force_epoch_if;
 
 /// The number of heartbeat rounds for which a leader's log must end before a peer's applied index. A leader that
 /// has merely been replaced loses its quorum much sooner.

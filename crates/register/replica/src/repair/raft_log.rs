@@ -10,11 +10,14 @@ use ledger::LaneRecord;
 use storage::Journal;
 use tokio::sync::watch;
 
-use crate::cluster::address_book::AddressBook;
-use crate::cluster::custody::Custody;
-use crate::cluster::opening::Standing;
-use crate::cluster::replay::force_epoch_if;
-use crate::{Core, Identity, LaneError, MembershipFault};
+use crate::base::error::LaneError;
+use crate::base::fault::MembershipFault;
+use crate::base::identity::Identity;
+use crate::context::Core;
+use crate::epochs::opening::Standing;
+use crate::epochs::replay::force_epoch_if;
+use crate::rpc::address_book::AddressBook;
+use crate::services::custody::Custody;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// How long the lanes get to elect a leader.

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use providers::run_on_worker;
 use storage::{PageScrub, SNAPSHOT_FILES, SegmentId, StorageError, read_checked, take_repair_note};
 
-use crate::Core;
+use crate::context::Core;
 
 pub const DATABASES: [&str; 4] = ["journal.db", "raft.db", "store.db", "customers.db"];
 /// The long-lived files that are written with [`storage::write_checked`].
@@ -34,7 +34,7 @@ pub fn collect_notes(core: &Core) {
     let files = DATABASES.iter().chain(&SNAPSHOT_FILES).chain(SMALL_FILES);
     for file in files.chain(&[
         "reports.db",
-        super::journal::END_FILE,
+        crate::repair::END_FILE,
         storage::SEGMENTS_FOLDER,
     ]) {
         if let Some(note) = take_repair_note(&*core.disk, file) {

@@ -11,10 +11,11 @@ use ledger::{
 use model::ShareId;
 use providers::PeerId;
 
-use super::backfill::Replicas;
-use super::download::{Downloader, Source};
-use crate::host::JournalWriter;
-use crate::{Core, LaneError};
+use crate::base::error::LaneError;
+use crate::context::Core;
+use crate::replication::backfill::Replicas;
+use crate::services::download::{Downloader, Source};
+use crate::services::host::JournalWriter;
 
 /// How long a lane must be offline before it is reported. This is longer than a restart takes.
 const REPORT_DELAY: Duration = Duration::from_secs(20);
@@ -25,22 +26,6 @@ const COLLECT_TIMEOUT: Duration = Duration::from_millis(25);
 const FIRST_START_MS_MAX: u64 = 7 * 24 * 60 * 60 * 1000;
 /// The author that the ledger records when a lane is retired because it never started.
 const RETIRE_AUTHOR: &str = "not started within seven days";
-
-impl Core {
-    /// Whether a peer is connected and was heard from in the last few seconds.
-    pub(crate) fn has_link_to(&self, lane: &LaneRecord) -> bool {
-        let peer = PeerId(lane.peer.clone());
-        lane.is_member()
-            && self.network.connected_peers().contains(&peer)
-            && self.incarnations.live_process(&peer).is_some()
-    }
-
-    /// Whether a peer was heard from in the last few seconds, directly or through another lane.
-    pub(crate) fn can_reach(&self, lane: &LaneRecord) -> bool {
-        let is_relayed = || self.router.is_relayed(&PeerId(lane.peer.clone()));
-        self.has_link_to(lane) || (lane.is_member() && is_relayed())
-    }
-}
 
 /// Asks peers for any entries that are missing from the local replica of a lane's journal.
 pub async fn collect_entries(core: &Core, number: u32) -> Result<(), LaneError> {

@@ -14,15 +14,15 @@ use std::time::Duration;
 use async_trait::async_trait;
 use futures::future::{join_all, try_join_all};
 use ledger::{Entry, LaneId, LaneRecord, Seq};
-use parking_lot::Mutex;
 use providers::{PeerId, StreamClass};
 use tokio::sync::watch;
 use wire::{Heads, LaneRequest, LaneResponse};
 
-use super::download::{Downloader, Sink, Source};
-use super::fork_rescue::has_diverged;
-use crate::head_office::HqSync;
-use crate::{Core, LaneError};
+use crate::base::error::LaneError;
+use crate::context::Core;
+use crate::replication::fork_rescue::has_diverged;
+use crate::replication::hq_sync::HqSync;
+use crate::services::download::{Sink, Source};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The delay after a round that left entries missing.
@@ -40,50 +40,6 @@ impl Sink for Replicas<'_> {
 
     async fn store(&mut self, page: Vec<Entry>) -> Result<(), LaneError> {
         self.0.store_replicas(page).await.map(drop)
-    }
-}
-
-/// The downloads of entries that are known to exist.
-#[derive(Default)]
-pub struct Downloads(Mutex<BTreeMap<LaneId, Progress>>);
-
-#[derive(Default)]
-struct Progress {
-    running: usize,
-    /// The entry that the last download failed to get. A retry counts as progress only once it has that entry.
-    stalled_at: Option<Seq>,
-}
-
-/// Counts a download as running until it ends or is canceled.
-struct RunningDownload<'a>(&'a Downloads, LaneId);
-
-impl Drop for RunningDownload<'_> {
-    fn drop(&mut self) {
-        self.0.with(self.1, |progress| progress.running -= 1);
-    }
-}
-
-impl Downloads {
-    fn with<T>(&self, lane: LaneId, access: impl FnOnce(&mut Progress) -> T) -> T {
-        access(self.0.lock().entry(lane).or_default())
-    }
-
-    fn begin(&self, lane: LaneId) -> RunningDownload<'_> {
-        self.with(lane, |progress| progress.running += 1);
-        RunningDownload(self, lane)
-    }
-}
-
-impl Core {
-    pub(crate) fn downloader(&self) -> Downloader {
-        Downloader::new(self.identity.store, self.clock.clone())
-    }
-
-    /// Whether a reachable source holds entries that this lane lacks, and their download is making progress.
-    pub(crate) fn is_downloading(&self) -> bool {
-        self.downloads.0.lock().iter().any(|(lane, progress)| {
-            progress.running > 0 && progress.stalled_at != Some(self.journal.head(*lane).next_seq)
-        })
     }
 }
 

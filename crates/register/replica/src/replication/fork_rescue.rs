@@ -21,9 +21,11 @@ use ledger::{
 use storage::{Journal, StateReader, StorageError};
 use tokio::sync::watch;
 
-use super::download::Source;
-use crate::host::JournalWriter;
-use crate::{Core, HqSync, LaneError};
+use crate::base::error::LaneError;
+use crate::context::Core;
+use crate::replication::hq_sync::HqSync;
+use crate::services::download::Source;
+use crate::services::host::JournalWriter;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// The number of applied entries read at once.

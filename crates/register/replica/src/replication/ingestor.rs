@@ -1,5 +1,5 @@
 //! Offers journal entries to the store's log, which means proposing them for commit. This lane's own entries
-//! are offered as [`super::flush_signal`] describes. Replicas of another lane's entries are offered once that
+//! are offered as [`crate::base::flush_signal`] describes. Replicas of another lane's entries are offered once that
 //! lane seems unable to offer them itself.
 //!
 //! The ledger accepts only the next expected entry from each lane, so it is harmless for several lanes to
@@ -15,12 +15,10 @@ use storage::StorageError;
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::Core;
-use crate::cluster::propose::ProposeFailure;
-use crate::replication::flush_signal::{
-    DEFERRAL_MAX, DEFERRED_ENTRIES_MAX, FlushSignal, is_deferrable,
-};
+use crate::base::flush_signal::{DEFERRAL_MAX, DEFERRED_ENTRIES_MAX, FlushSignal, is_deferrable};
+use crate::context::Core;
 use crate::replication::journal_mirror::{MirrorProgress, has_majority_of_copies};
+use crate::services::propose::ProposeFailure;
 
 /// The maximum number of entries in one offer.
 const OFFER_ENTRIES_MAX: usize = 500;

@@ -16,10 +16,10 @@ use storage::Journal;
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::Core;
-use crate::cluster::rpc_client::RpcClient;
-use crate::replication::flush_signal::FlushSignal;
+use crate::base::flush_signal::FlushSignal;
+use crate::context::Core;
 use crate::replication::fork_rescue::has_foreign_entries;
+use crate::rpc::rpc_client::RpcClient;
 
 /// The maximum number of entries in one batch.
 const BATCH_ENTRIES_MAX: usize = 500;

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use ledger::{Entry, LaneId, LaneKeys, LaneSigner, Seq, end_at_signature, sign_entries};
+use ledger::{Entry, LaneId, LaneKeys, LaneSigner, Seq, end_at_signature};
 use providers::SharedDisk;
 use storage::StorageError;
 
-use crate::{Core, Identity, LaneError};
+use crate::base::error::LaneError;
+use crate::base::identity::Identity;
+use crate::context::Core;
 
 impl Core {
     /// Reads durable entries for sending, starting at `from`. The last one is signed. A replica exceeds the
@@ -29,11 +31,6 @@ impl Core {
         let mut page = read(from, bytes_max)?;
         self.sign_own_entries(&mut page);
         end_at_signature(page, |from| read(from, bytes_max))
-    }
-
-    pub(crate) fn sign_own_entries(&self, entries: &mut [Entry]) {
-        let Identity { store, lane, .. } = *self.identity;
-        sign_entries(store, lane, self.key.as_ref(), entries);
     }
 
     /// Stores the entries that their lanes signed, like [`storage::Journal::store_replicas`]. A lane with no
@@ -68,7 +65,7 @@ impl Core {
     }
 }
 
-/// Signs a stopped lane's journal before [`crate::reset_for_rejoin`] gives up its key. The new lane can then
+/// Signs a stopped lane's journal before [`crate::directory::join::reset_for_rejoin`] gives up its key. The new lane can then
 /// forward the old lane's last entries. A damaged journal is left as it is, because it must not prevent the
 /// rejoin.
 pub fn sign_before_rejoin(disk: &SharedDisk, key: &dyn LaneSigner) -> Result<(), StorageError> {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use ledger::{Head, LaneId, StoreView, TableError, Tables};
 use storage::Journal;
 
-use crate::replication::flush_signal::{DEFERRED_ENTRIES_MAX, is_deferrable};
+use crate::base::flush_signal::{DEFERRED_ENTRIES_MAX, is_deferrable};
 
 #[derive(Default)]
 pub struct CartEdits {

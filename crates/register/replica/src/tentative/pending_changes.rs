@@ -14,7 +14,7 @@ use ledger::{Entry, Head, LaneId, LaneRecord, Seq, TableError, Tables, Tentative
 use storage::{Journal, StorageError};
 use tokio::sync::watch;
 
-use super::{JournalLookup, PAGE_BYTES, known_lanes};
+use crate::tentative::{JournalLookup, PAGE_BYTES, known_lanes};
 
 /// The number of journal entries read at once.
 const PAGE_ENTRIES: usize = 1000;

@@ -127,3 +127,36 @@ fn deterministic_crates_use_no_clocks_or_production_types() {
         mentions(line, &io) || mentions(line, &production)
     });
 }
+
+#[test]
+fn replica_modules_import_only_from_lower_layers() {
+    let layers = [
+        "base",
+        "rpc",
+        "tentative",
+        "services",
+        "context",
+        "history",
+        "replication",
+        "epochs",
+        "repair",
+        "membership",
+        "directory",
+        "participant",
+        "handle",
+    ];
+    let dir = "crates/register/replica/src";
+
+    for file in read(dir, &["lib.rs"]) {
+        let module = file.0[dir.len()..].split(['/', '.']).nth(1);
+        let layer = layers.iter().position(|layer| Some(*layer) == module);
+        let allowed = &layers[..=layer.expect("every module is a layer")];
+
+        // An import from the crate's root is refused too, because it hides the layer.
+        check(&[file], |line| {
+            let mut paths = line.split("crate::").skip(1);
+            line.contains("super::super")
+                || paths.any(|path| !allowed.iter().any(|layer| path.starts_with(layer)))
+        });
+    }
+}

@@ -1,0 +1,13 @@
+//! Identity, clocks and other basic types.
+
+pub mod clock;
+pub mod error;
+pub mod fault;
+pub mod flush_signal;
+pub mod hybrid_clock;
+pub mod identity;
+#[cfg(test)]
+pub mod manual_clock;
+pub mod store_time;
+pub mod tasks;
+pub mod timeouts;

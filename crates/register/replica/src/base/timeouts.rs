@@ -1,0 +1,42 @@
+//! The timeouts that tests can override. All other timeouts are constants next to the code that uses them.
+
+use std::time::Duration;
+
+/// A lane's configurable timeouts. The default values are the production values.
+#[derive(Clone, Debug)]
+pub struct LaneTimeouts {
+    pub raft: consensus::Timing,
+    /// How often to check for offline card payments to submit, including those of other lanes.
+    pub offline_cards_poll: Duration,
+    /// How long a lane must be offline before another lane submits card payments on its behalf. The delay is
+    /// multiplied by the submitting lane's place among the members, so the lowest number goes first.
+    pub adopt_cards_after: Duration,
+    /// How long a starting lane waits to hear whether its directory is an older copy. Zero disables the check.
+    pub journal_check: Duration,
+    /// How often the leader checks for history to seal.
+    pub seal_interval: Duration,
+    /// The length of a day, for sealing and retention.
+    pub history_day: Duration,
+    /// The delay between the scrubber's steps. The default checks 60 MB of each database in an hour.
+    pub scrub_interval: Duration,
+    /// The number of journal entries between the register's checkpoints.
+    pub checkpoint_entries: u64,
+}
+
+impl Default for LaneTimeouts {
+    fn default() -> LaneTimeouts {
+        LaneTimeouts {
+            raft: consensus::Timing::default(),
+            checkpoint_entries: 2000,
+            scrub_interval: Duration::from_secs(15),
+            offline_cards_poll: Duration::from_secs(10),
+            adopt_cards_after: Duration::from_secs(20),
+            journal_check: Duration::from_millis(500),
+            seal_interval: Duration::from_secs(60),
+            history_day: Duration::from_secs(24 * 60 * 60),
+        }
+    }
+}
+
+/// How long a manager's command may wait to be committed.
+pub const MANAGER_TIMEOUT: Duration = Duration::from_secs(15);

@@ -1,0 +1,75 @@
+//! Opens and validates the data directory.
+//!
+//! If running with this data or this release would produce wrong totals or entries, startup fails with an
+//! error that explains what to do.
+
+pub mod join;
+pub mod journal;
+pub mod restore;
+pub mod succession;
+
+use std::sync::Arc;
+
+use ledger::SuccessionCause;
+use storage::{Journal, StateDb, StateReader};
+
+use crate::base::clock::{LaneClock, last_event_time_ms};
+use crate::base::error::LaneError;
+use crate::base::identity::Identity;
+use crate::directory::succession::{doubt_identity, evidence, read_doubt};
+use crate::services::host::ReplicaDeps;
+
+/// A lane's opened and validated data directory.
+pub struct DataDir {
+    pub identity: Identity,
+    pub journal: Journal,
+    pub state: StateDb,
+    pub time: Arc<LaneClock>,
+}
+
+impl DataDir {
+    pub async fn open(parts: &ReplicaDeps) -> Result<DataDir, LaneError> {
+        let disk = &parts.providers.disk;
+        let identity = Identity::read(disk)?;
+        if read_doubt(disk, identity.lane)?.is_some() {
+            return Err(LaneError::IdentityDoubted);
+        }
+        crate::directory::restore::discard_unfinished_restore(disk)?;
+
+        let (journal, _) = Journal::open(disk.clone(), identity.store)?;
+        let (state, state_damaged) = StateDb::open(disk.clone())?;
+        state_damaged.inspect(|quarantined| quarantined.leave_note(&**disk));
+        let reader = state.reader();
+        refuse_older_release(parts.supports, &reader)?;
+        let mut dir = DataDir {
+            time: LaneClock::new(parts.providers.clock.clone(), Default::default()),
+            identity,
+            journal,
+            state,
+        };
+
+        Box::pin(crate::directory::journal::rebuild_if_needed(
+            parts, &mut dir,
+        ))
+        .await?;
+        if Box::pin(evidence::is_overtaken(parts, &mut dir)).await? {
+            doubt_identity(disk, SuccessionCause::Overtaken)?;
+            return Err(LaneError::IdentityDoubted);
+        }
+
+        let last_ms = last_event_time_ms(&dir.journal, dir.identity.lane)?;
+        dir.time = LaneClock::new(parts.providers.clock.clone(), last_ms);
+        Ok(dir)
+    }
+}
+
+/// Refuses to start if this release is older than the store's cluster version. An older release cannot read
+/// newer entries, so its totals would differ from the other lanes'.
+fn refuse_older_release(supports: u16, state: &StateReader) -> Result<(), LaneError> {
+    let store = state.view(|store| store.cluster_version())?;
+    if supports < store {
+        Err(LaneError::Outdated { supports, store })
+    } else {
+        Ok(())
+    }
+}

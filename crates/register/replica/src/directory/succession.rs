@@ -1,0 +1,204 @@
+//! Succession: a machine that has reason to doubt its identity continues as a new lane.
+//!
+//! Invariant: once a lane's marker file exists, that lane never starts again. The marker names the lane, so writing
+//! the successor's identity is the single step that completes a succession.
+
+pub mod evidence;
+
+use std::time::Duration;
+
+use ledger::{Admission, LaneId, LaneRecord, LaneSigner, SuccessionCause, short_lane_number};
+use model::RECEIPT_SERIES;
+use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk};
+use storage::{StateDb, remove_checked, write_checked};
+use tokio::sync::watch;
+
+use crate::base::error::LaneError;
+use crate::base::fault::MembershipFault;
+use crate::base::identity::{Identity, IdentityError};
+use crate::context::Core;
+use crate::repair::END_FILE;
+use crate::services::custody::Custody;
+use crate::services::host::PRINT_QUEUE_FILE;
+
+/// Lower short numbers are left to the lanes that the store numbers itself.
+const SHORT_NUMBER_MIN: u32 = 128;
+const RETRY_DELAY: Duration = Duration::from_millis(100);
+
+fn marker_file(lane: LaneId) -> String {
+    format!("doubted-{}", lane.short())
+}
+
+/// Records durably that the directory's lane, if it has one, must not start again.
+pub fn doubt_identity(disk: &SharedDisk, cause: SuccessionCause) -> Result<(), DiskError> {
+    let identity = match Identity::read(disk) {
+        Ok(identity) => identity,
+        Err(IdentityError::Disk(error)) => return Err(error),
+        Err(IdentityError::NoLane | IdentityError::Unreadable(_)) => return Ok(()),
+    };
+
+    let bytes = serde_json::to_vec(&cause).expect("plain data always encodes");
+    disk.write(&marker_file(identity.lane), &bytes)
+}
+
+/// Returns the reason that `lane` must not start, if there is one.
+pub fn read_doubt(disk: &SharedDisk, lane: LaneId) -> Result<Option<SuccessionCause>, DiskError> {
+    let marker = disk.read(&marker_file(lane))?;
+    // A damaged marker must not retire a lane that may be running.
+    Ok(marker.map(|bytes| serde_json::from_slice(&bytes).unwrap_or(SuccessionCause::Copied)))
+}
+
+/// Whether the directory needs [`appoint_successor`] before it can start.
+pub fn is_identity_doubted(disk: &SharedDisk) -> bool {
+    Identity::read(disk)
+        .is_ok_and(|identity| matches!(read_doubt(disk, identity.lane), Ok(Some(_))))
+}
+
+/// Hands a stopped directory to a new lane with the key `new_peer`, and returns its identity. This can be repeated
+/// after a crash, and changes nothing if the identity is no longer in doubt.
+pub fn appoint_successor(
+    disk: &SharedDisk,
+    clock: &SharedClock,
+    random: &dyn Random,
+    old_key: &dyn LaneSigner,
+    new_peer: &PeerId,
+) -> Result<Identity, LaneError> {
+    let old = Identity::read(disk)?;
+    let Some(cause) = read_doubt(disk, old.lane)? else {
+        return Ok(old);
+    };
+
+    crate::replication::signed_entries::sign_before_rejoin(disk, old_key)?;
+    consensus::forget_node(disk)?;
+    Custody::forget_deposit(disk)?;
+    // The successor's journal is known to be empty, even if the file has to be rebuilt.
+    write_checked(disk.as_ref(), END_FILE, &1_u64.to_be_bytes())?;
+    if !cause.replaces_predecessor() {
+        // The other machine may have printed these jobs.
+        remove_checked(disk.as_ref(), PRINT_QUEUE_FILE)?;
+    }
+
+    let mut taken = vec![old.number];
+    // A damaged state must not prevent the succession.
+    taken.extend(
+        read_lanes(disk)
+            .unwrap_or_default()
+            .iter()
+            .map(|lane| lane.number),
+    );
+    let admission = Admission {
+        store: old.store,
+        lane: LaneId(random.next_id()),
+        peer: new_peer.0.clone(),
+        name: old.lane_name.clone(),
+        number: draw_number(random, &taken),
+        sponsor: old.lane,
+        at_ms: clock.wall_ms(),
+        succession: Some(cause),
+    };
+    tracing::warn!(
+        ?cause,
+        "lane {} continues as lane {}",
+        old.number,
+        admission.number
+    );
+
+    let marker = marker_file(old.lane);
+    let identity = Identity {
+        lane: admission.lane,
+        number: admission.number,
+        certificate: Some(admission.sign(old_key, old.certificate.as_ref())),
+        founding: false,
+        ..old
+    };
+    identity.write(disk)?;
+    disk.remove(&marker)?;
+    Ok(identity)
+}
+
+fn read_lanes(disk: &SharedDisk) -> Result<Vec<LaneRecord>, LaneError> {
+    let (state, quarantined) = StateDb::open(disk.clone())?;
+    if let Some(quarantined) = quarantined {
+        quarantined.leave_note(disk.as_ref());
+    }
+    Ok(state.reader.view(|store| store.lanes())?)
+}
+
+/// Returns a random lane number. Its short form differs from those of `taken`, unless all of them are in use.
+pub fn draw_number(random: &dyn Random, taken: &[u32]) -> u32 {
+    let [a, b, c, d, ..] = random.next_id();
+    let first = u32::from_be_bytes([a, b, c, d]) as usize % (RECEIPT_SERIES.len() / 2);
+    let is_allowed = |number: &u32| short_lane_number(*number) >= SHORT_NUMBER_MIN;
+    let candidates = RECEIPT_SERIES.filter(is_allowed).cycle().skip(first);
+
+    let count_clashes = |number: &u32| {
+        let short = short_lane_number(*number);
+        taken
+            .iter()
+            .filter(|other| short_lane_number(**other) == short)
+            .count()
+    };
+    candidates
+        .filter(|number| !taken.contains(number))
+        .take(2 * SHORT_NUMBER_MIN as usize)
+        .min_by_key(count_clashes)
+        .expect("the candidates never end")
+}
+
+async fn wait_for_doubt(mut fault: watch::Receiver<Option<MembershipFault>>) -> SuccessionCause {
+    loop {
+        if let Some(MembershipFault::Doubted(cause)) = *fault.borrow_and_update() {
+            return cause;
+        }
+        if fault.changed().await.is_err() {
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+/// Writes the marker as soon as any task has published a doubt.
+pub async fn record_doubt(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
+    let cause = wait_for_doubt(fault).await;
+    while doubt_identity(&core.disk, cause).is_err() {
+        core.clock.sleep(RETRY_DELAY).await;
+    }
+}
+
+/// Completes with the reason once [`record_doubt`] has written the marker.
+pub async fn restart_needed(
+    core: &Core,
+    fault: watch::Receiver<Option<MembershipFault>>,
+) -> String {
+    wait_for_doubt(fault).await;
+    while !is_identity_doubted(&core.disk) {
+        core.clock.sleep(RETRY_DELAY).await;
+    }
+    LaneError::IdentityDoubted.to_string()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    struct Constant(u8);
+
+    impl Random for Constant {
+        fn fill(&self, bytes: &mut [u8]) {
+            bytes.fill(self.0);
+        }
+    }
+
+    #[test]
+    fn a_new_number_has_an_unused_short_form_for_as_long_as_there_is_one() {
+        let mut taken = vec![1, 2, 3];
+        for draw in 0..130 {
+            let number = draw_number(&Constant(draw % 3), &taken);
+            assert!(RECEIPT_SERIES.contains(&number) && !taken.contains(&number));
+
+            let short = short_lane_number(number);
+            let is_unused = taken.iter().all(|other| short_lane_number(*other) != short);
+            assert_eq!(is_unused, draw < 128, "{draw}");
+            taken.push(number);
+        }
+    }
+}

@@ -1,0 +1,220 @@
+//! Heartbeats between lanes. They tell a lane whether it has left the store, which epoch the store is in, and
+//! whether two processes are running from the same lane's disk.
+//!
+//! Every lane sends a hello to every peer once a second. [`crate::rpc::incarnations`] describes how peers
+//! handle it.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use ledger::{Epoch, SignedHead, SuccessionCause};
+use providers::{PeerId, StreamClass, timeout};
+use tokio::sync::watch;
+use wire::{Hello, HelloResponse, LaneRequest, LaneResponse, MembershipVerdict};
+
+use crate::base::clock::Witness;
+use crate::base::fault::{MembershipFault, publish_fault};
+use crate::context::Core;
+use crate::repair::divergence::PeerDigests;
+use crate::replication::fork_rescue::has_foreign_entries;
+use crate::replication::journal_mirror::JournalMirror;
+
+const HELLO_INTERVAL: Duration = Duration::from_secs(1);
+const HELLO_TIMEOUT: Duration = Duration::from_secs(1);
+/// The number of heartbeat rounds between attempts to contact former members. This lane may itself
+/// have been retired in a newer epoch that they belong to.
+const FORMER_MEMBER_ROUNDS: u64 = 10;
+/// How long a store's only voter waits for any peer to respond before assuming that it is alone. It allows for
+/// two refused dials.
+const PEER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The task that sends hellos to peers and detects membership faults.
+pub struct Heartbeat {
+    pub core: Core,
+    /// The journal head right after this incarnation journaled its start.
+    pub started: SignedHead,
+    pub fault: watch::Sender<Option<MembershipFault>>,
+    /// Becomes true after a round in which a peer responded, and none refused this process.
+    pub is_accepted: watch::Sender<bool>,
+    pub digests: watch::Sender<PeerDigests>,
+}
+
+impl Heartbeat {
+    /// Runs until this lane doubts its identity.
+    pub async fn run(self) {
+        for round in 0_u64.. {
+            let mut peers = match round % FORMER_MEMBER_ROUNDS {
+                0 => self.core.address_book.allowed_peers(),
+                _ => self.core.address_book.members(),
+            };
+            peers.remove(&self.core.network.local_peer());
+
+            let answers = join_all(peers.iter().map(|peer| self.send_hello(peer))).await;
+            if self
+                .fault
+                .borrow()
+                .iter()
+                .any(MembershipFault::stops_selling)
+            {
+                return;
+            }
+
+            self.core.time.adopt_majority_time();
+            if answers.iter().any(Option::is_some) {
+                self.is_accepted.send_replace(true);
+            }
+            let digests = peers
+                .into_iter()
+                .zip(answers)
+                .filter_map(|(peer, answer)| Some((peer, answer?.state?)));
+            self.digests.send_replace(digests.collect());
+
+            self.core.clock.sleep(HELLO_INTERVAL).await;
+        }
+    }
+
+    /// Whether this lane's key has signed an entry that its journal lacks.
+    fn is_foreign(&self, proof: &SignedHead) -> bool {
+        let core = &self.core;
+        let lane = core.identity.lane;
+        let me = core.network.local_peer();
+        proof.is_signed_by(core.identity.store, lane, &me.0, core.key.as_ref())
+            && has_foreign_entries(&core.journal, lane, proof.head).unwrap_or(false)
+    }
+
+    /// Returns the response, if it came from the accepted process of a member.
+    async fn send_hello(&self, peer: &PeerId) -> Option<Box<HelloResponse>> {
+        let core = &self.core;
+        let request = LaneRequest::Hello(Hello {
+            lane: core.identity.lane,
+            timestamp: core.hybrid_clock.latest_timestamp(),
+            started: self.started,
+        });
+        let answer = core
+            .rpc
+            .call(peer, StreamClass::Control, request, HELLO_TIMEOUT)
+            .await;
+
+        let mut response = None;
+        if let Ok(LaneResponse::Hello(hello)) = answer {
+            core.hybrid_clock.observe(hello.timestamp);
+            core.time
+                .record_report(Witness::Peer(hello.lane), hello.time);
+
+            let is_current = Epoch::of(hello.applied) >= core.consensus.newest_epoch();
+            if let Some(fault) =
+                detect_fault(&hello.verdict, is_current, |proof| self.is_foreign(proof))
+            {
+                publish_fault(&self.fault, fault);
+            }
+
+            // A lane that has left the store has no say in its epoch and forwards nothing.
+            if core.incarnations.accepts(peer, hello.started.head)
+                && !core.address_book.has_left(peer)
+            {
+                response = Some(hello);
+            }
+        }
+
+        let member = response.as_deref();
+        if let Some(member) = member {
+            let report = &member.cluster;
+            if member.verdict == MembershipVerdict::Member {
+                self.core
+                    .consensus
+                    .meet_epoch(report.epoch, report.lineage.clone());
+            } else {
+                self.core.consensus.observe_epoch(report.epoch);
+            }
+        }
+        self.core.custody.record_hello(peer, member);
+        let detours = member.map(|member| member.cluster.detours.clone());
+        self.core.router.record_hello(peer, detours);
+        response
+    }
+}
+
+/// Enables elections on a store's only voter, once a peer has accepted this process or no peer turns out to
+/// be reachable.
+///
+/// Without this wait, a process running from a clone of the voter's disk could commit entries on its own.
+pub async fn enable_elections_when_accepted(core: Core, mut is_accepted: watch::Receiver<bool>) {
+    let was_refused = async {
+        is_accepted
+            .wait_for(|is_accepted| *is_accepted)
+            .await
+            .is_err()
+    };
+    if timeout(core.clock.as_ref(), PEER_SEARCH_TIMEOUT, was_refused).await == Some(true) {
+        return;
+    }
+    core.custody.wait_until_vote_is_held().await;
+
+    if core.is_log_rolled_back(&core.raft_status()) {
+        tracing::warn!("this lane's Raft log is an older copy, and will be replaced");
+        let mut status = core.consensus.watch_status();
+        drop(status.wait_for(|raft| raft.has_quorum).await);
+    }
+    core.consensus.enable_elections();
+}
+
+/// Shuts down the Raft node and all other communication if this lane is a clone, so that it cannot affect
+/// elections or commits.
+pub async fn withdraw_on_fault(
+    core: Core,
+    mirror: Arc<JournalMirror>,
+    mut fault: watch::Receiver<Option<MembershipFault>>,
+) {
+    let is_out = |fault: &Option<_>| fault.as_ref().is_some_and(MembershipFault::stops_selling);
+    if fault.wait_for(is_out).await.is_err() {
+        return;
+    }
+    core.consensus.shutdown().await;
+    mirror.close();
+    core.network.set_members(BTreeSet::new());
+}
+
+/// Interprets a peer's verdict. `is_current` says whether that peer is in the newest epoch.
+fn detect_fault(
+    verdict: &MembershipVerdict,
+    is_current: bool,
+    is_foreign: impl Fn(&SignedHead) -> bool,
+) -> Option<MembershipFault> {
+    match verdict {
+        MembershipVerdict::Overtaken(proof) if is_foreign(proof) => {
+            Some(MembershipFault::Doubted(SuccessionCause::Overtaken))
+        }
+        MembershipVerdict::Left { reason } if is_current => {
+            Some(MembershipFault::Left(reason.clone()))
+        }
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const OVERTAKEN: MembershipFault = MembershipFault::Doubted(SuccessionCause::Overtaken);
+
+    #[test]
+    fn doubt_needs_proof_and_a_departure_needs_the_newest_epoch() {
+        let overtaken = MembershipVerdict::Overtaken(Box::new(SignedHead {
+            head: ledger::Head::default(),
+            signature: ledger::LaneSignature([0; 64]),
+        }));
+        assert_eq!(detect_fault(&overtaken, false, |_| true), Some(OVERTAKEN));
+        assert_eq!(detect_fault(&overtaken, true, |_| false), None);
+
+        let left = MembershipVerdict::Left {
+            reason: "x".to_owned(),
+        };
+        assert_eq!(
+            detect_fault(&left, true, |_| false),
+            Some(MembershipFault::Left("x".to_owned()))
+        );
+        assert_eq!(detect_fault(&left, false, |_| true), None);
+    }
+}

@@ -1,0 +1,296 @@
+//! Keeps the network, the journal mirror and the Raft group in sync with the store's list of lanes.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use consensus::Member;
+use futures::future::join_all;
+use ledger::{LaneId, LaneRecord, SuccessionCause};
+use providers::{Announcement, Discovery, PeerId, StreamClass, timeout};
+use tokio::sync::watch;
+use wire::{LaneRequest, LaneResponse};
+
+use crate::base::error::LaneError;
+use crate::base::fault::{MembershipFault, publish_fault};
+use crate::base::identity::Identity;
+use crate::context::Core;
+use crate::replication::fork_rescue::has_foreign_entries;
+use crate::replication::journal_mirror::JournalMirror;
+
+/// How often the list of lanes is checked for changes. Invitations and admissions do not wait for this.
+const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// How often peers exchange addresses.
+const GOSSIP_INTERVAL: Duration = Duration::from_secs(20);
+const GOSSIP_TIMEOUT: Duration = Duration::from_secs(2);
+
+pub struct MembershipTracker {
+    pub core: Core,
+    pub mirror: Arc<JournalMirror>,
+    pub fault: watch::Sender<Option<MembershipFault>>,
+}
+
+/// The id of every lane, paired with whether it is still a member. The network and the journal mirror are
+/// updated when this list changes.
+type Memberships = Vec<(LaneId, bool)>;
+
+fn memberships(lanes: &[LaneRecord]) -> Memberships {
+    let memberships = lanes.iter();
+    memberships
+        .map(|lane| (lane.lane, lane.is_member()))
+        .collect()
+}
+
+/// The list of lanes as last read from the state.
+struct LaneList {
+    /// A lower bound on the applied log index at the time the list was read.
+    applied: u64,
+    lanes: Arc<Vec<LaneRecord>>,
+    /// The number of local journals. Another one may certify a new lane.
+    journals: usize,
+}
+
+/// Returns the store's short id for discovery. It is long enough to tell stores apart and is not secret.
+pub fn announced_store_id(identity: &Identity) -> String {
+    identity.store.short()
+}
+
+impl MembershipTracker {
+    /// Tracks changes to the list of lanes. Runs forever.
+    pub async fn run(self, mut admissions: watch::Receiver<u64>) {
+        let mut known: Memberships = Memberships::new();
+        let mut listed = None;
+        let mut admitted = BTreeSet::new();
+        let mut gossip_at = self.core.clock.monotonic_time() + POLL_INTERVAL;
+        loop {
+            match self.refresh(&mut listed, &mut known, &mut admitted) {
+                Ok(lanes) => self.reconcile_group(&lanes).await,
+                Err(error) => tracing::error!(%error, "failed to read the store's lanes"),
+            }
+            if self.core.clock.monotonic_time() >= gossip_at {
+                self.gossip().await;
+                // A lane that does not have the store's list yet depends on gossip to learn about the
+                // members.
+                let next = if known.is_empty() {
+                    POLL_INTERVAL
+                } else {
+                    GOSSIP_INTERVAL
+                };
+                gossip_at = self.core.clock.monotonic_time() + next;
+            }
+
+            let admission = self.wait_for_admission(&mut admissions);
+            timeout(self.core.clock.as_ref(), POLL_INTERVAL, admission).await;
+        }
+    }
+
+    /// Waits until another invitation or admission has been applied.
+    async fn wait_for_admission(&self, admissions: &mut watch::Receiver<u64>) {
+        if admissions.changed().await.is_err() {
+            // Consensus has stopped.
+            std::future::pending::<()>().await;
+        }
+
+        let index = *admissions.borrow_and_update();
+        let mut status = self.core.consensus.watch_status();
+        drop(status.wait_for(|status| status.applied >= index).await);
+    }
+
+    /// Returns the list of lanes and whether it was reread.
+    fn read_lanes(&self, before: Option<LaneList>) -> Result<(LaneList, bool), LaneError> {
+        // Read the index before the state, so that entries applied in between trigger another read next time.
+        let applied = self.core.consensus.watch_status().borrow().applied;
+        let journals = self.core.journal.heads().len();
+        if let Some(listed) = before.filter(|it| (it.applied, it.journals) == (applied, journals)) {
+            return Ok((listed, false));
+        }
+
+        let listed = LaneList {
+            applied,
+            lanes: Arc::new(self.core.lanes()?),
+            journals,
+        };
+        Ok((listed, true))
+    }
+
+    fn refresh(
+        &self,
+        listed: &mut Option<LaneList>,
+        known: &mut Memberships,
+        admitted: &mut BTreeSet<PeerId>,
+    ) -> Result<Arc<Vec<LaneRecord>>, LaneError> {
+        let (now, is_new) = self.read_lanes(listed.take())?;
+        let lanes = now.lanes.clone();
+        let applied = now.applied;
+        let certified = if is_new {
+            self.core.known_lanes()?
+        } else {
+            Vec::new()
+        };
+        *listed = Some(now);
+        if is_new {
+            self.core
+                .consensus
+                .set_closed_lanes(applied, self.core.closed_nodes(&lanes));
+            self.apply_lane_list(&certified);
+        }
+        // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this
+        // guard ensures that the clone does not withdraw in the middle of the update.
+        let fault = self.fault.borrow();
+        if fault.iter().any(MembershipFault::stops_selling) {
+            self.core.network.set_joining_allowed(false);
+            return Ok(lanes);
+        }
+        let known_lanes = self.core.address_book.allowed_peers();
+        let has_changed = known_lanes != *admitted;
+        if has_changed {
+            self.core.network.set_members(known_lanes.clone());
+            *admitted = known_lanes;
+        }
+        if is_new {
+            self.core.network.set_joining_allowed(true);
+        }
+        if is_new && memberships(&certified) != *known {
+            self.mirror.set_peers(&certified);
+            *known = memberships(&certified);
+        }
+        drop(fault);
+        if has_changed {
+            self.core.address_book.save();
+        }
+        Ok(lanes)
+    }
+
+    /// Propagates the list of lanes to the other parts of this lane.
+    fn apply_lane_list(&self, lanes: &[LaneRecord]) {
+        // This lane's list may be outdated if it has just joined or was offline while other lanes joined.
+        // Keep allowing the peers that another member told us about, so that they can deliver the missing log
+        // entries.
+        let peers = |member: bool| {
+            let lanes = lanes.iter().filter(move |lane| lane.is_member() == member);
+            lanes.map(|lane| PeerId(lane.peer.clone()))
+        };
+        let listed: BTreeSet<PeerId> = peers(true).collect();
+        self.core
+            .address_book
+            .set_former_members(peers(false).filter(|peer| !listed.contains(peer)).collect());
+        self.core.address_book.add_members(listed);
+        let own = lanes
+            .iter()
+            .find(|lane| lane.lane == self.core.identity.lane);
+        match own.map_or(Ok(None), |own| self.find_doubt(own)) {
+            Ok(Some(cause)) => publish_fault(&self.fault, MembershipFault::Doubted(cause)),
+            Ok(None) => {}
+            Err(error) => tracing::error!(%error, "failed to compare this lane with the store"),
+        }
+    }
+
+    /// Returns the reason why this machine cannot remain the lane that the store knows as `own`, if there is one.
+    fn find_doubt(
+        &self,
+        own: &LaneRecord,
+    ) -> Result<Option<SuccessionCause>, crate::base::error::LaneError> {
+        if has_foreign_entries(&self.core.journal, own.lane, own.head)? {
+            return Ok(Some(SuccessionCause::Overtaken));
+        }
+
+        let is_duplicate = self
+            .core
+            .state
+            .view(|store| store.has_duplicate_number(own.lane))?;
+        Ok(is_duplicate.then_some(SuccessionCause::DuplicateNumber))
+    }
+
+    /// Makes the Raft group hold exactly the node that each member last started with, if this lane is the leader.
+    async fn reconcile_group(&self, lanes: &[LaneRecord]) {
+        let consensus = &self.core.consensus;
+        let status = self.core.raft_status();
+        if !status.is_leader {
+            return;
+        }
+
+        // The leader's own start may not have been applied yet.
+        let has_node = |lane: &LaneRecord| lane.node != 0 && lane.lane != self.core.identity.lane;
+        for lane in lanes {
+            if !lane.is_member() || !has_node(lane) || status.members.contains_key(&lane.node) {
+                continue;
+            }
+
+            let member = Member {
+                lane: lane.lane,
+                peer: lane.peer.clone(),
+                name: lane.name.clone(),
+            };
+            if let Err(error) = consensus.add_lane(lane.node, member).await {
+                tracing::warn!(lane = lane.name, %error, "failed to add a lane to the Raft group");
+            }
+        }
+
+        for (node, member) in &status.members {
+            let lane = lanes.iter().find(|lane| lane.lane == member.lane);
+            let is_gone = lane
+                .is_some_and(|lane| !lane.is_member() || (has_node(lane) && lane.node != *node));
+            if is_gone && let Err(error) = consensus.remove_lane(*node).await {
+                tracing::warn!(lane = member.name, %error, "failed to remove a node from the Raft group");
+            }
+        }
+    }
+
+    /// Exchanges addresses with every reachable lane. On networks that block multicast, this is how lanes
+    /// learn about a new lane.
+    async fn gossip(&self) {
+        let mut peers = self.core.address_book.members();
+        peers.extend(self.core.network.connected_peers());
+        peers.retain(|peer| !self.core.address_book.has_left(peer));
+        peers.remove(&self.core.network.local_peer());
+        let requests = peers.iter().map(|peer| async move {
+            let known = self.core.address_book.contacts();
+            let request = LaneRequest::Contacts { known };
+            let response = self
+                .core
+                .rpc
+                .call(peer, StreamClass::Control, request, GOSSIP_TIMEOUT);
+            if let Ok(LaneResponse::Contacts { known }) = response.await {
+                self.core.address_book.merge(&known);
+            }
+        });
+        join_all(requests).await;
+    }
+}
+
+/// Announces this lane at startup and whenever its addresses change. If a router assigns new addresses,
+/// announcements are the only way for lanes to find each other again.
+pub async fn announce_lane(core: Core, discovery: Arc<dyn Discovery>) {
+    let Core {
+        identity,
+        network,
+        clock,
+        ..
+    } = core;
+    let mut announced = None;
+    loop {
+        let addresses = network.local_addresses();
+        if announced.as_ref() != Some(&addresses) {
+            discovery.announce(Announcement {
+                store: announced_store_id(&identity),
+                peer: network.local_peer(),
+                lane_name: identity.lane_name.clone(),
+                addresses: addresses.clone(),
+            });
+            announced = Some(addresses);
+        }
+        clock.sleep(POLL_INTERVAL).await;
+    }
+}
+
+/// Adds discovered lanes of this store to the address book.
+pub async fn discover_peers(core: Core, discovery: Arc<dyn Discovery>) {
+    let store = announced_store_id(&core.identity);
+    let contacts = core.address_book;
+    while let Some(found) = discovery.next_lane().await {
+        if found.may_belong_to(&store) && contacts.add_addresses(&found.peer, &found.addresses) {
+            tracing::info!(peer = %found.peer, name = found.lane_name, "discovered a peer");
+            contacts.save();
+        }
+    }
+}

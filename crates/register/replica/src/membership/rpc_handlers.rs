@@ -1,0 +1,421 @@
+//! Handles requests from peers, as well as join requests from invited non-members.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use bytes::Bytes;
+use consensus::{ProposeError, VoteRelease};
+use ledger::{Admission, Entry, LaneId, LaneRecord, Outcome, Proposal, SignedHead, StoreView};
+use parking_lot::{Mutex, MutexGuard};
+use providers::{PeerId, StreamClass};
+use serde_bytes::ByteBuf;
+use storage::StateReader;
+use tokio::sync::watch;
+use wire::{
+    Hello, HelloResponse, JoinRefusal, JoinRequest, JoinWelcome, LaneRequest, LaneResponse,
+    MembershipVerdict, RelayedRequest,
+};
+
+use crate::context::Core;
+use crate::epochs::peer_order::read_order;
+use crate::membership::introductions;
+use crate::membership::invitation::{Side, compute_proof, proof_matches};
+use crate::repair::divergence::read_digest;
+use crate::rpc::relay::is_relayable;
+use crate::services::download::{PAGE_BYTES_MAX, Source};
+use crate::services::host::Application;
+
+/// How long to wait for a commit when admitting a lane.
+const ADMIT_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// The reason given for a refused join. It is the same for wrong, used and expired codes, so that it reveals
+/// nothing to an attacker.
+const JOIN_REFUSED_MESSAGE: &str = "This store has no open invitation with that code. Check the code, or show a new one on a lane \
+     of the store with `lanemesh invite`.";
+const OLDER_RELEASE_MESSAGE: &str = "This machine runs an older release than the store. Install the same release as on the \
+ store's lanes, then join again.";
+
+pub struct RpcHandlers {
+    pub core: Core,
+    pub application: Arc<dyn Application>,
+    /// The journal head just after this process recorded its startup in the journal.
+    pub started: SignedHead,
+    pub records: LaneRecordCache,
+}
+
+/// A cache of the store's lane records and state digest, which are needed for every hello. It is invalidated
+/// whenever an entry is applied.
+pub struct LaneRecordCache {
+    state: StateReader,
+    applied: watch::Receiver<u64>,
+    read: Mutex<CachedRecords>,
+}
+
+/// The records that were read at one applied index.
+#[derive(Default)]
+struct CachedRecords {
+    applied: u64,
+    digest: Option<wire::StateDigest>,
+    records: BTreeMap<LaneId, Option<Arc<LaneRecord>>>,
+}
+
+impl LaneRecordCache {
+    pub fn new(state: StateReader, applied: watch::Receiver<u64>) -> LaneRecordCache {
+        LaneRecordCache {
+            state,
+            applied,
+            read: Mutex::default(),
+        }
+    }
+
+    fn current(&self) -> MutexGuard<'_, CachedRecords> {
+        // Read the index first, so that entries applied in the meantime invalidate the cache at the next
+        // hello.
+        let applied = *self.applied.borrow();
+        let mut read = self.read.lock();
+        if read.applied != applied {
+            *read = CachedRecords {
+                applied,
+                ..CachedRecords::default()
+            };
+        }
+        read
+    }
+
+    fn digest(&self) -> Option<wire::StateDigest> {
+        let mut read = self.current();
+        read.digest = read.digest.or_else(|| read_digest(&self.state));
+        read.digest
+    }
+
+    fn get(&self, lane: LaneId) -> Result<Option<Arc<LaneRecord>>, String> {
+        let mut read = self.current();
+        if let Some(record) = read.records.get(&lane) {
+            return Ok(record.clone());
+        }
+        let record = self.state.read(|tables| StoreView::new(tables).lane(lane));
+        let record = record.map_err(|error| error.to_string())?;
+        let record = record.map_err(|error| error.to_string())?.map(Arc::new);
+        read.records.insert(lane, record.clone());
+        Ok(record)
+    }
+}
+
+fn refused(reason: impl ToString) -> LaneResponse {
+    LaneResponse::Refused {
+        reason: reason.to_string(),
+    }
+}
+
+impl RpcHandlers {
+    pub fn handle_hello(&self, peer: &PeerId, hello: &Hello) -> LaneResponse {
+        let core = &self.core;
+        let record = match self.records.get(hello.lane) {
+            Ok(record) => record,
+            Err(reason) => return refused(reason),
+        };
+        // There is no record if this lane has not applied the sender's admission yet.
+        let record = record.as_deref();
+        if record.is_some_and(|record| record.peer != peer.0) {
+            return refused("this is not your lane");
+        }
+
+        core.hybrid_clock.observe(hello.timestamp);
+        let verdict =
+            if let Some(proof) = core.incarnations.introduce(peer, hello.lane, hello.started) {
+                MembershipVerdict::Overtaken(Box::new(proof))
+            } else if let Some(left) = record.and_then(|record| record.departure.as_ref()) {
+                let reason = left.reason.description().localize(core.locale()).to_owned();
+                MembershipVerdict::Left { reason }
+            } else {
+                MembershipVerdict::Member
+            };
+
+        let applied = *core.consensus.watch_applied_index().borrow();
+        LaneResponse::Hello(Box::new(HelloResponse {
+            lane: core.identity.lane,
+            cluster: core.cluster_report(),
+            state: self.records.digest(),
+            verdict,
+            applied,
+            timestamp: core.hybrid_clock.latest_timestamp(),
+            time: core.time.time_report(),
+            started: self.started,
+        }))
+    }
+
+    /// Handles one request. `caller` is `None` until the peer has introduced itself on this stream.
+    pub async fn handle_request(
+        &self,
+        peer: PeerId,
+        caller: Option<Hello>,
+        class: StreamClass,
+        lane_request: LaneRequest,
+    ) -> LaneResponse {
+        // A lane that has left the store may only ask to join. Reject its other requests.
+        if self.core.address_book.has_left(&peer) && !matches!(lane_request, LaneRequest::Join(_)) {
+            return refused("this lane has left the store");
+        }
+        match (class, lane_request) {
+            // The futures of rare requests are boxed, so that they do not increase the size of every
+            // request's future.
+            (StreamClass::Join, LaneRequest::Join(request)) => {
+                Box::pin(self.join(&peer, request)).await
+            }
+            (
+                StreamClass::Join,
+                LaneRequest::Introduce {
+                    certificate,
+                    addresses,
+                },
+            ) => introductions::receive(&self.core, &peer, *certificate, addresses)
+                .unwrap_or_else(refused),
+            (StreamClass::Join, _) | (_, LaneRequest::Join(_) | LaneRequest::Hello(_)) => {
+                refused("this request is not allowed on this stream")
+            }
+            // A lane checks its own journal before it writes the entry that introduces its process.
+            (_, LaneRequest::Entries { lane, from })
+                if caller.is_none() && self.is_lane_of(&peer, lane) =>
+            {
+                Box::pin(self.held_or_applied_entries(lane, from)).await
+            }
+            (class, lane_request) => {
+                let Some(caller) = caller else {
+                    return refused("the caller must identify itself first");
+                };
+                if !self.core.incarnations.accepts(&peer, caller.started.head) {
+                    return refused("another process of your lane is active");
+                }
+
+                match lane_request {
+                    LaneRequest::Relay(relayed) => {
+                        Box::pin(self.relay(&peer, &caller, class, relayed)).await
+                    }
+                    direct => self.handle_peer_request(peer, caller.lane, direct).await,
+                }
+            }
+        }
+    }
+
+    async fn handle_peer_request(
+        &self,
+        peer: PeerId,
+        lane: LaneId,
+        lane_request: LaneRequest,
+    ) -> LaneResponse {
+        match lane_request {
+            LaneRequest::Raft(request) => {
+                let request = Bytes::from(request.into_vec());
+                let answer = self.core.consensus.handle_request(request).await;
+                LaneResponse::Raft(ByteBuf::from(answer.to_vec()))
+            }
+            LaneRequest::AppliedOrder { from } => {
+                read_order(&self.core.state, &from).unwrap_or_else(refused)
+            }
+            LaneRequest::Heads => LaneResponse::Heads(self.core.journal.heads()),
+            LaneRequest::Entries { lane, from } => self.entries(lane, from),
+            LaneRequest::Segment {
+                lane,
+                first_seq,
+                end,
+            } => {
+                let id = storage::SegmentId {
+                    lane,
+                    first_seq,
+                    end,
+                };
+                Box::pin(self.core.serve_segment(id)).await
+            }
+            LaneRequest::Replicate { entries } => self.store_replicas(entries).await,
+            LaneRequest::Propose(payload) => self.propose(payload.into_vec()).await,
+            LaneRequest::Contacts { known } => {
+                self.core.address_book.merge(&known);
+                LaneResponse::Contacts {
+                    known: self.core.address_book.contacts(),
+                }
+            }
+            LaneRequest::ReleaseVote => Box::pin(self.release_vote(lane)).await,
+            other => self.application.answer(peer, lane, other).await,
+        }
+    }
+
+    /// Forwards a relayed request, or handles it if this lane is its recipient.
+    async fn relay(
+        &self,
+        peer: &PeerId,
+        caller: &Hello,
+        class: StreamClass,
+        relayed: Box<RelayedRequest>,
+    ) -> LaneResponse {
+        let core = &self.core;
+        let is_own = (relayed.lane, relayed.started) == (caller.lane, caller.started.head);
+        let origin = match relayed.path.as_slice() {
+            [only] if *only == peer.0 && is_own => peer.clone(),
+            [first, .., last] if *last == peer.0 => PeerId(first.clone()),
+            _ => return refused("the request's path does not end with its sender"),
+        };
+        if !is_relayable(&relayed.request) || core.address_book.has_left(&origin) {
+            return refused("this request cannot be relayed");
+        }
+        if core.incarnations.is_superseded(&origin, relayed.started) {
+            return refused("another process of your lane is active");
+        }
+        if relayed.to != core.network.local_peer().0 {
+            let forwarded = core.router.forward(class, relayed).await;
+            return forwarded.unwrap_or_else(refused);
+        }
+        core.router.record_relayed_request(&origin);
+        self.handle_peer_request(origin, relayed.lane, relayed.request)
+            .await
+    }
+
+    async fn release_vote(&self, lane: LaneId) -> LaneResponse {
+        let lanes = self.core.publish_closed_lanes().unwrap_or_default();
+        let Some(record) = lanes.iter().find(|record| record.lane == lane) else {
+            return refused("your lane is not known here yet");
+        };
+        let release = self.core.consensus.release_vote(record.node).await;
+        LaneResponse::Agreed(release == VoteRelease::Released)
+    }
+
+    fn is_lane_of(&self, peer: &PeerId, lane: LaneId) -> bool {
+        matches!(self.records.get(lane), Ok(Some(record)) if record.peer == peer.0)
+    }
+
+    /// Like [`Self::entries`], but continues in the store's state where this lane's replica ends.
+    async fn held_or_applied_entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
+        match self.entries(lane, from) {
+            LaneResponse::Entries(held) if held.is_empty() => {
+                let source = Source::committed(&self.core.state);
+                let downloader = self.core.downloader();
+                match downloader.page(&source, lane, from.max(1)).await {
+                    Some(applied) => LaneResponse::Entries(applied),
+                    None => refused("these entries cannot be read here yet"),
+                }
+            }
+            response => response,
+        }
+    }
+
+    fn entries(&self, lane: LaneId, from: ledger::Seq) -> LaneResponse {
+        const ENTRIES_MAX: usize = 500;
+        match (self.core).read_signed(lane, from.max(1), ENTRIES_MAX, PAGE_BYTES_MAX) {
+            Ok(entries) => LaneResponse::Entries(entries),
+            Err(error) => refused(error),
+        }
+    }
+
+    async fn store_replicas(&self, entries: Vec<Entry>) -> LaneResponse {
+        // This lane is the only writer of its journal, so never accept its entries from a peer.
+        if entries.iter().any(|e| e.lane == self.core.identity.lane) {
+            return refused("a lane does not accept replicas of its own journal");
+        }
+        if failpoints::every(5, "replica-acknowledged-unwritten") {
+            let next = entries.iter().map(|entry| (entry.lane, entry.seq + 1));
+            return LaneResponse::Replicated {
+                next: next.collect(),
+            };
+        }
+        match self.core.store_replicas(entries).await {
+            Ok(next) => LaneResponse::Replicated { next },
+            Err(error) => {
+                tracing::warn!(%error, "failed to store replicas");
+                refused(error)
+            }
+        }
+    }
+
+    async fn propose(&self, payload: Vec<u8>) -> LaneResponse {
+        if let Err(error) = ledger::SignedProposal::decode(&payload) {
+            return refused(error);
+        }
+        match self.core.consensus.propose(payload).await {
+            Ok(outcome) => LaneResponse::Proposed(ByteBuf::from(outcome)),
+            Err(ProposeError::NotLeader { leader }) => LaneResponse::NotLeader {
+                leader: leader.map(|member| member.peer),
+            },
+            Err(error) => refused(error),
+        }
+    }
+
+    async fn join(&self, peer: &PeerId, request: JoinRequest) -> LaneResponse {
+        // This is not a final refusal, because the code may be for another store. A lane that was just admitted
+        // may be asking again after a lost response.
+        let now_ms = self.core.clock.wall_ms();
+        let is_open = self
+            .core
+            .state
+            .view(|store| store.has_open_invitation(now_ms));
+        if !matches!(is_open, Ok(true)) && !self.core.address_book.allowed_peers().contains(peer) {
+            return refused("it has no open invitation");
+        }
+
+        match self.admit(peer, &request).await {
+            Ok(welcome) => {
+                tracing::info!(lane = %request.lane.short(), name = request.lane_name, "a lane joined");
+                LaneResponse::Welcome(welcome)
+            }
+            Err(reason) => {
+                tracing::warn!(%peer, reason, "a join was refused");
+                LaneResponse::JoinRefused(JoinRefusal { reason })
+            }
+        }
+    }
+
+    async fn admit(&self, peer: &PeerId, request: &JoinRequest) -> Result<JoinWelcome, String> {
+        let invitation = self
+            .core
+            .state
+            .view(|store| store.invitation(request.invitation));
+        let invitation = invitation
+            .map_err(|e| e.to_string())?
+            .ok_or(JOIN_REFUSED_MESSAGE)?;
+        let key = &invitation.code_hash;
+        let me = self.core.network.local_peer();
+        let expected = compute_proof(key, Side::Joining, peer, &me, request.lane);
+        if !proof_matches(&expected, &request.proof) {
+            return Err(JOIN_REFUSED_MESSAGE.to_owned());
+        }
+        let version = self.core.state.view(|store| store.cluster_version());
+        let version = version.map_err(|e| e.to_string())?;
+        if request.supports < version {
+            return Err(OLDER_RELEASE_MESSAGE.to_owned());
+        }
+
+        let now_ms = self.core.clock.wall_ms();
+        let command = Proposal::Admit {
+            invitation: request.invitation,
+            lane: request.lane,
+            lane_name: request.lane_name.clone(),
+            peer: peer.0.clone(),
+            now_ms,
+        };
+        let outcome = self.core.proposer.propose(&command, ADMIT_TIMEOUT).await;
+        let number = match outcome.map_err(|e| e.to_string())? {
+            Outcome::Admitted { number } => number,
+            Outcome::Refused { reason } => return Err(reason),
+            other => return Err(format!("The store answered {other:?}.")),
+        };
+
+        let sponsor = &self.core.identity;
+        let admission = Admission {
+            store: sponsor.store,
+            lane: request.lane,
+            peer: peer.0.clone(),
+            name: LaneRecord::admitted_name(&request.lane_name, number),
+            number,
+            sponsor: sponsor.lane,
+            at_ms: now_ms,
+            succession: None,
+        };
+        let certificate = admission.sign(self.core.key.as_ref(), sponsor.certificate.as_ref());
+        Ok(JoinWelcome {
+            store_name: sponsor.store_name.clone(),
+            certificate: Box::new(certificate),
+            members: self.core.address_book.contacts(),
+            hq: self.core.hq.enrollment(),
+            proof: compute_proof(key, Side::Store, peer, &me, request.lane),
+        })
+    }
+}

@@ -1,0 +1,121 @@
+//! Serves requests from other lanes. The network has already authenticated the sender.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use providers::{FrameSource, Incoming, PeerId, SharedNetwork, StreamClass};
+use tokio::sync::{Semaphore, mpsc};
+use wire::{Frame, Hello, LaneRequest, LaneResponse};
+
+use crate::membership::rpc_handlers::RpcHandlers;
+
+/// The maximum number of concurrent requests per stream. Further requests are not read until one finishes.
+const CONCURRENT_REQUESTS_MAX: usize = 64;
+
+/// Accepts and serves streams until the network shuts down.
+pub async fn serve(network: SharedNetwork, handler: Arc<RpcHandlers>) {
+    while let Some(incoming) = network.accept().await {
+        providers::spawn(serve_stream(incoming, handler.clone()));
+    }
+}
+
+async fn serve_stream(incoming: Incoming, handler: Arc<RpcHandlers>) {
+    let Incoming {
+        peer,
+        class,
+        stream,
+    } = incoming;
+    let mut sink = stream.sink;
+    let (responses, mut outbox) = mpsc::channel::<Bytes>(CONCURRENT_REQUESTS_MAX);
+    let reading = read_requests(stream.source, peer.clone(), class, handler, responses);
+    let writing = async {
+        while let Some(frame) = outbox.recv().await {
+            if let Err(error) = sink.send(frame).await {
+                tracing::debug!(%peer, ?class, %error, "a stream ended");
+                return;
+            }
+        }
+    };
+    // The stream ends as soon as either reading or writing stops.
+    tokio::select! {
+        biased;
+        () = reading => {}
+        () = writing => {}
+    }
+}
+
+async fn read_requests(
+    mut source: Box<dyn FrameSource>,
+    peer: PeerId,
+    class: StreamClass,
+    handler: Arc<RpcHandlers>,
+    responses: mpsc::Sender<Bytes>,
+) {
+    let permits = Arc::new(Semaphore::new(CONCURRENT_REQUESTS_MAX));
+    let mut caller: Option<Hello> = None;
+    loop {
+        let frame = match source.recv().await {
+            Ok(Some(frame)) => frame,
+            Ok(None) => return,
+            Err(error) => {
+                tracing::debug!(%peer, ?class, %error, "a stream ended");
+                return;
+            }
+        };
+        let (id, request) = match Frame::decode(&frame) {
+            Ok(Frame::Request { id, request }) => (id, request),
+            Ok(Frame::Response { .. }) => {
+                tracing::warn!(%peer, ?class, "received a response instead of a request");
+                return;
+            }
+            Err(error) => {
+                tracing::warn!(%peer, ?class, %error, "failed to decode a message");
+                // Refuse an unknown request from a newer release. Any other undecodable frame ends the
+                // stream.
+                let Some(id) = wire::peek_request_id(&frame) else {
+                    return;
+                };
+                let reason = error.to_string();
+                send(&responses, id, LaneResponse::Refused { reason }).await;
+                continue;
+            }
+        };
+        if let LaneRequest::Hello(hello) = &request
+            && class != StreamClass::Join
+        {
+            // Handle a hello inline, before any later request on this stream.
+            let answer = handler.handle_hello(&peer, hello);
+            if matches!(answer, LaneResponse::Hello(_)) {
+                caller = Some(*hello);
+            }
+            send(&responses, id, answer).await;
+            continue;
+        }
+        let Ok(permit) = permits.clone().acquire_owned().await else {
+            return;
+        };
+        let handler = handler.clone();
+        let peer = peer.clone();
+        let responses = responses.clone();
+        providers::spawn(async move {
+            let answer = handler.handle_request(peer, caller, class, request).await;
+            send(&responses, id, answer).await;
+            drop(permit);
+        });
+    }
+}
+
+/// Queues a response for sending. A response that is too large is replaced with a refusal.
+async fn send(responses: &mpsc::Sender<Bytes>, id: u64, response: LaneResponse) {
+    let frame = Frame::encode(&Frame::Response { id, response }).or_else(|error| {
+        let reason = error.to_string();
+        Frame::encode(&Frame::Response {
+            id,
+            response: LaneResponse::Refused { reason },
+        })
+    });
+    if let Ok(frame) = frame {
+        // The stream may have ended meanwhile.
+        let _ = responses.send(Bytes::from(frame)).await;
+    }
+}

@@ -1,0 +1,318 @@
+//! Builds the shared context, and starts the tasks that talk to peers.
+
+use std::sync::Arc;
+
+use consensus::{Consensus, ConsensusConfig};
+use ledger::{Head, SignedHead};
+use storage::StateDb;
+use tokio::sync::watch;
+use wire::Hello;
+
+use crate::base::error::LaneError;
+use crate::base::fault::MembershipFault;
+use crate::base::hybrid_clock::HybridClock;
+use crate::base::identity::Identity;
+use crate::base::tasks::Tasks;
+use crate::context::Core;
+use crate::directory::DataDir;
+use crate::epochs::bootstrap::create_store;
+use crate::epochs::custodian::Custodian;
+use crate::epochs::{opening, replay};
+use crate::membership::heartbeat::{self, Heartbeat};
+use crate::membership::members::{self, MembershipTracker};
+use crate::membership::rpc_handlers::{LaneRecordCache, RpcHandlers};
+use crate::membership::{introductions, rpc_server};
+use crate::repair::divergence;
+use crate::repair::raft_log::{self, found_again_if_needed};
+use crate::replication::fork_rescue;
+use crate::replication::journal_mirror::JournalMirror;
+use crate::rpc::address_book::AddressBook;
+use crate::rpc::incarnations::{ForkCheck, IncarnationRegistry};
+use crate::rpc::relay::Router;
+use crate::rpc::rpc_client::{Introduction, RpcClient};
+use crate::rpc::transport::RaftTransport;
+use crate::services::custody::Custody;
+use crate::services::host::{Application, JournalWriter, ReplicaDeps};
+use crate::services::propose::Proposer;
+use crate::services::state_machine;
+use crate::tentative::TentativeReader;
+
+/// A lane whose Raft node is running but is not talking to peers yet.
+pub struct Participant {
+    pub core: Core,
+    pub were_customers_damaged: bool,
+    /// Set once this process has journaled its start. No peer is contacted before then.
+    hello: watch::Sender<Option<Hello>>,
+    admissions: watch::Receiver<u64>,
+    defer_elections: bool,
+}
+
+/// Sets up RPC and starts the Raft node. For a new store, this also writes the first log entries.
+pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant, LaneError> {
+    let providers = &parts.providers;
+    let clock = &providers.clock;
+    let network = &providers.network;
+    let disk = &providers.disk;
+    let mut identity = folder.identity;
+    let journal = folder.journal;
+    let db = folder.state;
+    let time = folder.time;
+    let state = db.reader();
+    let hybrid_clock = HybridClock::from_journal(identity.lane, &journal, time.machine())?;
+    let incarnation = new_incarnation(providers.random.as_ref());
+    let incarnations = Arc::new(IncarnationRegistry::new(
+        clock.clone(),
+        fork_check(&identity, &journal),
+    ));
+    let hello = watch::Sender::new(None);
+    let introduction = Introduction {
+        hello: hello.subscribe(),
+        incarnations: incarnations.clone(),
+    };
+    let rpc = RpcClient::with_introduction(network.clone(), clock.clone(), introduction);
+    let address_book = Arc::new(AddressBook::open(disk.clone(), network.clone()));
+    let router = Router::new(rpc.clone(), clock.clone(), network.local_peer());
+    let custody = Custody::open(disk.clone(), state.applied_index()?)?;
+    let config = consensus_config(&identity, incarnation, &address_book, &custody);
+    let (admitted, admissions) = watch::channel(0);
+    let consensus = start_consensus(parts, config, db, &router, &hybrid_clock, admitted).await?;
+    let defer_elections = consensus.defers_elections();
+    let proposer = Proposer::new(
+        consensus.clone(),
+        router.clone(),
+        custody.clone(),
+        parts,
+        &identity,
+    );
+    found_again_if_needed(&mut identity, &journal, &consensus, &address_book, &custody)?;
+    finish_setup(&mut identity, parts, &consensus, &proposer).await?;
+    let (customers, quarantined) = storage::CustomerDb::open(disk)?;
+    let were_customers_damaged = quarantined.is_some();
+    quarantined.inspect(|quarantined| quarantined.leave_note(&**disk));
+    let sources = (journal.clone(), state.clone(), customers.clone());
+    let tentative = TentativeReader::start(
+        identity.lane,
+        parts.key.clone(),
+        sources,
+        clock.clone(),
+        disk,
+    )?;
+    let core = Core {
+        lane_keys: Arc::new(ledger::LaneKeys::of_lanes(identity.store, &[]).into()),
+        identity: Arc::new(identity),
+        incarnation,
+        clock: clock.clone(),
+        network: network.clone(),
+        disk: disk.clone(),
+        journal,
+        key: parts.key.clone(),
+        peer_orders: Arc::default(),
+        downloads: Arc::default(),
+        repairs: Arc::new(crate::services::repair_log::RepairLog::open(disk)),
+        state,
+        tentative,
+        customers,
+        time,
+        hybrid_clock,
+        rpc,
+        router,
+        custody,
+        hq: Arc::default(),
+        hq_connector: parts.hq.clone(),
+        address_book,
+        incarnations,
+        consensus,
+        proposer,
+        timeouts: Arc::new(parts.timeouts.clone()),
+        backups: parts.backups.clone(),
+    };
+    core.refresh_head_office();
+    opening::note_start(&core)?;
+    Ok(Participant {
+        core,
+        were_customers_damaged,
+        hello,
+        admissions,
+        defer_elections,
+    })
+}
+
+fn fork_check(identity: &Identity, journal: &storage::Journal) -> ForkCheck {
+    let journal = journal.clone();
+    let admission = identity.certificate.as_ref().map(|it| &it.admission);
+    let predecessor = admission
+        .filter(|it| it.succession.is_some())
+        .map(|it| it.sponsor);
+
+    // This machine has given way to its predecessor, so its own branch is no reason to stop that lane too.
+    Box::new(move |lane, started| {
+        if predecessor == Some(lane) {
+            return None;
+        }
+        fork_rescue::prove_fork(&journal, lane, started)
+    })
+}
+
+/// Creates the store, if `identity` shows that this step is still pending.
+async fn finish_setup(
+    identity: &mut Identity,
+    parts: &ReplicaDeps,
+    consensus: &Consensus,
+    proposer: &Proposer,
+) -> Result<(), LaneError> {
+    let network = &parts.providers.network;
+    let disk = &parts.providers.disk;
+    if identity.founding {
+        create_store(identity, parts.supports, network, consensus, proposer).await?;
+        identity.founding = false;
+        identity.write(disk)?;
+    }
+    Ok(())
+}
+
+/// Starts this lane's Raft node.
+async fn start_consensus(
+    parts: &ReplicaDeps,
+    mut config: ConsensusConfig,
+    state: StateDb,
+    router: &Arc<Router>,
+    hybrid_clock: &Arc<HybridClock>,
+    admissions: watch::Sender<u64>,
+) -> Result<Consensus, LaneError> {
+    config.limits = parts.log_limits;
+    config.timing = parts.timeouts.raft.clone();
+    let started = Consensus::start(
+        config,
+        parts.providers.disk.clone(),
+        parts.providers.clock.clone(),
+        state,
+        Box::new(state_machine::StoreStateMachine {
+            hybrid_clock: hybrid_clock.clone(),
+            key: parts.key.clone(),
+            admissions,
+        }),
+        Arc::new(RaftTransport(router.clone())),
+    );
+    Ok(started.await?)
+}
+
+fn consensus_config(
+    identity: &Identity,
+    incarnation: ledger::Incarnation,
+    address_book: &AddressBook,
+    custody: &Custody,
+) -> ConsensusConfig {
+    // The id has 53 bits, which every JSON parser reads exactly. The lane's number comes first, so that ties between
+    // nodes are broken the same way in every store.
+    let unused_id = ((u64::from(identity.number % 256) << 45) | (incarnation.0 >> 19)).max(1);
+    let promises = custody.promises();
+
+    let mut config = ConsensusConfig::new(identity.store.to_string(), unused_id);
+    config.newest_epoch = promises.newest;
+    config.defer_elections = promises.deposited.is_some();
+    config.defer_if_only_voter = !address_book.members().is_empty();
+    config
+}
+
+/// The parts of the lane that the cluster tasks need in order to serve peers and report membership faults.
+pub struct ClusterDeps {
+    pub application: Arc<dyn Application>,
+    pub mirror: Arc<JournalMirror>,
+    pub register: JournalWriter,
+    pub fault: watch::Sender<Option<MembershipFault>>,
+}
+
+/// Starts the tasks that talk to peers and track membership. `started` is the journal head right after this
+/// process journaled its start.
+pub fn start(
+    participant: Participant,
+    parts: &ReplicaDeps,
+    started: Head,
+    deps: ClusterDeps,
+    tasks: &mut Tasks,
+) {
+    let core = participant.core;
+    let ClusterDeps {
+        application,
+        mirror,
+        register,
+        fault,
+    } = deps;
+
+    let lane = core.identity.lane;
+    let started = SignedHead::sign(core.identity.store, lane, started, core.key.as_ref());
+    participant.hello.send_replace(Some(Hello {
+        lane,
+        timestamp: core.hybrid_clock.latest_timestamp(),
+        started,
+    }));
+
+    let handlers = RpcHandlers {
+        core: core.clone(),
+        application,
+        started,
+        records: LaneRecordCache::new(core.state.clone(), core.consensus.watch_applied_index()),
+    };
+    tasks.spawn(rpc_server::serve(core.network.clone(), Arc::new(handlers)));
+    let members = MembershipTracker {
+        core: core.clone(),
+        mirror: mirror.clone(),
+        fault: fault.clone(),
+    };
+    tasks.spawn(members.run(participant.admissions));
+    tasks.spawn(introductions::run(core.clone(), fault.clone()));
+    let (is_accepted, received) = watch::channel(false);
+    let heartbeat_task = Heartbeat {
+        core: core.clone(),
+        started,
+        fault: fault.clone(),
+        is_accepted,
+        digests: watch::Sender::default(),
+    };
+    let digests = heartbeat_task.digests.subscribe();
+    tasks.spawn(divergence::run(core.clone(), digests, fault.subscribe()));
+    tasks.spawn(heartbeat_task.run());
+    if participant.defer_elections {
+        tasks.spawn(heartbeat::enable_elections_when_accepted(
+            core.clone(),
+            received,
+        ));
+    }
+    start_custody(&core, register, fault.subscribe(), tasks);
+    tasks.spawn(heartbeat::withdraw_on_fault(
+        core.clone(),
+        mirror,
+        fault.subscribe(),
+    ));
+    tasks.spawn(members::announce_lane(
+        core.clone(),
+        parts.discovery.clone(),
+    ));
+    tasks.spawn(members::discover_peers(core, parts.discovery.clone()));
+}
+
+/// Starts the tasks that keep the store working while its voters are switched off.
+fn start_custody(
+    core: &Core,
+    register: JournalWriter,
+    fault: watch::Receiver<Option<MembershipFault>>,
+    tasks: &mut Tasks,
+) {
+    let core = || core.clone();
+    tasks.spawn(opening::run(core(), fault.clone()));
+    tasks.spawn(raft_log::run(core(), fault.clone()));
+    let custodian = Custodian {
+        core: core(),
+        fault,
+    };
+    tasks.spawn(custodian.consult_witness());
+    tasks.spawn(replay::run(core(), register));
+}
+
+/// Generates a random id for this process. The id distinguishes this process from one started from a clone of
+/// its disk.
+fn new_incarnation(random: &dyn providers::Random) -> ledger::Incarnation {
+    let mut bytes = [0; 8];
+    random.fill(&mut bytes);
+    ledger::Incarnation(u64::from_be_bytes(bytes))
+}
