@@ -608,6 +608,7 @@ impl Store {
                 let process = SimProcess {
                     lane,
                     run,
+                    started_at,
                     id,
                     executor: self.executor.clone(),
                 };

@@ -121,9 +121,13 @@ impl SimCashier {
             return false;
         };
         let holder = *lane as usize;
+        let leader = self.store.timeline.steady_leader(FAILOVER_TIME);
+        let carries_release =
+            |to| to == self.slot.number() || leader.is_none_or(|leader| to == leader);
+
         let faults = self.store.timeline.faults_within(Duration::ZERO);
         let mut links = faults.iter().flat_map(|fault| &fault.links);
-        links.any(|(from, _)| *from == holder)
+        links.any(|(from, to)| *from == holder && carries_release(*to))
             || self
                 .store
                 .slot(holder)

@@ -201,7 +201,8 @@ impl Monitor {
         let identity = process.lane.identity();
         let history = self.lanes.entry((slot.name.clone(), process.node()));
         let seen = history.or_insert(LaneHistory {
-            follows_since: None,
+            // A lane may follow for seconds before it has started, while it waits to confirm the time.
+            follows_since: status.leader.is_some().then_some(process.started_at),
             term: 0,
             // The founding lane is a voter from the start, and a clone inherits the original's role.
             voted: identity.number == 1 || slot.has_twin(),

@@ -119,6 +119,7 @@ pub struct SimProcess {
     pub lane: Lane,
     /// The incarnation number, starting from 1.
     pub run: u32,
+    pub(crate) started_at: Instant,
     pub(super) id: ProcessId,
     pub(super) executor: Executor,
 }
