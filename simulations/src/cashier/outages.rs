@@ -120,7 +120,10 @@ impl SimCashier {
         let Refusal::InUse { lane, .. } = refusal else {
             return false;
         };
-        let holder = *lane as usize;
+        let Some(slot) = self.store.machine_of_register(*lane) else {
+            return true;
+        };
+        let holder = slot.number();
         let leader = self.store.timeline.steady_leader(FAILOVER_TIME);
         let carries_release =
             |to| to == self.slot.number() || leader.is_none_or(|leader| to == leader);
@@ -128,10 +131,8 @@ impl SimCashier {
         let faults = self.store.timeline.faults_within(Duration::ZERO);
         let mut links = faults.iter().flat_map(|fault| &fault.links);
         links.any(|(from, to)| *from == holder && carries_release(*to))
-            || self
-                .store
-                .slot(holder)
-                .is_none_or(|slot| slot.is_off() || slot.is_frozen())
+            || slot.is_off()
+            || slot.is_frozen()
     }
 
     /// Records a refusal if the lane lacks the entry at `at`, which issued the customer's card, receipt or

@@ -241,6 +241,14 @@ impl Store {
         self.identities().numbers.insert(lane, number);
     }
 
+    /// Returns the first machine that last ran with this register number.
+    pub fn machine_of_register(&self, number: u32) -> Option<Arc<LaneSlot>> {
+        let has_number = |lane| self.identities().numbers.get(&lane) == Some(&number);
+        self.slots()
+            .into_iter()
+            .find(|slot| slot.lane().is_some_and(has_number))
+    }
+
     /// Returns whether a fault has given a machine this reason to give up `lane`.
     fn is_justified(&self, slot: &LaneSlot, lane: LaneId, cause: SuccessionCause) -> bool {
         let state = slot.state();

@@ -272,15 +272,23 @@ impl Rules<'_, '_> {
         receipt: &Receipt,
     ) -> Result<()> {
         for (promotion, times) in receipt.totals.redemptions() {
-            if !receipt.detail.terms.remaining_uses.contains_key(promotion) {
-                continue;
-            }
+            let terms = &receipt.detail.terms;
+            let known = terms.customer_snapshot.history.redemptions.get(promotion);
+            let known = known.map_or(times, |known| known.saturating_add(times));
 
             let days = [None, Some(receipt.day)];
             for (day, limits) in std::iter::zip(days, self.offer_limits(promotion)?) {
                 let customers = [None].into_iter().chain(receipt.customer.clone().map(Some));
                 for (customer, limit) in customers.zip(limits) {
-                    let Some(limit) = limit else { continue };
+                    // The limit may have been lifted. A receipt lists every limit except a customer's overall one.
+                    let was_in_force = |limit: &u32| match (day, &customer) {
+                        (None, Some(_)) => known <= *limit,
+                        _ => terms.remaining_uses.contains_key(promotion),
+                    };
+                    let Some(limit) = limit.filter(was_in_force) else {
+                        continue;
+                    };
+
                     let resource = LimitedResource::Offer {
                         promotion: promotion.to_owned(),
                         day,
