@@ -38,3 +38,36 @@ format!("[[fault]]\nkind = 'restart'\nlane = {lane}\nat = '{at_s}s'\nduration = 
     assert!(output.status.success(), "{log}");
     assert!(log.contains("starting epoch 4.3 without"), "{log}");
 }
+
+/// Tries seeds until one loses the request that leaves the vote at head office, but not its repetition.
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_deposit_that_was_lost_after_end_of_day_is_sent_again() {
+    let workspace = Workspace::new(
+        "lanes = 2\nduration = '1s'\nwan.lost_requests_permille = 200",
+        "[hours]\ndays = 2\nopen_permille = 0\ntogether_permille = 1000\n\
+         end_of_day_permille = 1000\nwall_switches_permille = 1000",
+    );
+
+    let is_resent = |seed: u64| {
+        let mut run =
+            workspace.command(&format!("run --scenario mine.toml --seed {seed} --verbose"));
+        let output = run.env("RUST_LOG", "replica=debug").output().unwrap();
+        let report: serde_json::Value = serde_json::from_slice(&output.stdout).unwrap();
+
+        let mut lost_at_ms = None;
+        for event in report["events"].as_array().unwrap() {
+            let at_ms = event["at_ms"].as_u64().unwrap();
+            let message = event["message"].as_str().unwrap();
+            if message.contains("has not confirmed that it has the vote") {
+                lost_at_ms = Some(at_ms);
+            } else if message.contains("left the store's vote")
+                && lost_at_ms.is_some_and(|lost| at_ms < lost + 1_500)
+            {
+                return true;
+            }
+        }
+        false
+    };
+    assert!((11..100).any(is_resent));
+}
