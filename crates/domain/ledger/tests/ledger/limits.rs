@@ -7,7 +7,7 @@ use promotions::{PricedUnits, PromotionId};
 
 use crate::fixtures::{self, Journal, TestStore, cart_id, receipt, return_origin, usd};
 
-fn part(promotion: &str, times: u32) -> PromotionTotal {
+pub fn part(promotion: &str, times: u32) -> PromotionTotal {
     PromotionTotal {
         promotion: promotion.to_owned(),
         name: promotion.to_owned(),

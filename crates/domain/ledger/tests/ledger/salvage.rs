@@ -1,9 +1,9 @@
 //! Tests that the receipts of a forked journal count exactly once.
 
 use ledger::{CountedReceipts, DayTotals, Entry, ExceptionKind, Fact, Table, Tables};
-use model::{Receipt, Tender};
+use model::{CartEvent, Event, LimitedResource, Receipt, Reservation, Tender};
 
-use crate::fixtures::{DAY, Journal, TestStore, cart_id, receipt, two_lanes, usd};
+use crate::fixtures::{DAY, Journal, TestStore, cart_id, receipt, register_fact, two_lanes, usd};
 use crate::returns::{return_receipt, sold};
 
 fn sale(minor: i64) -> Receipt {
@@ -153,5 +153,42 @@ fn a_gift_card_that_a_copy_loaded_is_not_overspent_once_that_sale_arrives() {
         store.ingest(&[printed(spent), salvaged_by('b', printed(load))]);
         assert_eq!(kinds(&store)[0], ExceptionKind::CreditOverspent);
         assert_eq!(store.view().is_exception_open(1).unwrap(), stays_open);
+    }
+}
+
+#[test]
+fn a_salvaged_receipt_counts_against_a_customers_limit_unless_it_was_lifted() {
+    let redeeming = |minor, times| {
+        let mut receipt = sale(minor);
+        receipt.customer = Some("706".into());
+        receipt.totals.promotions = vec![crate::limits::part("tv", times)];
+        receipt
+    };
+
+    // A lane that gives the offer twice in one sale no longer has a limit of one.
+    for (times, is_reported) in [(1, true), (2, false)] {
+        let resource = LimitedResource::Offer {
+            promotion: "tv".to_owned(),
+            day: None,
+            customer: Some("706".into()),
+            limit: 1,
+        };
+        let mut journal = Journal::for_lane('a');
+        let held = journal.write(register_fact(Event::Cart(CartEvent::ReservationsHeld {
+            cart: cart_id('a', 1),
+            reservations: vec![Reservation { resource, units: 1 }],
+            drawn: Vec::new(),
+            risk: None,
+        })));
+
+        let mut store = TestStore::with_lanes("ab");
+        store.ingest(&[held, journal.complete(redeeming(100, 1))]);
+        assert_eq!(kinds(&store), []);
+
+        store.ingest(&[salvaged_by('b', printed(redeeming(200, times)))]);
+        assert_eq!(
+            kinds(&store).contains(&ExceptionKind::OfferOverLimit),
+            is_reported
+        );
     }
 }
