@@ -13,20 +13,18 @@ pub mod validation;
 use std::sync::Arc;
 use std::time::Duration;
 
-use replica::{HqSync, HqTarget, MembershipFault, Tasks, Witness};
+use replica::{HqSync, HqTarget, Tasks, Witness};
 use sync::{Downloader, DownloaderDeps, HqLink, Uploader, UploaderDeps};
 use tokio::sync::watch;
 
 use crate::Core;
-use crate::start::LaneDeps;
 
 /// Syncs with head office from the moment that the store is enrolled, and starts over whenever head office's
 /// address changes. The returned channel holds `None` until then.
 pub fn start(
     core: &Core,
-    parts: &LaneDeps,
+    random: &Arc<dyn providers::Random>,
     register: &crate::register::RegisterHandle,
-    fault: watch::Receiver<Option<MembershipFault>>,
     tasks: &mut Tasks,
 ) -> watch::Receiver<Option<HqSync>> {
     let (current, receiver) = watch::channel(None::<HqSync>);
@@ -34,11 +32,7 @@ pub fn start(
     let clock = core.clock.clone();
     let core = core.clone();
     let register = register.clone();
-    // Do not keep the initial devices open after the manager has replaced them.
-    let mut parts = parts.clone();
-    parts.terminal = None;
-    parts.printer = None;
-    parts.scale = None;
+    let random = random.clone();
     let mut session = tasks.subgroup();
     let mut follow = move || {
         let running = current.borrow().as_ref().map(|hq| hq.enrollment.clone());
@@ -46,14 +40,7 @@ pub fn start(
         if let Some(target) = target.filter(|new| Some(&new.enrollment) != running.as_ref()) {
             session.abort_all();
             core.replica.remember_enrollment(&target.enrollment);
-            let started = start_tasks(
-                &core,
-                &parts,
-                &register,
-                fault.clone(),
-                target,
-                &mut session,
-            );
+            let started = start_tasks(&core, &random, &register, target, &mut session);
             current.send_replace(Some(started));
         }
     };
@@ -70,9 +57,8 @@ pub fn start(
 /// Starts the tasks that talk to the head office at one address.
 fn start_tasks(
     core: &Core,
-    parts: &LaneDeps,
+    random: &Arc<dyn providers::Random>,
     register: &crate::register::RegisterHandle,
-    fault: watch::Receiver<Option<MembershipFault>>,
     HqTarget { enrollment, link }: HqTarget,
     tasks: &mut Tasks,
 ) -> HqSync {
@@ -82,12 +68,12 @@ fn start_tasks(
         lane: core.identity.lane,
         source: Arc::new(upload::LocalJournals {
             core: core.clone(),
-            fault,
+            fault: core.replica.watch_fault(),
         }),
         saved: upload::saved_heads(core),
         link: link.clone(),
         clock: core.clock.clone(),
-        random: parts.providers.random.clone(),
+        random: random.clone(),
         commits: core.journal.subscribe(),
         peers: core.hq_reports.subscribe(),
     });
@@ -119,7 +105,7 @@ fn start_tasks(
         sink: Arc::new(publications::PublicationJournal(register.clone())),
         link,
         clock: core.clock.clone(),
-        random: parts.providers.random.clone(),
+        random: random.clone(),
         is_syncing: handle.is_syncing.clone(),
     });
     tasks.spawn(downloader.run());

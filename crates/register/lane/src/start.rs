@@ -7,7 +7,7 @@ use consensus::LogLimits;
 use futures::future::BoxFuture;
 use peripherals::{CardTerminal, Peripherals, ReceiptPrinter};
 use providers::{Discovery, Providers};
-use replica::{Host, HqSync, MembershipFault, OpenedReplica, Replica, ReplicaDeps, Tasks};
+use replica::{Host, HqSync, OpenedReplica, Replica, ReplicaDeps, Tasks};
 use tokio::sync::watch;
 
 use crate::attached::AttachedDevices;
@@ -90,7 +90,7 @@ impl Lane {
         let mut tasks = Tasks::default();
         let approvals = start_register_tasks(&core, &register, &mut tasks);
         let peripherals = start_peripherals(&core, &parts, &register, &mut tasks);
-        let hq_sync = head_office::start(&core, &parts, &register, fault.clone(), &mut tasks);
+        let hq_sync = head_office::start(&core, &parts.providers.random, &register, &mut tasks);
 
         let host = Host {
             journal: Arc::new(register.clone()),
@@ -108,8 +108,14 @@ impl Lane {
         let warnings = warnings::start(&core, &parts, &peripherals, &mut tasks);
         core.replica.wait_for_witnesses().await;
         let idle_lock = IdleLock::start(register.clone(), started.last_event_ms, &mut tasks).await;
-        let reports = (hq_sync.clone(), warnings, fault.clone());
-        let view = start_view(&core, started, &approvals, &peripherals, reports);
+        let view = start_view(
+            &core,
+            started,
+            &approvals,
+            &peripherals,
+            hq_sync.clone(),
+            warnings,
+        );
         tasks.spawn((outages.clone()).run(core.clone(), register.clone(), view.clone()));
         let shared = Arc::new(Shared {
             core,
@@ -134,13 +140,10 @@ impl Lane {
             fault,
             tasks,
         });
-        Ok(Lane::start_observers(shared, parts.release))
-    }
 
-    fn start_observers(shared: Arc<Shared>, release: String) -> Lane {
-        head_office::health::connect(&shared, release);
+        head_office::health::connect(&shared, parts.release);
         crate::flight::start(&shared);
-        Lane { shared }
+        Ok(Lane { shared })
     }
 }
 
@@ -230,20 +233,14 @@ fn start_register_tasks(
     approvals
 }
 
-/// Status channels for the head office upload, the warnings and the membership fault.
-type StatusChannels = (
-    watch::Receiver<Option<HqSync>>,
-    watch::Receiver<Vec<String>>,
-    watch::Receiver<Option<MembershipFault>>,
-);
-
 /// Starts the task that builds this lane's view.
 fn start_view(
     core: &Core,
     started_register: register::StartedRegister,
     approvals: &Approvals,
     peripherals: &Peripherals,
-    (hq_sync, warnings, fault): StatusChannels,
+    hq_sync: watch::Receiver<Option<HqSync>>,
+    warnings: watch::Receiver<Vec<String>>,
 ) -> watch::Receiver<Arc<LaneView>> {
     status::start(StatusDeps {
         identity: core.identity.clone(),
@@ -264,7 +261,7 @@ fn start_view(
         printer: peripherals.print.status.clone(),
         terminal: started_register.handle.sources.devices.terminal.subscribe(),
         approvals: approvals.open_requests(),
-        fault,
+        fault: core.replica.watch_fault(),
     })
 }
 

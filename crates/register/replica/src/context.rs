@@ -10,9 +10,12 @@ use ledger::{
 use parking_lot::Mutex;
 use providers::{PeerId, SharedClock, SharedDisk, SharedNetwork};
 use storage::{CustomerDb, Journal, StateReader};
+use tokio::sync::watch;
 
 use crate::base::clock::LaneClock;
 use crate::base::error::LaneError;
+use crate::base::fault::MembershipFault;
+use crate::base::flush_signal::FlushSignal;
 use crate::base::hybrid_clock::HybridClock;
 use crate::base::identity::Identity;
 use crate::base::timeouts::LaneTimeouts;
@@ -61,6 +64,8 @@ pub struct Core {
     pub hq_connector: Arc<dyn HqConnector>,
     pub address_book: Arc<AddressBook>,
     pub incarnations: Arc<IncarnationRegistry>,
+    pub fault: watch::Sender<Option<MembershipFault>>,
+    pub flush_signal: FlushSignal,
     pub consensus: Consensus,
     pub proposer: Proposer,
     pub timeouts: Arc<LaneTimeouts>,

@@ -17,7 +17,6 @@ use tokio::sync::watch;
 use crate::base::clock::LaneClock;
 use crate::base::error::LaneError;
 use crate::base::fault::MembershipFault;
-use crate::base::flush_signal::FlushSignal;
 use crate::base::hybrid_clock::HybridClock;
 use crate::base::identity::Identity;
 use crate::base::tasks::Tasks;
@@ -49,7 +48,6 @@ use crate::tentative::TentativeReader;
 pub struct Replica {
     core: Arc<Core>,
     mirror: Arc<JournalMirror>,
-    fault: watch::Sender<Option<MembershipFault>>,
     /// The lane whose branch head office must keep counting, because it has not been salvaged yet.
     pinned: watch::Sender<Option<LaneId>>,
 }
@@ -85,19 +83,13 @@ impl OpenedReplica {
     /// Starts the replica's tasks. Returns a channel that reports this lane's last committed sequence number.
     pub fn start(self, host: Host, tasks: &mut Tasks) -> watch::Receiver<Seq> {
         let core = self.participant.core.clone();
-        let Replica {
-            mirror,
-            fault,
-            pinned,
-            ..
-        } = self.replica;
+        let Replica { mirror, pinned, .. } = self.replica;
         let register = host.journal;
 
-        tasks.spawn(succession::record_doubt(core.clone(), fault.subscribe()));
+        tasks.spawn(succession::record_doubt(core.clone()));
         tasks.spawn(evidence::watch_head_office(
             core.clone(),
             host.hq_sync.clone(),
-            fault.clone(),
         ));
         tasks.spawn(time_check::report(core.clone(), register.clone()));
         repair::start(&core, tasks);
@@ -106,7 +98,6 @@ impl OpenedReplica {
             register: register.clone(),
             application: host.application,
             mirror: mirror.clone(),
-            fault,
         };
         start_cluster(self.participant, self.parts, host.started, deps, tasks);
 
@@ -161,8 +152,7 @@ impl Replica {
             let core = participant.core.clone();
             let replica = Replica {
                 core: Arc::new(core.clone()),
-                mirror: JournalMirror::new(&core, FlushSignal::new(core.clock.clone())),
-                fault: watch::Sender::new(None),
+                mirror: JournalMirror::new(&core),
                 pinned: watch::Sender::new(core.identity.predecessor()),
             };
             Ok(OpenedReplica {
@@ -210,7 +200,7 @@ impl Replica {
         Box::pin(async move {
             tokio::select! {
                 biased;
-                reason = succession::restart_needed(&self.core, self.watch_fault()) => reason,
+                reason = succession::restart_needed(&self.core) => reason,
                 reason = repair::restart_needed(&self.core) => reason,
             }
         })
@@ -222,10 +212,7 @@ impl Replica {
         register: &'a dyn OwnJournal,
         hq_sync: &'a watch::Receiver<Option<HqSync>>,
     ) -> BoxFuture<'a, ()> {
-        Box::pin(async move {
-            let flush_signal = self.replica_watch().flush_signal;
-            close::leave(&self.core, register, &flush_signal, &self.fault, hq_sync).await;
-        })
+        Box::pin(close::leave(&self.core, register, hq_sync))
     }
 
     /// Stops replicating, after the lane's tasks have been aborted.
@@ -248,7 +235,7 @@ impl Replica {
     }
 
     pub fn watch_fault(&self) -> watch::Receiver<Option<MembershipFault>> {
-        self.fault.subscribe()
+        self.core.fault.subscribe()
     }
 
     /// Returns the lanes in the committed state, including those that have left.

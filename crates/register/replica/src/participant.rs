@@ -9,7 +9,7 @@ use tokio::sync::watch;
 use wire::Hello;
 
 use crate::base::error::LaneError;
-use crate::base::fault::MembershipFault;
+use crate::base::flush_signal::FlushSignal;
 use crate::base::hybrid_clock::HybridClock;
 use crate::base::identity::Identity;
 use crate::base::tasks::Tasks;
@@ -106,6 +106,8 @@ pub async fn connect(parts: &ReplicaDeps, folder: DataDir) -> Result<Participant
         disk: disk.clone(),
         journal,
         key: parts.key.clone(),
+        fault: watch::Sender::new(None),
+        flush_signal: FlushSignal::new(clock.clone()),
         peer_orders: Arc::default(),
         downloads: Arc::default(),
         repairs: Arc::new(crate::services::repair_log::RepairLog::open(disk)),
@@ -214,12 +216,11 @@ fn consensus_config(
     config
 }
 
-/// The parts of the lane that the cluster tasks need in order to serve peers and report membership faults.
+/// The parts of the lane that the cluster tasks need in order to serve peers.
 pub struct ClusterDeps {
     pub application: Arc<dyn Application>,
     pub mirror: Arc<JournalMirror>,
     pub register: JournalWriter,
-    pub fault: watch::Sender<Option<MembershipFault>>,
 }
 
 /// Starts the tasks that talk to peers and track membership. `started` is the journal head right after this
@@ -236,7 +237,6 @@ pub fn start(
         application,
         mirror,
         register,
-        fault,
     } = deps;
 
     let lane = core.identity.lane;
@@ -257,20 +257,18 @@ pub fn start(
     let members = MembershipTracker {
         core: core.clone(),
         mirror: mirror.clone(),
-        fault: fault.clone(),
     };
     tasks.spawn(members.run(participant.admissions));
-    tasks.spawn(introductions::run(core.clone(), fault.clone()));
+    tasks.spawn(introductions::run(core.clone()));
     let (is_accepted, received) = watch::channel(false);
     let heartbeat_task = Heartbeat {
         core: core.clone(),
         started,
-        fault: fault.clone(),
         is_accepted,
         digests: watch::Sender::default(),
     };
     let digests = heartbeat_task.digests.subscribe();
-    tasks.spawn(divergence::run(core.clone(), digests, fault.subscribe()));
+    tasks.spawn(divergence::run(core.clone(), digests));
     tasks.spawn(heartbeat_task.run());
     if participant.defer_elections {
         tasks.spawn(heartbeat::enable_elections_when_accepted(
@@ -278,35 +276,18 @@ pub fn start(
             received,
         ));
     }
-    start_custody(&core, register, fault.subscribe(), tasks);
-    tasks.spawn(heartbeat::withdraw_on_fault(
-        core.clone(),
-        mirror,
-        fault.subscribe(),
-    ));
+
+    tasks.spawn(opening::run(core.clone()));
+    tasks.spawn(raft_log::run(core.clone()));
+    tasks.spawn(Custodian { core: core.clone() }.consult_witness());
+    tasks.spawn(replay::run(core.clone(), register));
+
+    tasks.spawn(heartbeat::withdraw_on_fault(core.clone(), mirror));
     tasks.spawn(members::announce_lane(
         core.clone(),
         parts.discovery.clone(),
     ));
     tasks.spawn(members::discover_peers(core, parts.discovery.clone()));
-}
-
-/// Starts the tasks that keep the store working while its voters are switched off.
-fn start_custody(
-    core: &Core,
-    register: JournalWriter,
-    fault: watch::Receiver<Option<MembershipFault>>,
-    tasks: &mut Tasks,
-) {
-    let core = || core.clone();
-    tasks.spawn(opening::run(core(), fault.clone()));
-    tasks.spawn(raft_log::run(core(), fault.clone()));
-    let custodian = Custodian {
-        core: core(),
-        fault,
-    };
-    tasks.spawn(custodian.consult_witness());
-    tasks.spawn(replay::run(core(), register));
 }
 
 /// Generates a random id for this process. The id distinguishes this process from one started from a clone of

@@ -30,7 +30,6 @@ pub fn start(
     let (committed_seq, committed_seen) = watch::channel(0);
     let offers = || Ingestor {
         core: core.clone(),
-        flush_signal: mirror.replica_watch().flush_signal,
         replicas: mirror.progress(),
         committed_seq: committed_seq.clone(),
     };

@@ -11,7 +11,6 @@ use ledger::{Admission, LaneId, LaneRecord, LaneSigner, SuccessionCause, short_l
 use model::RECEIPT_SERIES;
 use providers::{DiskError, PeerId, Random, SharedClock, SharedDisk};
 use storage::{StateDb, remove_checked, write_checked};
-use tokio::sync::watch;
 
 use crate::base::error::LaneError;
 use crate::base::fault::MembershipFault;
@@ -145,7 +144,8 @@ pub fn draw_number(random: &dyn Random, taken: &[u32]) -> u32 {
         .expect("the candidates never end")
 }
 
-async fn wait_for_doubt(mut fault: watch::Receiver<Option<MembershipFault>>) -> SuccessionCause {
+async fn wait_for_doubt(core: &Core) -> SuccessionCause {
+    let mut fault = core.fault.subscribe();
     loop {
         if let Some(MembershipFault::Doubted(cause)) = *fault.borrow_and_update() {
             return cause;
@@ -157,19 +157,16 @@ async fn wait_for_doubt(mut fault: watch::Receiver<Option<MembershipFault>>) -> 
 }
 
 /// Writes the marker as soon as any task has published a doubt.
-pub async fn record_doubt(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
-    let cause = wait_for_doubt(fault).await;
+pub async fn record_doubt(core: Core) {
+    let cause = wait_for_doubt(&core).await;
     while doubt_identity(&core.disk, cause).is_err() {
         core.clock.sleep(RETRY_DELAY).await;
     }
 }
 
 /// Completes with the reason once [`record_doubt`] has written the marker.
-pub async fn restart_needed(
-    core: &Core,
-    fault: watch::Receiver<Option<MembershipFault>>,
-) -> String {
-    wait_for_doubt(fault).await;
+pub async fn restart_needed(core: &Core) -> String {
+    wait_for_doubt(core).await;
     while !is_identity_doubted(&core.disk) {
         core.clock.sleep(RETRY_DELAY).await;
     }

@@ -12,8 +12,6 @@ use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
 use crate::base::error::LaneError;
-use crate::base::fault::MembershipFault;
-use crate::base::flush_signal::FlushSignal;
 use crate::context::Core;
 use crate::replication::hq_sync::HqSync;
 use crate::services::host::OwnJournal;
@@ -52,12 +50,10 @@ enum Exit {
 pub async fn leave(
     core: &Core,
     register: &dyn OwnJournal,
-    flush_signal: &FlushSignal,
-    fault: &watch::Sender<Option<MembershipFault>>,
     hq_sync: &watch::Receiver<Option<HqSync>>,
 ) {
     // A vote that was left at End of day stays at head office, unless this lane can take it back now.
-    if core.consensus.is_frozen() && fault.borrow().is_none() {
+    if core.consensus.is_frozen() && core.fault.borrow().is_none() {
         core.reclaim_vote().await;
     }
     // No vote is claimed from now on, and a claim in progress is completed first.
@@ -65,9 +61,9 @@ pub async fn leave(
     if let Some(mut is_closing) = timeout(core.clock.as_ref(), CLAIM_TIMEOUT, claim).await {
         *is_closing = true;
     }
-    let is_member = fault.borrow().is_none();
+    let is_member = core.fault.borrow().is_none();
     let exit = if is_member {
-        Some(give_up_vote(core, register, flush_signal).await)
+        Some(give_up_vote(core, register).await)
     } else {
         None
     };
@@ -78,14 +74,14 @@ pub async fn leave(
     }
 }
 
-async fn give_up_vote(core: &Core, register: &dyn OwnJournal, flush_signal: &FlushSignal) -> Exit {
+async fn give_up_vote(core: &Core, register: &dyn OwnJournal) -> Exit {
     timeout(core.clock.as_ref(), FINISH_TIMEOUT, register.finished()).await;
     // Without a working disk or its vote, the lane cannot announce that it has closed.
     if register.is_stopped() || core.consensus.is_frozen() {
         return Exit::Unconfirmed;
     }
     let last = core.journal.head(core.identity.lane).next_seq - 1;
-    flush_signal.flush(last);
+    core.flush_signal.flush(last);
     let released = timeout(core.clock.as_ref(), RELEASE_TIMEOUT, wait_for_release(core));
     if let Some(exit) = released.await {
         return exit;

@@ -17,11 +17,9 @@ use ledger::{
     ClosingRecord, Epoch, EpochCause, LaneRecord, Lineage, StoreView, WitnessRecord, WitnessRequest,
 };
 use providers::{PeerId, timeout};
-use tokio::sync::watch;
 use wire::ClusterReport;
 
 use crate::base::error::LaneError;
-use crate::base::fault::MembershipFault;
 use crate::context::Core;
 use crate::epochs::opening::Standing;
 use crate::epochs::replay;
@@ -260,7 +258,6 @@ fn voter_numbers(raft: &RaftStatus, lanes: &[LaneRecord]) -> Vec<u32> {
 /// The task that talks to the witness.
 pub struct Custodian {
     pub core: Core,
-    pub fault: watch::Receiver<Option<MembershipFault>>,
 }
 
 impl Custodian {
@@ -303,7 +300,7 @@ impl Custodian {
                 rounds_without_quorum + 1
             };
 
-            let is_member = self.fault.borrow().is_none();
+            let is_member = self.core.fault.borrow().is_none();
             let is_resting = !*is_wanted.borrow_and_update()
                 && core.consensus.is_frozen()
                 && core.consensus.outranked_epoch().is_none();

@@ -9,11 +9,9 @@
 use std::time::Duration;
 
 use ledger::{Epoch, EpochCause, LaneRecord, Lineage, StoreView, TableError};
-use tokio::sync::watch;
 
 use crate::base::clock::last_event_time_ms;
 use crate::base::error::LaneError;
-use crate::base::fault::MembershipFault;
 use crate::context::Core;
 use crate::epochs::replay;
 use crate::tentative::known_lanes;
@@ -126,7 +124,8 @@ fn has_been_closed(core: &Core, record: &LaneRecord) -> Result<bool, LaneError> 
 }
 
 /// Starts an epoch whenever it is this lane's turn to. Runs until the lane closes or leaves the store.
-pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
+pub async fn run(core: Core) {
+    let fault = core.fault.subscribe();
     let has_just_opened = core.custody.status.borrow().is_opening;
     let mut opener = Opener {
         worked_at: core.clock.monotonic_time(),

@@ -35,7 +35,6 @@ pub struct Heartbeat {
     pub core: Core,
     /// The journal head right after this incarnation journaled its start.
     pub started: SignedHead,
-    pub fault: watch::Sender<Option<MembershipFault>>,
     /// Becomes true after a round in which a peer responded, and none refused this process.
     pub is_accepted: watch::Sender<bool>,
     pub digests: watch::Sender<PeerDigests>,
@@ -53,6 +52,7 @@ impl Heartbeat {
 
             let answers = join_all(peers.iter().map(|peer| self.send_hello(peer))).await;
             if self
+                .core
                 .fault
                 .borrow()
                 .iter()
@@ -107,7 +107,7 @@ impl Heartbeat {
             if let Some(fault) =
                 detect_fault(&hello.verdict, is_current, |proof| self.is_foreign(proof))
             {
-                publish_fault(&self.fault, fault);
+                publish_fault(&self.core.fault, fault);
             }
 
             // A lane that has left the store has no say in its epoch and forwards nothing.
@@ -162,13 +162,9 @@ pub async fn enable_elections_when_accepted(core: Core, mut is_accepted: watch::
 
 /// Shuts down the Raft node and all other communication if this lane is a clone, so that it cannot affect
 /// elections or commits.
-pub async fn withdraw_on_fault(
-    core: Core,
-    mirror: Arc<JournalMirror>,
-    mut fault: watch::Receiver<Option<MembershipFault>>,
-) {
+pub async fn withdraw_on_fault(core: Core, mirror: Arc<JournalMirror>) {
     let is_out = |fault: &Option<_>| fault.as_ref().is_some_and(MembershipFault::stops_selling);
-    if fault.wait_for(is_out).await.is_err() {
+    if core.fault.subscribe().wait_for(is_out).await.is_err() {
         return;
     }
     core.consensus.shutdown().await;

@@ -8,7 +8,6 @@ use std::time::Duration;
 use futures::future::{join, join_all};
 use ledger::{Certificate, LaneKeys};
 use providers::{PeerId, StreamClass, timeout};
-use tokio::sync::watch;
 use wire::{Frame, JoinRefusal, LaneContact, LaneRequest, LaneResponse};
 
 use crate::base::error::LaneError;
@@ -19,13 +18,13 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(1);
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Introduces this lane to the members that do not answer it, and to unknown lanes that announce its store.
-pub async fn run(core: Core, fault: watch::Sender<Option<MembershipFault>>) {
+pub async fn run(core: Core) {
     // Every member knows the lane that created or restored the store.
     let Some(certificate) = &core.identity.certificate else {
         return;
     };
 
-    while fault.borrow().is_none() {
+    while core.fault.borrow().is_none() {
         let mut peers = core.address_book.members();
         peers.retain(|peer| !core.custody.has_answered(peer));
         peers.remove(&core.network.local_peer());
@@ -33,7 +32,7 @@ pub async fn run(core: Core, fault: watch::Sender<Option<MembershipFault>>) {
 
         let mut attempts = Vec::new();
         for peer in &peers {
-            let attempt = introduce(&core, certificate, peer, &fault);
+            let attempt = introduce(&core, certificate, peer);
             attempts.push(timeout(core.clock.as_ref(), RESPONSE_TIMEOUT, attempt));
         }
         join(join_all(attempts), core.clock.sleep(ROUND_INTERVAL)).await;
@@ -41,12 +40,7 @@ pub async fn run(core: Core, fault: watch::Sender<Option<MembershipFault>>) {
 }
 
 /// Uses a stream of its own, because a peer has room for only a few non-members. Returns `None` on any failure.
-async fn introduce(
-    core: &Core,
-    certificate: &Certificate,
-    peer: &PeerId,
-    fault: &watch::Sender<Option<MembershipFault>>,
-) -> Option<()> {
+async fn introduce(core: &Core, certificate: &Certificate, peer: &PeerId) -> Option<()> {
     let mut stream = core.network.open(peer, StreamClass::Join).await.ok()?;
     let request = LaneRequest::Introduce {
         certificate: Box::new(certificate.clone()),
@@ -60,11 +54,11 @@ async fn introduce(
         return None;
     };
     match response {
-        LaneResponse::Introduced(Some(theirs)) if fault.borrow().is_none() => {
+        LaneResponse::Introduced(Some(theirs)) if core.fault.borrow().is_none() => {
             receive(core, peer, *theirs, Vec::new()).ok()?;
         }
         LaneResponse::JoinRefused(refusal) if core.address_book.members().contains(peer) => {
-            publish_fault(fault, MembershipFault::Left(refusal.reason));
+            publish_fault(&core.fault, MembershipFault::Left(refusal.reason));
         }
         _ => {}
     }

@@ -27,7 +27,6 @@ const GOSSIP_TIMEOUT: Duration = Duration::from_secs(2);
 pub struct MembershipTracker {
     pub core: Core,
     pub mirror: Arc<JournalMirror>,
-    pub fault: watch::Sender<Option<MembershipFault>>,
 }
 
 /// The id of every lane, paired with whether it is still a member. The network and the journal mirror are
@@ -136,7 +135,7 @@ impl MembershipTracker {
         }
         // A stopped clone must stay disconnected, or a peer keeps preferring it to the original. Holding this
         // guard ensures that the clone does not withdraw in the middle of the update.
-        let fault = self.fault.borrow();
+        let fault = self.core.fault.borrow();
         if fault.iter().any(MembershipFault::stops_selling) {
             self.core.network.set_joining_allowed(false);
             return Ok(lanes);
@@ -179,7 +178,7 @@ impl MembershipTracker {
             .iter()
             .find(|lane| lane.lane == self.core.identity.lane);
         match own.map_or(Ok(None), |own| self.find_doubt(own)) {
-            Ok(Some(cause)) => publish_fault(&self.fault, MembershipFault::Doubted(cause)),
+            Ok(Some(cause)) => publish_fault(&self.core.fault, MembershipFault::Doubted(cause)),
             Ok(None) => {}
             Err(error) => tracing::error!(%error, "failed to compare this lane with the store"),
         }

@@ -16,7 +16,6 @@ use tokio::sync::watch;
 use wire::StateDigest;
 
 use crate::base::error::LaneError;
-use crate::base::fault::MembershipFault;
 use crate::context::Core;
 use crate::epochs::replay::force_epoch_if;
 
@@ -117,11 +116,7 @@ fn repair_delay(
 }
 
 /// Compares states after each round of hellos. Runs until the heartbeat task ends.
-pub async fn run(
-    core: Core,
-    mut digests: watch::Receiver<PeerDigests>,
-    fault: watch::Receiver<Option<MembershipFault>>,
-) {
+pub async fn run(core: Core, mut digests: watch::Receiver<PeerDigests>) {
     let mut peers: BTreeMap<PeerId, Comparison> = BTreeMap::new();
     let mut noticed = None;
     let mut diverged_epoch = None;
@@ -175,7 +170,7 @@ pub async fn run(
             .any(|lane| *lane != core.identity.lane);
         // The lineage is empty, so that no lane refuses the epoch for having a longer history.
         let cause = |_: &[LaneRecord]| {
-            let is_needed = core.consensus.newest_epoch() == epoch && fault.borrow().is_none();
+            let is_needed = core.consensus.newest_epoch() == epoch && core.fault.borrow().is_none();
             is_needed.then(|| EpochCause::Opening {
                 founder: core.identity.lane,
                 lineage: Lineage::default(),

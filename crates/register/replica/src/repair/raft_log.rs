@@ -8,10 +8,8 @@ use std::time::Duration;
 use consensus::Consensus;
 use ledger::LaneRecord;
 use storage::Journal;
-use tokio::sync::watch;
 
 use crate::base::error::LaneError;
-use crate::base::fault::MembershipFault;
 use crate::base::identity::Identity;
 use crate::context::Core;
 use crate::epochs::opening::Standing;
@@ -46,11 +44,11 @@ pub fn found_again_if_needed(
 }
 
 /// Runs until the lane closes, leaves the store or doubts its identity.
-pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
+pub async fn run(core: Core) {
     let mut epoch = core.consensus.newest_epoch();
     let mut stuck_since = core.clock.monotonic_time();
 
-    while fault.borrow().is_none() {
+    while core.fault.borrow().is_none() {
         core.clock.sleep(POLL_INTERVAL).await;
         let now = core.clock.monotonic_time();
         let before = std::mem::replace(&mut epoch, core.consensus.newest_epoch());
@@ -68,7 +66,7 @@ pub async fn run(core: Core, fault: watch::Receiver<Option<MembershipFault>>) {
         let cause = |_: &[LaneRecord]| {
             if core.consensus.newest_epoch() != epoch
                 || repair_delay(&core).is_none()
-                || fault.borrow().is_some()
+                || core.fault.borrow().is_some()
             {
                 return None;
             }

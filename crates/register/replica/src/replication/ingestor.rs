@@ -15,7 +15,7 @@ use storage::StorageError;
 use tokio::sync::watch;
 use wire::{LaneRequest, LaneResponse};
 
-use crate::base::flush_signal::{DEFERRAL_MAX, DEFERRED_ENTRIES_MAX, FlushSignal, is_deferrable};
+use crate::base::flush_signal::{DEFERRAL_MAX, DEFERRED_ENTRIES_MAX, is_deferrable};
 use crate::context::Core;
 use crate::replication::journal_mirror::{MirrorProgress, has_majority_of_copies};
 use crate::services::propose::ProposeFailure;
@@ -41,7 +41,6 @@ const FULL_CHECK_ROUNDS: u64 = 5;
 
 pub struct Ingestor {
     pub core: Core,
-    pub flush_signal: FlushSignal,
     pub replicas: MirrorProgress,
     /// This lane's last committed sequence number, as reported by the leader. It is updated before this lane
     /// applies the entries itself.
@@ -93,7 +92,7 @@ impl Ingestor {
             if self.defer(next, end, &mut commits).await {
                 continue;
             }
-            self.flush_signal.wait_to_offer(next, end).await;
+            self.core.flush_signal.wait_to_offer(next, end).await;
             let entries = match self.read(self.core.identity.lane, next, &batch) {
                 Ok(entries) => entries,
                 Err(error) => {
@@ -150,7 +149,7 @@ impl Ingestor {
     /// Waits for as long as the entries from `next` on can be deferred, and returns whether it had to wait.
     async fn defer(&self, next: Seq, mut end: Seq, commits: &mut watch::Receiver<u64>) -> bool {
         let core = &self.core;
-        let mut due = self.flush_signal.watch_due();
+        let mut due = self.core.flush_signal.watch_due();
         if *due.borrow() >= next {
             return false;
         }
@@ -180,7 +179,7 @@ impl Ingestor {
                 Ok(()) = commits.changed() => end = core.journal.head(core.identity.lane).next_seq,
             }
         }
-        self.flush_signal.flush(end - 1);
+        self.core.flush_signal.flush(end - 1);
         true
     }
 

@@ -85,7 +85,7 @@ pub struct JournalMirror {
 }
 
 impl JournalMirror {
-    pub fn new(core: &Core, flush_signal: FlushSignal) -> Arc<JournalMirror> {
+    pub fn new(core: &Core) -> Arc<JournalMirror> {
         Arc::new(JournalMirror {
             store: core.identity.store,
             lane: core.identity.lane,
@@ -93,7 +93,7 @@ impl JournalMirror {
             journal: core.journal.clone(),
             rpc: core.rpc.clone(),
             clock: core.clock.clone(),
-            flush_signal,
+            flush_signal: core.flush_signal.clone(),
             progress: watch::Sender::default(),
             senders: Mutex::default(),
         })

@@ -104,11 +104,7 @@ pub async fn is_overtaken(parts: &ReplicaDeps, dir: &mut DataDir) -> Result<bool
 }
 
 /// Publishes a doubt if head office keeps counting another branch of this lane's journal.
-pub async fn watch_head_office(
-    core: Core,
-    hq_sync: watch::Receiver<Option<HqSync>>,
-    fault: watch::Sender<Option<MembershipFault>>,
-) {
+pub async fn watch_head_office(core: Core, hq_sync: watch::Receiver<Option<HqSync>>) {
     let lane = core.identity.lane;
     let fork_start = || hq_sync.borrow().as_ref()?.fork_start(lane);
 
@@ -128,7 +124,10 @@ pub async fn watch_head_office(
                 core.key.as_ref(),
             )
         {
-            publish_fault(&fault, MembershipFault::Doubted(SuccessionCause::Overtaken));
+            publish_fault(
+                &core.fault,
+                MembershipFault::Doubted(SuccessionCause::Overtaken),
+            );
         }
     }
 }
