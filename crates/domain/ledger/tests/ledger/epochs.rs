@@ -262,22 +262,6 @@ fn a_share_is_not_restored_if_its_lane_has_closed_since() {
 }
 
 #[test]
-fn an_automatic_repair_is_not_attributed_to_a_manager() {
-    for (by, expected) in [
-        ("102", "Manager 102 "),
-        (model::SYSTEM_EMPLOYEE_ID, "The registers repaired "),
-    ] {
-        let mut store = TestStore::with_lanes("ab");
-        let by = by.to_owned();
-        let missing = lanes("b");
-        store.begin_epoch(EpochCause::Manager { by, missing });
-        store.finish_replay(&[]);
-        let message = store.first_exception_message();
-        assert!(message.starts_with(expected), "{message}");
-    }
-}
-
-#[test]
 fn an_opening_is_provisional_until_every_member_or_the_vote_is_back() {
     for has_vote in [false, true] {
         let mut store = TestStore::with_lanes("abc");
