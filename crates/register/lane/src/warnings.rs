@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use i18n::register::{DiskProblem, DiskRepaired, NO_ADDRESS, NoDiscovery, Stuck};
+use i18n::register;
 use peripherals::{MailQueue, Peripherals};
 use providers::Discovery;
 use replica::Tasks;
@@ -27,28 +27,28 @@ impl WarningSources {
         let damage = replica.unrepaired_damage();
         let repairs = replica.recent_repairs(core.clock.wall_ms());
         let discovery = if self.lacks_address() {
-            Some(NO_ADDRESS.localize(locale).to_owned())
+            Some(register::NO_ADDRESS.localize(locale).to_owned())
         } else {
             self.discovery
                 .unavailable_reason()
-                .map(|reason| NoDiscovery { reason }.localize(locale))
+                .map(|reason| register::NoDiscovery { reason }.localize(locale))
         };
 
         let warnings = [
             damage.map(|error| {
-                DiskProblem {
+                register::DiskProblem {
                     reason: error.to_string(),
                 }
                 .localize(locale)
             }),
             replica
                 .fatal_error()
-                .map(|reason| Stuck { reason }.localize(locale)),
+                .map(|reason| register::Stuck { reason }.localize(locale)),
             self.mail.as_ref().and_then(|mail| mail.warning()),
             discovery,
             core.time.warning(locale.language),
             crate::backups::warning(core),
-            repairs.map(|reason| DiskRepaired { reason }.localize(locale)),
+            repairs.map(|reason| register::DiskRepaired { reason }.localize(locale)),
         ];
         warnings.into_iter().flatten().collect()
     }

@@ -80,6 +80,15 @@ fn epoch_commands() -> [Proposal; 6] {
         crate::membership::retire('b', DepartureReason::Replaced { by: lane('c') }),
         store.settlement(1),
         store.unreachable('b', true),
+        ledger::Decision::Forged {
+            lane: lane('b'),
+            earlier: 1,
+        },
+        ledger::Decision::BrokenChain {
+            lane: lane('b'),
+            seq: 7,
+            reason: "another hash".to_owned(),
+        },
     ]);
     closing.shares = vec![(lane('b'), samples::shares().remove(0))];
     closing.decisions.push(ledger::Decision::ContinuedWithout {
