@@ -311,11 +311,7 @@ fn new_form(cx: &Cx) -> PageResult {
         @if cx.viewer.region.is_none() { (region_field(cx, "")) }
         (form::buttons(cx, &t!(cx, "stores-create-code"), &cx.url("/stores", &[])))
     };
-    cx.page(
-        &t!(cx, "stores-add"),
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(&t!(cx, "stores-add"), fields)
 }
 
 fn add(cx: &Cx) -> PageResult {
@@ -406,11 +402,7 @@ fn revoke_form(cx: &Cx) -> PageResult {
         (field(cx, "name", t!(cx, "stores-name")).hint(t!(cx, "stores-revoke-hint", store = store.name)))
         (form::buttons(cx, &t!(cx, "stores-revoke"), &store_url(cx, store.store)))
     };
-    cx.page(
-        &t!(cx, "stores-revoke"),
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(&t!(cx, "stores-revoke"), fields)
 }
 
 fn revoke(cx: &Cx) -> PageResult {

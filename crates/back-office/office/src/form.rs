@@ -134,6 +134,14 @@ pub fn post(url: &str, body: Markup) -> Markup {
     html! { form.form method="post" action=(url) novalidate { (nonce()) (body) } }
 }
 
+impl Cx {
+    /// Renders a page that consists of one form, which posts to the same address.
+    pub fn form_page(&self, title: &str, fields: Markup) -> crate::PageResult {
+        let form = post(&self.here(&[]), fields);
+        self.page(title, html! {}, html! { .card.pad { (form) } })
+    }
+}
+
 /// Like [`post`], for a form that contains a file.
 pub fn upload(url: &str, body: Markup) -> Markup {
     html! {

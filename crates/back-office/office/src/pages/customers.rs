@@ -323,9 +323,5 @@ fn gift_card(cx: &Cx) -> PageResult {
         (field(cx, FIELD, t!(cx, "customers-gift-number")).kind("password").autocomplete("one-time-code").autofocus())
         (form::buttons(cx, &t!(cx, "customers-gift-check"), ""))
     };
-    cx.page(
-        &t!(cx, "customers-gift-card"),
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(&t!(cx, "customers-gift-card"), fields)
 }

@@ -69,11 +69,7 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
         (field(cx, "name", t!(cx, "stock-count-name")).value(name).hint(t!(cx, "accounting-name-hint")))
         (form::buttons(cx, &t!(cx, "form-save"), &cx.url("/accounting/accounts", &[])))
     };
-    cx.page(
-        name,
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(name, fields)
 }
 
 fn read_optional(cx: &Cx, name: &str) -> Option<String> {

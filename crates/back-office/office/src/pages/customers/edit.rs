@@ -82,11 +82,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         fieldset.setting-group { legend { (t!(cx, "customers-terms")) } .stack { (part(true)) } }
         (form::buttons(cx, &t!(cx, "form-save"), &back))
     };
-    cx.page(
-        &title,
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(&title, fields)
 }
 
 /// Reads the fields that the user changed, so that concurrent changes to the others are kept.
@@ -188,11 +184,7 @@ pub(super) fn undo(cx: &Cx) -> PageResult {
 
 pub(super) fn confirm(cx: &Cx, title: &str, warning: &str, back: &str) -> PageResult {
     let fields = html! { (notice(Tint::Warn, warning)) (form::buttons(cx, title, back)) };
-    cx.page(
-        title,
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(title, fields)
 }
 
 pub(super) fn merge(cx: &Cx) -> PageResult {

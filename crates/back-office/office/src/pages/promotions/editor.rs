@@ -423,9 +423,5 @@ pub(super) fn whole_file(cx: &Cx) -> PageResult {
         (hidden("version", &version)) (text_field(cx, &records.promotions, 26))
         (form::buttons(cx, &t!(cx, "form-save"), &cx.url("/promotions", &[])))
     };
-    cx.page(
-        &t!(cx, "promotions-file"),
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(&t!(cx, "promotions-file"), fields)
 }

@@ -112,9 +112,5 @@ pub(super) fn edit(cx: &Cx) -> PageResult {
         (form::buttons(cx, &t!(cx, "form-save"), &back))
     };
     let title = old.map_or_else(|| t!(cx, "settings-tax-new"), |it| it.name.clone());
-    cx.page(
-        &title,
-        html! {},
-        html! { .card.pad { (form::post(&cx.here(&[]), fields)) } },
-    )
+    cx.form_page(&title, fields)
 }
