@@ -358,9 +358,6 @@ impl SimCashier {
         let is_paying = |process: crate::store::SimProcess| {
             process.lane.working_register().cards.in_flight.is_some()
         };
-        while self.slot.process().is_some_and(is_paying) {
-            sleep(POLL_INTERVAL).await;
-        }
         let reason = "this is not the customer's register".to_owned();
         let void = with_approval(
             fixtures::SUPERVISOR_ID,
@@ -386,6 +383,9 @@ impl SimCashier {
             end_training,
             sign_in,
         ] {
+            while self.slot.process().is_none_or(is_paying) {
+                sleep(POLL_INTERVAL).await;
+            }
             drop(self.send_command(command).await);
         }
 
