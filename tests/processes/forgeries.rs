@@ -60,7 +60,9 @@ impl Thief {
     async fn connect(stolen: &Path, secret: &[u8], addresses: &[String]) -> Thief {
         let key = LaneKey::from_bytes(secret).expect("a key");
         let (mesh, peer) = start_peer(key, addresses).await;
-        let stream = mesh.open(&peer, StreamClass::Replication).await;
+        let open = async || mesh.open(&peer, StreamClass::Replication).await;
+        let (Ok(stream) | Err(stream)) = poll(TIMEOUT, POLL_INTERVAL, open, Result::is_ok).await;
+
         let lane = identity(stolen).lane;
         let signer = Ed25519LaneKey::from_secret(secret).expect("a key");
         let hello = Hello {
