@@ -218,6 +218,23 @@ async fn a_store_without_a_manager_continues_without_credentials() {
 
 #[tokio::test]
 #[ignore = "slow; run with --include-ignored"]
+async fn a_retired_lane_is_told_so_by_a_lane_that_it_has_never_met() {
+    let mut store = start_store(2, false).await;
+    store.lanes[1].stop();
+    store.join_lane(3).await;
+    store.lanes[2].wait_replicated().await;
+    let (code, retired) = retire(&store.lanes[2], 2, &sample::employee(Role::Manager).pin);
+    assert_eq!(code, 0, "{retired}");
+    store.lanes[0].stop();
+
+    store.lanes[1].restart().await;
+    store.lanes[1]
+        .wait_for_status("the lane has left", |status| status.has_left)
+        .await;
+}
+
+#[tokio::test]
+#[ignore = "slow; run with --include-ignored"]
 async fn two_registers_never_keep_the_same_number() {
     let mut store = start_store(2, false).await;
     store.lanes[1].stop();

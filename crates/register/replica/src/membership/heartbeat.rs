@@ -103,7 +103,9 @@ impl Heartbeat {
             core.time
                 .record_report(Witness::Peer(hello.lane), hello.time);
 
-            let is_current = Epoch::of(hello.applied) >= core.consensus.newest_epoch();
+            // A lane that was retired while it was off may have opened alone since, in a higher epoch.
+            let is_current = Epoch::of(hello.applied) >= core.consensus.newest_epoch()
+                || (core.consensus.lineage().is_provisional() && !core.address_book.has_left(peer));
             if let Some(fault) =
                 detect_fault(&hello.verdict, is_current, |proof| self.is_foreign(proof))
             {
