@@ -15,30 +15,21 @@ use crate::base::fault::{MembershipFault, publish_fault};
 use crate::context::Core;
 
 const ROUND_INTERVAL: Duration = Duration::from_secs(1);
-/// The number of rounds between introductions to former members, which learn from this lane that they have left.
-const FORMER_MEMBER_ROUNDS: u64 = 10;
 const RESPONSE_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Introduces this lane to the members that do not answer it, and to unknown lanes that announce its store.
+/// Introduces this lane to the members that do not answer it, and to other lanes that announce its store. Those
+/// include retired lanes, which must trust this one before it can tell them that they have left.
 pub async fn run(core: Core) {
     // Every member knows the lane that created or restored the store.
     let Some(certificate) = &core.identity.certificate else {
         return;
     };
 
-    for round in 1_u64.. {
-        if core.fault.borrow().is_some() {
-            return;
-        }
-
-        let mut peers = if round.is_multiple_of(FORMER_MEMBER_ROUNDS) {
-            core.address_book.allowed_peers()
-        } else {
-            core.address_book.members()
-        };
+    while core.fault.borrow().is_none() {
+        let mut peers = core.address_book.members();
         peers.retain(|peer| !core.custody.has_answered(peer));
         peers.remove(&core.network.local_peer());
-        peers.extend(core.address_book.unknown_peers());
+        peers.extend(core.address_book.non_members());
 
         let mut attempts = Vec::new();
         for peer in &peers {

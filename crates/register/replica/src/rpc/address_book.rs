@@ -145,12 +145,12 @@ impl AddressBook {
         self.members.lock().clone()
     }
 
-    /// Returns the discovered lanes that claim to be in this store, but are not known or former members.
-    pub fn unknown_peers(&self) -> BTreeSet<PeerId> {
-        let allowed = self.allowed_peers();
+    /// Returns the discovered lanes that claim to be in this store, but are not known members.
+    pub fn non_members(&self) -> BTreeSet<PeerId> {
+        let members = self.members();
         let known = self.known.lock();
-        let unknown = known.keys().filter(|peer| !allowed.contains(peer));
-        unknown.cloned().collect()
+        let others = known.keys().filter(|peer| !members.contains(peer));
+        others.cloned().collect()
     }
 
     pub fn save(&self) {
