@@ -66,3 +66,20 @@ fn neither_side_of_a_cut_cable_denies_what_the_other_has_issued() {
         assert!(trace.lines().any(is_answer), "{lane}{record}: {trace}");
     }
 }
+
+/// Lane 1 closes last, so it has the vote, and last saw lane 2 shut down. Lane 2 then sells for a while on its own.
+#[test]
+#[ignore = "slow; run with --include-ignored"]
+fn a_lane_does_not_deny_what_a_peer_issued_while_it_was_off() {
+    let top = "lanes = 2\nstandalone = true\nduration = '45s'\nall_tenders = true\n\
+               workload = { rate = 40, scans = 1, returns_permille = 400 }";
+    let mut faults = String::new();
+    for (lane, at, off) in [(2, 2, 6), (1, 5, 17), (2, 19, 25)] {
+        faults += "[[fault]]\nkind = 'restart'\n";
+        faults += &format!("lane = {lane}\nat = '{at}s'\nduration = '{off}s'\n");
+    }
+
+    let trace = trace(top, &faults);
+    let is_doubt = |line: &str| line.contains("lane-1 ") && line.contains("CannotCheck");
+    assert!(trace.lines().any(is_doubt), "{trace}");
+}

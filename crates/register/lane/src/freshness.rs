@@ -52,8 +52,11 @@ impl LaneQueries<'_> {
             return Ok(Freshness::CatchingUp);
         }
 
-        let may_be_selling_unseen =
-            |lane: &LaneRecord| is_peer(lane) && !lane.closed && !core.replica.can_reach(lane);
+        let may_be_selling_unseen = |lane: &LaneRecord| {
+            is_peer(lane)
+                && (!lane.closed || core.replica.may_have_missed(lane))
+                && !core.replica.can_reach(lane)
+        };
         if lanes.iter().any(may_be_selling_unseen) || !store.missing_lanes()?.is_empty() {
             return Ok(Freshness::Partial);
         }

@@ -261,6 +261,12 @@ impl Replica {
         self.core.can_reach(lane)
     }
 
+    /// Whether a lane may have opened and closed while this one was off, with no head office to tell of it.
+    pub fn may_have_missed(&self, lane: &LaneRecord) -> bool {
+        let peer = PeerId(lane.peer.clone());
+        self.core.hq.link().is_none() && !self.core.incarnations.has_met(&peer)
+    }
+
     pub fn is_relayed(&self, peer: &PeerId) -> bool {
         self.core.router.is_relayed(peer)
     }

@@ -93,6 +93,10 @@ impl IncarnationRegistry {
             .is_some_and(|known| known.supersedes(started))
     }
 
+    pub fn has_met(&self, peer: &PeerId) -> bool {
+        self.accepted.lock().contains_key(peer)
+    }
+
     /// Returns the start of the peer's process, if it was heard from in the last few seconds.
     pub fn live_process(&self, peer: &PeerId) -> Option<Head> {
         let accepted = self.accepted.lock();
