@@ -12,7 +12,9 @@ use tracing_subscriber::layer::SubscriberExt;
 const LOG_FILES_MAX: usize = 14;
 /// The log filter used when `LANEMESH_LOG` is not set. It logs our crates at `info` and libraries at `warn`.
 /// Names match by prefix, so `lane` also covers `lane_http` and `lanemesh`.
-const DEFAULT_FILTER: &str = "warn,lane=info,replica=info,peripherals=info,consensus=info,storage=info,mesh=info,sync=info,hq=info";
+/// openraft's replication would warn several times a second about every lane that is switched off.
+const DEFAULT_FILTER: &str = "warn,lane=info,replica=info,peripherals=info,consensus=info,storage=info,mesh=info,sync=info,hq=info,\
+    openraft::replication=error,openraft::engine::handler::replication_handler=error";
 
 /// The guard of the thread that writes the log. It is global so that any thread can flush the log.
 static WRITER: Mutex<Option<WorkerGuard>> = Mutex::new(None);
