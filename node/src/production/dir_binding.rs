@@ -1,8 +1,8 @@
 //! Detects that a lane's data directory was copied, or that its disk is in another computer.
 //!
 //! The lane records the inode number and creation time of an empty *anchor* file. Copying creates a new file,
-//! whereas moving the directory within its file system does not. A directory counts as a copy only if every
-//! available attribute differs, because some file systems have unstable inode numbers.
+//! whereas moving the directory within its file system does not. The creation time decides where it is known,
+//! because file systems reuse inode numbers, and some change them.
 //!
 //! The anchor is renamed at every start, so an older copy that is written over the directory adds a second one.
 //!
@@ -52,16 +52,12 @@ impl FileIdentity {
         }
     }
 
-    /// Returns whether the files differ in every attribute that is known for both. Returns `false` if no
-    /// attribute is known for both.
+    /// Returns `false` if no attribute is known for both files.
     fn is_different_file(self, other: FileIdentity) -> bool {
         let differ = |a: Option<u64>, b: Option<u64>| a.zip(b).map(|(a, b)| a != b);
-        let comparisons = [
-            differ(self.inode, other.inode),
-            differ(self.created_ms, other.created_ms),
-        ];
-        let mut comparisons = comparisons.into_iter().flatten().peekable();
-        comparisons.peek().is_some() && comparisons.all(|differs| differs)
+        differ(self.created_ms, other.created_ms)
+            .or(differ(self.inode, other.inode))
+            .unwrap_or(false)
     }
 }
 
@@ -134,7 +130,7 @@ mod tests {
     use storage::FileDisk;
 
     #[test]
-    fn files_differ_only_if_all_known_attributes_differ() {
+    fn the_creation_time_outranks_the_inode_number() {
         let mark = |(inode, created_ms)| FileIdentity { inode, created_ms };
         let check = |bound, found, expected| {
             assert_eq!(
@@ -145,7 +141,7 @@ mod tests {
         };
         check((Some(1), Some(10)), (Some(1), Some(10)), false);
         check((Some(1), Some(10)), (Some(2), Some(20)), true);
-        check((Some(1), Some(10)), (Some(1), Some(20)), false);
+        check((Some(1), Some(10)), (Some(1), Some(20)), true);
         check((Some(1), Some(10)), (Some(2), Some(10)), false);
         check((Some(1), None), (Some(2), Some(20)), true);
         check((None, Some(10)), (Some(2), Some(20)), true);

@@ -64,7 +64,7 @@ impl RegistersSheet {
             _ => None,
         };
         TableRow::new()
-            .cell(api::lane_badge(lane.number, &lane.name))
+            .cell(lane.number.to_string())
             .cell(lane.name.as_str())
             .cell(TableCell::toned(model.localize(state), tone))
             .cell(summary.unwrap_or("".into()))
@@ -126,7 +126,7 @@ impl Sheet for RegistersSheet {
         let Some(view) = &model.view else {
             return page;
         };
-        let columns = [0.6, 2.2, 3.0, 2.8, 2.2].map(|weight| TableColumn::left("", weight));
+        let columns = [1.3, 2.2, 2.8, 2.3, 2.2].map(|weight| TableColumn::left("", weight));
         let rows = view
             .status
             .lanes

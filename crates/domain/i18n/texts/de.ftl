@@ -737,7 +737,7 @@ terminal-no-reason = ohne Angabe eines Grundes
 ## Exceptions: conflicts between disconnected lanes, and other events for a manager to review
 
 headline-unreadable-fact = Ein Eintrag einer Kasse ist nicht lesbar
-headline-broken-chain = Die Verkäufe einer Kasse hängen fest
+headline-broken-chain = Daten einer Kasse weichen ab
 headline-forged = Gefälschte Einträge wurden abgelehnt
 headline-code-moved = Ein Barcode gehört jetzt zu einem anderen Artikel
 headline-quarantined = Ein Eintrag einer Kasse ist ungültig
@@ -791,7 +791,7 @@ exception-overspent = wurde mit Bon { $receipt } an Kasse { $lane } um { $amount
 exception-lane-missing = Filialleitung { $by } hat die Filiale ohne Kasse { $number } ({ $name }) fortgeführt. Deren letzte Verkäufe kommen hinzu, sobald sie wieder eingeschaltet wird. Bis dahin können dort verbrauchte Guthaben erneut eingelöst werden, bis zum täglichen Offline-Limit jeder Kasse. Kommt sie nicht zurück, die Kasse entfernen oder diese Ausnahme erledigen, um das Limit aufzuheben.
 exception-lane-copied = Ein Computer startete mit einer Kopie der Daten von Kasse { $number } ({ $name }) und verkauft jetzt als Kasse { $successor }. Ersetzt dieser Computer Kasse { $number }? Dann Kasse { $number } stilllegen. Die Verkäufe beider Kassen werden gezählt.
 exception-duplicate-number = Zwei Kassen erhielten die Nummer { $number }, während sie getrennt waren. Die neuere erhält automatisch eine andere Nummer. Die Verkäufe beider Kassen werden gezählt, aber zwei Bons können dieselbe Nummer haben. Vor einer Erstattung die Artikel prüfen.
-exception-broken-chain = Kasse { $lane } hat ein Journal gesendet, das nicht an das bisher übertragene anschließt. Ihre späteren Verkäufe bleiben auf der Kasse, bis das geklärt ist.
+exception-broken-chain = Kasse { $lane } hat ein Journal gesendet, das nicht an das bisher übertragene anschließt. Sie lief wohl mit einer Kopie ihrer Festplatte. Bleibt sie verbunden, werden ihre Verkäufe automatisch gezählt.
 exception-forged = Ein anderes Gerät hat Datensätze im Namen von Kasse { $lane } ohne deren Signatur gesendet. Sie wurden nicht gezählt. Prüfen, ob eine Kasse oder ihre Festplatte fehlt, und diese Kasse stilllegen.
 exception-unreadable = Ein Datensatz von Kasse { $lane } kann nicht verarbeitet werden. Er bleibt erhalten und geht an die Zentrale, fehlt aber in den Summen der Filiale, auch nach einem Update. Alle Kassen auf eine Version bringen und ihn manuell nachtragen.
 exception-sold-on-copy = Bon { $receipt } über { $total } wurde von einem zweiten Gerät ausgegeben, das mit einer Kopie der Festplatte als Kasse { $lane } arbeitete. Der Verkauf ist in den Summen der Filiale enthalten. Die Lade jenes Geräts zählen und prüfen, dass keine Zahlung auch auf einem anderen Bon steht.

@@ -761,7 +761,7 @@ terminal-no-reason = no reason given
 ## Exceptions: conflicts between disconnected lanes, and other events for a manager to review
 
 headline-unreadable-fact = A register's record cannot be read
-headline-broken-chain = A register's sales are not syncing
+headline-broken-chain = A register's records do not match
 headline-forged = Forged records were rejected
 headline-code-moved = A barcode moved to another item
 headline-quarantined = A register's record is invalid
@@ -815,7 +815,7 @@ exception-overspent = was overspent by { $amount } with receipt { $receipt } at 
 exception-lane-missing = Manager { $by } continued the store without register { $number } ({ $name }). Its last sales are added when it is switched on again. Until then, balances that it spent can be spent again, up to each register's daily offline limit. If it is gone for good, retire it or resolve this exception to lift the limit.
 exception-lane-copied = A computer started with a copy of the data of register { $number } ({ $name }), and now sells as register { $successor }. Does this computer replace register { $number }? If so, retire register { $number }. The sales of both are counted.
 exception-duplicate-number = Two registers were given the number { $number } while they were disconnected. The newer one gets another number automatically. The sales of both are counted, but two receipts may have the same number, so check the items before a refund.
-exception-broken-chain = Register { $lane } sent a journal that does not continue the one it synced before. Its later sales stay on that register until someone resolves this.
+exception-broken-chain = Register { $lane } sent a journal that does not continue the one it synced before. It probably ran from a copy of its disk. Keep it connected, and its sales are counted automatically.
     .details = { $reason }
 exception-forged = Another machine sent records in the name of register { $lane } without its signature. They were not counted. Check whether a register or its disk is missing, and retire that register.
 exception-unreadable = A record from register { $lane } cannot be processed. It is saved and sent to head office, but the store's totals leave it out, even after an upgrade. Update all registers to the same version, and add it manually.

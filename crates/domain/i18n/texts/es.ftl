@@ -737,7 +737,7 @@ terminal-no-reason = sin indicar el motivo
 ## Exceptions: conflicts between disconnected lanes, and other events for a manager to review
 
 headline-unreadable-fact = No se puede leer un registro de una caja
-headline-broken-chain = Las ventas de una caja están retenidas
+headline-broken-chain = Los datos de una caja no coinciden
 headline-forged = Se rechazaron registros falsificados
 headline-code-moved = Un código de barras es ahora de otro artículo
 headline-quarantined = Un registro de una caja no es válido
@@ -791,7 +791,7 @@ exception-overspent = superó su saldo en { $amount } con el ticket { $receipt }
 exception-lane-missing = El encargado { $by } continuó la tienda sin la caja { $number } ({ $name }). Sus últimas ventas se añadirán cuando vuelva a encenderse. Hasta entonces, los saldos gastados allí pueden gastarse otra vez, hasta el límite diario sin conexión de cada caja. Si no va a volver, retírela o resuelva esta incidencia para quitar el límite.
 exception-lane-copied = Un equipo arrancó con una copia de los datos de la caja { $number } ({ $name }) y ahora vende como caja { $successor }. ¿Sustituye este equipo a la caja { $number }? Si es así, retire la caja { $number }. Se cuentan las ventas de ambas.
 exception-duplicate-number = Dos cajas recibieron el número { $number } mientras estaban desconectadas. La más nueva recibe otro número automáticamente. Se cuentan las ventas de ambas, pero dos tickets pueden tener el mismo número. Compruebe los artículos antes de un reembolso.
-exception-broken-chain = La caja { $lane } envió un diario que no continúa el ya sincronizado. Sus ventas posteriores se quedan en esa caja hasta que se resuelva.
+exception-broken-chain = La caja { $lane } envió un diario que no continúa el ya sincronizado. Probablemente usó una copia de su disco. Manténgala conectada y sus ventas se contarán automáticamente.
 exception-forged = Otra máquina envió registros en nombre de la caja { $lane } sin su firma. No se contaron. Compruebe si falta alguna caja o su disco, y retire esa caja.
 exception-unreadable = Un registro de la caja { $lane } no se puede procesar. Se conserva y va a la central, pero falta en los totales de la tienda, también tras una actualización. Ponga todas las cajas en la misma versión y súmelo a mano.
 exception-sold-on-copy = El ticket { $receipt } de { $total } lo emitió una segunda máquina que trabajaba como caja { $lane } con una copia de su disco. La venta está incluida en los totales de la tienda. Cuente el cajón de esa máquina y compruebe que ningún pago figura también en otro ticket.

@@ -737,7 +737,7 @@ terminal-no-reason = sans motif
 ## Exceptions: conflicts between disconnected lanes, and other events for a manager to review
 
 headline-unreadable-fact = Une écriture d'une caisse est illisible
-headline-broken-chain = Les ventes d'une caisse sont bloquées
+headline-broken-chain = Les données d'une caisse divergent
 headline-forged = Des écritures falsifiées ont été rejetées
 headline-code-moved = Un code-barres désigne un autre article
 headline-quarantined = Une écriture d'une caisse n'est pas valide
@@ -791,7 +791,7 @@ exception-overspent = : solde dépassé de { $amount } avec le ticket { $receipt
 exception-lane-missing = Le responsable { $by } a poursuivi sans la caisse { $number } ({ $name }). Ses dernières ventes seront ajoutées quand elle sera rallumée. D'ici là, les soldes qui y ont été dépensés peuvent l'être à nouveau, jusqu'au plafond quotidien hors ligne de chaque caisse. Si elle ne revient pas, retirez-la ou traitez cette anomalie pour lever le plafond.
 exception-lane-copied = Un ordinateur a démarré avec une copie des données de la caisse { $number } ({ $name }) et vend maintenant comme caisse { $successor }. Cet ordinateur remplace-t-il la caisse { $number } ? Si oui, retirez la caisse { $number }. Les ventes des deux sont comptées.
 exception-duplicate-number = Deux caisses ont reçu le numéro { $number } alors qu'elles étaient déconnectées. La plus récente reçoit automatiquement un autre numéro. Les ventes des deux sont comptées, mais deux tickets peuvent avoir le même numéro. Vérifiez les articles avant un remboursement.
-exception-broken-chain = La caisse { $lane } a envoyé un journal qui ne fait pas suite à celui déjà synchronisé. Ses ventes suivantes restent sur cette caisse jusqu'à résolution.
+exception-broken-chain = La caisse { $lane } a envoyé un journal qui ne fait pas suite à celui déjà synchronisé. Elle a sans doute utilisé une copie de son disque. Laissez-la connectée, et ses ventes seront comptées automatiquement.
 exception-forged = Une autre machine a envoyé des enregistrements au nom de la caisse { $lane } sans sa signature. Ils n'ont pas été comptés. Vérifiez s'il manque une caisse ou son disque, et retirez cette caisse.
 exception-unreadable = Un enregistrement de la caisse { $lane } ne peut pas être traité. Il est conservé et transmis au siège, mais absent des totaux du magasin, même après une mise à jour. Mettez toutes les caisses à la même version, et ajoutez-le manuellement.
 exception-sold-on-copy = Le ticket { $receipt } de { $total } a été émis par une deuxième machine qui travaillait comme caisse { $lane } avec une copie de son disque. La vente est comprise dans les totaux du magasin. Comptez le tiroir de cette machine, et vérifiez qu’aucun paiement ne figure aussi sur un autre ticket.

@@ -417,7 +417,7 @@ impl ViewBuilder {
                 PeerStatus {
                     lane: lane.lane,
                     number: lane.number,
-                    name: lane.name.clone(),
+                    name: distinct_name(lane, &applied.lanes),
                     this_lane: lane.lane == me,
                     reachable,
                     switched_off: lane.closed && !reachable && !waiting_for.contains(&lane.number),
@@ -500,6 +500,16 @@ fn current_leader(raft: &RaftStatus) -> Option<&Member> {
     }
 }
 
+/// Returns a lane's name, with its number if another member has the same name, as a copy of it does.
+fn distinct_name(lane: &LaneRecord, lanes: &[LaneRecord]) -> String {
+    let mut others = lanes.iter().filter(|other| other.lane != lane.lane);
+    if others.any(|other| other.is_member() && other.name == lane.name) {
+        format!("{} (#{})", lane.name, lane.number)
+    } else {
+        lane.name.clone()
+    }
+}
+
 /// Whether this lane is part of a quorum and its state is current.
 fn is_connected(raft: &RaftStatus, applied: &AppliedState) -> bool {
     let epoch = ledger::Epoch::of(raft.term);
@@ -546,6 +556,14 @@ fn absence_warnings(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn only_lanes_with_the_same_name_show_their_numbers() {
+        let lanes = [(1, "Deli"), (2, "Deli"), (3, "Bakery")]
+            .map(|(id, name)| LaneRecord::new(ledger::LaneId([id; 16]), id.into(), name, "", 1));
+        let names = lanes.each_ref().map(|lane| distinct_name(lane, &lanes));
+        assert_eq!(names, ["Deli (#1)", "Deli (#2)", "Bakery"]);
+    }
 
     #[test]
     fn a_sale_is_unreplicated_again_once_its_only_replica_is_gone() {
