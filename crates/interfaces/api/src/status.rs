@@ -158,6 +158,8 @@ pub fn lane_badge(number: u32, name: &str) -> String {
         return number.to_string();
     }
 
+    // Registers with the same name have their numbers appended.
+    let name = name.trim_end_matches(&format!(" (#{number})"));
     let last_word = name.rsplit([' ', '-']).next().unwrap_or_default();
     last_word.chars().take(2).collect()
 }

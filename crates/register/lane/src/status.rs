@@ -560,7 +560,7 @@ mod tests {
     #[test]
     fn only_lanes_with_the_same_name_show_their_numbers() {
         let lanes = [(1, "Deli"), (2, "Deli"), (3, "Bakery")]
-            .map(|(id, name)| LaneRecord::new(ledger::LaneId([id; 16]), id.into(), name, "", 1));
+            .map(|(id, name)| LaneRecord::new(LaneId([id; 16]), id.into(), name, "", 1));
         let names = lanes.each_ref().map(|lane| distinct_name(lane, &lanes));
         assert_eq!(names, ["Deli (#1)", "Deli (#2)", "Bakery"]);
     }
