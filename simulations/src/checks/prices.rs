@@ -16,6 +16,8 @@ use crate::fixtures;
 use crate::store::Store;
 use crate::timeline::Timeline;
 
+const NIGHT_MS: u64 = 12 * 3_600_000;
+
 /// The prices of all items at one lane, in minor units, and the version that the lane reported for them.
 #[derive(Clone, Debug)]
 pub struct PriceList {
@@ -113,6 +115,16 @@ impl PriceWrites {
         let Some(prices) = self.prices_at(receipt.book, view)? else {
             return Ok(Vec::new());
         };
+
+        // Weeks later, so many collections are tried that one can have the version's checksum by chance. A cart
+        // cannot have pinned one with a change set from a later day.
+        let later = view.change_sets_since(receipt.book)?;
+        let newest = self.0.keys().rfind(|id| !later.contains(id));
+        let is_impossible = newest.is_some_and(|id| id.ms > receipt.priced_at.unix_ms + NIGHT_MS);
+        if timeline.excuse_if(Excuse::NotModeled, is_impossible) {
+            return Ok(Vec::new());
+        }
+
         // Skip returns, which use the original sale price, and account payments, which have no list price.
         let lines = receipt.lines.iter();
         let sold =
