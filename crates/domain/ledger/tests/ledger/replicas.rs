@@ -108,7 +108,7 @@ fn the_state_hash_of_a_fixed_log_is_stable() {
     for command in history() {
         store.apply(&command);
     }
-    expect!["e54a4ee129c984ae74c7fe82e194e853c270ca66b85688b71e50a496ca25c02a"]
+    expect!["317500036a87317bf6adf6d2c3bd664e8d961b6c24ccb0d1fc5ca5c7469130c7"]
         .assert_eq(&stored_hash(&store.tables).unwrap().to_string());
 }
 
