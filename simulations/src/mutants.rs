@@ -363,10 +363,10 @@ pub const MUTANTS: &[Mutant] = &[
     ),
     mutant(
         "clone-not-fenced",
-        "cloned-disk",
-        45,
+        "cards-clone",
+        50,
         3,
-        "a process with a cloned disk is not fenced",
+        "peers accept both a lane and its running clone",
     ),
     mutant(
         "divergence-not-repaired",
