@@ -66,14 +66,15 @@ async fn introduce(core: &Core, certificate: &Certificate, peer: &PeerId) -> Opt
     Some(())
 }
 
-/// Lets `peer` connect if its certificate makes it a member.
+/// Lets `peer` connect if its certificate makes it a member. A former member stays one, but also gets this lane's
+/// certificate, because it accepts no stream on a connection that it has dialed to a stranger.
 pub fn receive(
     core: &Core,
     peer: &PeerId,
     certificate: Certificate,
     addresses: Vec<String>,
 ) -> Result<LaneResponse, LaneError> {
-    let is_new = !core.address_book.members().contains(peer);
+    let is_new = !core.address_book.allowed_peers().contains(peer);
     if is_new {
         if certificate.admission.peer != peer.0 || !is_genuine(core, &certificate)? {
             let reason = "this certificate is not valid here".to_owned();

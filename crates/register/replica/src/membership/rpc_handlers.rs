@@ -153,8 +153,8 @@ impl RpcHandlers {
         class: StreamClass,
         lane_request: LaneRequest,
     ) -> LaneResponse {
-        // A lane that has left the store may only ask to join. Reject its other requests.
-        if self.core.address_book.has_left(&peer) && !matches!(lane_request, LaneRequest::Join(_)) {
+        // A lane that has left the store may do no more than any non-member.
+        if self.core.address_book.has_left(&peer) && class != StreamClass::Join {
             return refused("this lane has left the store");
         }
         match (class, lane_request) {
