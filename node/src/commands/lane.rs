@@ -5,11 +5,14 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context;
 use clap::Args;
+use futures::FutureExt;
+use futures::future::maybe_done;
 use serde_json::json;
+use tokio::task::coop::unconstrained;
 
 use crate::production::{
     LaneOptions, RunningLane, StartError, log_to_files, restart_on_panic, restart_process,
-    start_lane, stop_restarting,
+    start_lane_with, stop_restarting,
 };
 use crate::report::Report;
 
@@ -58,9 +61,18 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
     restart_on_panic();
     let _log = log_to_files(&args.dir, "lane");
     let needs_setup = args.window && first_run::has_no_lane(&args.dir);
+    let mut shutdown = Box::pin(maybe_done(super::shutdown_requested()));
     let mut running = None;
     if !needs_setup {
-        let started = runtime.block_on(start_lane(&args.dir, &args.options));
+        // The first poll installs the signal handlers, so a lane that has answered a request always closes cleanly.
+        let mut handle_signals = || {
+            let _ = unconstrained(shutdown.as_mut()).now_or_never();
+        };
+        let started = runtime.block_on(start_lane_with(
+            &args.dir,
+            &args.options,
+            &mut handle_signals,
+        ));
         if let Err(error) = &started
             && storage::is_disk_full(&args.dir)
         {
@@ -85,7 +97,7 @@ pub fn run(args: &LaneArgs, json: bool) -> anyhow::Result<Report> {
             async { super::office::supervise(server.started_lane().await, &args.dir).await };
         let restart = tokio::select! {
             biased;
-            () = super::shutdown_requested() => None,
+            () = shutdown => None,
             () = office => None,
             reason = server.restart_needed() => Some(reason),
         };

@@ -302,6 +302,15 @@ pub struct RunningLane {
 
 /// Starts the lane in a data directory.
 pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane, StartError> {
+    start_lane_with(dir, options, &mut || ()).await
+}
+
+/// Like [`start_lane`], but calls `before_serving` once the start can no longer fail, and before the API answers.
+pub async fn start_lane_with(
+    dir: &Path,
+    options: &LaneOptions,
+    before_serving: &mut (dyn FnMut() + Send),
+) -> Result<RunningLane, StartError> {
     let env = LaneEnvironment::open(dir, &options.network).await?;
     let disk = env.providers.disk.clone();
     let identity = Identity::read(&disk).map_err(LaneError::from)?;
@@ -342,6 +351,14 @@ pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane
 
     let token = api_token(&disk)?;
     let api_url = format!("http://{address}");
+    let api_address = ApiAddress {
+        url: api_url.clone(),
+        pid: std::process::id(),
+    };
+    let api_address = serde_json::to_vec(&api_address).expect("plain data always encodes");
+    disk.write(API_ADDRESS_FILE, &api_address)?;
+
+    before_serving();
     let serving = lane_http::serve(listener, lane.clone(), token);
     let metrics = (options.metrics).map(|address| lane_http::serve_metrics(address, lane.clone()));
     let api = tokio::spawn(async move {
@@ -351,12 +368,6 @@ pub async fn start_lane(dir: &Path, options: &LaneOptions) -> Result<RunningLane
         }
     })
     .abort_handle();
-    let api_address = ApiAddress {
-        url: api_url.clone(),
-        pid: std::process::id(),
-    };
-    let api_address = serde_json::to_vec(&api_address).expect("plain data always encodes");
-    disk.write(API_ADDRESS_FILE, &api_address)?;
 
     if let Err(error) = storage::fill_reserve(dir) {
         tracing::warn!(%error, "cannot reserve disk space for the next start");
