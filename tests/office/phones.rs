@@ -7,6 +7,8 @@ use std::time::{Duration, Instant};
 
 use api::BackOfficeRequest;
 use reqwest::tls::TlsInfo;
+use serde_json::json;
+use testkit::browser::Browser;
 use tokio::net::{TcpStream, UdpSocket};
 
 use super::access::{ask, first_cookie, http_client};
@@ -185,14 +187,41 @@ async fn a_phone_stays_signed_in_when_the_name_moves_to_another_lane() {
     let look_up = || phone.run(resolve(phone.address_in(INITIAL_NETWORK), name.to_owned()));
     let serving = eventually("the name resolves", look_up).await;
     registers.sort_by_key(|register| register.address != serving);
+    let survivor = &registers[1];
+
+    // The rules stand for an address cache that never expires, so the result does not depend on timing.
+    let rules = format!(
+        "--host-resolver-rules=MAP {name}:{PORT} {serving}, MAP {name} {}",
+        survivor.address
+    );
+    let browser = phone
+        .run(async move { Browser::start_with(&[&rules, "--ignore-certificate-errors"]) })
+        .await;
+    if let Some(browser) = &browser {
+        let url = format!("https://{name}:{PORT}/items/departments");
+        let (name, value) = cookie.split_once('=').unwrap();
+        browser.call(
+            "Network.setCookie",
+            json!({ "name": name, "value": value, "url": url, "sameSite": "Lax" }),
+        );
+        browser.open(&url);
+        browser.fill("Name", "Stationery");
+    }
+
     registers[0].host.unplug();
     let lost = Instant::now();
-    let survivor = &registers[1];
     let moved = eventually("the name moves", async || {
         open_by_name(look_up().await?).await
     });
     assert_eq!(moved.await, survivor.address);
     println!("the name moved after {:?}", lost.elapsed());
+
+    if let Some(browser) = browser {
+        browser.click("Save");
+        browser
+            .wait_until("location.port != 8643 && document.body.innerHTML.includes('Stationery')");
+        println!("the form was saved after {:?}", lost.elapsed());
+    }
 
     // Pairing and the switch need no quorum.
     pair(phone, survivor).await;

@@ -5,33 +5,63 @@
 // store's name, instead of ending on the browser's error page.
 {
   const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-  const ping = () => fetch("/ping", { signal: AbortSignal.timeout?.(2000) }).then((reply) => reply.ok, () => false);
+  // These are `STORE_PORTS` in server.rs. Only the store's name can move to another register.
+  const ports = ["8643", "8644", "8645", "8646"];
+  const canMove = location.hostname.endsWith(".local") && ports.includes(location.port);
+  const origins = [...new Set([location.origin, ...(canMove ? ports : []).map((port) => `https://${location.hostname}:${port}`)])];
+  const ping = (origin) => fetch(`${origin}/ping`, { mode: "no-cors", signal: AbortSignal.timeout?.(1500) }).then(() => origin);
   let waiting = null;
   let isReplaying = false;
 
-  const whenReachable = async (action) => {
+  // A port that is tried before the name has moved keeps the old address too, so they are added one by one.
+  const findOrigin = async () => {
+    const startedAt = performance.now();
+    for (;;) {
+      const tried = origins.slice(0, 1 + (performance.now() - startedAt) / 3500);
+      const origin = await Promise.any(tried.map(ping)).catch(() => null);
+      document.getElementById("offline").hidden = origin !== null;
+      if (origin) return origin;
+      await pause(300);
+    }
+  };
+
+  // Follows a link or submits a form at another port.
+  const move = (origin, element, button) => {
+    const rebase = (url) => origin + new URL(url, location).href.slice(location.origin.length);
+    if (element.matches("a")) return location.assign(rebase(element.href));
+
+    // Under the page's own policy, the browser would not say where the form came from.
+    document.head.append(Object.assign(document.createElement("meta"), { name: "referrer", content: "origin" }));
+    const form = Object.assign(document.createElement("form"), { hidden: true, enctype: element.enctype });
+    form.method = button?.getAttribute("formmethod") ?? element.getAttribute("method");
+    form.action = rebase(button?.getAttribute("formaction") ?? element.getAttribute("action") ?? "");
+    form.onformdata = ({ formData }) => new FormData(element, button).forEach((value, name) => formData.append(name, value));
+    document.body.appendChild(form).submit();
+  };
+
+  const whenReachable = async (replay, element, button) => {
     const isPolling = waiting !== null;
-    waiting = action;
+    waiting = (origin) => (origin === location.origin ? replay() : move(origin, element, button));
     if (isPolling) return;
+
     document.body.dataset.waiting = "";
-    const banner = document.getElementById("offline");
-    while (!(banner.hidden = await ping())) await pause(500);
-    [action, waiting, isReplaying] = [waiting, null, true];
+    const origin = await findOrigin();
+    isReplaying = true;
     try {
-      action();
+      waiting(origin);
     } finally {
+      waiting = null;
       isReplaying = false;
       delete document.body.dataset.waiting;
     }
   };
-  // Only the store's name can move to another register.
-  const mustWait = (event) => location.hostname.endsWith(".local") && !isReplaying && !event.defaultPrevented;
+  const mustWait = (event) => canMove && !isReplaying && !event.defaultPrevented;
 
   addEventListener("click", (event) => {
     const link = event.target.closest("a[href^='/']:not([target])");
     if (!link || !mustWait(event) || event.ctrlKey || event.metaKey || event.shiftKey) return;
     event.preventDefault();
-    whenReachable(() => link.click());
+    whenReachable(() => link.click(), link);
   });
   addEventListener("submit", (event) => {
     const form = event.target;
@@ -41,11 +71,20 @@
     setTimeout(() => form.removeAttribute("aria-busy"), 10000);
     if (!mustWait(event)) return;
     event.preventDefault();
-    whenReachable(() => form.requestSubmit(event.submitter));
+    whenReachable(() => form.requestSubmit(event.submitter), form, event.submitter);
   });
-  addEventListener("htmx:sendError", async ({ detail: { elt, requestConfig } }) => {
+  // Previews and polls do not wait, because their next request replaces them.
+  addEventListener("htmx:confirm", (event) => {
+    const { elt, issueRequest, triggeringEvent } = event.detail;
+    if (!elt.matches("a, form") || !mustWait(event)) return;
+    event.preventDefault();
+    whenReachable(issueRequest, elt, triggeringEvent?.submitter);
+  });
+  addEventListener("htmx:sendError", async ({ detail: { elt, requestConfig: request } }) => {
+    if (!elt.matches("a, form")) return;
     await pause(500);
-    whenReachable(() => htmx.ajax(requestConfig.verb, requestConfig.path, { source: elt, values: requestConfig.formData }));
+    const resend = () => htmx.ajax(request.verb, request.path, { source: elt, values: request.formData });
+    whenReachable(resend, elt, request.triggeringEvent?.submitter);
   });
 
   // A form that waits for approval is repeated in the background. Once the answer changes, it is submitted

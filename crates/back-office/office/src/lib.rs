@@ -25,5 +25,5 @@ pub use host::{
 pub use layout::KIOSK_COOKIE;
 pub use lucide_icons::Icon;
 pub use reply::{OfficeError, OfficeResult, PageReply, PageResult};
-pub use server::{PageRoute, router};
+pub use server::{PageRoute, STORE_PORTS, router};
 pub use texts::TEXTS;

@@ -39,12 +39,13 @@ const BODY_BYTES_MAX: usize = 1 << 20;
 const PUBLIC_BODY_BYTES_MAX: usize = 16 << 10;
 const FIELDS_MAX: usize = 20_000;
 
-const DEFAULT_HEADERS: [(&str, &str); 5] = [
-    (
-        "content-security-policy",
-        "default-src 'self'; img-src 'self' data: blob:; object-src 'none'; base-uri 'none'; \
-         form-action 'self'; frame-ancestors 'none'",
-    ),
+/// The ports that go with a store's name. They are the same on every lane, so that the name can move.
+///
+/// Chromium keeps a name's address for a minute whatever its lifetime, but separately for each port. Cookies
+/// and accepted certificates hold for all ports, so a page whose lane has stopped continues at the next one.
+pub const STORE_PORTS: [u16; 4] = [8643, 8644, 8645, 8646];
+
+const DEFAULT_HEADERS: [(&str, &str); 4] = [
     ("x-content-type-options", "nosniff"),
     ("referrer-policy", "same-origin"),
     ("cross-origin-resource-policy", "same-origin"),
@@ -105,8 +106,15 @@ pub fn router(host: Arc<dyn OfficeHost>) -> axum::Router {
 async fn handle(State(server): State<Arc<Server>>, request: Request) -> Response {
     let language = preferred_language(request.headers()).unwrap_or_default();
     let is_htmx = request.headers().contains_key("hx-request");
+    let own = store_origins(request.headers()).join(" ");
+    let policy = format!(
+        "default-src 'self'; connect-src 'self' {own}; img-src 'self' data: blob:; object-src 'none'; \
+         base-uri 'none'; form-action 'self' {own}; frame-ancestors 'none'"
+    );
+
     let reply = server.answer(request).await;
     let reply = reply.unwrap_or_else(|error| layout::bare_error(language, is_htmx, &error));
+
     let mut response = Response::new(Body::from(reply.body));
     *response.status_mut() = StatusCode::from_u16(reply.status).unwrap_or_default();
     let headers = response.headers_mut();
@@ -115,10 +123,13 @@ async fn handle(State(server): State<Arc<Server>>, request: Request) -> Response
             headers.append(name, value);
         }
     }
-    for (name, value) in DEFAULT_HEADERS {
-        headers
-            .entry(name)
-            .or_insert(HeaderValue::from_static(value));
+    for (name, value) in DEFAULT_HEADERS
+        .into_iter()
+        .chain([("content-security-policy", &*policy)])
+    {
+        if let Ok(value) = HeaderValue::from_str(value) {
+            headers.entry(name).or_insert(value);
+        }
     }
     response
 }
@@ -134,7 +145,8 @@ impl Server {
             Some((status, text)) => {
                 Ok(Err(PageReply::bytes("text/plain", text).with_status(status)))
             }
-            None if parts.uri.path() == "/ping" => Ok(Err(PageReply::bytes("text/plain", ""))),
+            None if parts.uri.path() == "/ping" => Ok(Err(PageReply::bytes("text/plain", "")
+                .with_header("cross-origin-resource-policy", "same-site"))),
             None => context(host, parts).map(Ok),
         };
         let mut cx = match run_blocking(&self.renders, admit).await? {
@@ -168,6 +180,19 @@ async fn run_blocking<T: Send + 'static>(
     result.ok_or_else(|| OfficeError::unavailable("the page panicked"))?
 }
 
+/// Returns the origins of all [`STORE_PORTS`] if a request is for one of them, and otherwise none.
+fn store_origins(headers: &HeaderMap) -> Vec<String> {
+    let authority = header(headers, "host").and_then(|it| it.rsplit_once(".local:"));
+    match authority {
+        Some((name, port)) if port.parse().is_ok_and(|port| STORE_PORTS.contains(&port)) => {
+            STORE_PORTS
+                .map(|port| format!("https://{name}.local:{port}"))
+                .into()
+        }
+        _ => Vec::new(),
+    }
+}
+
 /// Returns the status and the reason if a request must not reach any page.
 fn refusal(parts: &Parts, has_name: &dyn Fn(&str) -> bool) -> Option<(u16, &'static str)> {
     let authority = header(&parts.headers, "host").unwrap_or_default();
@@ -187,8 +212,18 @@ fn refusal(parts: &Parts, has_name: &dyn Fn(&str) -> bool) -> Option<(u16, &'sta
     if parts.method != Method::POST {
         return Some((405, "Pages accept only GET and POST."));
     }
-    let origin = header(&parts.headers, "origin").and_then(|it| it.split_once("://"));
-    let is_same_origin = origin.is_some_and(|(_, origin)| origin == authority)
+
+    let origin = header(&parts.headers, "origin").unwrap_or_default();
+    if store_origins(&parts.headers)
+        .iter()
+        .any(|own| own == origin)
+    {
+        return None;
+    }
+
+    let is_same_origin = origin
+        .split_once("://")
+        .is_some_and(|(_, origin)| origin == authority)
         && header(&parts.headers, "sec-fetch-site")
             .is_none_or(|it| ["same-origin", "none"].contains(&it));
     (!is_same_origin).then_some((
@@ -325,6 +360,25 @@ mod tests {
             ("POST", "localhost:1", "http://localhost:2", Some(403)),
             ("POST", "localhost:1", "null", Some(403)),
             ("POST", "localhost:1", "", Some(403)),
+            ("POST", "store.local:8644", "https://store.local:8643", None),
+            (
+                "POST",
+                "store.local:8644",
+                "http://store.local:8643",
+                Some(403),
+            ),
+            (
+                "POST",
+                "store.local:8644",
+                "https://store.local:8000",
+                Some(403),
+            ),
+            (
+                "POST",
+                "store.local:8644",
+                "https://other.local:8643",
+                Some(403),
+            ),
             ("PUT", "localhost:1", "http://localhost:1", Some(405)),
         ] {
             let request = Request::builder().method(method).header("host", host);

@@ -19,8 +19,8 @@ use crate::LaneOffice;
 
 /// The file in the lane's directory that holds the loopback address.
 const ADDRESS_FILE: &str = "office-address";
-/// The port that goes with the store's name. It is the same on every lane, so that the name can move.
-pub(super) const STORE_PORT: u16 = 8643;
+/// The port in the store's address.
+pub(super) const STORE_PORT: u16 = office::STORE_PORTS[0];
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// How long the lane may take to answer before this process leaves the store's name to other lanes.
 const LANE_TIMEOUT: Duration = Duration::from_secs(4);
@@ -149,14 +149,14 @@ fn poll(office: &LaneOffice, call: AccessCall, is_overdue: bool) -> OfficeResult
 #[derive(Default)]
 struct Network {
     tls: Option<(Identity, TlsAcceptor)>,
-    port: Option<u16>,
+    ports: Vec<u16>,
     listeners: JoinSet<()>,
     responder: JoinSet<io::Result<()>>,
 }
 
 impl Network {
     fn url(&self) -> Option<String> {
-        let port = self.port?;
+        let port = self.ports.iter().min()?;
         Some(format!("http://{}:{port}", mesh::lan_address()?))
     }
 
@@ -176,11 +176,13 @@ impl Network {
                 .map_err(OfficeError::unavailable)?;
             self.tls = Some((identity, acceptor));
         }
-        // Another lane on this machine may have the port. This lane then uses any other, until it is free.
-        if self.port != Some(STORE_PORT)
-            && self.listen(router, STORE_PORT).await.is_err()
-            && self.port.is_none()
-        {
+        // Another lane on this machine may have the ports. This lane then uses any other, until they are free.
+        for port in office::STORE_PORTS {
+            if !self.ports.contains(&port) && self.listen(router, port).await.is_err() {
+                break;
+            }
+        }
+        if self.ports.is_empty() {
             self.listen(router, 0)
                 .await
                 .map_err(OfficeError::unavailable)?;
@@ -200,7 +202,7 @@ impl Network {
     async fn listen(&mut self, router: &Router, port: u16) -> io::Result<()> {
         let listener = TcpListener::bind((Ipv4Addr::UNSPECIFIED, port)).await?;
         let (_, tls) = self.tls.as_ref().ok_or(io::ErrorKind::NotFound)?;
-        self.port = Some(listener.local_addr()?.port());
+        self.ports.push(listener.local_addr()?.port());
         self.listeners.spawn(connections::accept(
             listener,
             router.clone(),
