@@ -211,6 +211,9 @@ pub struct SellingOptions {
     /// The stock level at which the item is running low, in thousandths of its unit.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub min_stock_milli: Option<i64>,
+    /// Set if the item is one of a product's variants.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub variant: Option<Box<crate::Variant>>,
 }
 
 impl SellingOptions {

@@ -31,6 +31,7 @@ mod scanner;
 mod settings;
 mod tender_rule;
 mod validation;
+mod variant;
 
 pub use accounting::{AccountKey, AccountMapping, Accounting, DEFAULT_ACCOUNTS};
 pub use attributes::Attributes;
@@ -69,3 +70,4 @@ pub use settings::{
     TaxRounding, UnreceiptedReturns, normalize_brand,
 };
 pub use tender_rule::TenderRule;
+pub use variant::{ProductId, Variant};

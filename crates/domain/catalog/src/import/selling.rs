@@ -56,6 +56,7 @@ pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
         is_deposit,
         by_lot,
         min_stock_milli: min_stock_milli(cells)?,
+        variant: None,
     })
 }
 
