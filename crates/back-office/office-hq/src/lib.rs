@@ -4,7 +4,7 @@
 //! once, and pages then show only the stores in it. All state is in the database. A process keeps only caches.
 
 mod accounting;
-mod admin;
+mod administration;
 mod attention;
 mod changes;
 mod customers;
@@ -104,7 +104,7 @@ fn office_error(error: HqError) -> OfficeError {
 
 /// Returns the user's name in the audit log.
 fn actor(cx: &Cx) -> String {
-    format!("user:{}", cx.viewer.id)
+    cx.viewer.id.clone()
 }
 
 fn now_ms() -> u64 {
@@ -126,7 +126,7 @@ fn current_page<T>(cx: &Cx, rows: impl IntoIterator<Item = T>) -> Vec<T> {
 impl OfficeHost for ChainOffice {
     fn routes(&self) -> Vec<PageRoute> {
         let areas = [
-            admin::routes(),
+            administration::routes(),
             publishing::routes(),
             scope::routes(),
             sign_in::routes(),

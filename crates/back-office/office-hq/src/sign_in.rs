@@ -21,20 +21,10 @@ fn session(office: &ChainOffice, secret: &str) -> OfficeResult<Option<HqToken>> 
     Ok(token.filter(|token| token.is_session))
 }
 
-fn permits(scope: &AccessScope) -> &'static [Permit] {
-    match scope {
-        AccessScope::Read => &[Permit::View, Permit::Reports],
-        AccessScope::Journals => &[Permit::Customers],
-        AccessScope::Publish => &[Permit::Edit, Permit::Costs],
-        AccessScope::Stores => &[Permit::Manage, Permit::Stock],
-        AccessScope::Metrics => &[],
-        AccessScope::Admin => &[Permit::Admin],
-    }
-}
-
 pub(crate) fn authenticate(office: &ChainOffice, secret: &str) -> OfficeResult<Option<Viewer>> {
     Ok(session(office, secret)?.map(|token| Viewer {
-        id: token.name.clone(),
+        id: token.actor().name,
+        permits: token.actor().permits,
         name: token.name,
         role: match token.scopes.last() {
             Some(AccessScope::Admin) => "role-admin",
@@ -42,7 +32,6 @@ pub(crate) fn authenticate(office: &ChainOffice, secret: &str) -> OfficeResult<O
             Some(AccessScope::Publish) => "role-publisher",
             _ => "role-viewer",
         },
-        permits: token.scopes.iter().flat_map(permits).copied().collect(),
         region: token.region,
         token: secret.to_owned(),
     }))

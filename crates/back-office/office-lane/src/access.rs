@@ -35,26 +35,23 @@ pub(crate) fn cookie_name(office: &LaneOffice) -> String {
 }
 
 pub(crate) fn authenticate(office: &LaneOffice, token: &str) -> OfficeResult<Option<Viewer>> {
-    use Permit::{Costs, Customers, Edit, Manage, Reports, Stock, View};
     let call = AccessCall::Authenticate {
         token: token.to_owned(),
     };
     let AccessReply::User(user) = ask(office, call)? else {
         return Ok(None);
     };
-    let (role, permits): (_, &[Permit]) = match user.role {
-        Role::Cashier => ("role-cashier", &[View, Stock]),
-        Role::Supervisor => ("role-supervisor", &[View, Stock, Reports, Customers]),
-        Role::Manager => (
-            "role-manager",
-            &[View, Stock, Reports, Customers, Costs, Edit, Manage],
-        ),
+    let role = match user.role {
+        Role::Cashier => "role-cashier",
+        Role::Supervisor => "role-supervisor",
+        Role::Manager => "role-manager",
     };
+    let settings = office::OfficeHost::site(office, None, None)?.settings;
     Ok(Some(Viewer {
         id: user.id.0,
         name: user.name,
         role,
-        permits: permits.iter().copied().collect(),
+        permits: Permit::of_role(user.role, &settings),
         region: None,
         token: token.to_owned(),
     }))

@@ -13,11 +13,7 @@ use office::{Cx, OfficeResult, PageResult, PageRoute, Permit, SavedChange, t};
 use crate::LaneOffice;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
-    vec![PageRoute::post(
-        "/staff/badge",
-        Permit::Manage,
-        change_badge,
-    )]
+    vec![PageRoute::post("/staff/badge", Permit::Staff, change_badge)]
 }
 
 fn change_badge(cx: &Cx) -> PageResult {

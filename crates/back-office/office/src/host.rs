@@ -6,6 +6,7 @@ use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use admin::{Actor, Permit};
 use catalog::{
     Department, DepartmentId, Employee, EmployeeId, Item, ItemCode, ItemId, Record, Settings,
     TaxCategory, TaxId,
@@ -73,33 +74,10 @@ pub trait OfficeHost:
     fn undo(&self, cx: &Cx, change: &str) -> OfficeResult<SavedChange>;
 }
 
-/// Something that a user may see or do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Permit {
-    /// Requires no sign-in.
-    Public,
-    /// Look up items and stock. Every signed-in user may do this.
-    View,
-    /// Count, receive, write off and transfer stock.
-    Stock,
-    /// See sales figures, lanes and problems.
-    Reports,
-    /// See costs, margins and accounting.
-    Costs,
-    /// See receipts and customers.
-    Customers,
-    /// Change items, promotions, customers and settings, and settle exceptions.
-    Edit,
-    /// Manage staff, lanes and stores.
-    Manage,
-    /// Manage head office's users, tokens and alerts.
-    Admin,
-}
-
 /// A signed-in user.
 #[derive(Clone, Default)]
 pub struct Viewer {
-    /// The employee number, or the operator's account name.
+    /// The recorded author: an employee number, or `user:NAME` for an operator.
     pub id: String,
     pub name: String,
     /// The id of the message that names the role, such as `role-manager`.
@@ -109,6 +87,16 @@ pub struct Viewer {
     pub region: Option<String>,
     /// The session token.
     pub token: String,
+}
+
+impl Viewer {
+    pub fn actor(&self) -> Actor {
+        Actor {
+            name: self.id.clone(),
+            permits: self.permits.clone(),
+            region: self.region.clone(),
+        }
+    }
 }
 
 /// The store, region or chain that a page shows.

@@ -66,10 +66,15 @@ const GROUPS: [&[Section]; 4] = [
         ),
     ],
     &[
-        Section("/staff", "nav-staff", Icon::IdCard, Permit::Manage),
+        Section("/staff", "nav-staff", Icon::IdCard, Permit::Staff),
         Section("/lanes", "nav-lanes", Icon::Monitor, Permit::Reports),
         Section("/changes", "nav-changes", Icon::Undo2, Permit::Edit),
-        Section("/settings", "nav-settings", Icon::Settings, Permit::Edit),
+        Section(
+            "/settings",
+            "nav-settings",
+            Icon::Settings,
+            Permit::Settings,
+        ),
         Section("/admin", "nav-admin", Icon::KeyRound, Permit::Admin),
     ],
 ];

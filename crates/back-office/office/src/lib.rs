@@ -18,10 +18,9 @@ pub mod table;
 mod texts;
 pub mod widgets;
 
+pub use admin::Permit;
 pub use cx::{ClientInfo, Cx, UploadedFile};
-pub use host::{
-    OfficeChange, OfficeHost, Permit, SavedChange, Site, SiteRecords, UpcomingChange, Viewer,
-};
+pub use host::{OfficeChange, OfficeHost, SavedChange, Site, SiteRecords, UpcomingChange, Viewer};
 pub use layout::KIOSK_COOKIE;
 pub use lucide_icons::Icon;
 pub use reply::{OfficeError, OfficeResult, PageReply, PageResult};

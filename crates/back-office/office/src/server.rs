@@ -282,7 +282,7 @@ fn parse_pairs(encoded: &[u8]) -> Vec<(String, String)> {
 }
 
 async fn read_form(cx: &mut Cx, body: Body) -> OfficeResult<()> {
-    let (bytes_max, timeout) = if cx.may(Permit::Edit) {
+    let (bytes_max, timeout) = if cx.may(Permit::Catalog) {
         (EDITOR_BODY_BYTES_MAX, BODY_TIMEOUT)
     } else if cx.may(Permit::View) {
         (BODY_BYTES_MAX, BODY_TIMEOUT)

@@ -58,7 +58,7 @@ pub use item::{
 pub use mail::{MailSecurity, MailServer};
 pub use matching::fold_text;
 pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};
-pub use people::{Employee, EmployeeId, Role, RoleLimits};
+pub use people::{Employee, EmployeeId, Role, RoleLimits, TokenScope};
 pub use photo::ItemPhoto;
 pub use promotion_text::PromotionText;
 pub use record::{BookVersion, Recall, Record, Reference};

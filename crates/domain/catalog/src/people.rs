@@ -23,6 +23,22 @@ pub enum Role {
     Manager,
 }
 
+/// The kind of data that an API token may change.
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
+)]
+#[serde(rename_all = "kebab-case")]
+pub enum TokenScope {
+    /// Items, departments, taxes and recalls.
+    Catalog,
+    Customers,
+    Employees,
+    Promotions,
+    Settings,
+    /// Permission to invite lanes.
+    Invite,
+}
+
 /// The limits for a role, in minor units. If a limit is omitted, any amount is allowed. An employee with a
 /// higher limit can approve a larger amount.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

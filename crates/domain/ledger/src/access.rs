@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::EmployeeId;
+use catalog::{EmployeeId, TokenScope};
 use i18n::exception;
 use model::{BusinessDay, LocalTime, WrongPins};
-use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -18,22 +17,6 @@ const BROWSER_SESSIONS_MAX: usize = 256;
 /// An exception is raised when an employee's count of wrong PINs reaches one of these values. Wrong PINs are
 /// counted per day, across all lanes.
 const WRONG_PIN_THRESHOLDS: [u32; 3] = [3, 10, 100];
-
-/// The kind of data that an API token may change.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum TokenScope {
-    /// Items, departments, taxes and recalls.
-    Catalog,
-    Customers,
-    Employees,
-    Promotions,
-    Settings,
-    /// Permission to invite lanes.
-    Invite,
-}
 
 /// The holder of a credential. Each holder has at most one badge, token or recovery code.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

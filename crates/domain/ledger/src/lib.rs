@@ -19,7 +19,7 @@ mod state;
 mod stock;
 mod transfers;
 
-pub use access::{BrowserSession, Credential, CredentialHolder, TokenScope};
+pub use access::{BrowserSession, Credential, CredentialHolder};
 pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
 pub use accounting::day::event_time;
 pub use accounting::day_reports::{sales_by_line, sum_item_sales};

@@ -5,9 +5,8 @@
 //! its expiration by creating another.
 
 use std::collections::BTreeSet;
-use std::fmt;
-use std::str::FromStr;
 
+use admin::{AccessScope, Actor};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -17,51 +16,6 @@ use crate::{HeadOffice, HqError, Paged, Result, audit};
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const TOKEN_DAYS_MAX: u32 = 366;
 const NAME_CHARS_MAX: usize = 64;
-
-/// A kind of request that a token may make.
-#[derive(
-    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, JsonSchema,
-)]
-#[serde(rename_all = "kebab-case")]
-pub enum AccessScope {
-    /// Read stores, totals, health and publications.
-    Read,
-    /// Read journals, feeds and customers, which contain personal details and gift card numbers.
-    Journals,
-    /// Publish and withdraw changes.
-    Publish,
-    /// Enroll and revoke stores and lanes.
-    Stores,
-    /// Read `/metrics`.
-    Metrics,
-    /// Manage accounts, tokens and alert targets, and read the audit log.
-    Admin,
-}
-
-impl AccessScope {
-    pub const ALL: [AccessScope; 6] = [
-        AccessScope::Read,
-        AccessScope::Journals,
-        AccessScope::Publish,
-        AccessScope::Stores,
-        AccessScope::Metrics,
-        AccessScope::Admin,
-    ];
-}
-
-impl fmt::Display for AccessScope {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.serialize(f)
-    }
-}
-
-impl FromStr for AccessScope {
-    type Err = serde::de::value::Error;
-
-    fn from_str(text: &str) -> Result<AccessScope, Self::Err> {
-        AccessScope::deserialize(serde::de::value::StrDeserializer::new(text))
-    }
-}
 
 /// A request for a program token.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -93,13 +47,14 @@ pub struct HqToken {
 }
 
 impl HqToken {
-    /// Returns the name under which the token's changes are audited.
-    pub fn actor(&self) -> String {
-        if self.is_session {
+    /// Returns the token's permits, and the name under which its changes are audited.
+    pub fn actor(&self) -> Actor {
+        let name = if self.is_session {
             format!("user:{}", self.name)
         } else {
             format!("token:{}:{}", self.name, self.id)
-        }
+        };
+        Actor::operator(name, &self.scopes, self.region.clone())
     }
 }
 

@@ -44,7 +44,8 @@ mod store_records;
 mod tables;
 mod workers;
 
-pub use access::{AccessScope, HqToken, HqTokenRequest, IssuedHqToken};
+pub use access::{HqToken, HqTokenRequest, IssuedHqToken};
+pub use admin::AccessScope;
 pub use audit::AuditRecord;
 pub use copies::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
 pub use customers::{CUSTOMER_REMOVALS_MAX, ChainCustomer};

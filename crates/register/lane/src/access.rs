@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use api::LaneProblem;
-use catalog::{CustomerId, EmployeeId, Record, Reference, Role};
-use ledger::{AuditAction, Credential, CredentialHolder, Edit, StoreView, TokenScope};
+use catalog::{CustomerId, EmployeeId, Record, Reference, Role, TokenScope};
+use ledger::{AuditAction, Credential, CredentialHolder, Edit, StoreView};
 use model::{Pin, Refusal};
 
 use crate::register::authority::{Authority, NO_MANAGER_AUTHOR};

@@ -59,9 +59,13 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::get("/accounting/export", Permit::Costs, export),
         PageRoute::get("/accounting/liabilities", Permit::Costs, liabilities::page),
         PageRoute::get("/accounting/accounts", Permit::Costs, accounts::list),
-        PageRoute::get("/accounting/account", Permit::Edit, accounts::edit),
-        PageRoute::post("/accounting/account", Permit::Edit, accounts::save),
-        PageRoute::post("/accounting/accounts", Permit::Edit, accounts::save_options),
+        PageRoute::get("/accounting/account", Permit::Settings, accounts::edit),
+        PageRoute::post("/accounting/account", Permit::Settings, accounts::save),
+        PageRoute::post(
+            "/accounting/accounts",
+            Permit::Settings,
+            accounts::save_options,
+        ),
     ]
 }
 
@@ -235,7 +239,7 @@ fn day_page(cx: &Cx) -> PageResult {
                 line.name,
                 detail.unwrap_or_default()
             ));
-            if cx.may(Permit::Edit) {
+            if cx.may(Permit::Settings) {
                 account =
                     account.link(&cx.url("/accounting/account", &[("key", &line.description)]));
             }

@@ -92,13 +92,13 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         ),
         PageRoute::get("/customers/gift-card", Permit::Customers, gift_card),
         PageRoute::post("/customers/gift-card", Permit::Customers, gift_card),
-        PageRoute::get("/customers/edit", Permit::Edit, edit::page),
-        PageRoute::post("/customers/edit", Permit::Edit, edit::save),
-        PageRoute::post("/customers/undo", Permit::Edit, edit::undo),
-        PageRoute::get("/customers/merge", Permit::Edit, edit::merge),
-        PageRoute::post("/customers/merge", Permit::Edit, edit::merge),
-        PageRoute::get("/customers/erase", Permit::Edit, edit::erase),
-        PageRoute::post("/customers/erase", Permit::Edit, edit::erase),
+        PageRoute::get("/customers/edit", Permit::EditCustomers, edit::page),
+        PageRoute::post("/customers/edit", Permit::EditCustomers, edit::save),
+        PageRoute::post("/customers/undo", Permit::EditCustomers, edit::undo),
+        PageRoute::get("/customers/merge", Permit::MergeCustomers, edit::merge),
+        PageRoute::post("/customers/merge", Permit::MergeCustomers, edit::merge),
+        PageRoute::get("/customers/erase", Permit::EraseCustomers, edit::erase),
+        PageRoute::post("/customers/erase", Permit::EraseCustomers, edit::erase),
         PageRoute::get("/customers/export", Permit::Edit, documents::export),
         PageRoute::post("/customers/export", Permit::Edit, documents::export),
     ]
@@ -207,7 +207,7 @@ fn list(cx: &Cx) -> PageResult {
     }
     let actions = html! {
         (button(&cx.url("/customers/gift-card", &[]), Icon::Gift, &t!(cx, "customers-gift-card")))
-        @if cx.may(Permit::Edit) { a.btn.go href=(cx.url("/customers/edit", &[])) { (icon(Icon::Plus)) (t!(cx, "customers-new")) } }
+        @if cx.may(Permit::EditCustomers) { a.btn.go href=(cx.url("/customers/edit", &[])) { (icon(Icon::Plus)) (t!(cx, "customers-new")) } }
     };
     cx.page(&title, actions, html! { .card { .toolbar { (form::search(cx, &t!(cx, "customers-search"), &[])) } #results { (table) } } })
 }
@@ -282,7 +282,7 @@ fn view(cx: &Cx) -> PageResult {
     let link = |path| cx.url(path, &[("id", &file.customer.id.0)]);
     let actions = html! {
         (button(&link("/customers/statement"), Icon::FileText, &t!(cx, "customers-statement")))
-        @if cx.may(Permit::Edit) { (button(&link("/customers/edit"), Icon::Pencil, &t!(cx, "customers-edit"))) }
+        @if cx.may(Permit::EditCustomers) { (button(&link("/customers/edit"), Icon::Pencil, &t!(cx, "customers-edit"))) }
     };
     let body = html! {
         (widgets::missing(cx, cx.site.today, cx.site.today)?)

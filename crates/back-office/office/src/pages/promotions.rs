@@ -25,14 +25,14 @@ pub(crate) use draft::read_percent;
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
         PageRoute::get("/promotions", Permit::Reports, list),
-        PageRoute::get("/promotions/new", Permit::Edit, editor::choose),
-        PageRoute::get("/promotions/edit", Permit::Edit, editor::edit),
-        PageRoute::post("/promotions/edit", Permit::Edit, editor::save),
-        PageRoute::post("/promotions/items", Permit::Edit, editor::find_items),
-        PageRoute::post("/promotions/end", Permit::Edit, editor::end),
-        PageRoute::post("/promotions/delete", Permit::Edit, editor::delete),
-        PageRoute::get("/promotions/file", Permit::Edit, editor::whole_file),
-        PageRoute::post("/promotions/file", Permit::Edit, editor::whole_file),
+        PageRoute::get("/promotions/new", Permit::Promotions, editor::choose),
+        PageRoute::get("/promotions/edit", Permit::Promotions, editor::edit),
+        PageRoute::post("/promotions/edit", Permit::Promotions, editor::save),
+        PageRoute::post("/promotions/items", Permit::Promotions, editor::find_items),
+        PageRoute::post("/promotions/end", Permit::Promotions, editor::end),
+        PageRoute::post("/promotions/delete", Permit::Promotions, editor::delete),
+        PageRoute::get("/promotions/file", Permit::Promotions, editor::whole_file),
+        PageRoute::post("/promotions/file", Permit::Promotions, editor::whole_file),
     ]
 }
 
@@ -232,7 +232,7 @@ fn table<'a>(
             .map_or((0, zero, zero), |it| (it.receipts, it.net, it.discount));
         let mut name = DataCell::text(&promotion.name);
         let mut count = DataCell::number(cx, receipts);
-        if cx.may(Permit::Edit) {
+        if cx.may(Permit::Promotions) {
             name = name.link(&cx.url("/promotions/edit", &[("id", id)]));
         }
         if cx.may(Permit::Customers) && receipts > 0 {
@@ -272,7 +272,7 @@ fn list(cx: &Cx) -> PageResult {
     let days = if current == Phase::Ended { 365 } else { 30 };
     period.first = (1..days).fold(period.last, |day, _| day.previous());
     let actions = html! {
-        @if cx.may(Permit::Edit) {
+        @if cx.may(Permit::Promotions) {
             (button(&cx.url("/promotions/file", &[]), Icon::Code, &t!(cx, "promotions-file")))
             a.btn.go href=(cx.url("/promotions/new", &[])) { (icon(Icon::Plus)) (t!(cx, "promotions-new")) }
         }

@@ -95,7 +95,7 @@ pub(crate) fn matches(cx: &Cx, records: &Arc<SiteRecords>) -> Markup {
         @if found.is_empty() || is_barcode {
             .card.pad.row.wrap.between {
                 p { (t!(cx, "scan-unknown", code = code)) }
-                @if cx.may(Permit::Edit) { (widgets::button(&new, Icon::Plus, &t!(cx, "scan-new-item"))) }
+                @if cx.may(Permit::Catalog) { (widgets::button(&new, Icon::Plus, &t!(cx, "scan-new-item"))) }
             }
         }
         @if !found.is_empty() {
@@ -135,7 +135,7 @@ fn page(cx: &Cx) -> PageResult {
                 }
                 @if !action.is_empty() {
                     .card.pad { (stock_form(cx, found, action)?) }
-                } @else if cx.may(Permit::Edit) {
+                } @else if cx.may(Permit::Catalog) {
                     .card.pad { (items::price_form(cx, &found.item, &cx.here(&[]))) }
                 }
                 @if cx.site.is_head_office { (widgets::notice(Tint::Info, &t!(cx, "stock-in-store"))) }

@@ -124,14 +124,14 @@ impl Group {
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
-        PageRoute::get("/settings", Permit::Edit, index),
-        PageRoute::get("/settings/edit", Permit::Edit, edit),
-        PageRoute::post("/settings/edit", Permit::Edit, save),
-        PageRoute::post("/settings/preview", Permit::Edit, |cx| {
+        PageRoute::get("/settings", Permit::Settings, index),
+        PageRoute::get("/settings/edit", Permit::Settings, edit),
+        PageRoute::post("/settings/edit", Permit::Settings, save),
+        PageRoute::post("/settings/preview", Permit::Settings, |cx| {
             Ok(PageReply::html(preview(cx, read(cx)?)?))
         }),
-        PageRoute::get("/settings/tax", Permit::Edit, taxes::edit),
-        PageRoute::post("/settings/tax", Permit::Edit, taxes::edit),
+        PageRoute::get("/settings/tax", Permit::Settings, taxes::edit),
+        PageRoute::post("/settings/tax", Permit::Settings, taxes::edit),
     ]
 }
 
@@ -152,7 +152,7 @@ fn index(cx: &Cx) -> PageResult {
             it.texts,
         )
     }));
-    if cx.may(Permit::Manage) {
+    if cx.may(Permit::Staff) {
         rows.push(row(
             cx.url("/staff/permissions", &[]),
             Icon::IdCard,

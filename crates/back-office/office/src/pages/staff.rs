@@ -40,12 +40,12 @@ pub trait StaffHost {
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
-        PageRoute::get("/staff", Permit::Manage, list),
-        PageRoute::get("/staff/edit", Permit::Manage, edit_page),
-        PageRoute::post("/staff/edit", Permit::Manage, save),
-        PageRoute::get("/staff/permissions", Permit::Manage, permissions::page),
-        PageRoute::post("/staff/permissions", Permit::Manage, permissions::save),
-        PageRoute::get("/staff/audit", Permit::Manage, trail::page),
+        PageRoute::get("/staff", Permit::Staff, list),
+        PageRoute::get("/staff/edit", Permit::Staff, edit_page),
+        PageRoute::post("/staff/edit", Permit::Staff, save),
+        PageRoute::get("/staff/permissions", Permit::Staff, permissions::page),
+        PageRoute::post("/staff/permissions", Permit::Staff, permissions::save),
+        PageRoute::get("/staff/audit", Permit::Staff, trail::page),
     ]
 }
 

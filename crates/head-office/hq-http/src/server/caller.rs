@@ -126,7 +126,7 @@ async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, P
     let token = state.hq.find_token(offered, now_ms()).await?;
     let token = token.ok_or_else(refused)?;
     Ok(Caller {
-        actor: token.actor(),
+        actor: token.actor().name,
         scopes: token.scopes,
         region: token.region,
         token: Some(token.id),

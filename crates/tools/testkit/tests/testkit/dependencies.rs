@@ -25,13 +25,14 @@ const GROUPS: [&str; 11] = [
 ];
 
 /// The pure crates. Each may depend only on those listed before it.
-pub const PURE: [&str; 8] = [
+pub const PURE: [&str; 9] = [
     "money",
     "i18n",
     "catalog",
     "model",
     "promotions",
     "sale",
+    "admin",
     "ledger",
     "wire",
 ];
@@ -136,6 +137,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "promotions",
             "model",
             "sale",
+            "admin",
             "ledger",
             "wire",
             "api",
@@ -143,7 +145,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "reports",
         ],
     ),
-    ("api", &["money", "catalog", "model"]),
+    ("api", &["admin", "money", "catalog", "model"]),
     (
         "devices",
         &["platform", "money", "i18n", "catalog", "model"],
@@ -164,6 +166,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "hq",
         &[
+            "admin",
             "promotions",
             "reports",
             "money",
@@ -178,6 +181,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "hq-http",
         &[
+            "admin",
             "platform",
             "money",
             "catalog",
@@ -198,7 +202,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "ui",
         &[
-            "api", "money", "i18n", "catalog", "model", "devices", "raster",
+            "admin", "api", "money", "i18n", "catalog", "model", "devices", "raster",
         ],
     ),
     (

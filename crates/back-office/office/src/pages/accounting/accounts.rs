@@ -33,7 +33,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
     for key in parts.chain(DEFAULT_ACCOUNTS.map(|(key, ..)| key)) {
         let (number, name) = resolve(accounting, key)?;
         let mut name = DataCell::text(name);
-        if cx.may(Permit::Edit) {
+        if cx.may(Permit::Settings) {
             name = name.link(&cx.url("/accounting/account", &[("key", key)]));
         }
         table.row(vec![DataCell::text(number), name, DataCell::text(key)]);
@@ -53,7 +53,7 @@ pub(super) fn list(cx: &Cx) -> PageResult {
         @if cx.site.is_head_office { (widgets::notice(Tint::Info, &t!(cx, "accounting-next-close"))) }
         .two {
             section.card { p.pad.soft { (t!(cx, "accounting-accounts-hint")) } (table) }
-            @if cx.may(Permit::Edit) { .card.pad { (form::post(&cx.url("/accounting/accounts", &[]), options)) } }
+            @if cx.may(Permit::Settings) { .card.pad { (form::post(&cx.url("/accounting/accounts", &[]), options)) } }
         }
     };
     section(cx, html! {}, body)

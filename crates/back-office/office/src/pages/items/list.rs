@@ -194,7 +194,7 @@ fn show(cx: &Cx, editing: &str, toast: Markup) -> PageResult {
         records: &records,
         sales: recent_sales(cx, &ids)?,
         upcoming: price::upcoming(&records, &ids),
-        editing: if cx.may(Permit::Edit) { editing } else { "" },
+        editing: if cx.may(Permit::Catalog) { editing } else { "" },
     };
     let results = html! {
         #results {
@@ -227,7 +227,7 @@ fn header(cx: &Cx, count: usize) -> Markup {
     };
     html! {
         .counted { h1 { (t!(cx, "nav-items")) } span.soft { (cx.number(count)) } }
-        @if cx.may(Permit::Edit) {
+        @if cx.may(Permit::Catalog) {
             .row.wrap {
                 .row.wrap.wide-only { (common) }
                 (link("/items/new", Icon::Plus, "items-new"))
@@ -283,7 +283,7 @@ fn nothing_found(cx: &Cx, records: &SiteRecords) -> Markup {
     html! {
         .empty.stack {
             p role="status" { (t!(cx, if records.items.is_empty() { "items-none" } else { "items-no-match" })) }
-            @if cx.may(Permit::Edit) && !text.is_empty() {
+            @if cx.may(Permit::Catalog) && !text.is_empty() {
                 p { (button(&cx.url("/items/new", &[(field, text)]), Icon::Plus, &t!(cx, "items-new"))) }
             }
         }
@@ -299,7 +299,7 @@ fn footer(cx: &Cx, offset: usize, selection: &Selection) -> Markup {
             a.row href=(cx.here(&[("csv", "items")])) { (icon(Icon::Download)) (t!(cx, "table-export")) }
             (table::pager(cx, selection.items.len() < selection.total))
         }
-        @if cx.may(Permit::Edit) { .selection-bar { button.btn.go form="bulk" { (t!(cx, "items-change-selected")) } } }
+        @if cx.may(Permit::Catalog) { .selection-bar { button.btn.go form="bulk" { (t!(cx, "items-change-selected")) } } }
     }
 }
 
@@ -321,7 +321,7 @@ impl ItemRows<'_> {
                 caption.sr { (t!(cx, "nav-items")) }
                 thead { tr {
                     th scope="col" { .row {
-                        @if cx.may(Permit::Edit) {
+                        @if cx.may(Permit::Catalog) {
                             input.wide-only type="checkbox" data-select-all aria-label=(t!(cx, "items-select-all"));
                         }
                         (t!(cx, "items-item"))
@@ -352,7 +352,7 @@ impl ItemRows<'_> {
         html! {
             tr.editing[is_editing] {
                 td { .row {
-                    @if cx.may(Permit::Edit) {
+                    @if cx.may(Permit::Catalog) {
                         input.wide-only type="checkbox" form="bulk" name="id" value=(item.id) aria-label=(item.description);
                     }
                     (super::item_cell(cx, self.records, item))
@@ -388,7 +388,7 @@ impl ItemRows<'_> {
         let amount = self.cx.number(item.exact_price());
         let url = list_url(cx, &item.id.0);
         html! {
-            @if cx.may(Permit::Edit) {
+            @if cx.may(Permit::Catalog) {
                 a.price-link href=(url) rel="nofollow" hx-get=(url) hx-target="#results" hx-swap="outerHTML"
                     autofocus[[cx.param("edit"), cx.header("x-focus").unwrap_or("")].contains(&&*item.id.0)]
                     aria-label=(t!(cx, "items-price-link", price = amount, name = item.description)) { (amount) }

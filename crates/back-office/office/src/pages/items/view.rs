@@ -19,7 +19,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
     let records = cx.records()?;
     let item = requested(cx, "id")?;
     let id = ("id", &*item.id.0);
-    let may_edit = cx.may(Permit::Edit);
+    let may_edit = cx.may(Permit::Catalog);
     let actions = html! {
         @if may_edit {
             @let (restore, label) = if item.archived { ("yes", "items-restore") } else { ("", "items-archive") };
@@ -70,7 +70,7 @@ fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Ma
                     span.big { (cx.locale.format_price(item.exact_price())) } " " span.soft { (price::per_unit(item)) }
                 @if let Some(offer) = RunningOffers::new(cx, records).label(cx, item) { p.money { (offer) } }
                     @if let Some(text) = list::cost_increase(cx, stock) { p.soft { (text) } }
-                    @if cx.may(Permit::Edit) { .row.wrap { (photos::buttons(cx, item)?) } }
+                    @if cx.may(Permit::Catalog) { .row.wrap { (photos::buttons(cx, item)?) } }
                 }
             }
             (scheduled(cx, records, item))
@@ -97,7 +97,7 @@ fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {
         .list {
             @for future in &upcoming[&item.id] {
                 @let cancel = html! {
-                    @if cx.may(Permit::Edit) {
+                    @if cx.may(Permit::Catalog) {
                         @let label = t!(cx, "items-cancel-change", count = future.change.records.len());
                         (form::action(cx, &cx.url("/undo", &[("change", &future.change.id)]), &label))
                     }
@@ -148,7 +148,7 @@ fn variants(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> Markup {
         .filter(|it| it.id != item.id && !it.archived);
     let others = Vec::from_iter(others.take(VARIANTS_MAX));
     let add = html! {
-        @if cx.may(Permit::Edit) {
+        @if cx.may(Permit::Catalog) {
             a.btn.s href=(cx.url("/items/new", &[("id", &item.id.0)])) { (t!(cx, "items-add-variant")) }
         }
     };
