@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use serde_json::json;
 
-use crate::{Employee, Item, PromotionText, Record};
+use crate::{Employee, Item, Record};
 
 /// The name of a field of a [`Record`].
 pub type RecordField = Cow<'static, str>;
@@ -42,8 +42,6 @@ impl Record {
     pub const PRICE: &str = "price";
     /// The field that holds an item's codes.
     pub const CODES: &str = "codes";
-    /// The start of a field that holds one promotion of the promotion file. The promotion's id follows.
-    pub const PROMOTION_PREFIX: &str = "promotion/";
 
     /// Returns the field that an import column or a setting with this name belongs to.
     pub fn field_of_column(column: &str) -> &str {
@@ -75,21 +73,6 @@ impl Record {
         }
     }
 
-    /// Lists the fields that an edit has changed. Unlike [`Record::compare_fields`], it names the single
-    /// promotions that differ, unless the rest of the promotion file differs too.
-    pub fn edited_fields(&self, other: &Record) -> Vec<RecordField> {
-        if let (Record::Promotions(one), Record::Promotions(other)) = (self, other)
-            && let Some((one, other)) = PromotionText::split(one).zip(PromotionText::split(other))
-            && one.shared_parts() == other.shared_parts()
-        {
-            let field = |id| format!("{}{id}", Record::PROMOTION_PREFIX).into();
-            return one.changed(&other).into_iter().map(field).collect();
-        }
-        let all = self.compare_fields(other).into_iter();
-        all.filter_map(|(field, differs)| differs.then_some(field))
-            .collect()
-    }
-
     /// Copies one field from another version of this record.
     pub fn copy_field(&mut self, from: &Record, field: &str) {
         match (self, from) {
@@ -107,15 +90,6 @@ impl Record {
                 }
                 if let Ok(merged) = serde_json::from_value(merged) {
                     *to = merged;
-                }
-            }
-            (Record::Promotions(to), Record::Promotions(from)) if field != Record::WHOLE => {
-                if let Some(id) = field.strip_prefix(Record::PROMOTION_PREFIX)
-                    && let Some(from) = PromotionText::split(from)
-                    && let Some(mut file) = PromotionText::split(to)
-                {
-                    file.set(id, from.promotions().get(id).copied());
-                    *to = file.to_string();
                 }
             }
             (to, from) => to.clone_from(from),

@@ -47,7 +47,8 @@ pub enum Record {
     Employee(Employee),
     /// A customer, who is written to the customer directory and never to a journal or a publication.
     Customer(Customer),
-    /// All of the store's promotions, as the text of a promotion file.
+    Promotion(crate::PromotionRecord),
+    /// A promotion file. It is never stored: it becomes records that replace the promotions of its own layer.
     Promotions(String),
     Settings(Settings),
     Recall(Recall),

@@ -33,6 +33,7 @@ impl Record {
             Record::Department(department) => ("Department", &department.id.0),
             Record::Tax(tax) => ("Tax", &tax.id.0),
             Record::Employee(employee) => ("Employee", &employee.id.0),
+            Record::Promotion(promotion) => ("Promotion", &promotion.id),
             Record::Customer(customer) => ("Customer", &customer.id.0),
             Record::Recall(Recall { item, .. }) => ("The recall of item", &item.0),
             Record::Stock { item, .. } => ("The stock of item", &item.0),
@@ -49,7 +50,7 @@ impl Record {
         InvalidData::unless(is_in_range, "an amount is negative or too large")?;
         let is_small = match self {
             // The lane that proposes a promotion file checks it, because the syntax depends on the release.
-            Record::Promotions(_) => true,
+            Record::Promotion(_) | Record::Promotions(_) => true,
             Record::Photo(photo) => photo.item.0.len() <= TEXT_BYTES_MAX,
             Record::Settings(_) | Record::SettingsPatch(_) => found.size <= SETTINGS_BYTES_MAX,
             _ => found.longest_text <= TEXT_BYTES_MAX && found.size <= RECORD_BYTES_MAX,
@@ -70,6 +71,10 @@ impl Record {
                 InvalidData::unless(has_few_parts(&item.selling), "it has too many components")
             }
             Record::Photo(photo) => InvalidData::unless(photo.is_valid(), "it is not a small JPEG"),
+            Record::Promotion(promotion) => InvalidData::unless(
+                promotion.is_one_section(),
+                "its text is not one section with that id",
+            ),
             Record::Tax(tax) => InvalidData::unless(
                 has_few_authorities(tax),
                 "it has too many authorities or holidays",

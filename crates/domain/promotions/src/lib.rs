@@ -24,6 +24,7 @@ mod mixed_groups;
 mod model;
 mod pool;
 mod purchases;
+mod records;
 mod refund;
 mod replay;
 mod rewards;
@@ -58,6 +59,7 @@ pub use model::{
     Promotion, PromotionFile, PromotionLimits, RemainderRule, Requirement, RewardSpec,
     RewardedUnits, SelectionPolicy, Selector, SetPart, SpreadOver, TaxBasis,
 };
+pub use records::assemble;
 pub use refund::{ReturnPolicy, reprice};
 pub use replay::{BasketReplay, ReplayTotals, ReplayedPromotion};
 pub use time::{DailyHours, Day, Validity, WallTime, Window};

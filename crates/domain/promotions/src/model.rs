@@ -101,6 +101,26 @@ pub struct Group {
     pub across: CrossGroupStacking,
 }
 
+impl Group {
+    /// Returns whether a promotion can join. A group that combines its discounts cannot hold sets.
+    pub(crate) fn accepts(&self, promotion: &Promotion) -> bool {
+        let is_combined = match self.within {
+            GroupStacking::Add => true,
+            GroupStacking::Chain | GroupStacking::First => {
+                self.across == CrossGroupStacking::Compete
+            }
+            GroupStacking::Best => false,
+        };
+        let is_plain = |it: &Benefit| {
+            matches!(
+                it.kind,
+                BenefitKind::Unit { .. } | BenefitKind::Total { .. }
+            )
+        };
+        !is_combined || promotion.benefits.iter().all(is_plain)
+    }
+}
+
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum GroupStacking {
     /// Apply only the best promotion to each unit. A discount on a total is chosen or rejected for all of its

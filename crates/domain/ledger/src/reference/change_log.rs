@@ -84,7 +84,6 @@ pub struct LoggedChangeSet {
 fn label(record: &Record) -> String {
     match record {
         Record::Settings(_) => "Settings".to_owned(),
-        Record::Promotions(_) => "Promotions".to_owned(),
         Record::Employee(one) => format!("Employee {:.60} ({:.60})", one.id.0, one.name),
         other => other.label(),
     }

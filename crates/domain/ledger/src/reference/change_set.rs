@@ -89,11 +89,6 @@ impl Revisions {
         self.1.get(field).copied().unwrap_or(self.0)
     }
 
-    /// Returns the fields that have a revision of their own.
-    pub(crate) fn listed_fields(&self) -> impl Iterator<Item = &String> {
-        self.1.keys()
-    }
-
     pub(crate) fn latest(&self) -> Revision {
         self.1.values().copied().fold(self.0, Revision::max)
     }
@@ -257,7 +252,7 @@ impl RecordCheck {
                 ));
             }
             Record::Settings(settings) => self.currency = settings.currency,
-            Record::Item(_) | Record::Promotions(_) => self.is_priced = true,
+            Record::Item(_) | Record::Promotion(_) | Record::Promotions(_) => self.is_priced = true,
             _ => {}
         }
         None
@@ -282,6 +277,8 @@ impl StoreView<'_> {
         lane: u32,
         now_ms: u64,
     ) -> Result<Result<ChangeSet, String>> {
+        self.expand_promotion_files(&mut edit)?;
+
         let total = edit.records.len() + edit.skipped.len();
         let mut records = last_versions(std::mem::take(&mut edit.records));
         edit.skipped.extend(self.remove_unusable(&mut records)?);
@@ -334,6 +331,23 @@ impl StoreView<'_> {
             rejected,
             form: edit.form,
         }))
+    }
+
+    /// Replaces each promotion file with its records, and with removals of the promotions that it lacks.
+    fn expand_promotion_files(&self, edit: &mut Edit) -> Result<()> {
+        for record in std::mem::take(&mut edit.records) {
+            let Record::Promotions(file) = &record else {
+                edit.records.push(record);
+                continue;
+            };
+            match catalog::PromotionRecord::expand(file, &self.own_promotions()?) {
+                Some(all) => edit.records.extend(all.into_iter().map(Record::Promotion)),
+                None => edit
+                    .skipped
+                    .push("The promotions cannot be read.".to_owned()),
+            }
+        }
+        Ok(())
     }
 
     fn prepare_changes(
@@ -488,18 +502,6 @@ impl StoreView<'_> {
                     }
                 }
             }
-        }
-
-        if matches!(record, Record::Promotions(_)) {
-            let revision = revisions.of(Record::WHOLE);
-            let stated = edit
-                .stated
-                .iter()
-                .chain(own.into_iter().flat_map(|own| own.iter()));
-            let single = stated.filter(|field| field.starts_with(Record::PROMOTION_PREFIX));
-            revisions
-                .1
-                .extend(single.map(|field| (field.clone(), revision)));
         }
 
         let is_needed = revisions != Revisions::default();

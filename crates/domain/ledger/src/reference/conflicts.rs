@@ -34,7 +34,7 @@ pub(crate) struct Conflict {
 pub(crate) fn rule_kind(record: &Record, field: &str) -> Option<RecordKind> {
     match record {
         Record::Item(_) => (field == Record::PRICE).then_some(RecordKind::Prices),
-        Record::Promotions(_) => Some(RecordKind::Promotions),
+        Record::Promotion(_) | Record::Promotions(_) => Some(RecordKind::Promotions),
         Record::Settings(_) => Some(RecordKind::Settings),
         Record::Tax(_) => Some(RecordKind::Taxes),
         Record::Department(_) => Some(RecordKind::Departments),
@@ -74,7 +74,7 @@ impl Conflict {
             (Record::Department(one), _) => record::Department { name: &one.name }.note(),
             (Record::Employee(one), _) => record::Employee { number: &one.id }.note(),
             (Record::Recall(one), _) => record::Recall { item: &one.item }.note(),
-            (Record::Promotions(_), _) => record::PROMOTIONS.note(),
+            (Record::Promotion(one), _) => record::Promotion { name: one.name() }.note(),
             _ => record::SETTINGS.note(),
         };
 

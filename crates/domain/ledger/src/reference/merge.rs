@@ -4,7 +4,8 @@
 //! order in which change sets are applied, or on how often a change is applied. Only exceptions do.
 
 use catalog::{
-    BookVersion, Employee, EmployeeId, Item, ItemCode, ItemId, Recall, Record, Role, Settings,
+    BookVersion, Employee, EmployeeId, Item, ItemCode, ItemId, PromotionRecord, Recall, Record,
+    Role, Settings,
 };
 use i18n::exception;
 use money::UnitPrice;
@@ -12,8 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::reference::conflicts::Conflict;
-use crate::reference::promotion_edits::write_key;
-use crate::state::store::{SETTINGS_KEY, decode, encode, row};
+use crate::state::store::{SETTINGS_KEY, encode, row};
 use crate::{
     ChangeSet, ChangeSource, ExceptionKind, RecordChange, Result, Revision, Revisions, StoreView,
     Table,
@@ -22,7 +22,7 @@ use crate::{
 /// The number of prices to keep for each item, so that an open cart can still be priced with the version it
 /// started with.
 pub const PRICES_KEPT: usize = 9;
-/// The number of promotion files to keep, for the same reason.
+/// The number of versions to keep of each promotion, for the same reason.
 const PROMOTIONS_KEPT: usize = 16;
 /// The key of the manager who was removed last, with the id of the change set that removed them.
 const REMOVED_MANAGER_KEY: &[u8] = b"removed-manager";
@@ -34,13 +34,37 @@ pub(crate) struct RecordHistory {
     /// An item's latest prices in ascending order of revision, each with the id of its change set.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     prices: Vec<(Revision, Revision, UnitPrice)>,
+    /// A promotion's latest versions, in the same form.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    promotions: Vec<(Revision, Revision, PromotionRecord)>,
+}
+
+impl RecordHistory {
+    /// Keeps a written price or promotion for carts that pin it, even if a later one is in effect.
+    fn keep_for_carts(&mut self, set: Revision, change: &RecordChange) {
+        match &change.record {
+            Record::Item(item) if change.revisions.of(Record::PRICE) != Revision::default() => {
+                let prices = &mut self.prices;
+                prices.push((change.revisions.of(Record::PRICE), set, item.exact_price()));
+                prices.sort_by_key(|(revision, set, _)| (*revision, *set));
+                prices.drain(..prices.len().saturating_sub(PRICES_KEPT));
+            }
+            Record::Promotion(promotion) => {
+                let versions = &mut self.promotions;
+                versions.push((change.revisions.of(Record::WHOLE), set, promotion.clone()));
+                versions.sort_by_key(|(revision, set, _)| (*revision, *set));
+                versions.drain(..versions.len().saturating_sub(PROMOTIONS_KEPT));
+            }
+            _ => {}
+        }
+    }
 }
 
 impl From<Revisions> for RecordHistory {
     fn from(revisions: Revisions) -> RecordHistory {
         RecordHistory {
             revisions,
-            prices: Vec::new(),
+            ..RecordHistory::default()
         }
     }
 }
@@ -56,12 +80,14 @@ pub(crate) fn record_key(record: &Record) -> Option<(Table, Vec<u8>)> {
         Record::Department(one) => (Table::Department, one.id.0.as_bytes()),
         Record::Tax(tax) => (Table::Tax, tax.id.0.as_bytes()),
         Record::Employee(one) => (Table::Employee, one.id.0.as_bytes()),
-        Record::Promotions(_) => (Table::Promotions, [].as_slice()),
+        Record::Promotion(one) => (Table::Promotions, one.id.as_bytes()),
         Record::Settings(_) => (Table::Settings, SETTINGS_KEY),
         Record::Recall(recall) => (Table::Recall, recall.item.0.as_bytes()),
         Record::Photo(photo) => (Table::Photo, photo.item.0.as_bytes()),
         Record::Stock { item, .. } => (Table::Stock, item.0.as_bytes()),
-        Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) => return None,
+        Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) | Record::Promotions(_) => {
+            return None;
+        }
     };
     Some((table, id.to_vec()))
 }
@@ -114,9 +140,7 @@ impl StoreView<'_> {
             Record::Employee(one) => self.employee_in_effect(&one.id)?.map(Record::Employee),
             Record::Recall(_) => row(tables, table, &key)?.map(Record::Recall),
             Record::Photo(photo) => Some(Record::Photo(self.photo(&photo.item)?)),
-            Record::Promotions(_) => self
-                .promotions_at(BookVersion(u64::MAX))?
-                .map(Record::Promotions),
+            Record::Promotion(_) => row(tables, table, &key)?.map(Record::Promotion),
             Record::Settings(_) => {
                 let stored: Option<Settings> = row(tables, table, &key)?;
                 Some(Record::Settings(stored.unwrap_or_default()))
@@ -124,6 +148,7 @@ impl StoreView<'_> {
             Record::Stock { .. }
             | Record::Customer(_)
             | Record::Row(_)
+            | Record::Promotions(_)
             | Record::SettingsPatch(_) => None,
         })
     }
@@ -170,21 +195,42 @@ impl StoreView<'_> {
             .unwrap_or(item.exact_price()))
     }
 
-    /// Returns the promotion file that was in effect at a price book version.
-    pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>> {
-        let ignored = self.change_sets_since(version)?;
-        for (key, value) in self
-            .tables
-            .scan(Table::Promotions, &[], PROMOTIONS_KEPT)?
-            .iter()
-            .rev()
-        {
-            let (set, text): (Revision, String) = decode(value)?;
-            if !ignored.contains(&set) {
-                return self.with_promotion_edits(Some(text), key, &ignored);
+    /// Returns the promotion records that are in effect, in order of id.
+    pub fn promotion_records(&self) -> Result<Vec<PromotionRecord>> {
+        let mut all: Vec<PromotionRecord> = self.list_rows(Table::Promotions)?;
+        all.retain(|it| !it.is_removed());
+        Ok(all)
+    }
+
+    /// Returns the promotion records that a file imported at the store replaces.
+    pub fn own_promotions(&self) -> Result<Vec<PromotionRecord>> {
+        let mut own = Vec::new();
+        for record in self.promotion_records()? {
+            let history = self.record_history(&Record::Promotion(record.clone()))?;
+            if history.revisions.latest().is_local {
+                own.push(record);
             }
         }
-        self.with_promotion_edits(None, &[], &ignored)
+        Ok(own)
+    }
+
+    /// Returns the promotions that were in effect at a price book version as a file, if there were any.
+    pub fn promotions_at(&self, version: BookVersion) -> Result<Option<String>> {
+        let ignored = self.change_sets_since(version)?;
+        let mut records: Vec<PromotionRecord> = self.list_rows(Table::Promotions)?;
+
+        if !ignored.is_empty() {
+            for record in std::mem::take(&mut records) {
+                let versions = self.record_history(&Record::Promotion(record))?.promotions;
+                let pinned = versions
+                    .into_iter()
+                    .rfind(|(_, set, _)| !ignored.contains(set));
+                records.extend(pinned.map(|(_, _, record)| record));
+            }
+        }
+
+        records.retain(|it| !it.is_removed());
+        Ok((!records.is_empty()).then(|| promotions::assemble(&records)))
     }
 
     /// Returns the manager who stays in office because concurrent change sets removed all managers. In a
@@ -263,7 +309,7 @@ impl Rules<'_, '_> {
             new_items += u64::from(old.is_none() && matches!(new, Some(Record::Item(_))));
             let old_codes = history.revisions.of(Record::CODES);
             history.revisions.merge(&change.revisions);
-            self.add_to_history_of_prices(set.id, change, &mut history)?;
+            history.keep_for_carts(set.id, change);
 
             let codes = history.revisions.of(Record::CODES);
             if let Some(Record::Item(item)) = &new
@@ -290,40 +336,6 @@ impl Rules<'_, '_> {
         self.put_row(table, &key, history)
     }
 
-    /// Keeps a written price or promotion file for carts that pin it, even if a later one is in effect.
-    fn add_to_history_of_prices(
-        &mut self,
-        set: Revision,
-        change: &RecordChange,
-        history: &mut RecordHistory,
-    ) -> Result<()> {
-        match &change.record {
-            Record::Item(item) if change.revisions.of(Record::PRICE) != Revision::default() => {
-                let prices = &mut history.prices;
-                prices.push((change.revisions.of(Record::PRICE), set, item.exact_price()));
-                prices.sort_by_key(|(revision, set, _)| (*revision, *set));
-                prices.drain(..prices.len().saturating_sub(PRICES_KEPT));
-            }
-            Record::Promotions(text) => {
-                if self.put_promotion_edits(set, change, text)? {
-                    return Ok(());
-                }
-
-                let key = write_key(change.revisions.of(Record::WHOLE), set);
-                self.put_row(Table::Promotions, &key, &(set, text))?;
-
-                let rows = self
-                    .tables
-                    .scan(Table::Promotions, &[], PROMOTIONS_KEPT + 1)?;
-                if rows.len() > PROMOTIONS_KEPT {
-                    self.remove_row(Table::Promotions, &rows[0].0)?;
-                }
-            }
-            _ => {}
-        }
-        Ok(())
-    }
-
     fn put_record(&mut self, record: &Record) -> Result<()> {
         let Some((table, key)) = record_key(record) else {
             return Ok(());
@@ -343,7 +355,8 @@ impl Rules<'_, '_> {
             Record::Recall(recall) => self.put_row(table, &key, recall),
             Record::Photo(photo) if photo.jpeg.is_empty() => self.remove_row(table, &key),
             Record::Photo(photo) => self.put_row(table, &key, photo),
-            // The promotions in effect are the last ones in their history.
+            // A removed promotion keeps its row, because an open cart may pin an earlier version.
+            Record::Promotion(promotion) => self.put_row(table, &key, promotion),
             Record::Promotions(_)
             | Record::Stock { .. }
             | Record::Customer(_)

@@ -5,7 +5,6 @@ pub(crate) mod change_log;
 pub(crate) mod change_set;
 pub(crate) mod conflicts;
 pub(crate) mod merge;
-pub(crate) mod promotion_edits;
 pub(crate) mod publish;
 pub(crate) mod undo;
 pub(crate) mod unknown_codes;

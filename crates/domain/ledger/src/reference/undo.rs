@@ -60,7 +60,7 @@ fn withdrawn(mut record: Record) -> Record {
         Record::Item(item) => item.archived = true,
         Record::Employee(employee) => employee.left = true,
         Record::Department(one) => *one = Department::removed(one.id.clone()),
-        Record::Promotions(text) => text.clear(),
+        Record::Promotion(one) => *one = catalog::PromotionRecord::removed(&one.id),
         Record::Recall(recall) => {
             recall.all_lots = false;
             recall.lots = Vec::new();
@@ -107,12 +107,10 @@ impl StoreView<'_> {
             // A lifted recall has no row.
             let now = self.undoable_part(&after)?.unwrap_or_else(|| after.clone());
 
-            let since = after.edited_fields(&now);
+            let since = after.compare_fields(&now);
             let mut reverted = now.clone();
-            for field in before.edited_fields(&after) {
-                let overlaps =
-                    |other: &str| field == other || [&*field, other].contains(&Record::WHOLE);
-                if !since.iter().any(|other| overlaps(other)) {
+            for (field, differs) in before.compare_fields(&after) {
+                if differs && !since.contains(&(field.clone(), true)) {
                     reverted.copy_field(&before, &field);
                 }
             }

@@ -47,7 +47,7 @@ pub enum Table {
     Employee = 8,
     /// The customer directory, by number. It is not part of the committed state. See [`crate::CustomerRecord`].
     Customer = 9,
-    /// The latest promotion files, in order of revision.
+    /// Promotion records by id, including removed ones.
     Promotions = 10,
     Settings = 11,
     /// The stock and average cost of each item, by item id.

@@ -11,6 +11,7 @@ use ledger::{
 use proptest::prelude::*;
 
 use crate::fixtures::{DAY, Journal, TestStore, employee, item};
+use crate::reference::{promotion, promotion_names};
 
 /// A lane with its own view of the store.
 #[derive(Clone)]
@@ -153,54 +154,26 @@ fn the_newer_edit_of_a_field_wins_and_other_fields_survive() {
 
 #[test]
 fn disconnected_edits_of_different_promotions_both_survive() {
-    let file = |promotions: &[(&str, u32)]| {
-        let section = |(id, off): &(&str, u32)| {
-            format!("[[promotion]]\nid = '{id}'\npercent_off = {off}\n\n")
-        };
-        format!(
-            "schema = 1\n\n{}",
-            String::from_iter(promotions.iter().map(section))
-        )
-    };
-    let text_at =
-        |lane: &Editor, version| lane.store.view().promotions_at(version).unwrap().unwrap();
-    let text = |lane: &Editor| text_at(lane, lane.store.view().version());
-    let edit = |lane: &mut Editor, now_ms, new: String| {
-        let new = Record::Promotions(new);
-        let fields = Record::Promotions(text(lane)).edited_fields(&new);
-        let stated = fields.into_iter().map(String::from).collect();
-        lane.edit(
-            now_ms,
-            Edit {
-                stated,
-                ..Edit::new("101", vec![new])
-            },
-        )
-        .unwrap()
-    };
-    let [mut a, mut b, _] = lanes(vec![Record::Promotions(file(&[
-        ("tea", 1),
-        ("jam", 1),
-        ("old", 1),
-    ]))]);
-    let pinned = edit(&mut a, 10, file(&[("tea", 2), ("jam", 1)]));
-    edit(
-        &mut b,
-        20,
-        file(&[("tea", 1), ("jam", 3), ("old", 1), ("new", 4)]),
-    );
+    let names = |lane: &Editor| promotion_names(&lane.store.view(), lane.store.view().version());
+    let [mut a, mut b, _] = lanes(["tea", "jam", "old"].map(|id| promotion(id, id)).to_vec());
+    let removal = Record::Promotion(catalog::PromotionRecord::removed("old"));
+
+    let pinned = a.change(10, vec![promotion("tea", "tea2"), removal]);
+    b.change(20, vec![promotion("jam", "jam2"), promotion("new", "new")]);
     merge(&mut a, &mut b);
-    assert_eq!(text(&b), file(&[("tea", 2), ("jam", 3), ("new", 4)]));
-    assert_eq!(text_at(&b, pinned), file(&[("tea", 2), ("jam", 1)]));
-    // An imported file replaces the edits that came before it.
-    a.change(30, vec![Record::Promotions(file(&[("tea", 9)]))]);
+    assert_eq!(names(&b), "jam2 new tea2");
+    assert_eq!(promotion_names(&b.store.view(), pinned), "jam tea2");
+
+    // An imported file replaces the store's own promotions.
+    let file = "[[promotion]]\nid = 'tea'".to_owned();
+    a.change(30, vec![Record::Promotions(file)]);
     merge(&mut a, &mut b);
-    assert_eq!(text(&b), file(&[("tea", 9)]));
+    assert_eq!(names(&b), "tea");
 }
 
 #[test]
 fn a_pinned_version_ignores_older_change_sets_that_arrive_later() {
-    let promotions = |text: &str| Record::Promotions(text.to_owned());
+    let promotions = |name: &str| promotion("p", name);
     let [mut a, mut b, _] = lanes(vec![
         priced("milk", 100),
         priced("tea", 200),
@@ -222,7 +195,7 @@ fn a_pinned_version_ignores_older_change_sets_that_arrive_later() {
                 "{} {} {}",
                 price("milk"),
                 price("tea"),
-                view.promotions_at(version).unwrap().unwrap()
+                promotion_names(&view, version)
             )
         };
         assert_eq!(
@@ -486,7 +459,7 @@ fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
             id: id.into(),
             name: text,
         }),
-        4 => Record::Promotions(text),
+        4 => promotion(id, &text),
         5 => Record::Settings(Settings {
             receipt_footer: text,
             ..Settings::default()

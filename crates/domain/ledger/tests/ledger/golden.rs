@@ -217,6 +217,7 @@ pub fn records() -> Vec<Record> {
         }),
         Record::Employee(employee("101")),
         Record::Customer(grace),
+        crate::reference::promotion("p", "Sale"),
         Record::Promotions("schema = 1".to_owned()),
         Record::Settings(Settings {
             store_name: "Lanemesh store".to_owned(),

@@ -140,14 +140,8 @@ const KINDS: [Versioned; 3] = [
     }),
     (
         RecordKind::Promotions,
-        |n| Record::Promotions(n.to_string()),
-        |fixture| {
-            fixture
-                .view()
-                .promotions_at(fixture.view().version())
-                .unwrap()
-                .unwrap()
-        },
+        |n| crate::reference::promotion("p", &n.to_string()),
+        |fixture| crate::reference::promotion_names(&fixture.view(), fixture.view().version()),
     ),
     (
         RecordKind::Employees,

@@ -13,6 +13,18 @@ fn fixture() -> TestStore {
     TestStore::with_lanes("a")
 }
 
+pub fn promotion(id: &str, name: &str) -> Record {
+    let text = format!("[[promotion]]\nid = '{id}'\nname = '{name}'");
+    Record::Promotion(catalog::PromotionRecord::new(id, &text))
+}
+
+/// Returns the names of the promotions at a version, in order of id.
+pub fn promotion_names(view: &ledger::StoreView<'_>, version: BookVersion) -> String {
+    let file = view.promotions_at(version).unwrap().unwrap_or_default();
+    let records = catalog::PromotionRecord::split(&file).unwrap();
+    Vec::from_iter(records.iter().map(catalog::PromotionRecord::name)).join(" ")
+}
+
 fn stored_item(fixture: &TestStore, id: &str) -> Item {
     fixture.view().item(&ItemId::from(id)).unwrap()
 }
@@ -192,12 +204,12 @@ fn codes_resolve_to_their_items() {
 fn promotions_are_kept_for_carts_that_pinned_them() {
     let mut fixture = fixture();
     assert_eq!(fixture.view().promotions_at(BookVersion(9)).unwrap(), None);
-    let change = |n| fixture.change_records(vec![Record::Promotions(format!("file {n}"))]);
+    let change = |n| fixture.change_records(vec![promotion("p", &format!("file {n}"))]);
     for (n, version) in (1..).zip(Vec::from_iter((1..=20).map(change))) {
         let expected = (n > 4).then(|| format!("file {n}"));
         assert_eq!(
-            fixture.view().promotions_at(version).unwrap(),
-            expected,
+            promotion_names(&fixture.view(), version),
+            expected.unwrap_or_default(),
             "sixteen are kept"
         );
     }
@@ -209,16 +221,10 @@ fn a_promotion_file_applies_until_it_is_replaced() {
     let files = [None, Some("first"), None, Some("second")];
     let versions = files.map(|file| {
         fixture.change_records(Vec::from_iter(
-            file.map(|text| Record::Promotions(text.to_owned())),
+            file.map(|text| Record::Promotions(format!("[[promotion]]\nid = '{text}'"))),
         ))
     });
-    let found = versions.map(|version| {
-        fixture
-            .view()
-            .promotions_at(version)
-            .unwrap()
-            .unwrap_or_default()
-    });
+    let found = versions.map(|version| promotion_names(&fixture.view(), version));
     assert_eq!(found, ["", "first", "first", "second"]);
 }
 

@@ -25,7 +25,7 @@ fn history() -> Vec<Proposal> {
     commands.push(reference(vec![
         Record::Item(item("1", 100, &["4011"])),
         Record::Item(item("2", 250, &["4012"])),
-        Record::Promotions("a file".to_owned()),
+        crate::reference::promotion("p", "Sale"),
     ]));
     let entries = vec![a.sell(DAY, &[("1", 2000, 200)]), b.write(Fact::LaneClosed)];
     commands.push(Proposal::Ingest { entries });

@@ -314,19 +314,7 @@ impl Compiler<'_> {
             .filter(|other| other.across == group.across);
         let place = alike.count();
 
-        let by_unit = |benefit: &crate::Benefit| matches!(benefit.kind, BenefitKind::Unit { .. });
-        let combined = match group.within {
-            GroupStacking::Add => true,
-            GroupStacking::Chain | GroupStacking::First => {
-                group.across == CrossGroupStacking::Compete
-            }
-            GroupStacking::Best => false,
-        };
-        let sets = promotion
-            .benefits
-            .iter()
-            .any(|benefit| !by_unit(benefit) && !matches!(benefit.kind, BenefitKind::Total { .. }));
-        if combined && sets {
+        if !group.accepts(promotion) {
             let message = "this group can only contain per-unit discounts".to_owned();
             let hint =
                 "move it to a group with across = \"combine\" and within = \"best\" or \"chain\"";

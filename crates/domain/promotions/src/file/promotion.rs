@@ -56,6 +56,10 @@ impl Reader<'_> {
     pub fn parse_promotion(&mut self, mut keys: Keys<'_>) -> Option<Promotion> {
         let line = self.line_number_at(keys.at);
         let id = self.required_text(&mut keys, "id", ID_CHARS_MAX);
+        if id.as_ref().is_some_and(|id| id.starts_with('[')) {
+            self.report_problem(keys.at, "the id starts with a bracket", "remove it");
+        }
+
         let name = self.required_text(&mut keys, "name", NAME_CHARS_MAX);
         let benefits = self.parse_benefits(&mut keys);
         let when = self.parse_validity(&mut keys);
