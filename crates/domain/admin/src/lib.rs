@@ -1,11 +1,15 @@
-//! The rules for changing reference data, which lanes and head office share.
+//! The rules for changing reference data: defaults, validation, permissions and the review of likely mistakes.
+//!
+//! Every change goes through [`decide`], whether it comes from the window, a page, the API, a file or head
+//! office. A front end only parses its input and displays the [`Decision`]. This crate does no I/O and uses no
+//! clock or randomness.
 
 mod access;
+mod command;
+mod decision;
+mod state;
 
-pub use access::{AccessScope, Actor, Permit};
-
-/// The reason why a change is refused.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum AdminRefusal {
-    Forbidden(Permit),
-}
+pub use access::{Actor, Permit};
+pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
+pub use decision::{AdminRefusal, Change, ChangedRecord, Decision, Question};
+pub use state::{AdminState, DecisionSite};

@@ -33,6 +33,7 @@ pub const PURE: [&str; 9] = [
     "promotions",
     "sale",
     "admin",
+    "admin",
     "ledger",
     "wire",
 ];
@@ -131,6 +132,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "office",
         &[
+            "admin",
             "money",
             "i18n",
             "catalog",
@@ -145,7 +147,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
             "reports",
         ],
     ),
-    ("api", &["admin", "money", "catalog", "model"]),
+    ("api", &["admin", "admin", "money", "catalog", "model"]),
     (
         "devices",
         &["platform", "money", "i18n", "catalog", "model"],
@@ -167,6 +169,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
         "hq",
         &[
             "admin",
+            "admin",
             "promotions",
             "reports",
             "money",
@@ -181,6 +184,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "hq-http",
         &[
+            "admin",
             "admin",
             "platform",
             "money",
@@ -202,7 +206,7 @@ const MAY_USE: &[(&str, &[&str])] = &[
     (
         "ui",
         &[
-            "admin", "api", "money", "i18n", "catalog", "model", "devices", "raster",
+            "admin", "admin", "api", "money", "i18n", "catalog", "model", "devices", "raster",
         ],
     ),
     (

@@ -1,0 +1,106 @@
+//! The outcomes of a request.
+
+use std::fmt;
+
+use catalog::{Language, Locale, Record, RecordField};
+use i18n::Note;
+use model::Refusal;
+use serde::{Deserialize, Serialize};
+
+use crate::Permit;
+
+/// The outcome of a request.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Decision {
+    Change(Change),
+    /// The change is valid, but looks like a mistake. It is made if the request is repeated with confirmation.
+    Question(Vec<Question>),
+    Refusal(AdminRefusal),
+}
+
+/// A permitted and valid change, ready to be journaled or published.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Change {
+    /// The records, in the order in which they must be applied.
+    pub records: Vec<ChangedRecord>,
+    /// See [`crate::AdminRequest::starts`].
+    pub starts: Option<String>,
+    /// The reason for each record of a file that was omitted.
+    pub skipped: Vec<String>,
+}
+
+/// A record with the fields that a change writes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangedRecord {
+    pub record: Record,
+    /// Every field of a new record, and none of a record that is unchanged. A row, a settings patch and a
+    /// promotion file name their own fields, and have [`Record::WHOLE`] here.
+    pub fields: Vec<RecordField>,
+}
+
+/// A sentence that points out a likely mistake.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Question(pub Note);
+
+impl Question {
+    pub fn localize(&self, locale: impl Into<Locale>) -> String {
+        self.0.localize(locale)
+    }
+}
+
+/// The reason why a request was refused. A refused request has no effect.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AdminRefusal {
+    /// The actor lacks this permit.
+    Forbidden(Permit),
+    /// A field breaks a rule that registers have a refusal for.
+    Rule {
+        field: String,
+        refusal: Box<Refusal>,
+    },
+    /// A field breaks another rule.
+    Invalid { field: String, reason: Note },
+    /// A file or a whole record is malformed. Like other diagnostics for files, the text is in English.
+    Unusable(String),
+}
+
+impl AdminRefusal {
+    pub fn rule(field: &str, refusal: Refusal) -> AdminRefusal {
+        AdminRefusal::Rule {
+            field: field.to_owned(),
+            refusal: Box::new(refusal),
+        }
+    }
+
+    pub fn invalid(field: &str, reason: Note) -> AdminRefusal {
+        let field = field.to_owned();
+        AdminRefusal::Invalid { field, reason }
+    }
+
+    /// Returns the name of the field at fault, such as `price` or `codes`, or an empty string.
+    pub fn field(&self) -> &str {
+        match self {
+            AdminRefusal::Rule { field, .. } | AdminRefusal::Invalid { field, .. } => field,
+            AdminRefusal::Forbidden(_) | AdminRefusal::Unusable(_) => "",
+        }
+    }
+
+    pub fn localize(&self, locale: impl Into<Locale>) -> String {
+        match self {
+            AdminRefusal::Forbidden(_) => i18n::admin::FORBIDDEN.localize(locale).to_owned(),
+            AdminRefusal::Rule { refusal, .. } => {
+                let (message, hint) = refusal.localize(locale);
+                format!("{message} {hint}").trim_end().to_owned()
+            }
+            AdminRefusal::Invalid { reason, .. } => reason.localize(locale),
+            AdminRefusal::Unusable(reason) => reason.clone(),
+        }
+    }
+}
+
+impl fmt::Display for AdminRefusal {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.localize(Language::English))
+    }
+}

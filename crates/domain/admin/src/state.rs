@@ -1,0 +1,42 @@
+//! The data that a decision reads.
+
+use catalog::{Department, Employee, Item, Reference, TaxCategory};
+use model::LocalTime;
+
+/// The place where a change is decided. Places that cannot reach each other must not assign the same id.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum DecisionSite {
+    /// A lane, with its short number.
+    Lane(u32),
+    /// Head office, which does not know all of the stores' own records. New ids are derived from `seed`.
+    HeadOffice { seed: u64 },
+}
+
+/// The current records of a store, a region or the chain.
+pub trait AdminState: Reference {
+    fn site(&self) -> DecisionSite;
+
+    fn now(&self) -> LocalTime;
+
+    fn departments(&self) -> Vec<Department>;
+
+    fn taxes(&self) -> Vec<TaxCategory>;
+
+    /// Returns all employees, including those who have left.
+    fn employees(&self) -> Vec<Employee>;
+
+    /// Returns the assembled promotion file, which may be empty.
+    fn promotions(&self) -> String;
+
+    /// Visits items until `is_wanted` returns true, and returns whether it did. This may read the whole
+    /// catalog, so it is never used to decide on an item.
+    fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool;
+
+    /// Returns whether a code is the number of a gift card, a store credit, a customer or a receipt.
+    fn is_reserved_code(&self, code: &str) -> bool;
+
+    /// Returns the hash of the PIN in the request. Hashing needs randomness, and only a lane does it.
+    fn new_pin_hash(&self) -> Option<String> {
+        None
+    }
+}
