@@ -17,6 +17,7 @@ mod fields;
 mod gs1;
 mod import;
 mod item;
+mod layers;
 mod mail;
 mod matching;
 mod offline_policy;
@@ -55,6 +56,7 @@ pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,
     TaxHoliday, TaxId, TaxPart, TaxThreshold,
 };
+pub use layers::{Layer, LayerWrite, OwnSlot, PublishedSlot, SlotAction, slot_in_effect};
 pub use mail::{MailSecurity, MailServer};
 pub use matching::fold_text;
 pub use offline_policy::{OfflinePolicy, OfflineRule, ResourceKind};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use catalog::{ImportKind, Record, RowPatch};
+use catalog::{ImportKind, LayerWrite, Record, RowPatch};
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
@@ -47,6 +47,8 @@ pub struct HqChunk(#[serde(with = "serde_bytes")] pub Vec<u8>);
 /// A part of a chunk.
 #[derive(Serialize, Deserialize)]
 enum ChunkSection {
+    /// Applies to the records that follow it in the chunk.
+    Write(LayerWrite),
     Record(HqRecord),
     /// Rows of one kind. They are stored by column, which compresses much better.
     Rows {
@@ -58,9 +60,14 @@ enum ChunkSection {
 
 impl HqChunk {
     /// Packs at most [`HQ_CHUNK_RECORDS_MAX`] records. The line numbers of rows are not kept.
-    pub fn pack(records: &[Record]) -> Result<HqChunk, WireError> {
+    pub fn pack(records: &[(LayerWrite, Record)]) -> Result<HqChunk, WireError> {
         let mut sections = Vec::new();
-        for record in records {
+        let mut current = None;
+        for (write, record) in records {
+            if current.replace(write) != Some(write) {
+                sections.push(ChunkSection::Write(write.clone()));
+            }
+
             let Record::Row(row) = record else {
                 sections.push(ChunkSection::Record(HqRecord(encode(record)?)));
                 continue;
@@ -94,17 +101,30 @@ impl HqChunk {
     /// place. Each row gets its position in `records` as its line number.
     pub fn unpack_into(
         &self,
-        records: &mut Vec<Result<Record, WireError>>,
+        records: &mut Vec<Result<(LayerWrite, Record), WireError>>,
     ) -> Result<(), WireError> {
         let end = records.len() + HQ_CHUNK_RECORDS_MAX;
         let too_many = || WireError::Unreadable("a chunk has too many records".to_owned());
+        let mut write = LayerWrite::default();
         for section in decode_compressed::<Vec<ChunkSection>>(&self.0)? {
             let start = records.len();
             let room = end - records.len();
             match section {
+                ChunkSection::Write(next) => {
+                    if next
+                        .starts
+                        .as_ref()
+                        .is_some_and(|it| it.len() > START_BYTES_MAX)
+                    {
+                        return Err(WireError::Unreadable("a start time is too long".to_owned()));
+                    }
+                    write = next;
+                }
                 ChunkSection::Record(_) if room == 0 => return Err(too_many()),
                 ChunkSection::Rows { count, .. } if count > room => return Err(too_many()),
-                ChunkSection::Record(record) => records.push(decode(&record.0)),
+                ChunkSection::Record(record) => {
+                    records.push(decode(&record.0).map(|record| (write.clone(), record)))
+                }
                 ChunkSection::Rows {
                     format: (kind, currency, is_foreign),
                     count,
@@ -127,7 +147,10 @@ impl HqChunk {
                                 .extend(text.map(|text| (name.clone().into(), text)));
                         }
                     }
-                    records.extend(rows.into_iter().map(|row| Ok(Record::Row(Box::new(row)))));
+                    records.extend(
+                        rows.into_iter()
+                            .map(|row| Ok((write.clone(), Record::Row(Box::new(row))))),
+                    );
                 }
             }
         }
@@ -137,6 +160,8 @@ impl HqChunk {
 
 /// Limits the memory that unpacking needs, because every row gets a copy of its columns' names.
 const COLUMN_NAME_BYTES_MAX: usize = 32;
+/// Every record also gets a copy of its start time.
+const START_BYTES_MAX: usize = 100;
 
 /// A chunk of a manifest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -169,7 +194,7 @@ pub struct HqPublication {
 
 impl HqPublication {
     /// Returns the records in order. Whatever cannot be decoded becomes an error in its place.
-    pub fn records(&self) -> Vec<Result<Record, WireError>> {
+    pub fn records(&self) -> Vec<Result<(LayerWrite, Record), WireError>> {
         let mut records = Vec::new();
         for chunk in &self.chunks {
             if let Err(error) = chunk.unpack_into(&mut records) {
