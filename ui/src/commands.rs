@@ -137,11 +137,10 @@ pub enum Action {
     CountDrawer,
     OpenDay,
     ConfirmDate,
-    Reports,
+    ReportX,
     EndOfDay,
     Stock,
     Exceptions,
-    StoreDetails,
     Invite,
     Enroll,
     Backup,
@@ -154,7 +153,6 @@ pub enum Action {
     /// Edits the scanned or selected item.
     EditItem,
     Items,
-    ArrangeTiles,
     CustomAmount,
     GiftCard,
     Points,
@@ -164,8 +162,6 @@ pub enum Action {
     Check,
     Ebt,
     ForeignCash,
-    /// Turns tenders on and off, and adds custom ones.
-    PaymentTypes,
     /// Shows the price for a different tender type.
     PriceForTender,
     RefundToOtherTender,
@@ -180,8 +176,6 @@ pub enum Action {
     PayAccount,
     EditCustomer,
     Purchases,
-    MergeCustomer,
-    EraseCustomer,
     LastReceipt,
     /// Lists and searches the store's receipts.
     Receipts,
@@ -434,21 +428,17 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::OpenDay, "action-open-day", Icon::Sun).in_menus(&[Menu::Drawer]).requires(Role::Supervisor).sends(&["open-day"]),
     row(Action::ConfirmDate, "action-confirm-date", Icon::Sun).in_menus(&[Menu::Drawer]).requires(Role::Manager).sends(&["confirm-date"]),
 
-    row(Action::Reports, "action-reports", Icon::ChartColumn).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["store-sales", "report-x", "print-report"]),
+    row(Action::ReportX, "action-report-x", Icon::ChartColumn).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["print-report"]),
     row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["catalog-items", "unknown-codes"]),
-    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["stock", "stock-list", "transfer"]),
-    row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["end-of-day", "close-day", "report-z", "close-store"]),
+    row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["stock", "transfer"]),
+    row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["end-of-day", "store-sales", "close-day", "report-z", "close-store"]),
     row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "save-employee", "new-recovery-code", "print-recovery-code", "begin-manager-access", "end-manager-access"]),
     row(Action::Devices, "action-devices", Icon::Printer).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["devices"]),
     row(Action::Invite, "action-invite", Icon::MonitorUp).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["invite"]),
-    row(Action::StoreDetails, "action-store-details", Icon::Store).in_menus(&[Menu::Manager]).requires(Role::Manager)
-        .sends(&["store-details", "save-store-details", "remove-sample-data"]),
-    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["exceptions", "settle", "access-changes"]),
+    row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["access-changes"]),
     row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["add-item"]),
     row(Action::ImportItems, "action-import", Icon::FileInput).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["item-files", "import-items"]),
-    row(Action::ArrangeTiles, "action-arrange-tiles", Icon::LayoutGrid).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-tiles"]),
-    row(Action::PaymentTypes, "action-payment-types", Icon::Wallet).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["set-payment-types"]),
     row(Action::Enroll, "head-office", Icon::Building2).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["enroll"]),
     row(Action::Backup, "action-backup", Icon::HardDrive).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["backup"]),
     row(Action::Training, "action-training", Icon::GraduationCap).in_menus(&[Menu::Manager]).requires(Role::Supervisor)
@@ -479,8 +469,6 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::PayAccount, "action-pay-account", Icon::Coins).in_menus(&[Menu::Customer]).sends(&["pay-account"]),
     row(Action::Purchases, "action-purchases", Icon::History).in_menus(&[Menu::Customer]).sends(&["purchases"]),
     row(Action::EditCustomer, "action-edit-customer", Icon::Pencil).in_menus(&[Menu::Customer]).sends(&["edit-customer"]),
-    row(Action::MergeCustomer, "action-merge-customer", Icon::Merge).in_menus(&[Menu::Customer]).requires(Role::Supervisor).sends(&["merge-customers"]),
-    row(Action::EraseCustomer, "action-erase-customer", Icon::UserX).in_menus(&[Menu::Customer]).requires(Role::Manager).sends(&["erase-customer"]),
     row(Action::NewCustomer, "action-new-customer", Icon::UserPlus).sends(&["create-customer"]),
 
     row(Action::LastReceipt, "action-last-receipt", Icon::Receipt).in_menus(&[Menu::Returns]).sends(&["receipt"]),

@@ -4,10 +4,10 @@
 //! Every action that needs more than a key press uses a [`Form`]: a few fields that are shown one at a time
 //! in place of the item tiles. The user picks a choice by typing its number or by touching it.
 
-use catalog::{CustomerId, Locale};
+use catalog::Locale;
 use model::{
-    CartCommand, Command, CustomerCommand, DocumentKind, DrawerCommand, LineCommand,
-    PricingCommand, ReturnCommand, SessionCommand, TenderCommand,
+    CartCommand, Command, DocumentKind, DrawerCommand, LineCommand, PricingCommand, ReturnCommand,
+    SessionCommand, TenderCommand,
 };
 
 use crate::texts::localize;
@@ -52,9 +52,6 @@ pub enum FormKind {
     },
     SaveDocument {
         kind: DocumentKind,
-    },
-    EraseCustomer {
-        customer: CustomerId,
     },
     PayAccount,
     PriceForTender,
@@ -234,8 +231,6 @@ pub const RETURN_REASONS: [(&str, bool); 4] = [
     ("reason-spoiled", false),
 ];
 
-const ERASE_REASONS: &[&str] = &["reason-deletion-request", "reason-mistake", "reason-other"];
-
 const PRICED_TENDERS: &[(&str, &str)] = &[
     ("tender-cash", "cash"),
     ("tender-card", "card"),
@@ -270,7 +265,6 @@ impl FormKind {
             FormKind::SaveDocument {
                 kind: DocumentKind::Order,
             } => "action-save-order",
-            FormKind::EraseCustomer { .. } => "action-erase-customer",
             FormKind::PayAccount => "action-pay-account",
             FormKind::PriceForTender => "action-price-by-tender",
             FormKind::AtRisk { command } if matches!(**command, Command::Return(_)) => {
@@ -310,10 +304,7 @@ impl FormKind {
     pub fn requires_explicit_choice(&self) -> bool {
         matches!(
             self,
-            FormKind::VoidSale
-                | FormKind::VoidReceipt { .. }
-                | FormKind::EraseCustomer { .. }
-                | FormKind::CloseWindow
+            FormKind::VoidSale | FormKind::VoidReceipt { .. } | FormKind::CloseWindow
         )
     }
 
@@ -377,7 +368,6 @@ impl FormKind {
 
     fn other_fields(&self, f: FieldBuilder) -> Option<Vec<Field>> {
         Some(match self {
-            FormKind::EraseCustomer { .. } => vec![f.reason(ERASE_REASONS)],
             FormKind::ApprovalReason { .. } => vec![f.reason(GENERAL_REASONS)],
             FormKind::CloseWindow => vec![f.one_of("prompt-confirm", &["yes"])],
             FormKind::Email { has_customer, .. } => vec![if *has_customer {
@@ -495,12 +485,6 @@ impl FormKind {
             FormKind::AssignDrawer => Command::Drawer(DrawerCommand::AssignDrawer {
                 employee: text(values, 0).as_str().into(),
             }),
-            FormKind::EraseCustomer { customer } => {
-                Command::Customer(CustomerCommand::EraseCustomer {
-                    customer: customer.clone(),
-                    reason: text(values, 0),
-                })
-            }
             _ => return None,
         })
     }

@@ -9,12 +9,11 @@ use model::{Command, DocumentKind, DrawerCommand, LaneDayStatus};
 
 use super::drawer_count::DrawerCounter;
 use super::report_tables::ReportTables;
-use super::reports::{PRINT, announce_printing, print_button};
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
     TableCell, TableColumn, TableRow, Tone,
 };
-use crate::state::Model;
+use crate::state::{Model, NoticeKind};
 use crate::texts::localize_with_args;
 
 const STATUS: &str = "status";
@@ -24,6 +23,7 @@ const BACK: &str = "back-a-step";
 const CLOSE_DAY: &str = "close-day";
 const REPORT_Z: &str = "report-z";
 const CLOSE_STORE: &str = "close-store";
+const PRINT: &str = "print";
 const DONE: &str = "done";
 /// How often a step that depends on other registers is reloaded.
 const REFRESH_MS: u64 = 2_000;
@@ -56,6 +56,13 @@ pub struct EndOfDaySheet {
 
 fn button(model: &Model, id: &str, label: &'static str) -> SheetButton {
     SheetButton::new(id, model.localize(label))
+}
+
+fn print_button(model: &Model) -> SheetButton {
+    let has_printer = model.view.as_ref().is_some_and(|view| view.has_printer());
+    button(model, PRINT, "report-print")
+        .icon(Icon::Printer)
+        .enabled(has_printer)
 }
 
 fn unfinished_row(model: &Model, sale: &SuspendedSaleSummary) -> TableRow {
@@ -152,17 +159,14 @@ fn z_report_page(page: Page, model: &Model, status: &EndOfDayStatus) -> Page {
     };
     let note = localize_with_args(model.locale(), id, &[("number", &number.to_string())]);
     page.block(PageBlock::note(note, Tone::Good))
-        .blocks([
-            tables.headline(&report.totals),
-            tables.details(&report.totals),
-        ])
+        .blocks([tables.headline(report), tables.details(report)])
         .button(print)
         .button(button(model, CONTINUE, "end-of-day-continue").primary())
 }
 
 fn store_page(page: Page, model: &Model, status: &EndOfDayStatus, sales: &StoreSales) -> Page {
     let tables = ReportTables::new(model);
-    let totals = &sales.figures.totals;
+    let totals = &sales.totals;
     let is_last = sales
         .lanes
         .iter()
@@ -304,7 +308,9 @@ impl Sheet for EndOfDaySheet {
             }
             SheetEvent::Reply(_, QueryReply::EndOfDay(status)) => self.follow(status, cx),
             SheetEvent::Reply(_, QueryReply::StoreSales(sales)) => self.sales = Some(sales),
-            SheetEvent::Reply(PRINT, _) => announce_printing(cx),
+            SheetEvent::Reply(PRINT, _) => {
+                cx.notify(NoticeKind::Info, cx.model.localize("report-printing"), "")
+            }
             _ => {}
         }
     }

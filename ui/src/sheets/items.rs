@@ -5,7 +5,6 @@ use lucide_icons::Icon;
 
 use super::item_editor::{ItemDraft, ItemEditor};
 use super::item_search::{ItemFinder, SEARCH};
-use super::tiles::TilesSheet;
 use crate::sheet::{
     FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
     TableColumn, TableRow, Tone,
@@ -14,7 +13,6 @@ use crate::state::Model;
 
 const UNKNOWN: &str = "unknown";
 const ADD: &str = "add";
-const TILES: &str = "tiles";
 
 #[derive(Clone)]
 pub struct ItemsSheet {
@@ -90,10 +88,6 @@ impl Sheet for ItemsSheet {
             .block(ItemFinder::field(model))
             .blocks(self.unknown_blocks(model))
             .button(
-                SheetButton::new(TILES, model.localize("action-arrange-tiles"))
-                    .icon(Icon::LayoutGrid),
-            )
-            .button(
                 SheetButton::new(ADD, model.localize("action-add-item"))
                     .icon(Icon::Plus)
                     .primary(),
@@ -118,7 +112,6 @@ impl Sheet for ItemsSheet {
                 }
             }
             SheetEvent::Pressed(ADD) => cx.open(ItemEditor::new_item("", None)),
-            SheetEvent::Pressed(TILES) => cx.open(TilesSheet::default()),
             _ => {}
         }
     }

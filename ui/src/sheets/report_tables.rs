@@ -1,12 +1,12 @@
-//! The tables and figures that reports and the end of day have in common.
+//! The tables and figures of the drawer count and the end of day.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
-use api::{ReportFigures, StoreSales};
+use api::StoreSales;
 use i18n::{Text, printout};
 use model::{DrawerCountTotals, LaneDayStatus, Sum, Sums, Tally};
-use money::{Currency, Money, Quantity, Rounding};
+use money::{Currency, Money};
 
 use crate::sheet::{Figure, PageBlock, PageTable, TableCell, TableColumn, TableRow, Tone};
 use crate::state::Model;
@@ -68,32 +68,10 @@ impl ReportTables<'_> {
         table.when_empty(text("report-no-sales"))
     }
 
-    /// Returns a table of counts and amounts, with each row's share of the total.
-    fn shares(&self, titles: [&'static str; 2], rows: Vec<(String, Sum)>) -> PageBlock {
-        let amounts = rows.iter().map(|(_, sum)| i128::from(sum.amount.max(0)));
-        let total = amounts.sum::<i128>().max(1);
-        let rows = rows.into_iter().map(|(name, sum)| {
-            let percent = (i128::from(sum.amount.max(0)) * 100 + total / 2) / total;
-            let share = self.model.locale().format_percent(format!("{percent}%"));
-            let row = TableRow::new().cell(name).cell(self.number(sum.count));
-            row.cell(self.money(sum.amount))
-                .cell(TableCell::toned(share, Tone::Muted))
-        });
-        let columns = [
-            (titles[1], 1.6),
-            ("report-amount", 2.2),
-            ("report-share", 1.3),
-        ];
-        self.table(titles[0], &columns).rows(rows).into()
-    }
-
     /// Returns the key figures in large type.
     pub fn headline(&self, totals: &Tally) -> PageBlock {
         let net = totals.sales().net;
         let receipts = totals.receipts;
-        let count = i64::try_from(receipts.count.max(1)).unwrap_or(i64::MAX);
-        let total = Money::from_minor(receipts.amount, self.currency);
-        let average = total.mul_ratio(1, count, Rounding::HalfUp).minor();
         PageBlock::Figures(vec![
             Figure::new(self.printed(printout::NET_SALES), self.money(net)).tone(Tone::Good),
             Figure::new(
@@ -104,7 +82,6 @@ impl ReportTables<'_> {
                 self.printed(printout::RECEIPTS),
                 self.number(receipts.count),
             ),
-            Figure::new(self.model.localize("report-average"), self.money(average)),
         ])
     }
 
@@ -340,89 +317,5 @@ impl ReportTables<'_> {
             TableColumn::right(self.printed(printout::NET_SALES), 2.0),
         ]);
         table.rows(rows).into()
-    }
-
-    pub fn departments(&self, figures: &ReportFigures) -> PageBlock {
-        let sums = figures.totals.departments.clone();
-        let rows = largest_first(&sums).into_iter().map(|(id, sum)| {
-            let name = figures.departments.get(id).map(String::as_str);
-            (
-                name.unwrap_or(self.model.localize("report-no-department"))
-                    .to_owned(),
-                *sum,
-            )
-        });
-        self.shares(["report-department", "report-lines"], rows.collect())
-    }
-
-    pub fn hours(&self, totals: &Tally) -> PageBlock {
-        let time = |hour: &str, minute| self.model.locale().format_time(format!("{hour}:{minute}"));
-        let rows = totals.hours.iter();
-        let rows =
-            rows.map(|(hour, sum)| (format!("{} – {}", time(hour, "00"), time(hour, "59")), *sum));
-        self.shares(["report-hour", "report-receipts"], rows.collect())
-    }
-
-    pub fn best_sellers(&self, sales: &StoreSales) -> PageBlock {
-        let rows = sales.best_sellers.iter().map(|item| {
-            let quantity = Quantity::from_milli(item.milli, item.unit);
-            TableRow::new()
-                .cell(item.description.as_str())
-                .cell(self.model.locale().format_decimal(quantity))
-                .cell(self.money(item.net_minor))
-        });
-        let columns = [("report-quantity", 1.1), ("report-amount", 1.2)];
-        self.table("report-best-sellers", &columns)
-            .rows(rows)
-            .into()
-    }
-
-    pub fn cashiers(&self, sales: &StoreSales) -> PageBlock {
-        let sum = |sum: Sum| format!("{} ({})", self.money(sum.amount), self.number(sum.count));
-        let rows = sales.cashiers.iter().map(|(name, activity)| {
-            TableRow::new()
-                .cell(name.as_str())
-                .cell(sum(activity.sales))
-                .cell(sum(activity.refunds))
-                .cell(self.number(activity.voids))
-                .cell(self.number(activity.drawer_openings))
-        });
-        let columns = [
-            ("report-sales", 2.4),
-            ("report-refunds", 2.2),
-            ("report-voids", 1.5),
-            ("report-drawer-openings", 2.4),
-        ];
-        self.table("report-cashier", &columns).rows(rows).into()
-    }
-
-    /// Returns the last seven days, newest first. The id of each row is its date.
-    pub fn week(&self, sales: &StoreSales) -> PageBlock {
-        let cells = |row: TableRow, label: String, sum: Sum| {
-            row.cell(label)
-                .cell(self.number(sum.count))
-                .cell(self.money(sum.amount))
-        };
-        let total = sales
-            .week
-            .iter()
-            .fold(Sum::default(), |total, (_, sum)| Sum {
-                count: total.count.saturating_add(sum.count),
-                amount: total.amount.saturating_add(sum.amount),
-            });
-        let days = sales.week.iter().rev().map(|(day, sum)| {
-            let row = TableRow::pickable(day.to_string());
-            cells(row, self.model.locale().format_date(day), *sum)
-        });
-        let label = self.model.localize("report-week-total").to_owned();
-        let table = PageTable::new([
-            TableColumn::left(self.model.localize("report-day"), 3.0),
-            TableColumn::right(self.model.localize("report-receipts"), 1.5),
-            TableColumn::right(self.printed(printout::NET_SALES), 2.0),
-        ]);
-        table
-            .row(cells(TableRow::new(), label, total).strong())
-            .rows(days)
-            .into()
     }
 }

@@ -1,38 +1,32 @@
-//! Receives, counts, adjusts and transfers stock as a list.
+//! Receives a supplier's delivery, or a transfer whose delivery note is scanned. All other stock work is in the
+//! back office.
 //!
 //! A transfer is one command. Otherwise each row is one, and leaves the list only once the lane has recorded
 //! it, so a refused row keeps its quantity and no row is recorded twice.
 
-mod transfers;
-
 use std::collections::VecDeque;
 
-use api::{ItemDetails, LaneProblem, PrintableReport, Query, QueryReply, StockList, StockListKind};
+use api::{ItemDetails, LaneProblem, Query, QueryReply};
 use lucide_icons::Icon;
 use model::{
-    Command, EnteredStockLine, Event, Refusal, StockCommand, StockEvent, StockOperation,
-    StockTransferAction, StockTransferStage, format_milli,
+    Command, DeliveryNoteScans, EnteredStockLine, Refusal, StockCommand, StockOperation,
+    StockTransferAction, format_milli,
 };
 use money::{Quantity, Unit};
 
 use super::item_search::{ItemFinder, SEARCH};
-use crate::commands::Action;
 use crate::message::Sound;
 use crate::sheet::{
-    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
-    SheetField, TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageTable, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
+    TableCell, TableColumn, TableRow, Tone,
 };
 use crate::state::{Model, NoticeKind};
 use crate::texts::localize_with_args;
-use transfers::{ChosenTransfer, TransferPicker};
 
 const LOOK_UP: &str = "look-up";
 const REVIEW: &str = "review";
 const COMMIT: &str = "commit";
-const LIST: &str = "list";
 const TRANSFER: &str = "transfer";
-const PRINT: &str = "print";
-const RECOUNT: &str = "recount";
 const PREVIOUS: &str = "previous";
 const NOTE: &str = "note";
 const REMOVE_PREFIX: &str = "remove-";
@@ -40,91 +34,12 @@ const ROWS_MAX: usize = 500;
 /// The review highlights quantities from this size, which may be a PLU code typed into the wrong field.
 const LARGE_QUANTITY_MILLI: i64 = 1_000_000;
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Movement {
-    #[default]
-    Receive,
-    Count,
-    Decrease,
-    Increase,
-    TransferIn,
-    TransferOut,
-    Request,
-    /// Only shows the items that are running low.
-    Low,
-}
-
-/// Each movement with the message ids of its name, its explanation and its note, and its icon. The id of the
-/// name is also the id of its button.
-#[rustfmt::skip]
-const MOVEMENTS: [(Movement, &str, &str, &str, Icon); 8] = [
-    (Movement::Receive, "stock-receive", "stock-receive-help", "stock-packing-slip", Icon::Truck),
-    (Movement::Count, "stock-count", "stock-count-help", "", Icon::ClipboardList),
-    (Movement::Decrease, "stock-decrease", "stock-decrease-help", "stock-reason", Icon::PackageMinus),
-    (Movement::Increase, "stock-increase", "stock-increase-help", "stock-reason", Icon::PackagePlus),
-    (Movement::TransferIn, "stock-in", "stock-in-help", "", Icon::ArrowDownToLine),
-    (Movement::TransferOut, "stock-out", "stock-out-help", "", Icon::ArrowUpFromLine),
-    (Movement::Request, "stock-request", "stock-request-help", "", Icon::PackageSearch),
-    (Movement::Low, "stock-low", "stock-low-help", "", Icon::TrendingDown),
-];
-
-impl Movement {
-    /// Returns `None` for transfers.
-    fn operation(self, note: String) -> Option<StockOperation> {
-        match self {
-            Movement::Receive => Some(StockOperation::Receive {
-                reference: Some(note).filter(|note| !note.is_empty()),
-            }),
-            Movement::Count => Some(StockOperation::Count),
-            Movement::Decrease | Movement::Increase => {
-                Some(StockOperation::Adjust { reason: note })
-            }
-            Movement::TransferIn | Movement::TransferOut | Movement::Request | Movement::Low => {
-                None
-            }
-        }
-    }
-
-    fn list(self) -> Option<StockListKind> {
-        match self {
-            Movement::Receive | Movement::Decrease | Movement::Increase => None,
-            Movement::Count => Some(StockListKind::Recounts),
-            Movement::TransferIn | Movement::TransferOut | Movement::Request => {
-                Some(StockListKind::Transfers)
-            }
-            Movement::Low => Some(StockListKind::Low),
-        }
-    }
-
-    fn change_milli(self, on_hand: i64, entered: i64) -> i64 {
-        match self {
-            Movement::Count => entered.saturating_sub(on_hand),
-            Movement::Decrease | Movement::TransferOut => -entered,
-            Movement::Receive | Movement::Increase | Movement::TransferIn | Movement::Request => {
-                entered
-            }
-            Movement::Low => 0,
-        }
-    }
-}
-
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Step {
-    #[default]
-    Movement,
-    /// A list from the lane, such as the stores to transfer to.
-    List,
-    Items,
-    Review,
-}
-
 /// A code that is being looked up.
 #[derive(Clone, Default)]
 struct Lookup {
     code: String,
-    /// Whether the item comes from a transfer or the list of recounts, and not from the user.
-    is_listed: bool,
     lot: Option<String>,
+    /// The quantity on the delivery note, if the item comes from one.
     milli: Option<i64>,
 }
 
@@ -156,10 +71,10 @@ impl StockRow {
         format!("cost-{}", self.serial)
     }
 
-    fn to_line(&self, sign: i64, values: &FieldValues) -> EnteredStockLine {
+    fn to_line(&self, values: &FieldValues) -> EnteredStockLine {
         EnteredStockLine {
             code: self.found.item.id.0.clone(),
-            quantity: format_milli(sign * self.milli(values).unwrap_or(0)),
+            quantity: format_milli(self.milli(values).unwrap_or(0)),
             lot: self.found.lot.clone().or(values.optional(&self.lot_id())),
         }
     }
@@ -209,15 +124,15 @@ fn format_quantity(model: &Model, milli: i64, unit: Unit) -> String {
 
 #[derive(Clone, Default)]
 pub struct StockSheet {
-    step: Step,
-    movement: Movement,
+    is_reviewing: bool,
     finder: ItemFinder,
     /// The codes that are being looked up, oldest first.
     lookups: VecDeque<Lookup>,
-    /// `None` until the lane has sent the movement's list.
-    list: Option<StockList>,
-    picker: TransferPicker,
-    transfer: Option<ChosenTransfer>,
+    scans: DeliveryNoteScans,
+    /// The codes of the delivery note that have been read.
+    note_codes: Vec<String>,
+    /// The sender and the number of the transfer, once its whole delivery note has been read.
+    transfer: Option<String>,
     /// Shipped lines whose items are not in this store's catalog. They are received as shipped.
     unlisted: Vec<EnteredStockLine>,
     /// The rows, newest first.
@@ -229,73 +144,36 @@ pub struct StockSheet {
 }
 
 impl StockSheet {
-    fn choose_movement(&mut self, button: &str, cx: &mut SheetContext<'_>) {
-        let Some((movement, ..)) = MOVEMENTS.iter().find(|(_, id, ..)| *id == button) else {
-            return;
-        };
-        let operation = movement.operation(String::new());
-        let step = if operation.is_some() {
-            Step::Items
-        } else {
-            Step::List
-        };
-        self.movement = *movement;
-        self.step = step;
-        self.list = None;
-        self.drop_transfer();
-        if let Some(list) = movement.list() {
-            cx.query(LIST, Query::StockList { list });
+    /// Notes a code of a delivery note, and lists the shipment once all of its codes have been read.
+    fn read_note(&mut self, code: &str, cx: &mut SheetContext<'_>) {
+        let (count, total) = self.scans.progress();
+        if count == 1 {
+            self.note_codes.clear();
         }
-        if *movement == Movement::Low {
-            return;
-        }
-        // Ask for the manager once, instead of asking for an approval for every row.
-        let permission = operation.map_or(catalog::Permission::TransferStock, |it| it.permission());
-        if let Some(role) = cx
-            .model
-            .view
-            .as_ref()
-            .map(|view| view.required_role(permission))
-        {
-            crate::update::manager::require(cx.model, role, Action::Stock);
-        }
-    }
+        self.note_codes.retain(|known| known != code);
+        self.note_codes.push(code.to_owned());
 
-    /// Forgets the chosen transfer, and the rows if they came from it.
-    fn drop_transfer(&mut self) {
-        if self.transfer.take().is_some_and(|it| !it.lines.is_empty()) {
-            self.rows.clear();
-            self.lookups.clear();
-            self.unlisted.clear();
+        if count < total {
+            let count = count.to_string();
+            let total = total.to_string();
+            let text = localize_with_args(
+                cx.model.locale(),
+                "stock-scan-next",
+                &[("count", &count), ("total", &total)],
+            );
+            return cx.notify(NoticeKind::Info, text, "");
         }
-    }
 
-    fn begin_transfer(&mut self, chosen: Option<ChosenTransfer>, cx: &mut SheetContext<'_>) {
-        let Some(chosen) = chosen else { return };
-        self.drop_transfer();
-        if !chosen.lines.is_empty() {
-            self.rows.clear();
-        }
-        for line in &chosen.lines {
+        let Some(transfer) = std::mem::take(&mut self.scans).transfer() else {
+            return refuse(&Refusal::BadDeliveryNote, cx);
+        };
+        cx.clear_banner();
+        self.transfer = Some(format!("{} ({})", transfer.from.name, transfer.number));
+        for line in transfer.lines() {
             let lookup = Lookup {
                 code: line.item.to_string(),
-                is_listed: true,
                 lot: line.lot.clone(),
                 milli: Some(line.quantity.milli()),
-            };
-            self.look_up(lookup, cx);
-        }
-        self.transfer = Some(chosen);
-        self.step = Step::Items;
-    }
-
-    fn add_recounts(&mut self, cx: &mut SheetContext<'_>) {
-        for listed in self.list.take().unwrap_or_default().items {
-            let lookup = Lookup {
-                code: listed.item.0,
-                is_listed: true,
-                lot: listed.lot,
-                milli: None,
             };
             self.look_up(lookup, cx);
         }
@@ -325,7 +203,7 @@ impl StockSheet {
                     ..
                 }),
                 None,
-            ) if self.movement == Movement::TransferIn => {
+            ) => {
                 let quantity = format_milli(milli);
                 self.unlisted.push(EnteredStockLine {
                     code,
@@ -346,17 +224,11 @@ impl StockSheet {
         }
         let item = &found.item;
         let description = found.item.description.clone();
-        if item.selling.is_kit() && self.movement == Movement::Count {
-            return refuse(&Refusal::KitStock { description }, cx);
-        } else if item.selling.fee {
+        if item.selling.fee {
             return refuse(&Refusal::FeeStock { description }, cx);
         }
         let one = (item.sold_by == Unit::Each).then_some(1000);
-        let added = if lookup.is_listed {
-            lookup.milli
-        } else {
-            found.quantity.map(Quantity::milli).or(one)
-        };
+        let added = lookup.milli.or(found.quantity.map(Quantity::milli)).or(one);
         let is_same = |row: &StockRow| {
             (&row.found.item.id, &row.found.lot) == (&item.id, &found.lot)
                 && cx.values().text(&row.lot_id()).is_empty()
@@ -393,18 +265,15 @@ impl StockSheet {
     }
 
     fn review(&mut self, cx: &mut SheetContext<'_>) {
-        let is_listed = self
-            .transfer
-            .as_ref()
-            .is_some_and(|it| !it.lines.is_empty());
-        let least = i64::from(self.movement != Movement::Count && !is_listed);
+        // A shipped item may not have arrived at all.
+        let least = i64::from(self.transfer.is_none());
         let is_invalid = |row: &&StockRow| row.milli(cx.values()).is_none_or(|milli| milli < least);
         match self.rows.iter().find(is_invalid) {
             Some(row) => cx.set_error(
                 &row.quantity_id(),
                 cx.model.localize("stock-quantity-invalid"),
             ),
-            None => self.step = Step::Review,
+            None => self.is_reviewing = true,
         }
     }
 
@@ -417,24 +286,15 @@ impl StockSheet {
             return self.report(cx);
         };
         let values = cx.values();
-        let sign = if self.movement == Movement::Decrease {
-            -1
-        } else {
-            1
-        };
-        let Some(operation) = self.movement.operation(values.text(NOTE).to_owned()) else {
-            return;
-        };
         let EnteredStockLine {
             code,
             quantity,
             lot,
-        } = row.to_line(sign, values);
-        let cost = if self.movement == Movement::Receive {
-            values.optional(&row.cost_id())
-        } else {
-            None
+        } = row.to_line(values);
+        let operation = StockOperation::Receive {
+            reference: values.optional(NOTE),
         };
+        let cost = values.optional(&row.cost_id());
         let cost = cost.map(|text| i18n::parse_decimal(&text).unwrap_or(text));
         let command = StockCommand::Stock {
             code,
@@ -446,39 +306,21 @@ impl StockSheet {
         cx.submit(COMMIT, Command::Stock(command));
     }
 
-    fn send_transfer(&self, action: StockTransferAction, cx: &mut SheetContext<'_>) {
+    fn send_transfer(&self, cx: &mut SheetContext<'_>) {
         let rows = self
             .rows
             .iter()
             .rev()
             .filter(|row| row.milli(cx.values()) > Some(0));
-        let lines = rows.map(|row| row.to_line(1, cx.values()));
+        let lines = rows.map(|row| row.to_line(cx.values()));
         let lines = Some(lines.chain(self.unlisted.iter().cloned()).collect());
+        let action = StockTransferAction::ReceiveNote {
+            codes: self.note_codes.clone(),
+        };
         cx.submit(
             TRANSFER,
             Command::Stock(StockCommand::Transfer { action, lines }),
         );
-    }
-
-    /// Confirms a transfer, and prints the delivery note of a shipment before the sheet closes.
-    fn finish_transfer(&mut self, events: &[Event], cx: &mut SheetContext<'_>) {
-        cx.set_unsaved(false);
-        cx.notify(
-            NoticeKind::Info,
-            cx.model.localize("stock-transfer-recorded"),
-            "",
-        );
-        let shipped = events.iter().find_map(|event| match event {
-            Event::Stock(StockEvent::TransferRecorded { transfer, .. }) => Some(transfer),
-            _ => None,
-        });
-        match shipped.filter(|it| it.stage() == StockTransferStage::Shipped) {
-            Some(transfer) => {
-                let report = PrintableReport::DeliveryNote(transfer.number.clone());
-                cx.request(PRINT, Query::PrintReport { report });
-            }
-            None => cx.close(),
-        }
     }
 
     fn report(&mut self, cx: &mut SheetContext<'_>) {
@@ -500,24 +342,18 @@ impl StockSheet {
             counted("stock-refused", self.rows.len()),
             hint,
         );
-        self.step = Step::Items;
+        self.is_reviewing = false;
     }
 
     fn press(&mut self, button: &str, cx: &mut SheetContext<'_>) {
-        match (button, self.step) {
-            (PREVIOUS, Step::Review) => self.step = Step::Items,
-            (PREVIOUS, Step::Items) if self.transfer.is_some() => self.step = Step::List,
-            (PREVIOUS, _) => self.step = Step::Movement,
-            (RECOUNT, _) => self.add_recounts(cx),
-            (REVIEW, _) => self.review(cx),
-            (COMMIT, _) => {
-                if let Some(transfer) = &self.transfer {
-                    return self.send_transfer(transfer.action.clone(), cx);
-                }
+        match button {
+            PREVIOUS => self.is_reviewing = false,
+            REVIEW => self.review(cx),
+            COMMIT if self.transfer.is_some() => self.send_transfer(cx),
+            COMMIT => {
                 self.rows.iter_mut().for_each(|row| row.problem = None);
                 self.send_next(cx);
             }
-            (_, Step::Movement) => self.choose_movement(button, cx),
             _ => {
                 let serial = button
                     .strip_prefix(REMOVE_PREFIX)
@@ -538,14 +374,15 @@ impl StockSheet {
                 .cell(row.format_stock(model, row.found.stock_milli.unwrap_or(0)));
             let quantity = SheetField::amount(row.quantity_id(), label("stock-quantity-of"));
             cells = cells.cell(quantity.suffix(item.sold_by.symbol()).required());
-            if self.movement == Movement::Receive {
+            if self.transfer.is_none() {
                 cells = cells.cell(SheetField::amount(row.cost_id(), label("stock-cost-of")));
             }
             if row.needs_lot() {
-                cells = cells.cell(SheetField {
-                    is_required: self.movement != Movement::Request,
-                    ..SheetField::text(row.lot_id(), label("stock-lot-of")).without_scans()
-                });
+                cells = cells.cell(
+                    SheetField::text(row.lot_id(), label("stock-lot-of"))
+                        .without_scans()
+                        .required(),
+                );
             } else if has_lots {
                 cells = cells.cell("");
             }
@@ -555,18 +392,16 @@ impl StockSheet {
             );
             cells.cell(remove.icon_only(Icon::Trash2))
         });
-        let quantity = if self.movement == Movement::Count {
-            "stock-counted"
-        } else {
-            "action-quantity"
-        };
         let mut columns = vec![
             TableColumn::left(model.localize("stock-item"), 5.0),
             TableColumn::right(model.localize("stock-on-hand"), 2.0),
-            TableColumn::right(model.localize(quantity), 2.5),
+            TableColumn::right(model.localize("action-quantity"), 2.5),
         ];
-        let has_costs = self.movement == Movement::Receive;
-        columns.extend(has_costs.then(|| TableColumn::right(model.localize("stock-cost"), 2.5)));
+        columns.extend(
+            self.transfer
+                .is_none()
+                .then(|| TableColumn::right(model.localize("stock-cost"), 2.5)),
+        );
         columns.extend(has_lots.then(|| TableColumn::left(model.localize("stock-lot"), 2.0)));
         columns.push(TableColumn::right("", 1.0));
         PageTable::new(columns)
@@ -578,18 +413,7 @@ impl StockSheet {
         let rows = self.rows.iter().rev().map(|row| {
             let before = row.found.stock_milli.unwrap_or(0);
             let entered = row.milli(values).unwrap_or(0);
-            let change = self.movement.change_milli(before, entered);
-            let after = before.saturating_add(change);
-            let (change, after) = if row.needs_lot() && self.movement == Movement::Count {
-                (
-                    "–".to_owned(),
-                    format_quantity(model, entered, row.found.item.sold_by),
-                )
-            } else {
-                let sign = if change > 0 { "+" } else { "" };
-                let change = format_quantity(model, change, row.found.item.sold_by);
-                (format!("{sign}{change}"), row.format_stock(model, after))
-            };
+            let change = format_quantity(model, entered, row.found.item.sold_by);
             let tone = if entered >= LARGE_QUANTITY_MILLI {
                 Tone::Warning
             } else {
@@ -598,134 +422,61 @@ impl StockSheet {
             TableRow::new()
                 .cell(row.name_cell(model))
                 .cell(row.format_stock(model, before))
-                .cell(TableCell::toned(change, tone))
-                .cell(after)
+                .cell(TableCell::toned(format!("+{change}"), tone))
+                .cell(row.format_stock(model, before.saturating_add(entered)))
         });
         let numbers = ["stock-on-hand", "stock-change", "stock-new-level"];
         let numbers = numbers.map(|id| TableColumn::right(model.localize(id), 2.0));
         let name = TableColumn::left(model.localize("stock-item"), 5.0);
         PageTable::new([name].into_iter().chain(numbers)).rows(rows)
     }
-
-    fn list_blocks(&self, model: &Model) -> Vec<PageBlock> {
-        let Some(list) = &self.list else {
-            return vec![PageBlock::note(model.localize("looking"), Tone::Muted)];
-        };
-        if self.movement != Movement::Low {
-            return self.picker.blocks(model, self.movement, list);
-        }
-        let rows = list.items.iter().map(|item| {
-            TableRow::new()
-                .cell(item.description.as_str())
-                .cell(format_quantity(model, item.milli, Unit::Each))
-                .cell(format_quantity(
-                    model,
-                    item.min_milli.unwrap_or(0),
-                    Unit::Each,
-                ))
-        });
-        let table = PageTable::new([
-            TableColumn::left(model.localize("stock-item"), 5.0),
-            TableColumn::right(model.localize("stock-on-hand"), 2.0),
-            TableColumn::right(model.localize("stock-minimum"), 2.0),
-        ]);
-        vec![
-            table
-                .rows(rows)
-                .when_empty(model.localize("stock-none-low"))
-                .into(),
-        ]
-    }
-
-    /// Returns the button that lists the items whose counts are in doubt, if there are any.
-    fn recount_button(&self, model: &Model) -> Option<PageBlock> {
-        let count = self.list.as_ref().map_or(0, |list| list.items.len());
-        let label = localize_with_args(
-            model.locale(),
-            "stock-recount",
-            &[("count", &count.to_string())],
-        );
-        (count > 0).then(|| PageBlock::Buttons(vec![SheetButton::new(RECOUNT, label)]))
-    }
 }
 
 impl Sheet for StockSheet {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
         let text = |id| model.localize(id);
-        let steps = ["prompt-type", "action-items", "stock-review"].map(text);
-        let page =
-            Page::new(text("action-stock")).steps(steps, (self.step as usize).saturating_sub(1));
-        let (_, name, _, note, _) = MOVEMENTS[self.movement as usize];
-        let name = match &self.transfer {
-            Some(transfer) if self.step != Step::List => {
-                format!("{}: {}", text(name), transfer.title)
-            }
-            _ => text(name).to_owned(),
-        };
+        let steps = ["action-items", "stock-review"].map(text);
         let count = self.rows.len().to_string();
-        let summary = localize_with_args(model.locale(), "stock-rows", &[("count", &count)]);
-        match self.step {
-            Step::Movement => {
-                let tiles = MOVEMENTS.map(|(_, name, help, _, icon)| {
-                    SheetButton::new(name, text(name))
-                        .detail(text(help))
-                        .icon(icon)
-                });
-                page.block(PageBlock::Tiles(tiles.into()))
-            }
-            Step::List => {
-                let page = page
-                    .subtitle(name)
-                    .back(PREVIOUS)
-                    .blocks(self.list_blocks(model));
-                if self.movement == Movement::TransferIn {
-                    page.scans()
-                } else {
-                    page
-                }
-            }
-            Step::Items => {
-                let is_listed = self
-                    .transfer
-                    .as_ref()
-                    .is_some_and(|it| !it.lines.is_empty());
-                let is_ready = (is_listed || !self.rows.is_empty()) && self.lookups.is_empty();
-                let page = page
-                    .subtitle(name)
-                    .scans()
-                    .back(PREVIOUS)
-                    .block(ItemFinder::field(model))
-                    .blocks(self.recount_button(model))
-                    .block(self.items_table(model))
-                    .summary(summary)
-                    .button(
-                        SheetButton::new(REVIEW, text("stock-review"))
-                            .primary()
-                            .enabled(is_ready),
-                    );
-                self.finder.overlay(page, model, values)
-            }
-            Step::Review => {
-                let note = (!note.is_empty()).then(|| SheetField {
-                    is_required: self.movement != Movement::Receive,
-                    ..SheetField::text(NOTE, text(note))
-                });
-                page.subtitle(name)
-                    .back(PREVIOUS)
-                    .blocks(note)
-                    .block(self.review_table(model, values))
-                    .summary(summary)
-                    .button(SheetButton::new(COMMIT, text("stock-commit")).primary())
-            }
+        let page = Page::new(text("action-stock"))
+            .steps(steps, usize::from(self.is_reviewing))
+            .subtitle(self.transfer.clone().unwrap_or_default())
+            .summary(localize_with_args(
+                model.locale(),
+                "stock-rows",
+                &[("count", &count)],
+            ));
+
+        if self.is_reviewing {
+            let slip = SheetField::text(NOTE, text("stock-packing-slip"));
+            return page
+                .back(PREVIOUS)
+                .blocks(self.transfer.is_none().then_some(slip))
+                .block(self.review_table(model, values))
+                .button(SheetButton::new(COMMIT, text("stock-commit")).primary());
         }
+
+        let is_ready =
+            (self.transfer.is_some() || !self.rows.is_empty()) && self.lookups.is_empty();
+        let page = page
+            .scans()
+            .block(ItemFinder::field(model))
+            .block(self.items_table(model))
+            .button(
+                SheetButton::new(REVIEW, text("stock-review"))
+                    .primary()
+                    .enabled(is_ready),
+            );
+        self.finder.overlay(page, model, values)
     }
 
     fn handle(&mut self, event: SheetEvent<'_>, cx: &mut SheetContext<'_>) {
-        if let (SheetEvent::Scanned(code), Step::List) = (&event, self.step) {
-            let chosen = self.picker.scan(code, cx);
-            return self.begin_transfer(chosen, cx);
-        }
         if let Some(code) = self.finder.handle(&event, cx) {
+            let is_blank =
+                self.rows.is_empty() && self.lookups.is_empty() && self.transfer.is_none();
+            if is_blank && self.scans.add(&code) {
+                return self.read_note(&code, cx);
+            }
+
             let lookup = Lookup {
                 code,
                 ..Lookup::default()
@@ -737,18 +488,17 @@ impl Sheet for StockSheet {
                 self.finish_lookup(Some(*found), cx)
             }
             SheetEvent::Failed(LOOK_UP, _) => self.finish_lookup(None, cx),
-            SheetEvent::Reply(LIST, QueryReply::StockList(list)) => self.list = Some(list),
-            SheetEvent::Picked(id) if self.step == Step::List => {
-                let list = self.list.as_ref();
-                let chosen =
-                    list.and_then(|list| TransferPicker::pick(id, self.movement, list, cx));
-                self.begin_transfer(chosen, cx);
+            SheetEvent::Done(TRANSFER, _) => {
+                cx.notify(
+                    NoticeKind::Info,
+                    cx.model.localize("stock-transfer-recorded"),
+                    "",
+                );
+                cx.close();
             }
-            SheetEvent::Done(TRANSFER, events) => self.finish_transfer(events, cx),
-            SheetEvent::Reply(PRINT, _) | SheetEvent::Failed(PRINT, _) => cx.close(),
             // Enter in the empty search field ends the list.
             SheetEvent::Entered(SEARCH) if cx.values().text(SEARCH).is_empty() => cx.focus(REVIEW),
-            SheetEvent::Entered(field) if self.step == Step::Items && field != SEARCH => {
+            SheetEvent::Entered(field) if !self.is_reviewing && field != SEARCH => {
                 let row = self
                     .rows
                     .iter()

@@ -1,4 +1,4 @@
-//! The fields that setup and the store details have in common, and the errors that refer to them.
+//! The fields of setup, and the errors that refer to them.
 
 use api::SetupFault;
 use catalog::{Country, Language, Locale, Settings};
@@ -13,7 +13,6 @@ pub const COUNTRY: &str = "country";
 pub const TIME_ZONE: &str = "time-zone";
 pub const NAME: &str = "name";
 pub const TAX_NUMBER: &str = "tax-number";
-pub const FOOTER: &str = "footer";
 pub const OWNER: &str = "owner";
 pub const PIN: &str = "pin";
 pub const CODE: &str = "code";
@@ -174,7 +173,6 @@ pub fn show_fault(cx: &mut SheetContext<'_>, fault: SetupFault) {
         SetupFault::StoreName => (Some(NAME), "setup-fault-text"),
         SetupFault::Address => (Some(address.as_str()), "setup-fault-text"),
         SetupFault::TaxNumber => (Some(TAX_NUMBER), "setup-fault-text"),
-        SetupFault::ReceiptFooter => (Some(FOOTER), "setup-fault-text"),
         SetupFault::OwnerName => (Some(OWNER), "setup-fault-text"),
         SetupFault::RegisterName => (Some(REGISTER_NAME), "setup-fault-text"),
         SetupFault::Pin => (Some(PIN), "setup-fault-pin"),

@@ -23,10 +23,8 @@ use crate::sheets::enrollment::EnrollmentSheet;
 use crate::sheets::exceptions::ExceptionsSheet;
 use crate::sheets::help::HelpSheet;
 use crate::sheets::item_import::ItemImportSheet;
-use crate::sheets::payment_types::PaymentTypesSheet;
 use crate::sheets::receipts::ReceiptsSheet;
 use crate::sheets::registers::RegistersSheet;
-use crate::sheets::store_details::StoreDetailsSheet;
 use crate::sheets::{customers, register_forms};
 use crate::state::{ColorScheme, Job, Model, TextScale};
 
@@ -51,7 +49,6 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         _ if crate::payment::action_tender_kind(action).is_some() => {
             super::payment_panels::start_method(model, action)
         }
-        Action::PaymentTypes => open_as_manager(model, action, PaymentTypesSheet::default()),
         Action::SaleOptions => toggle_menu(model, Menu::Sale),
         Action::Manager => toggle_menu(model, Menu::Manager),
         Action::DisplaySettings => toggle_menu(model, Menu::Display),
@@ -66,7 +63,6 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::Backup => open_as_manager(model, action, BackupSheet::default()),
         Action::Enroll => open_as_manager(model, action, EnrollmentSheet::default()),
         Action::Invite => open_as_manager(model, action, AddRegisterSheet::default()),
-        Action::StoreDetails => open_as_manager(model, action, StoreDetailsSheet::default()),
         Action::ContinueWithoutLanes if model.is_waiting_for_lanes() => {
             open_sheet(model, register_forms::continue_form(model))
         }
@@ -75,21 +71,20 @@ pub(super) fn perform_action(model: &mut Model, action: Action) {
         Action::AddItem
         | Action::EditItem
         | Action::Items
-        | Action::ArrangeTiles
         | Action::CustomAmount
         | Action::Stock => super::items::perform(model, action),
         Action::ExplainPrice => {
             lists::open_list(model, ListKind::PriceExplanation, Query::ExplainPrice)
         }
         Action::TakeOver => lists::open_list(model, ListKind::OpenSales, Query::OpenSales),
-        Action::Exceptions => open_exceptions(model),
+        Action::Exceptions => open_as_manager(model, action, ExceptionsSheet::default()),
         Action::Purchases => match customer_number(model) {
             Some(customer) => {
                 lists::open_list(model, ListKind::Purchases, Query::Purchases { customer })
             }
             None => refuse(model, &Refusal::NoCustomer),
         },
-        Action::Reports => super::day::open_reports(model),
+        Action::ReportX => super::day::print_x_report(model),
         Action::EndOfDay => super::day::open_end_of_day(model),
         Action::CountDrawer => super::day::open_drawer_count(model),
         Action::LastReceipt => match model.receipt_lookup_key() {
@@ -216,11 +211,7 @@ fn open_form_for(model: &mut Model, action: Action) {
         (Action::EditCustomer, _, Some(customer)) => {
             return open_sheet(model, customers::edit_customer_form(model, customer));
         }
-        (Action::MergeCustomer, _, Some(customer)) => {
-            return open_sheet(model, customers::MergeCustomersSheet::new(customer));
-        }
-        (Action::EraseCustomer, _, Some(customer)) => FormKind::EraseCustomer { customer },
-        (Action::EditCustomer | Action::MergeCustomer | Action::EraseCustomer, _, None) => {
+        (Action::EditCustomer, _, None) => {
             return refuse(model, &Refusal::NoCustomer);
         }
         (Action::ReturnWithoutReceipt, ..) => {
@@ -232,12 +223,6 @@ fn open_form_for(model: &mut Model, action: Action) {
         _ => return,
     };
     open_form(model, form_kind);
-}
-
-fn open_exceptions(model: &mut Model) {
-    if super::manager::require(model, catalog::Role::Manager, Action::Exceptions) {
-        open_sheet(model, ExceptionsSheet::default());
-    }
 }
 
 fn toggle_menu(model: &mut Model, menu: Menu) {

@@ -1,4 +1,4 @@
-//! Opens the sheets for the drawer count, the end of day and the reports.
+//! Opens the sheets for the drawer count and the end of day, and prints the X report.
 
 use catalog::{Permission, Role};
 use model::Refusal;
@@ -7,7 +7,6 @@ use super::{manager, open_sheet, refuse};
 use crate::commands::Action;
 use crate::sheets::drawer_count::DrawerCountSheet;
 use crate::sheets::end_of_day::EndOfDaySheet;
-use crate::sheets::reports::ReportsSheet;
 use crate::state::Model;
 
 /// Returns whether someone at the register has the permission, and asks for a PIN if not.
@@ -34,8 +33,10 @@ pub(super) fn open_end_of_day(model: &mut Model) {
     }
 }
 
-pub(super) fn open_reports(model: &mut Model) {
-    if require(model, Permission::ReportX, Action::Reports) {
-        open_sheet(model, ReportsSheet::default());
+pub(super) fn print_x_report(model: &mut Model) {
+    if require(model, Permission::ReportX, Action::ReportX) {
+        let report = api::PrintableReport::X;
+        super::close_panels(model);
+        super::actions::await_reply(model, api::Query::PrintReport { report });
     }
 }

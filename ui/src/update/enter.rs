@@ -513,10 +513,6 @@ fn fill_field(model: &mut Model, value: String) {
     }
     match form.kind.build_result(&form.values, locale) {
         Some(FormResult::Commands(commands)) => {
-            // A customer cannot be erased while attached to the sale, so detach them first.
-            if matches!(form.kind, FormKind::EraseCustomer { .. }) {
-                send(model, Command::Customer(CustomerCommand::UnsetCustomer));
-            }
             for command in commands {
                 send(model, command);
             }

@@ -1,4 +1,4 @@
-//! Opens the sheets for items, custom amounts, tiles and stock.
+//! Opens the sheets for items, custom amounts and deliveries.
 
 use catalog::Permission;
 
@@ -10,7 +10,6 @@ use crate::sheets::custom_amount::CustomAmountSheet;
 use crate::sheets::item_editor::{ItemDraft, ItemEditor};
 use crate::sheets::items::ItemsSheet;
 use crate::sheets::stock::StockSheet;
-use crate::sheets::tiles::TilesSheet;
 use crate::state::Model;
 
 pub(super) fn perform(model: &mut Model, action: Action) {
@@ -34,7 +33,6 @@ pub(super) fn perform(model: &mut Model, action: Action) {
             open_sheet(model, ItemEditor::new_item(code.unwrap_or_default(), None));
         }
         Action::EditItem => edit_item(model),
-        Action::ArrangeTiles => open_sheet(model, TilesSheet::default()),
         Action::Stock => open_sheet(model, StockSheet::default()),
         _ => open_sheet(model, ItemsSheet::default()),
     }

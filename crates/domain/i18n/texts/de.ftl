@@ -1031,8 +1031,6 @@ refusal-tender-not-accepted = In dieser Filiale kann nicht { $tender } bezahlt w
     .hint = Eine andere Zahlungsart wählen.
 refusal-use-standalone-terminal = { $amount } am externen Kartenterminal eingeben.
     .hint = Die Zahlung buchen, sobald das Terminal sie genehmigt.
-refusal-bad-payment-types = Die Zahlungsarten wurden nicht gespeichert.
-    .hint = Bis zu sechs verschiedene Namen mit höchstens 20 Zeichen verwenden.
 
 ## Custom amounts and item editing
 

@@ -1062,8 +1062,6 @@ refusal-tender-not-accepted = This store does not accept payment { $tender }.
     .hint = Use another payment method.
 refusal-use-standalone-terminal = Enter { $amount } on the standalone card terminal.
     .hint = Record the payment once the terminal approves it.
-refusal-bad-payment-types = The payment types were not saved.
-    .hint = Use up to six different names of at most 20 characters.
 
 ## Custom amounts and item editing
 

@@ -1031,8 +1031,6 @@ refusal-tender-not-accepted = Esta tienda no acepta pagos { $tender }.
     .hint = Use otra forma de pago.
 refusal-use-standalone-terminal = Introduzca { $amount } en el datáfono independiente.
     .hint = Registre el pago cuando el datáfono lo apruebe.
-refusal-bad-payment-types = Las formas de pago no se guardaron.
-    .hint = Use hasta seis nombres distintos de 20 caracteres como máximo.
 
 ## Custom amounts and item editing
 

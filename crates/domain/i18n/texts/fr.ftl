@@ -1031,8 +1031,6 @@ refusal-tender-not-accepted = Ce magasin n'accepte pas le paiement { $tender }.
     .hint = Utilisez un autre moyen de paiement.
 refusal-use-standalone-terminal = Saisissez { $amount } sur le TPE autonome.
     .hint = Enregistrez le paiement dès que le TPE l'accepte.
-refusal-bad-payment-types = Les moyens de paiement n'ont pas été enregistrés.
-    .hint = Utilisez jusqu'à six noms différents de 20 caractères au plus.
 
 ## Custom amounts and item editing
 

@@ -22,7 +22,6 @@ mod transfers;
 pub use access::{BrowserSession, Credential, CredentialHolder};
 pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
 pub use accounting::day::event_time;
-pub use accounting::day_reports::{sales_by_line, sum_item_sales};
 pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
 pub use cluster::certificate::{Admission, Certificate, LaneKeys, SuccessionCause};
 pub use cluster::enrollment::StoreEnrollment;

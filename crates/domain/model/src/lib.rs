@@ -9,7 +9,6 @@ mod books;
 mod card;
 mod command;
 mod customer;
-mod day_reports;
 mod event;
 mod funding;
 mod history;
@@ -63,7 +62,6 @@ pub use command::{Command, CountedCash, Pin, ReturnedLine};
 pub use customer::{
     ACCOUNT_PAYMENT_ID, CustomerConcern, account_balance_key, parse_account_balance_key,
 };
-pub use day_reports::{CashierActivity, ItemSales};
 pub use event::TenderKind;
 pub use event::{
     CardEvent, CartEvent, CustomerEvent, DrawerEvent, SaleEvent, SessionEvent, StockEvent,

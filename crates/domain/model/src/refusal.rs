@@ -257,7 +257,6 @@ worded! {
             /// The amount to charge, or to refund if it is negative.
             amount: Money,
         },
-        BadPaymentTypes,
     }
 }
 

@@ -80,7 +80,7 @@ pub struct TileCatalog {
 }
 
 impl TileCatalog {
-    /// The key of the favorites in [`crate::Query::SetTiles`] and in the settings.
+    /// The key of the favorites in the settings.
     pub const FAVORITES: &str = "favorites";
     /// The maximum number of tiles per department, and of favorites.
     pub const TILES_MAX: usize = 96;

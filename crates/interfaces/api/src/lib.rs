@@ -39,14 +39,14 @@ pub use lane::{
 };
 pub use outages::{OutageHistory, OutageRecord};
 pub use query::{
-    CustomerMatch, CustomerProfile, FirstRun, ItemImport, ItemMatch, OpenException,
-    OpenSaleLocation, PurchaseSummary, Query, QueryReply, ReceiptLookup, ReceiptVariant,
-    ReturnableLine, SuspendedSaleSummary, TenderBalance, format_unit_price,
+    CustomerMatch, CustomerProfile, FirstRun, ItemImport, ItemMatch, OpenSaleLocation,
+    PurchaseSummary, Query, QueryReply, ReceiptLookup, ReceiptVariant, ReturnableLine,
+    SuspendedSaleSummary, TenderBalance, format_unit_price,
 };
 pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
-pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, ReportFigures, StoreSales};
+pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, StoreSales};
 pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
-pub use setup::{NewStore, SetupFault, StoreDetails, StoreTax, is_name};
+pub use setup::{NewStore, SetupFault, is_name};
 pub use staff::{AccessNotice, EmployeeEdit, EmployeeSummary, RecoveryCode};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};

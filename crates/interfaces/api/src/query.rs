@@ -33,12 +33,6 @@ pub enum Query {
     },
     /// Lists the departments and their tiles.
     Tiles,
-    /// Stores the tiles of a department or of the favorites, as item codes. `None` restores the default, which
-    /// is the department's items that have no barcode.
-    SetTiles {
-        page: catalog::DepartmentId,
-        codes: Option<Vec<String>>,
-    },
     /// Searches for customers by number, phone number, email address or name.
     Customers {
         text: String,
@@ -72,12 +66,6 @@ pub enum Query {
     ExplainPrice,
     /// Lists the tenders that the open sale can be refunded to.
     RefundOptions,
-    /// Changes which tenders the store accepts. This needs a manager.
-    SetPaymentTypes {
-        types: crate::PaymentTypes,
-    },
-    /// Returns this lane's X report, which covers the period since the last Z report.
-    ReportX,
     /// Returns the whole store's sales on a business day, which defaults to this lane's current one.
     StoreSales {
         day: Option<BusinessDay>,
@@ -87,21 +75,10 @@ pub enum Query {
     PrintReport {
         report: crate::PrintableReport,
     },
-    /// Lists the exceptions that need manual review.
-    Exceptions,
     /// Marks the access changes with these ids as read by the signed-in manager, and lists the others that the
     /// manager has not read.
     AccessChanges {
         read: Vec<u64>,
-    },
-    /// Records the signed-in manager's decision on an exception.
-    Settle {
-        number: u64,
-        decision: String,
-        /// Whether to apply head office's change, if this exception is blocking one.
-        accept_published: bool,
-        /// The [`OpenException::predecessor`] to retire, which settles the exception.
-        retire: Option<model::LaneId>,
     },
     /// Prints a receipt or a gift receipt.
     Print {
@@ -203,10 +180,6 @@ pub enum Query {
     SetUp(Box<crate::NewStore>),
     /// Returns this machine's time zone, so that setup can suggest it.
     MachineTimeZone,
-    /// Returns the store details to a manager.
-    StoreDetails,
-    /// Changes the store details on behalf of a manager.
-    SaveStoreDetails(Box<crate::StoreDetails>),
     /// Removes the sample data from setup, except for what the store has edited since.
     RemoveSampleData,
     /// Restores a store from a backup, on a register that has no store yet.
@@ -273,13 +246,9 @@ pub enum QueryReply {
     Price(Box<PriceCheck>),
     ExplainPrice(Vec<PromotionVerdict>),
     RefundOptions(Vec<model::RefundOption>),
-    PaymentTypesSet,
-    ReportX(Box<crate::ReportFigures>),
     StoreSales(Box<crate::StoreSales>),
     EndOfDay(Box<crate::EndOfDayStatus>),
-    Exceptions(Vec<OpenException>),
     AccessChanges(Vec<crate::AccessNotice>),
-    Settled,
     Printing,
     /// The address to which the receipt will be emailed.
     Emailing(String),
@@ -315,11 +284,6 @@ pub enum QueryReply {
     SetupFailed(crate::SetupFault),
     /// `None` if the machine has no time zone configured.
     MachineTimeZone(Option<String>),
-    StoreDetails {
-        details: Box<crate::StoreDetails>,
-        has_sample_data: bool,
-    },
-    StoreDetailsSaved,
     SampleDataRemoved,
     Restored(Result<Box<crate::RestoreSummary>, crate::RestoreFault>),
     RestoreStatus {
@@ -354,20 +318,6 @@ pub struct ItemMatch {
     pub price: String,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub archived: bool,
-}
-
-/// An exception that has not been resolved yet.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-pub struct OpenException {
-    pub number: u64,
-    /// A short summary of the exception.
-    pub headline: String,
-    /// The details and the suggested action.
-    pub details: String,
-    /// Whether a change from head office is waiting for this decision.
-    pub blocks_publication: bool,
-    /// The lane to retire if the manager confirms that its successor replaces it.
-    pub predecessor: Option<model::LaneId>,
 }
 
 /// A customer in search results.

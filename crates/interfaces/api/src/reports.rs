@@ -2,9 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::{
-    BusinessDay, CashierActivity, DrawerCountTotals, ItemSales, LaneDayStatus, Sum, Tally,
-};
+use model::{BusinessDay, DrawerCountTotals, LaneDayStatus, Sum, Tally};
 use serde::{Deserialize, Serialize};
 
 use crate::SuspendedSaleSummary;
@@ -13,8 +11,6 @@ use crate::SuspendedSaleSummary;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum PrintableReport {
-    /// The delivery note of a stock transfer, by number.
-    DeliveryNote(String),
     /// This lane's totals since its last Z report.
     X,
     /// One of this lane's Z reports, by number.
@@ -23,30 +19,13 @@ pub enum PrintableReport {
     Store(BusinessDay),
 }
 
-/// Totals, with the names of the departments that they refer to.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReportFigures {
-    pub totals: Tally,
-    /// Department names by id.
-    pub departments: BTreeMap<String, String>,
-}
-
 /// The whole store's sales on one business day, as far as this lane knows.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoreSales {
     pub day: BusinessDay,
-    /// This lane's current business day.
-    pub today: BusinessDay,
     pub is_closed: bool,
-    pub figures: ReportFigures,
+    pub totals: Tally,
     pub lanes: Vec<LaneSales>,
-    /// The items with the highest sales, best first.
-    pub best_sellers: Vec<ItemSales>,
-    /// Each cashier's name and activity.
-    pub cashiers: Vec<(String, CashierActivity)>,
-    /// The number of receipts and the net sales on each of the seven days up to `day`, oldest first. Days
-    /// that the employee may not see are omitted.
-    pub week: Vec<(BusinessDay, Sum)>,
 }
 
 /// One lane's part of [`StoreSales`].
@@ -72,5 +51,5 @@ pub struct EndOfDayStatus {
     /// The number of this lane's receipts that the store has not applied yet.
     pub unreplicated_receipts: u64,
     /// The number and figures of the Z report, once the lane has closed the day.
-    pub z_report: Option<(u64, ReportFigures)>,
+    pub z_report: Option<(u64, Tally)>,
 }

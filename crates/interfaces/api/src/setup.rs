@@ -1,16 +1,15 @@
-//! First-time setup and the store details that a manager can edit later.
+//! First-time setup.
 //!
 //! The window and the lane validate input with the same functions. The lane reports a [`SetupFault`] instead
 //! of a message, because a lane that has no store yet has no language either.
 
-use catalog::{Country, Language, TaxId, contains_card_data};
+use catalog::{Country, Language, contains_card_data};
 use model::Pin;
 use money::Rate;
 use serde::{Deserialize, Serialize};
 
 /// The maximum length of a name, an address line or a tax number, in characters.
 const LINE_CHARS_MAX: usize = 80;
-const FOOTER_CHARS_MAX: usize = 400;
 const ADDRESS_LINES_MAX: usize = 8;
 
 /// The input for setting up a store.
@@ -46,42 +45,7 @@ impl NewStore {
     }
 }
 
-/// The settings that a manager can edit at a register.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoreDetails {
-    pub name: String,
-    pub address: Vec<String>,
-    pub tax_number: String,
-    pub receipt_footer: String,
-    /// An IANA time zone.
-    pub time_zone: String,
-    pub language: Language,
-    /// The idle time after which a register locks, in minutes. 0 disables locking.
-    pub lock_after_minutes: u32,
-    pub taxes: Vec<StoreTax>,
-}
-
-impl StoreDetails {
-    /// Checks everything but the time zone, which only the lane can look up.
-    pub fn validate(&self) -> Result<(), SetupFault> {
-        validate_header(&self.name, &self.address, &self.tax_number)?;
-        let is_footer = is_text(&self.receipt_footer, FOOTER_CHARS_MAX);
-        require(is_footer, SetupFault::ReceiptFooter)
-    }
-}
-
-/// A tax category in the [`StoreDetails`].
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoreTax {
-    /// `None` for a category that is being added.
-    pub id: Option<TaxId>,
-    pub name: String,
-    pub rate: Rate,
-    /// Whether the rate is the sum of several authorities' rates. Only an import can change such a tax.
-    pub is_combined: bool,
-}
-
-/// The reason why setup, joining or saving the store details failed. Nothing was changed.
+/// The reason why setup or joining failed. Nothing was changed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum SetupFault {
@@ -93,7 +57,6 @@ pub enum SetupFault {
     StoreName,
     Address,
     TaxNumber,
-    ReceiptFooter,
     OwnerName,
     /// The PIN is malformed or too easy to guess.
     Pin,

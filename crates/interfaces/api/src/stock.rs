@@ -1,4 +1,4 @@
-//! The lists that the stock sheet and the HTTP API show.
+//! The lists that the back office and the HTTP API show.
 
 use catalog::ItemId;
 use model::{ChainStore, StockTransfer};

@@ -18,7 +18,7 @@ pub enum CardTerminalKind {
     Standalone,
 }
 
-/// The tender settings that a manager can change at the register. See [`Settings`] for their meaning.
+/// The tender settings that decide which keys a register shows. See [`Settings`] for their meaning.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentTypes {
     pub standalone_terminal: bool,

@@ -54,7 +54,6 @@ impl Lane {
             Query::CatalogItems { text } => self.search_catalog(&text).await?,
             Query::Item { code } => self.item_details(&code)?,
             Query::Tiles => self.tiles().await?,
-            Query::SetTiles { page, codes } => self.set_tiles(page, codes).await?,
             Query::Customers { text } => self.customers_reply(&text).await?,
             Query::Customer { customer } => {
                 QueryReply::Customer(Box::new(self.customer_profile(&customer).await?))
@@ -84,41 +83,10 @@ impl Lane {
                 QueryReply::Price(self.check_price_in_chain(&code).await?.into())
             }
             Query::RefundOptions => self.refund_options()?,
-            Query::SetPaymentTypes { types } => self.set_payment_types(types).await?,
             Query::ExplainPrice => QueryReply::ExplainPrice(self.explain_promotions()?),
-            Query::ReportX => {
-                QueryReply::ReportX(Box::new(self.report_figures(&self.x_report()?.totals)))
-            }
-            Query::StoreSales { day } => {
-                QueryReply::StoreSales(self.store_sales(day).await?.into())
-            }
+            Query::StoreSales { day } => QueryReply::StoreSales(self.store_sales(day)?.into()),
             Query::EndOfDay => QueryReply::EndOfDay(Box::new(self.end_of_day()?)),
             Query::PrintReport { report } => self.print_report(report).await?,
-            Query::Exceptions => self.exceptions()?,
-            Query::Settle {
-                retire: Some(lane), ..
-            } => {
-                let manager = self.require_role(Role::Manager)?.employee.0;
-                let outcome = self
-                    .retire_lane(lane, &manager)
-                    .await
-                    .map_err(unavailable)?;
-                if let ledger::Outcome::Refused { reason } = outcome {
-                    return Err(unavailable(reason));
-                }
-                QueryReply::Settled
-            }
-            Query::Settle {
-                retire: None,
-                number,
-                decision,
-                accept_published,
-            } => {
-                let manager = self.require_role(Role::Manager)?.employee.0;
-                self.settle_exception(manager, number, &decision, accept_published)
-                    .await?;
-                QueryReply::Settled
-            }
             Query::Print { receipt, variant } => self.print_document(&receipt, variant).await?,
             Query::Email { receipt, to } => {
                 QueryReply::Emailing(self.email_receipt(&receipt, &to).await?)
@@ -176,8 +144,6 @@ impl Lane {
                 self.continue_as(&employee, &pin).await?;
                 QueryReply::Continued
             }
-            Query::StoreDetails => self.store_details()?,
-            Query::SaveStoreDetails(details) => self.save_store_details(*details).await?,
             Query::RemoveSampleData => self.remove_sample_data().await?,
             // Setup, devices and files belong to the machine, so its window connection answers those.
             _ => return Err(unavailable("Only a register's own window can ask that.")),
@@ -330,28 +296,6 @@ impl Lane {
         let customer = self.customer_profile(number).await?.found.customer;
         let fetched = self.shared.core.purchases_elsewhere(&customer).await;
         Ok(fetched.map_err(unavailable)?)
-    }
-
-    fn exceptions(&self) -> Result<QueryReply, LaneProblem> {
-        self.require_role(Role::Manager)?;
-        let locale = self.locale();
-        let found = self.view_tentative(|store| {
-            let open = store
-                .exception_list()?
-                .into_iter()
-                .filter(|record| record.settled.is_none());
-            open.map(|record| {
-                Ok(api::OpenException {
-                    number: record.number,
-                    headline: record.kind.headline().localize(locale).to_owned(),
-                    details: record.message.localize(locale),
-                    predecessor: record.predecessor(),
-                    blocks_publication: !store.held_back_records(record.number)?.is_empty(),
-                })
-            })
-            .collect()
-        })?;
-        Ok(QueryReply::Exceptions(found))
     }
 
     async fn invitation(&self) -> Result<QueryReply, LaneProblem> {

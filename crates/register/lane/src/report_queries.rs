@@ -1,20 +1,15 @@
 //! Answers the window's queries for reports and for the end of day.
 //!
 //! Reports read totals that the ledger keeps up to date, never receipts, so their cost does not grow with the
-//! number of sales. Only the best sellers of a sealed day are computed from its segments.
+//! number of sales.
 
-use std::cmp::Reverse;
-
-use api::{
-    EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, QueryReply, ReportFigures, StoreSales,
-};
-use catalog::{Permission, Reference as _, Settings};
+use api::{EndOfDayStatus, LaneProblem, LaneSales, PrintableReport, QueryReply, StoreSales};
+use catalog::{Permission, Settings};
 use devices::DocumentTitle;
 use i18n::missing;
-use ledger::{StoreView, TableError};
 use model::{
-    BusinessDay, CashierActivity, DrawerEvent, Event, ItemSales, LaneDayStatus, LocalTime,
-    Register, Sum, Tally, UncountedTakings,
+    BusinessDay, DrawerEvent, Event, LaneDayStatus, LocalTime, Register, Sum, Tally,
+    UncountedTakings,
 };
 use peripherals::LaneDayData;
 use sale::StoreQueries as _;
@@ -22,11 +17,6 @@ use sale::StoreQueries as _;
 use crate::replies::unavailable;
 use crate::{Lane, LaneError};
 
-const BEST_SELLERS_MAX: usize = 50;
-/// Best sellers are chosen from at most `ITEM_PAGES_MAX` pages of `ITEM_PAGE_SIZE` different items.
-const ITEM_PAGES_MAX: usize = 100;
-const ITEM_PAGE_SIZE: usize = 500;
-const WEEK_DAYS: usize = 7;
 /// The maximum number of suspended sales listed at the end of day.
 const SUSPENDED_MAX: usize = 100;
 
@@ -55,93 +45,18 @@ fn lane_sales(lane: &LaneDayData, day: BusinessDay) -> Option<LaneSales> {
     })
 }
 
-fn week_until(
-    store: &StoreView<'_>,
-    last: BusinessDay,
-    shows_closed_days: bool,
-) -> Result<Vec<(BusinessDay, Sum)>, TableError> {
-    let mut week = Vec::new();
-    for day in std::iter::successors(Some(last), |day| Some(day.previous())).take(WEEK_DAYS) {
-        if shows_closed_days || store.store_day(&day)?.is_none() {
-            let mut sum = Tally::default();
-            store
-                .tallies(&day)?
-                .iter()
-                .for_each(|(_, of)| sum.merge(of));
-            week.insert(0, (day, net_sales(&sum)));
-        }
-    }
-    Ok(week)
-}
-
-fn named_cashiers(
-    store: &StoreView<'_>,
-    day: BusinessDay,
-) -> Result<Vec<(String, CashierActivity)>, TableError> {
-    let mut cashiers = store.cashier_activity(&day)?;
-    for (label, _) in &mut cashiers {
-        if let Some(employee) = store.employee(&label.as_str().into()) {
-            *label = employee.name;
-        }
-    }
-    cashiers.sort_by_key(|(_, activity)| Reverse(activity.sales.amount));
-    Ok(cashiers)
-}
-
 impl Lane {
-    pub(crate) fn report_figures(&self, totals: &Tally) -> ReportFigures {
-        ReportFigures {
-            departments: self.report_names(totals).departments,
-            totals: totals.clone(),
-        }
-    }
-
     /// Returns the whole store's sales on `day`, which defaults to this lane's current business day.
-    pub async fn store_sales(&self, day: Option<BusinessDay>) -> Result<StoreSales, LaneProblem> {
-        let settings = self.require_permission(Permission::ReportX)?;
+    pub fn store_sales(&self, day: Option<BusinessDay>) -> Result<StoreSales, LaneProblem> {
+        self.require_permission(Permission::ReportX)?;
         let report = self.store_day(day)?;
         let day = report.day;
-        let shows_closed_days = self.require_permission(Permission::ReportZ).is_ok();
-        let (week, cashiers) = self.view_tentative(|store| {
-            let week = week_until(store, day, shows_closed_days)?;
-            Ok((week, named_cashiers(store, day)?))
-        })?;
         Ok(StoreSales {
             day,
-            today: self.current_business_day(&settings),
             is_closed: report.closed.is_some(),
-            figures: self.report_figures(&report.sum),
+            totals: report.sum.clone(),
             lanes: Vec::from_iter(report.lanes.iter().filter_map(|of| lane_sales(of, day))),
-            best_sellers: self.best_sellers(day).await.map_err(unavailable)?,
-            cashiers,
-            week,
         })
-    }
-
-    async fn best_sellers(&self, day: BusinessDay) -> Result<Vec<ItemSales>, LaneError> {
-        let mut best = Vec::<ItemSales>::new();
-        let mut after = None::<String>;
-        let mut sealed = self.shared.core.replica.sealed_item_sales(day).await?;
-        let mut rank = |more: Vec<ItemSales>| {
-            best.extend(more.into_iter().filter(|sales| sales.milli > 0));
-            best.sort_by_key(|sales| Reverse(sales.net_minor));
-            best.truncate(BEST_SELLERS_MAX);
-        };
-        for _ in 0..ITEM_PAGES_MAX {
-            let page = self
-                .view_tentative(|store| store.item_sales(&day, after.as_deref(), ITEM_PAGE_SIZE))?;
-            let Some((last, _)) = page.last() else {
-                break;
-            };
-            after = Some(last.clone());
-            let sums = page
-                .into_iter()
-                .map(|(id, sales)| ledger::sum_item_sales(sealed.remove(&id), sales, 1));
-            rank(sums.collect());
-            tokio::task::yield_now().await;
-        }
-        rank(sealed.into_values().collect());
-        Ok(best)
     }
 
     /// Returns how far this lane has come with its end of day.
@@ -187,7 +102,7 @@ impl Lane {
             unfinished,
             counts: (was_counted && !has_money).then(|| period.counts.clone()),
             unreplicated_receipts,
-            z_report: z_report.map(|(z, ..)| (register.reports_z, self.report_figures(&z))),
+            z_report: z_report.map(|(z, ..)| (register.reports_z, *z)),
         })
     }
 
@@ -210,7 +125,6 @@ impl Lane {
     ) -> Result<QueryReply, LaneProblem> {
         let locale = self.locale();
         let (title, document) = match report {
-            PrintableReport::DeliveryNote(number) => self.delivery_note(&number)?,
             PrintableReport::X => {
                 let report = self.x_report()?;
                 (report.title(), report.lay_out_for_print())

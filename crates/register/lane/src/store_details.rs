@@ -1,6 +1,6 @@
-//! Sets up a new store, and reads and edits the store details.
+//! Sets up a new store.
 
-use api::{LaneProblem, NewStore, QueryReply, RecoveryCode, SetupFault, StoreDetails, StoreTax};
+use api::{NewStore, QueryReply, RecoveryCode, SetupFault};
 use catalog::{Employee, Locale, Record, Reference, Role, Settings, TaxCategory, TaxId};
 use ledger::Edit;
 use money::Rate;
@@ -76,77 +76,6 @@ impl Lane {
             recovery_key: self.recovery_key(),
         })
     }
-
-    /// Returns the store details to a manager.
-    pub(crate) fn store_details(&self) -> Result<QueryReply, LaneProblem> {
-        self.require_role(Role::Manager)?;
-        let name = self.shared.view.borrow().store_name.clone();
-        Ok(self.view_tentative(|store| {
-            let settings = store.settings();
-            let mut taxes = store.taxes()?;
-            taxes.retain(|tax| tax.id.0 != NO_TAX);
-            taxes.sort_by_key(|tax| (tax.id.0 != STANDARD_TAX, std::cmp::Reverse(tax.rate)));
-            let taxes = taxes.into_iter().map(|tax| StoreTax {
-                id: Some(tax.id),
-                name: tax.name,
-                rate: tax.rate,
-                is_combined: !tax.parts.is_empty(),
-            });
-            let details = StoreDetails {
-                name,
-                address: settings.address.clone(),
-                tax_number: settings.tax_number.clone(),
-                receipt_footer: settings.receipt_footer.clone(),
-                time_zone: settings.time_zone.clone(),
-                language: settings.language,
-                lock_after_minutes: settings.lock_after_minutes,
-                taxes: taxes.collect(),
-            };
-            Ok(QueryReply::StoreDetails {
-                details: Box::new(details),
-                has_sample_data: sample_data::is_present(store),
-            })
-        })?)
-    }
-
-    /// Saves the store details on behalf of a manager.
-    pub(crate) async fn save_store_details(
-        &self,
-        details: StoreDetails,
-    ) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?.employee;
-        if let Err(fault) = details
-            .validate()
-            .and(validate_time_zone(&details.time_zone))
-        {
-            return Ok(QueryReply::SetupFailed(fault));
-        }
-        let (old, taxes) = self.view_tentative(|store| Ok((store.settings(), store.taxes()?)))?;
-        let has_default_footer = details.receipt_footer == default_footer(old.language);
-        let settings = Settings {
-            store_name: details.name,
-            address: details.address,
-            tax_number: details.tax_number,
-            receipt_footer: if has_default_footer {
-                default_footer(details.language).to_owned()
-            } else {
-                details.receipt_footer
-            },
-            time_zone: details.time_zone,
-            language: details.language,
-            lock_after_minutes: details.lock_after_minutes,
-            ..Settings::clone(&old)
-        };
-        let Some(taxes) = changed_taxes(taxes, details.taxes, &settings) else {
-            return Ok(QueryReply::SetupFailed(SetupFault::TaxRates));
-        };
-        let mut records = vec![Record::Settings(settings)];
-        records.extend(taxes.into_iter().map(Record::Tax));
-        Ok(match self.edit(Edit::new(manager.0, records)).await {
-            Ok(_) => QueryReply::StoreDetailsSaved,
-            Err(error) => QueryReply::SetupFailed(not_saved(error)),
-        })
-    }
 }
 
 /// Checks the input for a new store, and returns its country.
@@ -203,38 +132,4 @@ pub(crate) fn new_taxes(rates: &[Rate], included: bool, locale: Locale) -> Vec<T
     }
     taxes.push(new_tax(NO_TAX.into(), Rate::ZERO, included, locale));
     taxes
-}
-
-/// Returns the categories that `edited` adds to `taxes` or changes. Returns `None` if it changes a category that
-/// is unknown or has several authorities.
-fn changed_taxes(
-    mut taxes: Vec<TaxCategory>,
-    edited: Vec<StoreTax>,
-    settings: &Settings,
-) -> Option<Vec<TaxCategory>> {
-    let standard = taxes.iter().find(|tax| tax.id.0 == STANDARD_TAX);
-    let included = standard.or(taxes.first()).is_some_and(|tax| tax.included);
-    let mut changed = Vec::new();
-    for StoreTax { id, rate, .. } in edited {
-        let Some(id) = id else {
-            let added = new_tax(unused_tax_id(&taxes), rate, included, settings.locale());
-            taxes.push(added.clone());
-            changed.push(added);
-            continue;
-        };
-        let old = taxes.iter().find(|tax| tax.id == id)?;
-        if old.rate == rate {
-            continue;
-        }
-        if !old.parts.is_empty() {
-            return None;
-        }
-        let mut tax = new_tax(id, rate, old.included, settings.locale());
-        // A name that is only the old rate would now be wrong.
-        if old.name.chars().any(char::is_alphabetic) {
-            tax.name.clone_from(&old.name);
-        }
-        changed.push(tax);
-    }
-    Some(changed)
 }

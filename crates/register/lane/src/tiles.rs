@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 
 use api::{DepartmentTiles, ItemMatch, LaneProblem, QueryReply, TileCatalog};
-use catalog::{DepartmentId, Item, ItemId, Permission, Record, Reference, TaxId};
-use ledger::{Edit, StoreView};
+use catalog::{DepartmentId, Item, ItemId, Reference, TaxId};
+use ledger::StoreView;
 
 use crate::register::search::{PAGE_SIZE, to_item_match};
 use crate::replies::unavailable;
@@ -97,39 +97,5 @@ impl Lane {
             tokio::task::yield_now().await;
         }
         Ok(surveys)
-    }
-
-    pub(crate) async fn set_tiles(
-        &self,
-        page: DepartmentId,
-        codes: Option<Vec<String>>,
-    ) -> Result<QueryReply, LaneProblem> {
-        let turn = self.shared.items.editing.lock().await;
-        let author = self.permitted_author(Permission::EditItem)?;
-        let settings = self.try_with_context(|ctx| {
-            if page.0 != TileCatalog::FAVORITES && ctx.reference.department(&page).is_none() {
-                return Err(model::Refusal::UnknownDepartment);
-            }
-            let mut settings = ctx.reference.settings().as_ref().clone();
-            settings.tiles.remove(&page);
-            if let Some(codes) = codes {
-                let ids = settings.tiles.entry(page).or_default();
-                for code in codes.iter().take(TileCatalog::TILES_MAX) {
-                    let (item, ..) = sale::look_up_item(code, ctx)?;
-                    if !ids.contains(&item.id) {
-                        ids.push(item.id);
-                    }
-                }
-            }
-            Ok(settings)
-        })?;
-        let edit = Edit {
-            stated: [SETTING.to_owned()].into(),
-            only_stated: true,
-            ..Edit::new(author, vec![Record::Settings(settings)])
-        };
-        self.edit(edit).await.map_err(unavailable)?;
-        drop(turn);
-        self.tiles().await
     }
 }

@@ -1,6 +1,6 @@
 //! The interface through which the rest of a lane uses its replica.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use ledger::{
     Entry, Epoch, Head, Incarnation, LaneId, LaneRecord, Outcome, Proposal, Seq, StoreEnrollment,
 };
-use model::{BusinessDay, ItemSales, Receipt};
+use model::{BusinessDay, Receipt};
 use providers::{PeerId, Random};
 use storage::{CustomerDb, Journal, Segment, SegmentId, StateReader, StorageError};
 use tokio::sync::watch;
@@ -428,12 +428,5 @@ impl Replica {
         limit: usize,
     ) -> BoxFuture<'a, Result<Vec<Receipt>, LaneError>> {
         Box::pin(self.core.list_receipts(day, after, limit))
-    }
-
-    pub fn sealed_item_sales(
-        &self,
-        day: BusinessDay,
-    ) -> BoxFuture<'_, Result<BTreeMap<String, ItemSales>, LaneError>> {
-        Box::pin(self.core.sealed_item_sales(day))
     }
 }

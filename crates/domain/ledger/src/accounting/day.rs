@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use catalog::{EmployeeId, Reference};
+use catalog::Reference;
 use i18n::exception;
 use model::{
     BusinessDay, CardEvent, Cart, CartEvent, CustomerEvent, DrawerEvent, Event, LaneId, LocalTime,
@@ -21,12 +21,11 @@ impl Rules<'_, '_> {
     pub(crate) fn apply_day_event(&mut self, entry: &Entry, event: &Event) -> Result<()> {
         self.track_end_of_day(entry.lane, event)?;
 
-        let (day, cashier) = self.track_business_day(entry.lane, event)?;
+        let day = self.track_business_day(entry.lane, event)?;
         if Tally::counts(event)
             && let Some(day) = day
         {
             self.add_to_tally(entry.lane, &day, event)?;
-            self.add_to_day_reports(&day, cashier.as_ref(), event)?;
         }
 
         match event {
@@ -127,12 +126,12 @@ impl Rules<'_, '_> {
         Ok(())
     }
 
-    /// Updates the lane's day state and returns the business day and the cashier of `event`.
+    /// Updates the lane's day state and returns the business day of `event`.
     pub(crate) fn track_business_day(
         &mut self,
         lane: LaneId,
         event: &Event,
-    ) -> Result<(Option<BusinessDay>, Option<EmployeeId>)> {
+    ) -> Result<Option<BusinessDay>> {
         let before: LaneDayRecord = self.row(Table::LaneDay, &lane.0)?.unwrap_or_default();
         let mut after = before.clone();
         let cutoff = || self.view().settings().day_starts_at_hour;
@@ -141,7 +140,7 @@ impl Rules<'_, '_> {
         if after != before {
             self.put_row(Table::LaneDay, &lane.0, &after)?;
         }
-        Ok((day, after.cashier))
+        Ok(day)
     }
 
     fn suspend_sale(&mut self, ticket: &str, open: &Cart) -> Result<()> {

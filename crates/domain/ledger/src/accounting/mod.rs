@@ -2,7 +2,6 @@
 
 pub(crate) mod books;
 pub(crate) mod day;
-pub(crate) mod day_reports;
 pub(crate) mod day_total;
 pub(crate) mod invariants;
 pub(crate) mod opening_balances;

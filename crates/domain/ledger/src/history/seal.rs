@@ -182,7 +182,6 @@ impl Rules<'_, '_> {
                 && prefix == record.number
                 && !self.view().is_receipt_sealed(&receipt.id)?
             {
-                self.add_item_sales(&receipt, -1)?;
                 self.add_sealed_purchase(&receipt, (prefix, number))?;
                 self.pack_finished_sale(&receipt, (prefix, number))?;
                 sealed.insert(number, receipt);

@@ -145,7 +145,6 @@ impl Rules<'_, '_> {
         self.record_unknown_codes(receipt)?;
 
         self.add_to_tally(original.lane, &receipt.day, event)?;
-        self.add_to_day_reports(&receipt.day, None, event)?;
         self.report_late_receipts(original, &receipt.day)
     }
 

@@ -114,10 +114,6 @@ pub enum Table {
     RecordHistory = 51,
     /// The parts of change sets that have not taken effect yet, by lane and sequence number.
     ChangePart = 53,
-    /// Sales by business day and item, without those on sealed receipts.
-    ItemSales = 60,
-    /// Sales, refunds, voids and drawer openings by business day and cashier.
-    CashierDay = 61,
     /// An index of the unsealed receipts, newest first.
     ReceiptList = 70,
     /// Customer numbers in the order in which their purchase history last changed, by position.

@@ -229,39 +229,3 @@ fn a_lane_is_open_from_its_first_sale_until_it_closes_the_day() {
     store.ingest(&[closed]);
     assert_eq!(statuses(&store), [LaneDayStatus::Closed; 2]);
 }
-
-#[test]
-fn sales_are_totaled_by_item_and_by_cashier_for_each_day() {
-    let (mut store, mut a, mut b) = two_lanes();
-    let sold = a.sell(DAY, &[("milk", 1000, 199), ("tea", 2000, 500)]);
-    let next_day = a.sell("2026-11-28", &[("milk", 7000, 1393)]);
-    store.ingest(&[sold, next_day]);
-    let signed_in = b.write(register_fact(Event::Session(
-        model::SessionEvent::SignedIn {
-            employee: "102".into(),
-            name: "Ben".to_owned(),
-            role: catalog::Role::Cashier,
-            at: fixed_time(),
-        },
-    )));
-    let no_sale = b.write(register_fact(Event::Drawer(DrawerEvent::NoSale {
-        reason: "change".to_owned(),
-        by: "103".into(),
-        at: fixed_time(),
-    })));
-    let sold = b.sell(DAY, &[("milk", 2000, 398)]);
-    store.ingest(&[signed_in, no_sale, sold]);
-
-    let day = business_day();
-    let page = |after, limit| {
-        let items = store.view().item_sales(&day, after, limit).unwrap();
-        Vec::from_iter(items.iter().map(|(id, of)| format!("{id} {}", of.milli)))
-    };
-    assert_eq!(page(None, 1), ["milk 3000"]);
-    assert_eq!(page(Some("milk"), 10), ["tea 2000"]);
-    let cashiers = store.view().cashier_activity(&day).unwrap();
-    let cashiers = cashiers
-        .iter()
-        .map(|(id, of)| (id.as_str(), of.sales.amount, of.drawer_openings));
-    assert_eq!(Vec::from_iter(cashiers), [("101", 1097, 0), ("102", 0, 1)]);
-}

@@ -96,12 +96,7 @@ fn only_the_indexes_of_segments_grow_with_history() {
     }
     store.ingest_signed(vec![a.write(Fact::LaneClosed)]);
     store.seal_all();
-    for table in [
-        Table::Receipt,
-        Table::ReceiptList,
-        Table::Purchase,
-        Table::ItemSales,
-    ] {
+    for table in [Table::Receipt, Table::ReceiptList, Table::Purchase] {
         assert_eq!(store.row_count(table), 0, "{table:?}");
     }
 }

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use ledger::{Entry, Proposal, SealedDayPart, SegmentRef, receipts_in};
-use model::{BusinessDay, ItemSales, Receipt, ReceiptCode};
+use model::{BusinessDay, Receipt, ReceiptCode};
 use parking_lot::Mutex;
 use storage::{Journal, SegmentId};
 
@@ -176,29 +176,6 @@ impl Core {
             previous = Some(part);
         }
         Ok(page)
-    }
-
-    /// Returns the sales by item id that [`ledger::StoreView::item_sales`] lacks because their receipts are sealed.
-    pub(crate) async fn sealed_item_sales(
-        &self,
-        day: BusinessDay,
-    ) -> Result<BTreeMap<String, ItemSales>, LaneError> {
-        let mut sums = BTreeMap::new();
-        let mut previous = None;
-        while let Some(part) = self
-            .state
-            .view(|store| store.next_sealed_part(Some(&day), previous.as_ref()))?
-            .filter(|part| part.day == day)
-        {
-            for receipt in self.receipts_of_part(part.clone()).await? {
-                for (item, sales) in ledger::sales_by_line(&receipt) {
-                    let sum = ledger::sum_item_sales(sums.remove(item), sales, 1);
-                    sums.insert(item.to_owned(), sum);
-                }
-            }
-            previous = Some(part);
-        }
-        Ok(sums)
     }
 
     /// Proposes the review of a sealed receipt, and returns whether the store carried it out.
