@@ -8,8 +8,10 @@ use api::StockList;
 use catalog::ItemId;
 use lane::office::OfficeRequest;
 use lane::office::stock::StockTaskReply;
-use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StockTask, StoreView};
-use model::{BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent};
+use ledger::{Fact, Holder, LaneId, Seq, StockLevel, StoreView};
+use model::{
+    BusinessDay, Event, LimitedResource, LocalTime, StockDayTotals, StockEvent, StockTask,
+};
 use office::pages::stock::{PerformedTask, SiteStock, StockHost};
 use office::{Cx, OfficeError, OfficeResult, t};
 use parking_lot::Mutex;

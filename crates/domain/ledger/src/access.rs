@@ -1,14 +1,21 @@
 //! Employee badges, API tokens, back office sessions, and reporting of failed PIN attempts.
+//!
+//! A credential works only while the employee who issued it keeps their job and their PIN, and while the lane
+//! that issued it is not retired. This is checked on every use, so it holds wherever a dismissal came from and in
+//! whichever order the two arrived.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{EmployeeId, TokenScope};
+use catalog::{Employee, EmployeeId, Record, Reference, TokenScope};
 use i18n::exception;
 use model::{BusinessDay, LocalTime, WrongPins};
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::{ChangeSet, Entry, ExceptionKind, Result, Revision, StoreView, Subject, Table};
+use crate::{
+    ChangeSet, DepartureReason, Edit, Entry, ExceptionKind, Result, Revision, StoreView, Subject,
+    Table,
+};
 
 const CREDENTIALS_KEY: &[u8] = b"credentials";
 /// The number of back office sessions that are kept, including revoked ones. Those that expire first are
@@ -33,6 +40,19 @@ pub enum CredentialHolder {
     OfficeCertificates,
 }
 
+impl CredentialHolder {
+    /// Whether a person issues this credential and sees its secret.
+    fn is_issued(&self) -> bool {
+        !matches!(self, Self::PhoneAccess | Self::OfficeCertificates)
+    }
+
+    /// Whether managers are told when this credential ends with its issuer. A browser or a badge shows that by
+    /// itself when it is next used, but a dead recovery code would be discovered too late.
+    pub(crate) fn is_missed(&self) -> bool {
+        matches!(self, Self::Recovery | Self::Program(_))
+    }
+}
+
 /// A back office session. Sessions sort by their expiry time.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct BrowserSession {
@@ -51,12 +71,37 @@ pub struct Credential {
     hash: [u8; 32],
     /// What a token may change. This is empty for a badge, which has its holder's permissions.
     pub scopes: BTreeSet<TokenScope>,
+    /// `None` if the credential belongs to the store, or was issued before the store had a manager.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub issuer: Option<CredentialIssuer>,
+}
+
+/// The employee who issued a credential, and who has therefore seen its secret.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CredentialIssuer {
+    pub employee: EmployeeId,
+    /// A hash of the salted PIN hash that the employee had at the time.
+    #[serde(with = "serde_bytes")]
+    sign_in: [u8; 32],
+}
+
+impl From<&Employee> for CredentialIssuer {
+    fn from(employee: &Employee) -> CredentialIssuer {
+        CredentialIssuer {
+            employee: employee.id.clone(),
+            sign_in: blake3::hash(employee.pin_hash.as_bytes()).into(),
+        }
+    }
 }
 
 impl Credential {
     pub fn new(secret: &str, scopes: BTreeSet<TokenScope>) -> Credential {
         let hash = blake3::hash(secret.as_bytes()).into();
-        Credential { hash, scopes }
+        Credential {
+            hash,
+            scopes,
+            issuer: None,
+        }
     }
 }
 
@@ -68,22 +113,104 @@ impl StoreView<'_> {
         Ok(self.row(Table::Book, CREDENTIALS_KEY)?.unwrap_or_default())
     }
 
+    /// Returns the credentials that still work.
     pub fn credentials(&self) -> Result<BTreeMap<CredentialHolder, Credential>> {
-        let all = self.credential_revisions()?.into_iter();
-        Ok(all
-            .filter_map(|(holder, (_, credential))| Some((holder, credential?)))
-            .collect())
+        let valid = self.valid_credentials(|_| true)?;
+        self.check_read_errors()?;
+        Ok(valid)
+    }
+
+    /// Returns the working credential with this secret.
+    pub fn credential(&self, secret: &str) -> Result<Option<(CredentialHolder, Credential)>> {
+        let hash = blake3::hash(secret.as_bytes());
+        Ok(self.valid_credentials(|it| hash == it.hash)?.pop_first())
     }
 
     /// Returns the holder of the badge or token with this secret.
     pub fn credential_holder(&self, secret: &str) -> Result<Option<CredentialHolder>> {
-        let hash = blake3::hash(secret.as_bytes());
-        let mut all = self.credentials()?.into_iter();
-        Ok(all.find_map(|(holder, credential)| (hash == credential.hash).then_some(holder)))
+        Ok(self.credential(secret)?.map(|(holder, _)| holder))
+    }
+
+    fn valid_credentials(
+        &self,
+        is_wanted: impl Fn(&Credential) -> bool,
+    ) -> Result<BTreeMap<CredentialHolder, Credential>> {
+        let mut retired = self.lanes()?;
+        retired.retain(|lane| {
+            let reason = lane.departure.as_ref().map(|it| &it.reason);
+            matches!(reason, Some(DepartureReason::Retired))
+        });
+
+        let mut valid = BTreeMap::new();
+        for (holder, (revision, credential)) in self.credential_revisions()? {
+            let Some(credential) = credential.filter(&is_wanted) else {
+                continue;
+            };
+
+            let is_retired =
+                holder.is_issued() && retired.iter().any(|lane| lane.number == revision.lane);
+            let issuer = credential.issuer.as_ref();
+            if !is_retired && issuer.is_none_or(|issuer| self.still_vouches(issuer, &holder)) {
+                valid.insert(holder, credential);
+            }
+        }
+
+        Ok(valid)
+    }
+
+    fn still_vouches(&self, issuer: &CredentialIssuer, holder: &CredentialHolder) -> bool {
+        let Some(employee) = self.employee(&issuer.employee) else {
+            return false;
+        };
+
+        let may_issue = match holder {
+            // A session has no permits of its own, so it survives a demotion.
+            CredentialHolder::Browser(_) => !employee.left,
+            CredentialHolder::Employee(id) if self.employee(id).is_none_or(|it| it.left) => false,
+            _ => employee.is_active_manager(),
+        };
+        may_issue && CredentialIssuer::from(&employee) == *issuer
+    }
+
+    /// Ties the credentials of an edit to its author, with the PIN that the author has after the edit.
+    pub fn name_issuer(&self, edit: &mut Edit) {
+        let edited = edit.records.iter().find_map(|record| match record {
+            Record::Employee(new) if new.id.0 == edit.author => Some(new.clone()),
+            _ => None,
+        });
+        let author = edited.or_else(|| self.employee(&edit.author.as_str().into()));
+
+        for (holder, credential) in &mut edit.credentials {
+            if let Some(credential) = credential
+                && holder.is_issued()
+            {
+                credential.issuer = author.as_ref().map(CredentialIssuer::from);
+            }
+        }
     }
 }
 
 impl Rules<'_, '_> {
+    /// Revokes a credential that has stopped working, so that a rehire or an undo does not revive it. Returns
+    /// whether it had not been revoked yet.
+    pub(crate) fn end_credential(
+        &mut self,
+        holder: &CredentialHolder,
+        ended: &Credential,
+    ) -> Result<bool> {
+        let mut all = self.view().credential_revisions()?;
+        let stored = all.get_mut(holder);
+        if stored
+            .and_then(|(_, stored)| stored.take_if(|it| *it == *ended))
+            .is_none()
+        {
+            return Ok(false);
+        }
+
+        self.put_row(Table::Book, CREDENTIALS_KEY, &all)?;
+        Ok(true)
+    }
+
     pub(crate) fn merge_credentials(&mut self, set: &ChangeSet) -> Result<()> {
         for (holder, revision, credential) in &set.credentials {
             let mut all = self.view().credential_revisions()?;

@@ -19,7 +19,7 @@ mod state;
 mod stock;
 mod transfers;
 
-pub use access::{BrowserSession, Credential, CredentialHolder};
+pub use access::{BrowserSession, Credential, CredentialHolder, CredentialIssuer};
 pub use accounting::books::{DayBooks, Liabilities, StoreBooks, StoreLiabilities};
 pub use accounting::day::event_time;
 pub use accounting::day_total::{DayFigures, DayTotal, DayTotals, TotalError};
@@ -86,9 +86,7 @@ pub use state::tables::{
 pub use state::tentative::{Journals, TentativeState, TentativeTables};
 pub use state::tentative_book::TentativeBook;
 pub use stock::{RECOUNT_WINDOW_MS, StockImport, StockLevel, StockNews, StockVariance};
-pub use stock::{
-    StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
-};
+pub use stock::{Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 pub use transfers::{ChainBalance, Transfer, gained_balances, is_later_portion};
 
 type Result<T, E = TableError> = std::result::Result<T, E>;

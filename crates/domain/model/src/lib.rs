@@ -30,6 +30,7 @@ mod reservation;
 mod returns;
 mod status_change;
 mod stock;
+mod stock_task;
 mod stored_value;
 mod suspend;
 mod tender;
@@ -113,6 +114,7 @@ pub use stock::{
     StockTransferAction, StockTransferDifference, StockTransferLine, StockTransferStage,
     StockTransferStep, format_milli,
 };
+pub use stock_task::{StockTask, StockTaskLine, WorksheetKind};
 pub use stored_value::{gift_card_key, parse_gift_card_key, parse_voucher_key, voucher_key};
 pub use suspend::{
     DocumentKind, InheritedCardRequest, OpenSale, SYSTEM_EMPLOYEE_ID, SavedDocument, StrayCharge,

@@ -100,7 +100,7 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
         {
             return Ok(Ok(None));
         }
-        crate::office::access::revoke_leavers(&mut edit, &store)?;
+        store.name_issuer(&mut edit);
         crate::sample_data::adopt_edited_items(&mut edit.records, &store);
         let customers = match store.records_for_edit(&edit, core.identity.store, now_ms)? {
             Ok(customers) => customers,

@@ -27,7 +27,7 @@ pub enum OfficeRequest {
     Lanes(lanes::LanesCall),
     Staff(staff::StaffCall),
     Attention(attention::AttentionCall),
-    Stock(ledger::StockTask),
+    Stock(model::StockTask),
     Receipts(receipts::ReceiptCall),
     /// Returns the number and [`wire::LaneVitals`] of each lane that responds.
     Vitals,

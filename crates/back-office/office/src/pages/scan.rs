@@ -5,9 +5,8 @@
 use std::sync::Arc;
 
 use catalog::{Item, Permission};
-use ledger::StockTask;
 use maud::{Markup, html};
-use model::StockOperation;
+use model::{StockOperation, StockTask};
 use money::Quantity;
 
 use super::items;

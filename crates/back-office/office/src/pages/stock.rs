@@ -15,9 +15,9 @@ use std::sync::Arc;
 
 use api::StockList;
 use catalog::{EmployeeId, Item, ItemId, Permission};
-use ledger::{StockTask, StoreView, TableError};
+use ledger::{StoreView, TableError};
 use maud::{Markup, html};
-use model::{BusinessDay, StockDayTotals, StockTransfer};
+use model::{BusinessDay, StockDayTotals, StockTask, StockTransfer};
 use money::{Money, Quantity, UnitCost};
 use reports::{MovementCause, ReportDb, ReportError, ReportFilter, ReportScope, RowRange};
 

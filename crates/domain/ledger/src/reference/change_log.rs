@@ -23,7 +23,7 @@ const ACCESS_CHANGES_MAX: usize = 100;
 /// The number of records that are named in a [`LoggedChangeSet`], other than employees and credentials.
 const RECORDS_NAMED_MAX: usize = 5;
 
-/// A new way into the store.
+/// A new way into the store, or the end of one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum AccessGrant {
     /// An employee became an active manager.
@@ -38,6 +38,13 @@ pub enum AccessGrant {
         name: String,
     },
     RecoveryCode,
+    /// A browser was signed in as a manager.
+    Device {
+        name: String,
+        device: String,
+    },
+    /// A token or the recovery code ended with the employee or the lane that issued it.
+    Ended(CredentialHolder),
     Lane {
         name: String,
     },
@@ -146,9 +153,14 @@ impl AccessState {
                 name: truncate_text(name),
             }),
             CredentialHolder::Recovery => Some(AccessGrant::RecoveryCode),
-            CredentialHolder::Browser(_)
-            | CredentialHolder::PhoneAccess
-            | CredentialHolder::OfficeCertificates => None,
+            CredentialHolder::Browser(session) => {
+                let manager = self.managers.iter().find(|it| it.id == session.employee)?;
+                Some(AccessGrant::Device {
+                    name: truncate_text(&manager.name),
+                    device: truncate_text(&session.device),
+                })
+            }
+            CredentialHolder::PhoneAccess | CredentialHolder::OfficeCertificates => None,
         });
 
         managers.chain(credentials).collect()
@@ -260,6 +272,19 @@ impl Rules<'_, '_> {
         }
 
         let id = [b"decision".as_slice(), &store.entry_count()?.to_be_bytes()].concat();
+        if let Decision::Departed {
+            lane: retired,
+            departure,
+        } = decision
+        {
+            let number = store.lane(*retired)?.map(|record| record.number);
+            let mut issued = store.credential_revisions()?;
+            issued.retain(|holder, (revision, credential)| {
+                holder.is_missed() && credential.is_some() && Some(revision.lane) == number
+            });
+            let ended = issued.into_keys().map(AccessGrant::Ended).collect();
+            self.report_access(ended, lane, "", departure.at_ms)?;
+        }
         self.log_change(lane, &id, author, changed)
     }
 
@@ -292,7 +317,21 @@ impl Rules<'_, '_> {
         if before.managers.is_empty() {
             return Ok(());
         }
-        let grants = self.view().access_state()?.grants_since(before);
+
+        let after = self.view().access_state()?;
+        let mut ended = Vec::new();
+        for (holder, credential) in &before.credentials {
+            if !after.credentials.contains_key(holder)
+                && self.end_credential(holder, credential)?
+                && holder.is_missed()
+            {
+                ended.push(AccessGrant::Ended(holder.clone()));
+            }
+        }
+        // Without an author, the notice also reaches the manager who made the change.
+        self.report_access(ended, lane, "", set.id.ms)?;
+
+        let grants = after.grants_since(before);
         self.report_access(grants, lane, &set.author, set.id.ms)
     }
 

@@ -34,9 +34,7 @@ pub use position::StockLevel;
 use position::{Movement, Place, Stamp};
 pub use transfers::StockNews;
 use value::{Books, Cause};
-pub use worksheets::{
-    StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine, WorksheetRow, WorksheetState,
-};
+pub use worksheets::{Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
 
 /// The moment at which the stock in a change set counts.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

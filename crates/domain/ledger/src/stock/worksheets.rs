@@ -4,8 +4,8 @@
 //! different lanes, and so that it survives the loss of a lane. The latest version of each row wins, in any
 //! order of arrival.
 
-use catalog::{DepartmentId, EmployeeId, Item, ItemId, Permission};
-use model::{LaneId, LocalTime, ShelfCount, StockOperation, StockTransferAction};
+use catalog::{EmployeeId, ItemId};
+use model::{LocalTime, ShelfCount, WorksheetKind};
 use money::UnitCost;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
@@ -13,37 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::position::{Stamp, lane_tag};
 use crate::log::apply::Rules;
 use crate::state::store::decode;
-use crate::{Entry, Hlc, Result, Rows, Seq, StoreView, Table};
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum WorksheetKind {
-    /// A count of whichever items are entered.
-    ShelfCount,
-    /// A count of every item in a department, or in the store.
-    FullCount(Option<DepartmentId>),
-    Delivery,
-    Transfer(StockTransferAction),
-}
-
-impl WorksheetKind {
-    pub fn permission(&self) -> Permission {
-        match self {
-            Self::ShelfCount | Self::FullCount(_) => Permission::CountStock,
-            Self::Delivery => Permission::ReceiveStock,
-            Self::Transfer(_) => Permission::TransferStock,
-        }
-    }
-
-    /// Returns whether this is a count that is incomplete without the item.
-    pub fn covers(&self, item: &Item) -> bool {
-        matches!(self, Self::FullCount(only) if only.as_ref().is_none_or(|id| *id == item.department))
-    }
-
-    pub fn is_count(&self) -> bool {
-        matches!(self, Self::ShelfCount | Self::FullCount(_))
-    }
-}
+use crate::{Entry, Hlc, Result, Rows, StoreView, Table};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -103,52 +73,6 @@ impl WorksheetLine {
 pub enum WorksheetRow {
     Sheet(Worksheet),
     Line(WorksheetLine),
-}
-
-/// A request from the back office to a lane.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub enum StockTask {
-    /// Receives, counts or adjusts one item at once.
-    Move(StockOperation, StockTaskLine),
-    /// Starts a worksheet. One that answers a transfer starts with that transfer's lines.
-    Start {
-        kind: WorksheetKind,
-        name: String,
-    },
-    /// Adds a line to a worksheet. `replaces` removes the earlier lines of the same item and lot.
-    Add {
-        sheet: String,
-        line: StockTaskLine,
-        replaces: bool,
-    },
-    SetRemoved {
-        sheet: String,
-        line: String,
-        is_removed: bool,
-    },
-    SetDiscarded {
-        sheet: String,
-        is_discarded: bool,
-    },
-    Post {
-        sheet: String,
-        zeroes_uncounted: bool,
-    },
-    /// Compensates for the movements that one task wrote to a lane's journal.
-    Undo {
-        lane: LaneId,
-        first: Seq,
-        last: Seq,
-    },
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StockTaskLine {
-    pub item: ItemId,
-    pub lot: Option<String>,
-    /// The quantity in thousandths of the item's unit.
-    pub milli: i64,
-    pub cost: Option<UnitCost>,
 }
 
 impl StoreView<'_> {

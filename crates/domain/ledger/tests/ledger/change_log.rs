@@ -1,7 +1,9 @@
 //! Tests that managers learn of new access to the store, whatever a stolen lane claims.
 
-use catalog::{Employee, Record, Role};
-use ledger::{AuditAction, Credential, CredentialHolder, Edit, Fact};
+use catalog::{Employee, Record, Reference, Role};
+use ledger::{
+    AuditAction, BrowserSession, Credential, CredentialHolder, DepartureReason, Edit, Fact,
+};
 
 use crate::fixtures::{Journal, TestStore, employee, item, lane};
 
@@ -69,4 +71,95 @@ fn a_stolen_lane_cannot_hide_a_new_manager_or_token() {
         ["The token shop", "Employee 666 (Manager 666)", "Item tv"]
     );
     assert!(store.view().change_sets_of(lane('a')).unwrap().is_empty());
+}
+
+const SECRETS: [&str; 4] = ["badge", "token", "code", "session"];
+
+/// Returns a store, and a change set in which manager 103 issues one credential of each kind at lane b.
+fn store_with_issuer() -> (TestStore, Fact) {
+    let mut store = TestStore::with_lanes("abc");
+    store.change_records(vec![
+        manager("103"),
+        manager("104"),
+        Record::Employee(employee("301")),
+    ]);
+
+    let holders = [
+        CredentialHolder::Employee("301".into()),
+        CredentialHolder::Program("shop".to_owned()),
+        CredentialHolder::Recovery,
+        CredentialHolder::Browser(BrowserSession {
+            expires_ms: 1,
+            id: 1,
+            employee: "103".into(),
+            device: "iPad".to_owned(),
+        }),
+    ];
+    let credentials = SECRETS.map(|secret| Some(Credential::new(secret, [].into())));
+    let mut edit = Edit::new("103", Vec::new());
+    edit.credentials = holders.into_iter().zip(credentials).collect();
+    store.view().name_issuer(&mut edit);
+
+    let set = store
+        .view()
+        .prepare_change_set(edit, 2, 1)
+        .unwrap()
+        .unwrap();
+    (store, Fact::ChangeSet(Box::new(set)))
+}
+
+fn working_secrets(store: &TestStore) -> String {
+    let works = |secret: &&str| store.view().credential(secret).unwrap().is_some();
+    Vec::from_iter(SECRETS.into_iter().filter(works)).join(" ")
+}
+
+#[test]
+fn credentials_end_with_their_issuer_in_any_order_and_stay_ended() {
+    type Case = (&'static str, fn(&mut Employee), &'static str);
+    let cases: [Case; 6] = [
+        ("103", |it| it.left = true, ""),
+        ("103", |it| it.pin_hash.push('x'), ""),
+        ("103", |it| it.role = Role::Cashier, "session"),
+        ("103", |it| it.name.push('x'), "badge token code session"),
+        ("104", |it| it.left = true, "badge token code session"),
+        ("301", |it| it.left = true, "token code session"),
+    ];
+    for (id, change, expected) in cases {
+        let (mut store, issued) = store_with_issuer();
+        let before = store.view().employee(&id.into()).unwrap();
+        let mut after = before.clone();
+        change(&mut after);
+
+        store.ingest_fact(&mut Journal::for_lane('b'), issued);
+        store.change_records(vec![Record::Employee(after.clone())]);
+        assert_eq!(working_secrets(&store), expected, "{after:?}");
+        let is_reported = unread(&store, "103", 'a').contains(&"Ended(Recovery)".to_owned());
+        assert_eq!(is_reported, !expected.contains("code"), "{after:?}");
+
+        store.change_records(vec![Record::Employee(before)]);
+        assert_eq!(working_secrets(&store), expected, "undone: {after:?}");
+
+        let (mut store, issued) = store_with_issuer();
+        store.change_records(vec![Record::Employee(after.clone())]);
+        store.ingest_fact(&mut Journal::for_lane('b'), issued);
+        assert_eq!(working_secrets(&store), expected, "offline: {after:?}");
+    }
+}
+
+#[test]
+fn a_new_device_is_reported_and_credentials_end_with_their_lane() {
+    let (mut store, issued) = store_with_issuer();
+    store.ingest_fact(&mut Journal::for_lane('b'), issued);
+    assert!(unread(&store, "104", 'a').concat().contains("iPad"));
+
+    store.decide(
+        'a',
+        crate::membership::retire('b', DepartureReason::Retired),
+    );
+    assert_eq!(working_secrets(&store), "");
+    assert!(
+        unread(&store, "104", 'a')
+            .concat()
+            .contains("Ended(Recovery)")
+    );
 }

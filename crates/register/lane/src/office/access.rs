@@ -13,7 +13,7 @@ use std::time::Duration;
 
 use api::{BackOfficeStatus, BrowserRequest, LaneProblem};
 use catalog::{EmployeeId, Record, Reference, Role, Settings};
-use ledger::{BrowserSession, Credential, CredentialHolder, Edit, StoreView, TableError};
+use ledger::{BrowserSession, Credential, CredentialHolder, StoreView, TableError};
 use model::{Pin, Refusal};
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
@@ -163,24 +163,6 @@ pub enum AccessReply {
     /// The token or link is unknown, expired or revoked.
     Unknown,
     Devices(Vec<PairedDevice>, BackOfficeStatus),
-}
-
-/// Revokes the sessions of the employees whom an edit removes or rehires, so that none of them works again.
-pub(crate) fn revoke_leavers(edit: &mut Edit, store: &StoreView<'_>) -> Result<(), TableError> {
-    for record in &edit.records {
-        if let Record::Employee(new) = record
-            && store
-                .employee(&new.id)
-                .is_some_and(|old| old.left != new.left)
-        {
-            for holder in store.credentials()?.into_keys() {
-                if matches!(&holder, CredentialHolder::Browser(one) if one.employee == new.id) {
-                    edit.credentials.push((holder, None));
-                }
-            }
-        }
-    }
-    Ok(())
 }
 
 fn sensitive_changes(records: &[Record], store: &StoreView<'_>) -> Result<Vec<String>, TableError> {

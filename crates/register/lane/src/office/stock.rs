@@ -4,11 +4,10 @@
 mod worksheets;
 
 use catalog::{Permission, Reference, Role};
-use ledger::{
-    AuditAction, EntryBody, Fact, LaneId, Seq, StockTask, StockTaskLine, StoreView, TableError,
-};
+use ledger::{AuditAction, EntryBody, Fact, LaneId, Seq, StoreView, TableError};
 use model::{
-    EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, format_milli,
+    EnteredStockLine, Event, LocalTime, Refusal, StockEvent, StockOperation, StockTask,
+    StockTaskLine, format_milli,
 };
 use sale::{Context, StockClerk};
 use serde::{Deserialize, Serialize};

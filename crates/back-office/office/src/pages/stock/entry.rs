@@ -1,8 +1,8 @@
 //! The fields for one item's quantity, lot and cost, which the scanner and the worksheets share.
 
 use catalog::Item;
-use ledger::StockTaskLine;
 use maud::{Markup, html};
+use model::StockTaskLine;
 use money::{Quantity, UnitCost};
 
 use super::cost_text;

@@ -4,8 +4,9 @@ use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
 use catalog::ItemId;
-use ledger::{Worksheet, WorksheetKind, WorksheetLine, WorksheetState};
+use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::html;
+use model::WorksheetKind;
 
 use super::{SiteStock, amount, amount_cell, name_cell, quantity_cell, read_ledger, sheets, sum};
 use crate::form::{self, field};

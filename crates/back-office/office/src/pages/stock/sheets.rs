@@ -3,9 +3,10 @@
 
 use std::cmp::Reverse;
 
-use ledger::{StockTask, Worksheet, WorksheetKind, WorksheetLine, WorksheetState};
+use ledger::{Worksheet, WorksheetLine, WorksheetState};
 use maud::{Markup, html};
 use model::StockTransferAction::{Fulfill, Receive, ReceiveNote, Request, Ship};
+use model::{StockTask, WorksheetKind};
 use money::Quantity;
 
 use super::{

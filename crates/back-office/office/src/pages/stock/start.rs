@@ -3,8 +3,9 @@
 use std::cmp::Reverse;
 
 use catalog::{DepartmentId, Permission};
-use ledger::{StockTask, Worksheet, WorksheetKind, WorksheetState};
+use ledger::{Worksheet, WorksheetState};
 use maud::{Markup, html};
+use model::{StockTask, WorksheetKind};
 
 use super::{departments, employee_name, may, read_ledger, sheets};
 use crate::form::{self, field};

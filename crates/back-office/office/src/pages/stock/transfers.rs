@@ -1,9 +1,9 @@
 //! The open transfers between stores. Each step is entered on a worksheet.
 
 use catalog::{ItemId, Permission};
-use ledger::{WorksheetKind, WorksheetState};
+use ledger::WorksheetState;
 use maud::{Markup, html};
-use model::{StockTransfer, StockTransferAction, StockTransferStage};
+use model::{StockTransfer, StockTransferAction, StockTransferStage, WorksheetKind};
 use reports::ReportScope;
 
 use super::{item_name, may, read_ledger, section, sheets, start};

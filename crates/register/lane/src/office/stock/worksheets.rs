@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use catalog::{Reference, Role};
-use ledger::{
-    Fact, LaneId, Seq, StockTask, StockTaskLine, Worksheet, WorksheetKind, WorksheetLine,
-    WorksheetRow, WorksheetState,
+use ledger::{Fact, LaneId, Seq, Worksheet, WorksheetLine, WorksheetRow, WorksheetState};
+use model::{
+    COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTask, StockTaskLine,
+    StockTransferAction, WorksheetKind,
 };
-use model::{COUNT_LANES_MAX, Event, ShelfCount, StockEvent, StockOperation, StockTransferAction};
 
 use super::{BATCH_BYTES, BATCH_ROWS, StockDesk, StockTaskReply, TaskResult, entered, event_fact};
 use crate::office::OfficeFault;

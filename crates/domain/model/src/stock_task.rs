@@ -1,0 +1,83 @@
+//! Stock work that is requested in the back office.
+
+use catalog::{DepartmentId, Item, ItemId, Permission};
+use money::UnitCost;
+use serde::{Deserialize, Serialize};
+
+use crate::{LaneId, StockOperation, StockTransferAction};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WorksheetKind {
+    /// A count of whichever items are entered.
+    ShelfCount,
+    /// A count of every item in a department, or in the store.
+    FullCount(Option<DepartmentId>),
+    Delivery,
+    Transfer(StockTransferAction),
+}
+
+impl WorksheetKind {
+    pub fn permission(&self) -> Permission {
+        match self {
+            Self::ShelfCount | Self::FullCount(_) => Permission::CountStock,
+            Self::Delivery => Permission::ReceiveStock,
+            Self::Transfer(_) => Permission::TransferStock,
+        }
+    }
+
+    /// Returns whether this is a count that is incomplete without the item.
+    pub fn covers(&self, item: &Item) -> bool {
+        matches!(self, Self::FullCount(only) if only.as_ref().is_none_or(|id| *id == item.department))
+    }
+
+    pub fn is_count(&self) -> bool {
+        matches!(self, Self::ShelfCount | Self::FullCount(_))
+    }
+}
+
+/// A request from the back office to a lane.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum StockTask {
+    /// Receives, counts or adjusts one item at once.
+    Move(StockOperation, StockTaskLine),
+    /// Starts a worksheet. One that answers a transfer starts with that transfer's lines.
+    Start {
+        kind: WorksheetKind,
+        name: String,
+    },
+    /// Adds a line to a worksheet. `replaces` removes the earlier lines of the same item and lot.
+    Add {
+        sheet: String,
+        line: StockTaskLine,
+        replaces: bool,
+    },
+    SetRemoved {
+        sheet: String,
+        line: String,
+        is_removed: bool,
+    },
+    SetDiscarded {
+        sheet: String,
+        is_discarded: bool,
+    },
+    Post {
+        sheet: String,
+        zeroes_uncounted: bool,
+    },
+    /// Compensates for the movements that one task wrote to a lane's journal.
+    Undo {
+        lane: LaneId,
+        first: u64,
+        last: u64,
+    },
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StockTaskLine {
+    pub item: ItemId,
+    pub lot: Option<String>,
+    /// The quantity in thousandths of the item's unit.
+    pub milli: i64,
+    pub cost: Option<UnitCost>,
+}
