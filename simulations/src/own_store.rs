@@ -288,6 +288,7 @@ impl OwnStore {
                 floor: item.selling.floor,
                 attributes: item.selling.attributes.clone(),
                 min_stock_milli: item.selling.min_stock_milli,
+                variant: item.selling.variant.clone(),
                 ..SellingOptions::default()
             };
             if item.selling == plain && !item.archived && item.price_excess == 0 {

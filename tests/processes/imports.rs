@@ -158,7 +158,7 @@ async fn unusual_codes_scan_and_overlaps_are_reported() {
         import(
             lane,
             "own.csv",
-            "Ware;Betrag\nTee;2,50",
+            "Ware;Betrag;Art;Netto\nTee;2,50;lose;1,10",
             &["--map", path_str(&map)],
         )
     };

@@ -104,6 +104,8 @@ pub enum CodeError {
     NotAPlu(String),
     #[error("the label {0} has no price or weight: weigh the item again or type its price")]
     NothingEmbedded(String),
+    #[error("the label {0} can be read in two ways: set up scale labels in the back office")]
+    AmbiguousLabel(String),
     #[error(
         "the price or weight in {text} was misread (its check digit is {found}, expected \
          {expected}): scan the label again"
@@ -312,6 +314,8 @@ impl EmbeddedLayout {
     ///   United States. Its price has no check digit.
     /// - Prefix `21` embeds a price, and prefix `23` embeds a weight in grams. GS1 lets each country or store
     ///   define these prefixes.
+    ///
+    /// With these defaults, a label whose value seems to start with a check digit is refused.
     pub fn defaults() -> Vec<EmbeddedLayout> {
         [
             ("02", EmbeddedValueKind::Price),
@@ -327,6 +331,57 @@ impl EmbeddedLayout {
             value_check: false,
         })
         .collect()
+    }
+
+    /// Derives a layout from one label and the value printed on it, and returns it with the label's item number.
+    /// `is_item` says whether the store has an item with such a number. Returns `None` if the label does not
+    /// contain the value, or does not show whether values have a check digit.
+    pub fn learn(
+        label: &str,
+        embeds: EmbeddedValueKind,
+        value: i64,
+        is_item: &dyn Fn(u32) -> bool,
+    ) -> Option<(EmbeddedLayout, u32)> {
+        let twelve = format!("{:012}", Gtin::parse(label).ok()?.0 / 10);
+        if twelve.len() != Self::DIGIT_COUNT
+            || !(twelve.starts_with('2') || twelve.starts_with("02"))
+        {
+            return None;
+        }
+
+        let shapes = [(5, true), (4, true), (5, false), (6, false), (4, false)];
+        let readings = shapes.into_iter().filter_map(|(item_digits, value_check)| {
+            let layout = EmbeddedLayout {
+                prefix: twelve[..2].to_owned(),
+                item_digits,
+                value_digits: 10 - item_digits - u8::from(value_check),
+                embeds,
+                value_check,
+            };
+            let parts = layout.split_code(&twelve)?;
+            let is_intact = parts
+                .check
+                .is_none_or(|(found, expected)| found == expected);
+            (is_intact && parts.value == value).then_some((layout, parts.item))
+        });
+        let mut readings = Vec::from_iter(readings);
+        readings.sort_by_key(|(_, item)| !is_item(*item));
+
+        // A check digit of zero looks like a leading zero.
+        let (best, others) = readings.split_first()?;
+        let is_clear = others
+            .iter()
+            .all(|(other, _)| other.item_digits != best.0.item_digits);
+        is_clear.then(|| best.clone())
+    }
+
+    /// Adds a learned layout to a store's layouts. The first one replaces the defaults, which are only guesses.
+    pub fn add_to(self, layouts: &mut Vec<EmbeddedLayout>) {
+        if *layouts == Self::defaults() {
+            layouts.clear();
+        }
+        layouts.retain(|other| other.prefix != self.prefix);
+        layouts.insert(0, self);
     }
 
     /// Returns whether the prefix, item and value add up to twelve digits. An invalid layout matches no code.

@@ -1,4 +1,4 @@
-//! Imports records from CSV files that have a header row.
+//! Imports records from CSV files and Excel workbooks that have a header row.
 //!
 //! Rows are read lazily, so memory use stays low for a file of any size. It grows mainly with the ids and
 //! codes seen so far. An invalid row produces an `ImportProblem` with its line and column, and the import
@@ -12,6 +12,7 @@
 //! store can merge them. The user guide is `node/docs/operations/importing.md`.
 
 mod balances;
+mod contents;
 mod header;
 mod languages;
 mod merge;
@@ -23,12 +24,15 @@ mod selling;
 mod taxes;
 mod text;
 mod units;
+mod variants;
 mod words;
+mod workbook;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io::Read;
+use std::iter::{Chain, Peekable};
 
 use money::Currency;
 use schemars::JsonSchema;
@@ -37,7 +41,7 @@ use serde::{Deserialize, Serialize};
 use crate::{DepartmentId, Record, Reference, TaxCategory};
 pub use balances::{BalanceOwner, ImportedBalance, OPENING_BALANCE_MAX};
 use header::Header;
-pub use merge::{ImportSummary, Merger, merge_settings};
+pub use merge::{ImportSummary, Merger, default_tax, merge_settings};
 pub use patch::RowPatch;
 use patch::Translator;
 use rows::{Row, Rows};
@@ -197,10 +201,12 @@ struct SeenKeys {
     recalls: BTreeMap<String, crate::Recall>,
 }
 
+type RowsAhead = std::vec::IntoIter<Result<Row, ImportProblem>>;
+
 /// Lazily reads the records of a CSV file. The `Iterator` implementation assumes that the store has no
 /// records yet.
 pub struct Import<R: Read> {
-    rows: std::iter::Peekable<Rows<PlainTextReader<R>>>,
+    rows: Peekable<Chain<RowsAhead, Rows<PlainTextReader<R>>>>,
     /// Variants that appear before their parent product. They are processed last.
     postponed: VecDeque<Row>,
     /// The rows that have a `valid_from`, by that time.
@@ -235,14 +241,15 @@ impl<R: Read> Import<R> {
         map: &ColumnMap,
     ) -> Import<R> {
         let mut rows = Rows::new(PlainTextReader::new(reader));
-        let header = Header::read(&mut rows, kind, map);
+        let (header, ahead) = Header::read(&mut rows, kind, map);
         let translator = Translator {
             currency,
             delimiter: rows.delimiter,
             map_pin: hash_pin,
             products: BTreeMap::new(),
+            option_names: BTreeMap::new(),
         };
-        let mut rows = rows.peekable();
+        let mut rows = ahead.into_iter().chain(rows).peekable();
         // Show example values only for item files, because a file of unknown kind may contain PINs.
         let is_item_file =
             kind == Some(ImportKind::Items) || header.column_index("price").is_some();
@@ -305,7 +312,9 @@ impl<R: Read> Import<R> {
 
     /// Summarizes the changes made by the rows read so far.
     pub fn summary(&self) -> ImportSummary {
-        self.merger.summary()
+        let mut summary = self.merger.summary();
+        summary.notes.extend_from_slice(&self.header.guesses);
+        summary
     }
 
     /// Continues with the rows that have the next `valid_from`, and returns that local time. Such rows are held
@@ -413,6 +422,10 @@ impl<R: Read> Import<R> {
                         return Some(Err(patch.field_problem(RowPatch::VALID_FROM, hint)));
                     }
                     self.dated.entry(start).or_default().push_back(patch);
+                }
+                Some(Ok(mut patch)) if patch.kind == ImportKind::Customers => {
+                    people::complete_customer(&mut patch, &mut self.merger);
+                    return Some(Ok(patch));
                 }
                 Some(patch) => return Some(patch),
                 None => {

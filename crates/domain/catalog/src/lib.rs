@@ -50,7 +50,7 @@ pub use i18n::{CountryCode, Language, Locale};
 pub use import::{
     BalanceOwner, ColumnMap, ColumnMapping, Import, ImportKind, ImportProblem, ImportSummary,
     ImportedBalance, Merger, OPENING_BALANCE_MAX, PinHasher, RowPatch, START_TIMES_MAX,
-    merge_settings,
+    default_tax, merge_settings,
 };
 pub use item::{
     Department, DepartmentId, Item, ItemId, KitChoice, KitPart, SellingOptions, TaxCategory,

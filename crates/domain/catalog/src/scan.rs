@@ -177,6 +177,11 @@ fn parse_embedded(
             expected,
         });
     }
+    let (first, rest) = twelve[7..].split_at(1);
+    let may_be_checked = first != "0" && crate::code::value_check_digit(rest) == first.parse().ok();
+    if may_be_checked && rules.layouts == EmbeddedLayout::defaults() {
+        return Err(CodeError::AmbiguousLabel(text.to_owned()));
+    }
     if parts.value == 0 {
         return Err(CodeError::NothingEmbedded(text.to_owned()));
     }

@@ -398,6 +398,7 @@ code-wrong-check-digit = Die Prüfziffer von { $text } stimmt nicht (sie wäre {
 code-too-long = Der Code ist zu lang: immer nur einen Code scannen.
 code-not-a-code = „{ $text }“ ist kein Code: Er hat nur Ziffern, Buchstaben und Striche.
 code-not-a-plu = { $text } ist kein PLU-Code: Sie gehen von 3000 bis 4999, manche mit einer 8 oder 9 davor.
+code-ambiguous-label = Das Etikett { $text } ist mehrdeutig: von der Filialleitung im Backoffice unter Artikel › Waagenetiketten scannen lassen.
 code-nothing-embedded = Auf dem Etikett { $text } steht weder Preis noch Gewicht: neu wiegen oder den Preis eingeben.
 code-wrong-value-digit = Preis oder Gewicht in { $text } wurde falsch gelesen (Prüfziffer { $found }, sie wäre { $expected }).
 code-wrong-element = Der Teil ({ $ai }) des Codes ist nicht verwendbar.

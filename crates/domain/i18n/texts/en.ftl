@@ -400,6 +400,7 @@ code-wrong-check-digit = The check digit of { $text } does not match (it would b
 code-too-long = The code is too long: scan one code at a time.
 code-not-a-code = '{ $text }' is not a code: a code has only digits, letters, and dashes.
 code-not-a-plu = { $text } is not a PLU code: they run from 3000 to 4999, some with an 8 or a 9 in front.
+code-ambiguous-label = The label { $text } can be read in two ways: ask a manager to scan it in the back office, under Items › Scale labels.
 code-nothing-embedded = The label { $text } has neither a price nor a weight: weigh the item again, or type its price.
 code-wrong-value-digit = The price or weight in { $text } was misread (its check digit is { $found }, it would be { $expected }).
 code-wrong-element = The part ({ $ai }) of the code cannot be used.

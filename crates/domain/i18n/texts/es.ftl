@@ -398,6 +398,7 @@ code-wrong-check-digit = El dígito de control de { $text } no coincide (sería 
 code-too-long = El código es demasiado largo: escanee un solo código cada vez.
 code-not-a-code = «{ $text }» no es un código: solo cifras, letras y guiones.
 code-not-a-plu = { $text } no es un código PLU: van de 3000 a 4999, algunos con un 8 o un 9 delante.
+code-ambiguous-label = La etiqueta { $text } tiene dos lecturas: pida a un encargado que la escanee en Artículos › Etiquetas de balanza.
 code-nothing-embedded = La etiqueta { $text } no lleva precio ni peso: pese de nuevo o escriba el precio.
 code-wrong-value-digit = El precio o el peso en { $text } se leyó mal (dígito de control { $found }, sería { $expected }).
 code-wrong-element = La parte ({ $ai }) del código no se puede usar.

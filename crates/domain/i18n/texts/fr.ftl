@@ -398,6 +398,7 @@ code-wrong-check-digit = Le chiffre de contrôle de { $text } est faux (ce serai
 code-too-long = Le code est trop long : scannez un seul code à la fois.
 code-not-a-code = « { $text } » n'est pas un code : chiffres, lettres et tirets seulement.
 code-not-a-plu = { $text } n'est pas un code PLU : ils vont de 3000 à 4999, certains avec un 8 ou un 9 devant.
+code-ambiguous-label = L'étiquette { $text } a deux lectures possibles. Demandez à un responsable de la scanner dans Articles › Étiquettes de balance.
 code-nothing-embedded = L'étiquette { $text } ne porte ni prix ni poids : pesez à nouveau ou saisissez le prix.
 code-wrong-value-digit = Le prix ou le poids dans { $text } a été mal lu (chiffre de contrôle { $found }, ce serait { $expected }).
 code-wrong-element = La partie ({ $ai }) du code n'est pas utilisable.

@@ -2,7 +2,8 @@
 
 use std::io::Read;
 
-use super::rows::Rows;
+use super::contents::SAMPLE_ROWS;
+use super::rows::{Row, Rows};
 use super::text::decode_cell;
 use super::{ColumnMap, ImportKind, ImportProblem};
 
@@ -18,19 +19,27 @@ const ITEM_COLUMNS: &[&str] = &[
     "price regular_price variant_price retail_price list_price lst_price sales_price selling_price unit_price \
      default_price",
     "tax tax_name tax_class taxes taxes_id* customer_taxes* sales_taxes* outlet_tax* vat vat_rate tax_rate mwst \
-     mwst_satz ust tva iva",
-    "sold_by unit_and_precision unit_of_measure uom_id* unit",
+     mwst_satz ust tva iva tax_rates",
+    "sold_by unit_and_precision unit_of_measure uom_id* unit price_unit uom",
     "brand brand_name brands vendor",
     "stock current_quantity* variant_inventory_qty inventory_quantity in_stock* qty_available quantity_on_hand \
      on_hand qty quantity inventory_*",
     "cost default_unit_cost cost_per_item unit_cost cost_price supply_price default_cost standard_price \
      einkaufspreis ek kosten coût prix_d_achat coste costo",
     "min_stock stock_alert_count* low_stock* reorder_point* minimum_stock mindestbestand stock_minimum stock_mínimo",
-    "other_id token system_id id",
+    "other_id token system_id clover_id id",
     "group handle url_handle",
     "option variation_name option1_value option2_value option3_value option_1_value option_2_value option_3_value \
      variant_option_one_value variant_option_two_value variant_option_three_value variant_values \
      attribute_1_value_s attribute_2_value_s attribute_3_value_s",
+    "option_name option1_name option2_name option3_name option_1_name option_2_name option_3_name \
+     variant_option_one_name variant_option_two_name variant_option_three_name attribute_1_name attribute_2_name \
+     attribute_3_name",
+    "variant_of",
+    "variant_group",
+    "variant_options",
+    "variant_order",
+    "price_type",
     "taxable variant_taxable charge_tax tax_status",
     "weighed sold_by_weight to_weight to_weigh_with_scale",
     "alcohol contains_alcohol",
@@ -72,20 +81,20 @@ const CUSTOMER_COLUMNS: &[&str] = &[
     "points points_balance loyalty_points",
     "balance account_balance",
     "tier",
-    "phone phone_number",
+    "phone phone_number mobile* cell*",
     "email e_mail email_address",
     "on_account",
     "groups",
     "contracts",
     "employee",
-    "birthday",
+    "birthday date_of_birth",
     "exemption",
     "exempt_until",
     "note",
     "consent",
 ];
 /// Fields that can take their values from more than one column.
-const MULTI_COLUMN_FIELDS: [&str; 3] = ["gtin", "option", "tax_flag"];
+const MULTI_COLUMN_FIELDS: [&str; 4] = ["gtin", "option", "option_name", "tax_flag"];
 /// Common names of taxes. An unrecognized column that might hold a tax is an error, unless the column map
 /// explicitly ignores it.
 const TAX_WORDS: [&str; 14] = [
@@ -141,11 +150,18 @@ pub(super) struct Header {
     pub is_foreign: bool,
     /// The error that makes the header unusable, if any.
     pub problem: Option<ImportProblem>,
+    /// A note for each column that was recognized by its contents.
+    pub guesses: Vec<String>,
 }
 
 impl Header {
-    /// Reads the first row. The delimiter may be a comma, semicolon, tab or vertical bar.
-    pub fn read<R: Read>(rows: &mut Rows<R>, kind: Option<ImportKind>, map: &ColumnMap) -> Header {
+    /// Reads the first row. The delimiter may be a comma, semicolon, tab or vertical bar. Also returns the rows
+    /// that were read ahead to recognize the columns.
+    pub fn read<R: Read>(
+        rows: &mut Rows<R>,
+        kind: Option<ImportKind>,
+        map: &ColumnMap,
+    ) -> (Header, Vec<Result<Row, ImportProblem>>) {
         while rows
             .peek_line()
             .is_some_and(|line| line.trim_ascii().is_empty())
@@ -167,18 +183,34 @@ impl Header {
             .flat_map(|row| &row.cells)
             .map(|cell| decode_cell(cell))
             .collect();
-        let fitting = ImportKind::ALL
-            .into_iter()
-            .find(|kind| Header::guess(*kind, &names, map).missing_field().is_none());
-        let kind = kind.or(fitting);
-        let mut header = Header::guess(kind.unwrap_or(ImportKind::Items), &names, map);
+        let ahead = Vec::from_iter(rows.by_ref().take(SAMPLE_ROWS));
+        let sample = Vec::from_iter(ahead.iter().flatten());
+        let recognize = |kind| {
+            let mut header = Header::guess(kind, &names, map);
+            header.recognize_contents(&sample, map);
+            header
+        };
+
+        // Other files have contact details too, so customers without numbers are considered last.
+        let fitting = ImportKind::ALL.into_iter().find(|kind| {
+            let header = Header::guess(*kind, &names, map);
+            header.missing_field().is_none()
+                && (*kind != ImportKind::Customers || header.column_index("customer_id").is_some())
+        });
+        let kind = kind.or(fitting).or_else(|| {
+            let has_pins = names.iter().any(|name| name.eq_ignore_ascii_case("pin"));
+            let has_contacts = recognize(ImportKind::Customers).missing_field().is_none();
+            (has_contacts && !has_pins).then_some(ImportKind::Customers)
+        });
+
+        let mut header = recognize(kind.unwrap_or(ImportKind::Items));
         header.problem = match row {
             Ok(row) => header
                 .find_error(map)
                 .map(|reason| header_problem(row.line, &reason, kind)),
             Err(problem) => Some(problem),
         };
-        header
+        (header, ahead)
     }
 
     fn guess(kind: ImportKind, names: &[String], map: &ColumnMap) -> Header {
@@ -189,6 +221,7 @@ impl Header {
             .collect();
         let has = |wanted: &str| plain.iter().any(|name| name == wanted);
         let is_square = has("token");
+        let is_clover = has("clover_id");
         let is_lightspeed_r = has("system_id");
         let has_default_price = has("default_price");
         let has_category = has("category");
@@ -199,6 +232,9 @@ impl Header {
         let has_parents = has("parent");
         let has_handle = has("handle") || has("url_handle");
         let has_description = has("description");
+        let has_options = plain
+            .iter()
+            .any(|name| name.contains("value") || name == "variation_name");
         for ((plain, name), original) in plain.iter_mut().zip(&english).zip(names) {
             match plain.as_str() {
                 _ if map.contains_key(original) => plain.clear(),
@@ -207,6 +243,13 @@ impl Header {
                 "item" if has_description && !has_name && !is_lightspeed_r => {
                     *plain = "item_code".to_owned()
                 }
+                "color" | "colour" | "size" | "farbe" | "grosse" | "couleur" | "taille"
+                | "talla"
+                    if !has_options =>
+                {
+                    *plain = "option".to_owned()
+                }
+                "product_code" if is_clover => *plain = "gtin".to_owned(),
                 "status" if has_handle => *plain = "active".to_owned(),
                 "type" if has_parents => *plain = "row_type".to_owned(),
                 "in_stock" if name.ends_with('?') => plain.clear(),
@@ -230,6 +273,7 @@ impl Header {
             fields: mapped,
             is_foreign,
             problem: None,
+            guesses: Vec::new(),
         }
     }
 
@@ -291,7 +335,7 @@ impl Header {
     }
 
     /// Returns the first required field that has no column.
-    fn missing_field(&self) -> Option<&'static str> {
+    pub fn missing_field(&self) -> Option<&'static str> {
         let has = |field| self.column_index(field).is_some();
         let needed: &[&str] = match self.kind {
             ImportKind::Items if self.fields.iter().flatten().count() < 2 => {
@@ -305,6 +349,7 @@ impl Header {
             ImportKind::Taxes if self.fields.contains(&None) => &["tax_id", "rate"],
             ImportKind::Taxes => &["tax_id"],
             ImportKind::Employees => &["employee_id"],
+            ImportKind::Customers if has("phone") || has("email") => &[],
             ImportKind::Customers => &["customer_id"],
             ImportKind::GiftCards => &["gift_card_number", "balance"],
             ImportKind::Recalls => &["item_id", "recalled_lots", "reason"],

@@ -77,6 +77,14 @@ const TRANSLATIONS: &[(&str, &str)] = &[
                         nombre_de_la_variante nombre_de_la_variacion",
     ),
     (
+        "Option # name",
+        "name_der_option_# option_#_nom nom_de_l_option_# opcion_#_nombre nombre_de_la_opcion_#",
+    ),
+    (
+        "Attribute # name",
+        "attribut_#_name nom_de_l_attribut_# nombre_del_atributo_#",
+    ),
+    (
         "Option # value",
         "option_#_wert wert_der_option_# option_#_valeur valeur_de_l_option_# opcion_#_valor \
                         valor_de_la_opcion_#",

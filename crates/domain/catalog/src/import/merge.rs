@@ -3,6 +3,7 @@
 
 mod codes;
 mod named_taxes;
+mod repairs;
 mod tax_names;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,9 +17,10 @@ use super::balances::{self, ImportedBalance};
 use super::patch::TEXT_CHARS_MAX;
 use super::text::unambiguous_price;
 use super::words::slugify;
-use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference};
+use super::{ImportKind, ImportProblem, Problems, RowPatch, SeenKeys, people, reference, variants};
 use crate::code::INTERNAL_CHARS_MAX;
 use crate::{CustomerField, Item, ItemCode, Record, Reference, Settings, TaxCategory};
+pub use tax_names::default_tax;
 
 /// The department for items that do not specify one.
 pub(super) const OTHER_DEPARTMENT: &str = "Other";
@@ -54,6 +56,8 @@ pub struct Merger {
     lacks_check_digits: bool,
     /// The hashes of the barcodes that were inferred instead of written out.
     inferred_codes: BTreeSet<u64>,
+    /// The number of consecutive rows that matched no item.
+    new_in_a_row: u32,
     pub(super) balances: Vec<ImportedBalance>,
 }
 
@@ -97,6 +101,14 @@ impl Merger {
         self.notes.entry(note.to_owned()).or_insert((line, 0)).1 += 1;
     }
 
+    /// Notes that a row is imported without one of its optional fields.
+    pub(super) fn leave_out(&mut self, line: u64, field: &str, hint: &str) {
+        self.add_note(
+            line,
+            &format!("The {field} is not understood and is left unchanged: {hint}"),
+        );
+    }
+
     /// Validates the fields that are present in the row. Missing fields are not errors, because a store may
     /// already have values for them.
     pub(super) fn validate(&mut self, patch: &RowPatch) -> Result<(), Vec<ImportProblem>> {
@@ -128,6 +140,7 @@ impl Merger {
         store: Option<&dyn Reference>,
     ) -> Result<Vec<Record>, Vec<ImportProblem>> {
         if patch.kind == ImportKind::Items {
+            self.repair(&mut patch, store);
             self.normalize_barcodes(&mut patch, store);
             assign_item_id(&mut patch, store);
         }
@@ -154,7 +167,7 @@ impl Merger {
             }
             (ImportKind::Taxes, _) => self.merge_tax(&mut patch),
             (ImportKind::Employees, _) => people::parse_employee(&patch, &mut self.seen),
-            (ImportKind::Customers, _) => self.merge_customer(&patch),
+            (ImportKind::Customers, _) => self.merge_customer(&mut patch),
             (ImportKind::GiftCards, _) => self.merge_gift_card(&patch),
             (ImportKind::Recalls, _) => self.merge_recall(&mut patch, store),
         };
@@ -192,7 +205,8 @@ impl Merger {
         }
     }
 
-    fn merge_customer(&mut self, patch: &RowPatch) -> Result<Vec<Record>, Problems> {
+    fn merge_customer(&mut self, patch: &mut RowPatch) -> Result<Vec<Record>, Problems> {
+        people::name_after_contact(patch);
         let balances = balances::of_customer(patch);
         let (records, balances) = super::both(people::customer(patch, &mut self.seen), balances)?;
         if balances.iter().any(ImportedBalance::is_debt) {
@@ -295,7 +309,7 @@ impl Merger {
 
     /// Fills in defaults for an item row, and adds a note for each assumption.
     fn fill_defaults(&mut self, patch: &mut RowPatch) -> Result<(), ImportProblem> {
-        if !patch.has_field("department") {
+        if patch.get("department").is_empty() {
             patch.set("department", OTHER_DEPARTMENT);
         }
         if let Some((end, _)) = patch.get("description").char_indices().nth(TEXT_CHARS_MAX) {
@@ -650,6 +664,7 @@ impl Item {
 
 fn item_fields(item: &Item) -> Fields {
     let how = &item.selling;
+    let variant = how.variant.as_deref();
     let codes = |field| (field, codes_text(item, field));
     let kit = how.kit.iter().map(|part| {
         format!(
@@ -705,6 +720,13 @@ fn item_fields(item: &Item) -> Fields {
         ("fee", format_bool(how.fee)),
         ("is_deposit", format_bool(how.is_deposit)),
         ("by_lot", format_bool(how.by_lot)),
+        ("variant_of", joined(variant.map(|it| &it.name), "")),
+        ("variant_group", joined(variant.map(|it| &it.product), "")),
+        (
+            "variant_options",
+            joined(variant.map(variants::options_text), ""),
+        ),
+        ("variant_order", joined(variant.map(|it| it.position), "")),
     ]
 }
 

@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::header::Header;
 use super::rows::Row;
 use super::text::{decode_cell, normalize_amount, normalize_number, normalize_price, parse_yes_no};
+use super::variants::PLACEHOLDERS;
 use super::{ImportKind, ImportProblem, PinHasher};
 use crate::Employee;
 use crate::card_data::{CODE_FIELDS, code_contains_card_data, contains_card_data};
@@ -143,6 +144,8 @@ pub(super) struct Translator {
     pub map_pin: PinHasher,
     /// The fields that variants inherit from each parent product, keyed by the parent's name or id.
     pub products: BTreeMap<String, CellTexts>,
+    /// The latest name of the option in each column. Shopify states it only in a product's first row.
+    pub option_names: BTreeMap<usize, String>,
 }
 
 impl Translator {
@@ -205,6 +208,8 @@ impl Translator {
                 .iter()
                 .all(|field| patch.get(field).is_empty());
         self.inherit(&mut patch);
+        patch.cells.remove("option_name");
+        self.link_variant(header, row, &mut patch);
         if is_image || matches!(patch.get("row_type"), "variable" | "grouped") {
             return Ok(None);
         }
@@ -264,7 +269,7 @@ impl Translator {
             "tax_flag" if text.is_empty() => text,
             "tax_flag" if parse_yes_no(&text) == Some(false) => "none".to_owned(),
             "tax_flag" => column.trim_start_matches("Tax - ").replace(['"', ';'], ""),
-            "option" if matches!(text.as_str(), "Regular" | "Default Title") => String::new(),
+            "option" if PLACEHOLDERS.contains(&text.as_str()) => String::new(),
             // The names that WooCommerce and Lightspeed R use for the standard tax.
             "tax"
                 if matches!(
@@ -385,7 +390,10 @@ fn convert_foreign_fields(patch: &mut RowPatch) -> Result<(), ImportProblem> {
     {
         patch.set("price", local);
     }
-    if patch.get("price").eq_ignore_ascii_case("variable") {
+    if ["price", "price_type"]
+        .iter()
+        .any(|field| patch.get(field).eq_ignore_ascii_case("variable"))
+    {
         patch.set("price", "0");
         patch.set("open_price", "yes");
     }

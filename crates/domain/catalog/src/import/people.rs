@@ -35,6 +35,54 @@ pub(super) fn parse_employee(
     })])
 }
 
+/// Leaves out the fields that cannot be read, and numbers a customer who has no number.
+pub(super) fn complete_customer(patch: &mut RowPatch, merger: &mut super::Merger) {
+    if let Ok(born) = patch.get("birthday").parse::<jiff::civil::Date>() {
+        patch.set("birthday", format!("{:02}-{:02}", born.month(), born.day()));
+    }
+
+    let mut customer = Customer::new("".into());
+    for field in CustomerField::ALL {
+        if let Err(error) = customer.set_field(field, patch.get(field.name()))
+            && patch
+                .cells
+                .remove(field.name())
+                .is_some_and(|text| !text.is_empty())
+        {
+            merger.leave_out(patch.row, field.name(), error.hint);
+        }
+    }
+
+    if patch.get("customer_id").is_empty() {
+        name_after_contact(patch);
+
+        // The number is an FNV-1a hash, so that importing the file again, in any release, adds nobody.
+        let contact = customer
+            .email_key()
+            .or(customer.phone_key())
+            .unwrap_or_default();
+        let identity = crate::fold_text(patch.get("name")) + &contact;
+        let hash = identity
+            .bytes()
+            .fold(0xcbf2_9ce4_8422_2325_u64, |hash, byte| {
+                (hash ^ u64::from(byte)).wrapping_mul(0x0100_0000_01b3)
+            });
+        patch.set("customer_id", format!("C{:011}", hash % 100_000_000_000));
+    }
+}
+
+/// Lists a customer who has no name under their email address or phone number.
+pub(super) fn name_after_contact(patch: &mut RowPatch) {
+    let names = ["name", "email", "phone"].map(|field| patch.get(field).to_owned());
+    patch.set(
+        "name",
+        names
+            .into_iter()
+            .find(|name| !name.is_empty())
+            .unwrap_or_default(),
+    );
+}
+
 pub(super) fn customer(cells: &RowPatch, seen: &mut SeenKeys) -> Result<Vec<Record>, Problems> {
     let mut customer = Customer::new(CustomerId(String::new()));
     let mut result: Result<(), Problems> = Ok(());

@@ -84,11 +84,11 @@ pub(super) fn is_item_number(text: &str) -> bool {
 }
 
 /// Returns whether a spreadsheet has turned a long number into something like `4.00638E+12`.
-fn is_rounded(text: &str) -> bool {
+pub(super) fn is_rounded(text: &str) -> bool {
     text.to_uppercase().contains("E+") && text.replace(',', ".").parse::<f64>().is_ok()
 }
 
-const ROUNDED_HINT: &str =
+pub(super) const ROUNDED_HINT: &str =
     "a spreadsheet has rounded this number: format the column as text and export it again";
 
 fn item_number(cells: &RowPatch) -> Result<&str, ImportProblem> {

@@ -56,7 +56,7 @@ pub(super) fn selling(cells: &RowPatch) -> Result<SellingOptions, Problems> {
         is_deposit,
         by_lot,
         min_stock_milli: min_stock_milli(cells)?,
-        variant: None,
+        variant: super::variants::read(cells),
     })
 }
 
@@ -100,7 +100,7 @@ fn choices(cells: &RowPatch) -> Result<Vec<KitChoice>, ImportProblem> {
     }
 }
 
-fn min_stock_milli(cells: &RowPatch) -> Result<Option<i64>, ImportProblem> {
+pub(super) fn min_stock_milli(cells: &RowPatch) -> Result<Option<i64>, ImportProblem> {
     match cells.text("min_stock")? {
         "" => Ok(None),
         "0" => Ok(Some(0)),

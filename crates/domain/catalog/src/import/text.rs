@@ -7,10 +7,12 @@ use encoding_rs::{Decoder, UTF_16BE, UTF_16LE, WINDOWS_1252};
 use money::Currency;
 use rust_decimal::Decimal;
 
+use super::workbook;
+
 const CHUNK_BYTES: u64 = 16 * 1024;
 
 /// A reader that strips the byte order mark, converts UTF-16 to UTF-8, and normalizes line endings to line
-/// feeds.
+/// feeds. It reads a workbook as CSV.
 pub(super) struct PlainTextReader<R> {
     file: R,
     has_begun: bool,
@@ -76,6 +78,10 @@ impl<R: Read> Read for PlainTextReader<R> {
                 .err();
             if chunk.is_empty() && self.failure.is_none() {
                 break;
+            }
+            if !self.has_begun && workbook::SIGNATURES.iter().any(|it| chunk.starts_with(it)) {
+                self.file.read_to_end(&mut chunk)?;
+                chunk = workbook::to_csv(&chunk)?.into_bytes();
             }
             self.decode_chunk(&chunk);
         }

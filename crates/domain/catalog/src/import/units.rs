@@ -16,7 +16,7 @@ const UNITS: [(Unit, &str); 6] = [
     ),
     (
         Unit::Kilogram,
-        "kg kilo kilogram kilogramm kilogramme kilogramo",
+        "kg kgm kilo kilogram kilogramm kilogramme kilogramo",
     ),
     (Unit::Pound, "lb pound"),
     (Unit::Meter, "m metre meter mètre metro"),
@@ -32,7 +32,10 @@ pub(super) fn parse_unit(text: &str) -> Option<Unit> {
         return None;
     }
 
-    let word = name.split('-').next()?;
+    // Odoo writes `uom.product_uom_kgm`.
+    let word = name
+        .split('-')
+        .find(|word| !["uom", "product", "per"].contains(word))?;
     let is_match = |name: &str| word == name || word.strip_suffix('s') == Some(name);
     let (unit, _) = UNITS
         .iter()

@@ -168,6 +168,12 @@ pub fn records() -> Vec<Record> {
         }],
         tare_grams: 20,
         min_stock_milli: Some(6000),
+        variant: Some(Box::new(catalog::Variant {
+            product: "ham".into(),
+            name: "Ham".to_owned(),
+            options: vec![("Cut".to_owned(), "Thin".to_owned())],
+            position: 1,
+        })),
         floor: Some(usd(90)),
         gift_card: true,
         attributes: catalog::Attributes::parse("organic=yes").unwrap(),

@@ -250,6 +250,7 @@ impl MessageArgument for CodeError {
             CodeError::TooLong => code::TOO_LONG.localize(locale).to_owned(),
             CodeError::NotACode(text) => code::NotACode { text }.localize(locale),
             CodeError::NotAPlu(text) => code::NotAPlu { text }.localize(locale),
+            CodeError::AmbiguousLabel(text) => code::AmbiguousLabel { text }.localize(locale),
             CodeError::NothingEmbedded(text) => code::NothingEmbedded { text }.localize(locale),
             CodeError::InvalidElement { ai, .. } => code::WrongElement { ai }.localize(locale),
             CodeError::WrongCheckDigit { text, expected } => {

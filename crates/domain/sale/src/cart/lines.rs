@@ -164,7 +164,7 @@ fn override_tax(
     ctx: &Context<'_>,
 ) -> Decision {
     let cart = editable_cart(register)?;
-    sold_line(cart, line)?;
+    gift_cards::check_price_editable(sold_line(cart, line)?)?;
     operator.require(Permission::OverrideTax, ctx)?;
 
     let tax = ctx.reference.tax(tax).ok_or_else(|| Refusal::TaxMissing {

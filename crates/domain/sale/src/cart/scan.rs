@@ -239,12 +239,15 @@ pub(crate) fn build_line(
 }
 
 pub(crate) fn line_tax(item: &Item, ctx: &Context<'_>) -> Result<LineTax, Refusal> {
+    // Loading a gift card is not a sale. Tax is due when the card is spent.
+    let is_load = item.selling.gift_card;
     let tax = ctx
         .reference
         .tax(&item.tax)
+        .filter(|tax| !is_load || tax.rate.millionths() == 0)
         .or_else(|| {
             let none = untaxed(ctx.reference.settings().language);
-            (none.id == item.tax).then_some(none)
+            (is_load || none.id == item.tax).then_some(none)
         })
         .ok_or_else(|| Refusal::TaxMissing {
             tax: item.tax.to_string(),

@@ -25,7 +25,8 @@ const NO_TAX_NAMES: [&str; 12] = [
     "zero",
     "0",
 ];
-const TAXED_NAMES: [&str; 9] = [
+const TAXED_NAMES: [&str; 10] = [
+    "default",
     "yes",
     "y",
     "true",
@@ -118,6 +119,9 @@ impl Merger {
         patch: &mut RowPatch,
         old: Option<&Item>,
     ) -> Result<Vec<TaxCategory>, ImportProblem> {
+        if !patch.has_field("tax") && patch.parse_flag("gift_card")? {
+            return Ok(Vec::new());
+        }
         if !patch.has_field("tax") {
             self.assume_tax(patch);
             return Ok(Vec::new());
@@ -252,7 +256,7 @@ pub(super) fn inclusion_from_name(name: &str) -> Option<bool> {
 }
 
 /// Returns the store's standard tax, or its only tax.
-pub(super) fn default_tax(taxes: &[TaxCategory]) -> Option<String> {
+pub fn default_tax(taxes: &[TaxCategory]) -> Option<String> {
     let mut levied = taxes.iter().filter(|tax| tax.rate != Rate::ZERO);
     let only = match (levied.next(), levied.next()) {
         (Some(only), None) => Some(only),

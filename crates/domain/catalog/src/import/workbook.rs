@@ -1,0 +1,80 @@
+//! Converts an Excel workbook to CSV, so that both formats follow the same rules.
+
+use std::collections::BTreeMap;
+use std::io::{self, Cursor};
+
+use calamine::{Data, Reader, Xlsx};
+
+use super::text::unambiguous_price;
+
+/// The first bytes of an .xlsx file, and of the older or encrypted format, which is recognized only to be refused.
+pub(super) const SIGNATURES: [&[u8]; 2] = [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"];
+/// A workbook is compressed, so a small file may expand without bound.
+const TEXT_BYTES_MAX: usize = 128 * 1024 * 1024;
+const ROWS_MAX: u32 = 1 << 20;
+const COLUMNS_MAX: u32 = 256;
+
+/// Converts the sheet of items, or else the first sheet. Each row keeps its number.
+pub(super) fn to_csv(file: &[u8]) -> io::Result<String> {
+    let hint = "the workbook is too large, damaged or not in .xlsx format: save it as CSV";
+    let rows = read_rows(file).ok_or_else(|| io::Error::other(hint))?;
+
+    // A title above the table is not its header.
+    let table = rows.into_iter().skip_while(|(_, cells)| cells.len() < 2);
+    let mut csv = String::new();
+    let mut line = 0;
+    let mut header_width = None;
+    for (row, cells) in table {
+        csv.extend((line..row).map(|_| '\n'));
+        line = row;
+
+        let width = cells.keys().next_back().map_or(0, |last| last + 1);
+        let columns = 0..width.max(*header_width.get_or_insert(width));
+        let texts = columns.map(|column| cells.get(&column).map_or("", String::as_str));
+        csv += &Vec::from_iter(texts).join(",");
+    }
+    Ok(csv)
+}
+
+/// Returns the quoted text of each filled cell, by row and column.
+fn read_rows(file: &[u8]) -> Option<BTreeMap<u32, BTreeMap<u32, String>>> {
+    let mut workbook = Xlsx::new(Cursor::new(file)).ok()?;
+    let names = workbook.sheet_names();
+    let items = names
+        .iter()
+        .find(|name| ["Items", "Products"].contains(&name.as_str()));
+    let mut cells = workbook
+        .worksheet_cells_reader(items.or(names.first())?)
+        .ok()?;
+
+    let mut rows = BTreeMap::<u32, BTreeMap<u32, String>>::new();
+    let mut bytes = 0;
+    while let Some(cell) = cells.next_cell().ok()? {
+        let (row, column) = cell.get_position();
+        let text = cell_text(cell.get_value().clone().into());
+        if text.is_empty() {
+            continue;
+        }
+
+        bytes += text.len() + size_of::<String>();
+        if bytes > TEXT_BYTES_MAX || row >= ROWS_MAX || column >= COLUMNS_MAX {
+            return None;
+        }
+        let text = text.replace('"', "\"\"").replace(char::is_control, " ");
+        rows.entry(row)
+            .or_default()
+            .insert(column, format!("\"{text}\""));
+    }
+    Some(rows)
+}
+
+fn cell_text(value: Data) -> String {
+    match value {
+        Data::Float(number) => unambiguous_price(number.to_string()),
+        Data::DateTime(time) => {
+            let (year, month, day, hour, minute, ..) = time.to_ymd_hms_milli();
+            format!("{year}-{month:02}-{day:02}T{hour:02}:{minute:02}").replace("T00:00", "")
+        }
+        other => other.to_string(),
+    }
+}
