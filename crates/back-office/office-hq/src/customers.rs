@@ -16,14 +16,6 @@ use crate::{ChainOffice, actor, now_ms};
 /// The number of viewed customers in one audit record.
 const VIEWS_PER_RECORD: usize = 500;
 
-/// The directory belongs to the whole chain, so a user who is limited to a region can only look things up.
-fn require_chain(cx: &Cx) -> OfficeResult<()> {
-    if cx.viewer.region.is_some() {
-        return Err(OfficeError::Forbidden);
-    }
-    Ok(())
-}
-
 /// Returns `None` if the accounts were never used.
 fn balance(cx: &Cx, accounts: &[Account]) -> OfficeResult<Option<i64>> {
     let all = cx.report(|db| {
@@ -91,7 +83,6 @@ impl CustomerHost for ChainOffice {
         is_new: bool,
         fields: BTreeMap<CustomerField, String>,
     ) -> OfficeResult<()> {
-        require_chain(cx)?;
         let is_saved =
             self.wait(
                 self.hq
@@ -104,7 +95,6 @@ impl CustomerHost for ChainOffice {
     }
 
     fn merge_customers(&self, cx: &Cx, from: &CustomerId, into: &CustomerId) -> OfficeResult<()> {
-        require_chain(cx)?;
         self.wait(
             self.hq
                 .merge_customers(from.clone(), into.clone(), actor(cx), now_ms()),
@@ -112,16 +102,11 @@ impl CustomerHost for ChainOffice {
     }
 
     fn erase_customer(&self, cx: &Cx, id: &CustomerId, _: String) -> OfficeResult<()> {
-        require_chain(cx)?;
-        // A merged number keeps its own copy of the details.
-        let found = self.wait(self.hq.chain_customer(id.clone(), cx.currency()))?;
-        let mut numbers = found.into_iter().flat_map(|it| it.numbers).rev();
-        numbers
-            .try_for_each(|number| self.wait(self.hq.erase_customer(number, &actor(cx), now_ms())))
+        self.wait(self.hq.erase_customer(id.clone(), &actor(cx), now_ms()))
     }
 
     fn authorize_customer_export(&self, cx: &Cx, summary: String) -> OfficeResult<()> {
-        require_chain(cx)?;
+        hq::require_region(&actor(cx), "").map_err(crate::office_error)?;
         self.audit_access(cx, "export-customers", summary)
     }
 

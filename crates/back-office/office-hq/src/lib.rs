@@ -102,9 +102,8 @@ fn office_error(error: HqError) -> OfficeError {
     }
 }
 
-/// Returns the user's name in the audit log.
-fn actor(cx: &Cx) -> String {
-    cx.viewer.id.clone()
+fn actor(cx: &Cx) -> admin::Actor {
+    cx.viewer.actor()
 }
 
 fn now_ms() -> u64 {

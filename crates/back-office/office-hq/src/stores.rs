@@ -363,7 +363,7 @@ fn show_code(cx: &Cx, offer: EnrollmentOffer) -> PageResult {
     ))?;
     let code = EnrollmentCode::new(office.services.address().clone(), secret);
     let hint = html! { p { (t!(cx, "stores-code-hint", time = cx.when(expires_ms))) " " code { "lanemesh enroll" } } };
-    crate::admin::secret_page(cx, &title, hint, &code.to_string(), "/stores")
+    crate::administration::secret_page(cx, &title, hint, &code.to_string(), "/stores")
 }
 
 fn set_region(cx: &Cx) -> PageResult {

@@ -8,6 +8,7 @@ CREATE TABLE enrollment_code (
     -- The enrolled store for which the code was issued, or NULL for a new store.
     for_store BYTEA,
     expires_ms BIGINT NOT NULL,
+    issued_by TEXT NOT NULL,
     -- The store and the key that redeemed the code, or NULL.
     used_store BYTEA,
     used_peer TEXT,

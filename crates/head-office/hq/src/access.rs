@@ -1,4 +1,7 @@
-//! Scopes, and the bearer tokens of programs and signed-in operators.
+//! Authorization, and the bearer tokens of programs and signed-in operators.
+//!
+//! Every operation that changes something takes an [`Actor`] and checks its permit and region itself, so the
+//! pages and the API cannot differ.
 //!
 //! Only a token's hash is stored. Every token expires, and it is looked up on every request, so revoking it
 //! takes effect at once in every process. A program token never has the `admin` scope, so it cannot outlive
@@ -6,16 +9,83 @@
 
 use std::collections::BTreeSet;
 
-use admin::{AccessScope, Actor};
+use admin::{AccessScope, Actor, Permit};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::sql::{Cbor, SqlRow, Tx, params};
-use crate::{HeadOffice, HqError, Paged, Result, audit};
+use crate::stock::region_of;
+use crate::{HeadOffice, HqError, Paged, PublishScope, Result, audit};
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 const TOKEN_DAYS_MAX: u32 = 366;
 const NAME_CHARS_MAX: usize = 64;
+
+/// Fails unless the actor has a permit. The message names the scopes that give it.
+pub fn require_permit(actor: &Actor, permit: Permit) -> Result<()> {
+    if actor.may(permit) {
+        return Ok(());
+    }
+
+    let all_of = |scopes: &&[AccessScope]| {
+        Vec::from_iter(scopes.iter().map(ToString::to_string)).join(" and the ")
+    };
+    let scopes = Vec::from_iter(permit.access_scopes().iter().map(all_of)).join(" or the ");
+    Err(HqError::Forbidden(format!(
+        "This request needs the {scopes} scope: ask an admin for access."
+    )))
+}
+
+/// Fails if the actor is limited to another region. The empty region needs access to the whole chain.
+pub fn require_region(actor: &Actor, region: &str) -> Result<()> {
+    match &actor.region {
+        Some(own) if own != region => Err(HqError::Forbidden(format!(
+            "Your access is limited to the region {own}: ask an admin for more."
+        ))),
+        _ => Ok(()),
+    }
+}
+
+pub(crate) fn require_for_chain(actor: &Actor, permit: Permit) -> Result<()> {
+    require_permit(actor, permit)?;
+    require_region(actor, "")
+}
+
+/// Fails unless the actor has a permit in all of a scope. A regional actor cannot tell an unknown store from
+/// one in another region.
+pub(crate) fn authorize(
+    tx: &Tx<'_>,
+    actor: &Actor,
+    permit: Permit,
+    scope: &PublishScope,
+) -> Result<()> {
+    require_permit(actor, permit)?;
+
+    let region = match scope {
+        PublishScope::Chain => None,
+        PublishScope::Region(region) => Some(region.clone()),
+        PublishScope::Store(store) => region_of(tx, *store)?,
+    };
+    require_region(actor, &region.unwrap_or_default())
+}
+
+/// Cancels the unused enrollment codes that an actor has issued.
+fn cancel_codes(tx: &Tx<'_>, issuer: &str) -> Result<()> {
+    let sql = "DELETE FROM enrollment_code WHERE issued_by = $1 AND used_store IS NULL";
+    tx.execute(sql, params![issuer]).map(drop)
+}
+
+/// Ends an operator's sessions, the tokens that they created, and the enrollment codes from either.
+pub(crate) fn end_credentials(tx: &Tx<'_>, account: &str) -> Result<()> {
+    let user = format!("user:{account}");
+    let sql = "DELETE FROM api_token WHERE created_by = $1
+               RETURNING id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
+                         revoked_ms";
+    for token in tx.query(sql, params![user], read_token)? {
+        cancel_codes(tx, &token.actor().name)?;
+    }
+    cancel_codes(tx, &user)
+}
 
 /// A request for a program token.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -90,11 +160,13 @@ impl HeadOffice {
     /// Creates a program token from 32 random bytes.
     pub async fn create_token(
         &self,
-        actor: &str,
+        actor: &Actor,
         request: HqTokenRequest,
         random: [u8; 32],
         now_ms: u64,
     ) -> Result<IssuedHqToken> {
+        require_for_chain(actor, Permit::Admin)?;
+
         check_name(&request.name)?;
         check_region(request.region.as_deref())?;
         if request.scopes.is_empty() || request.scopes.contains(&AccessScope::Admin) {
@@ -114,7 +186,7 @@ impl HeadOffice {
             is_session: false,
             scopes: request.scopes,
             region: request.region,
-            created_by: actor.to_owned(),
+            created_by: actor.name.clone(),
             created_ms: now_ms,
             expires_ms: now_ms + u64::from(request.days) * DAY_MS,
             revoked_ms: None,
@@ -153,20 +225,29 @@ impl HeadOffice {
     }
 
     /// Revokes a token or ends a session. Repeating this changes nothing.
-    pub async fn revoke_token(&self, actor: &str, id: String, now_ms: u64) -> Result<()> {
-        let actor = actor.to_owned();
+    pub async fn revoke_token(&self, actor: &Actor, id: String, now_ms: u64) -> Result<()> {
+        let actor = actor.clone();
         self.write(move |tx| {
-            let found: Option<(String, u64)> = tx.fetch_opt(
-                "SELECT name, revoked_ms FROM api_token WHERE id = $1 FOR UPDATE",
-                params![id],
-            )?;
-            let (name, revoked_ms) = found.ok_or_else(|| {
+            let sql =
+                "SELECT id, name, is_session, scopes, region, created_by, created_ms, expires_ms,
+                              revoked_ms
+                       FROM api_token WHERE id = $1 FOR UPDATE";
+            let found = tx.query_opt(sql, params![id], read_token)?;
+            let token = found.ok_or_else(|| {
                 HqError::NotFound(format!(
                     "there is no token {id}: see `lanemesh hq token list`"
                 ))
             })?;
-            if revoked_ms != 0 {
+            let holder = token.actor().name;
+            if holder != actor.name {
+                require_for_chain(&actor, Permit::Admin)?;
+            }
+            if token.revoked_ms.is_some() {
                 return Ok(());
+            }
+
+            if !token.is_session {
+                cancel_codes(tx, &holder)?;
             }
             tx.execute(
                 "UPDATE api_token SET revoked_ms = $1 WHERE id = $2",
@@ -174,9 +255,9 @@ impl HeadOffice {
             )?;
             audit::record(
                 tx,
-                &actor,
+                &actor.name,
                 "token.revoke",
-                &format!("{name} ({id})"),
+                &format!("{} ({id})", token.name),
                 now_ms,
             )
         })
@@ -185,11 +266,7 @@ impl HeadOffice {
 
     /// Returns a store's region, which is empty if it has none, or `None` if the store is not enrolled.
     pub async fn region_of_store(&self, store: ledger::StoreId) -> Result<Option<String>> {
-        self.read(move |tx| {
-            let sql = "SELECT region FROM store WHERE store = $1";
-            tx.fetch_opt(sql, params![store])
-        })
-        .await
+        self.read(move |tx| region_of(tx, store)).await
     }
 
     /// Checks that the database answers queries.

@@ -337,21 +337,6 @@ impl HeadOffice {
         .await
     }
 
-    /// Erases a customer here and, as they connect, in all stores. It is safe to repeat.
-    pub async fn erase_customer(&self, id: CustomerId, actor: &str, now_ms: u64) -> Result<()> {
-        let actor = actor.to_owned();
-        self.write(move |tx| {
-            Directory::write(tx, now_ms, |directory| {
-                let old = load(tx, &id)?.ok_or_else(|| not_found(&id))?;
-                let mut record = old.record.clone();
-                record.erase();
-                directory.save(Some(&old), &record)
-            })?;
-            crate::audit::record(tx, &actor, "erase-customer", &id.0, now_ms)
-        })
-        .await
-    }
-
     /// Removes erased details from the database's log, if it may hold any. Every process calls this
     /// periodically.
     pub async fn purge_erased_customers(&self) -> Result<()> {

@@ -4,14 +4,16 @@
 //! whether a key speaks for a store. Nothing is cached, so a revocation applies to the next request in every
 //! process.
 
+use admin::{Actor, Permit};
 use ledger::{Certificate, LaneId, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use wire::{HqEnrollRequest, HqEnrolled, HqLaneKeys, HqStoreProfile};
 
+use crate::access::authorize;
 use crate::keyring::{KEYS_MAX, KeyStanding, Keyring};
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Result, audit, signals};
+use crate::{HeadOffice, HqError, PublishScope, Result, audit, signals};
 
 /// How long an enrollment code is valid.
 const CODE_LIFETIME_MS: u64 = 24 * 60 * 60 * 1000;
@@ -61,17 +63,20 @@ impl HeadOffice {
     /// Stores the hash of a one-time code's random secret, and returns the time at which the code expires.
     pub async fn issue_enrollment_code(
         &self,
-        actor: &str,
+        actor: &Actor,
         offer: EnrollmentOffer,
         secret: &[u8],
         now_ms: u64,
     ) -> Result<u64> {
         check_text("store's name", &offer.name)?;
         check_optional_text("region", &offer.region)?;
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         let hash = hash_enrollment_secret(secret);
         let expires_ms = now_ms + CODE_LIFETIME_MS;
+        let region = PublishScope::Region(offer.region.clone());
+        let scope = offer.store.map_or(region, PublishScope::Store);
         self.write(move |tx| {
+authorize(tx, &actor, Permit::Manage, &scope)?;
             let mut detail = offer.name.clone();
             if let Some(store) = offer.store {
                 tx.lock_store(store)?;
@@ -82,11 +87,11 @@ impl HeadOffice {
                 params![now_ms.saturating_sub(CODE_LIFETIME_MS)],
             )?;
             tx.execute(
-                "INSERT INTO enrollment_code (secret_hash, name, region, for_store, expires_ms)
-                 VALUES ($1, $2, $3, $4, $5)",
-                params![hash, offer.name, offer.region, offer.store, expires_ms],
+                "INSERT INTO enrollment_code (secret_hash, name, region, for_store, expires_ms, issued_by)
+                 VALUES ($1, $2, $3, $4, $5, $6)",
+                params![hash, offer.name, offer.region, offer.store, expires_ms, actor.name],
             )?;
-            audit::record(tx, &actor, "issue-enrollment-code", &detail, now_ms)?;
+            audit::record(tx, &actor.name, "issue-enrollment-code", &detail, now_ms)?;
             Ok(expires_ms)
         })
         .await
@@ -243,13 +248,14 @@ impl HeadOffice {
     /// kept.
     pub async fn revoke(
         &self,
-        actor: &str,
+        actor: &Actor,
         store: StoreId,
         lane: Option<LaneId>,
         now_ms: u64,
     ) -> Result<()> {
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         self.write(move |tx| {
+            authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             tx.lock_store(store)?;
             let before = Keyring::load(tx, store)?;
             let mut after = before.clone();
@@ -261,7 +267,7 @@ impl HeadOffice {
             let changes = after.save(tx, store, &before)?;
             signals::raise(tx, store)?;
             let action = lane.map_or("revoke-store", |_| "revoke-lane");
-            audit::record(tx, &actor, action, &changes, now_ms)
+            audit::record(tx, &actor.name, action, &changes, now_ms)
         })
         .await
     }

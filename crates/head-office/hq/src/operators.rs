@@ -8,12 +8,15 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
+use admin::{Actor, Permit};
 use argon2::Argon2;
 use argon2::password_hash::{PasswordHash, PasswordHasher, PasswordVerifier, SaltString};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::access::{Secret, check_name, check_region, issue, optional_region};
+use crate::access::{
+    Secret, check_name, check_region, end_credentials, issue, optional_region, require_for_chain,
+};
 use crate::sql::{Cbor, SqlRow, params};
 use crate::{AccessScope, HeadOffice, HqError, HqToken, IssuedHqToken, Paged, Result, audit};
 
@@ -125,18 +128,20 @@ pub struct OperatorCredentials {
 impl HeadOffice {
     pub async fn add_operator(
         &self,
-        actor: &str,
+        actor: &Actor,
         account: OperatorAccount,
         credentials: OperatorCredentials,
         now_ms: u64,
     ) -> Result<()> {
+        require_for_chain(actor, Permit::Admin)?;
+
         check_name(&account.name)?;
         check_region(account.region.as_deref())?;
         if account.role == OperatorRole::Admin && account.region.is_some() {
             let reason = "an admin cannot be limited to a region: use the manager role";
             return Err(HqError::Invalid(reason.to_owned()));
         }
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         self.write(move |tx| {
             let OperatorAccount { name, role, region } = &account;
             let added = tx.execute(
@@ -158,23 +163,24 @@ impl HeadOffice {
             }
             let region = region.as_deref().unwrap_or("the chain");
             let detail = format!("{name} as {role} for {region}");
-            audit::record(tx, &actor, "user.add", &detail, now_ms)
+            audit::record(tx, &actor.name, "user.add", &detail, now_ms)
         })
         .await
     }
 
-    /// Removes an account and ends its sessions.
-    pub async fn remove_operator(&self, actor: &str, name: String, now_ms: u64) -> Result<()> {
+    /// Removes an account and ends its sessions, tokens and enrollment codes.
+    pub async fn remove_operator(&self, actor: &Actor, name: String, now_ms: u64) -> Result<()> {
+        require_for_chain(actor, Permit::Admin)?;
+
         check_name(&name)?;
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         self.write(move |tx| {
             if tx.execute("DELETE FROM account WHERE name = $1", params![name])? == 0 {
                 let reason = format!("there is no account {name}: see `lanemesh hq user list`");
                 return Err(HqError::NotFound(reason));
             }
-            let sql = "DELETE FROM api_token WHERE is_session = 1 AND name = $1";
-            tx.execute(sql, params![name])?;
-            audit::record(tx, &actor, "user.remove", &name, now_ms)
+            end_credentials(tx, &name)?;
+            audit::record(tx, &actor.name, "user.remove", &name, now_ms)
         })
         .await
     }
@@ -195,10 +201,12 @@ impl HeadOffice {
     /// Starts a session with every scope, after the caller has checked the admin token.
     pub async fn start_admin_session(
         &self,
-        actor: &str,
+        actor: &Actor,
         random: [u8; 32],
         now_ms: u64,
     ) -> Result<IssuedHqToken> {
+        require_for_chain(actor, Permit::Admin)?;
+
         let secret = Secret::generate(random);
         let token = HqToken {
             id: secret.id.clone(),
@@ -206,7 +214,7 @@ impl HeadOffice {
             is_session: true,
             scopes: OperatorRole::Admin.scopes(),
             region: None,
-            created_by: actor.to_owned(),
+            created_by: actor.name.clone(),
             created_ms: now_ms,
             expires_ms: now_ms + SESSION_MS,
             revoked_ms: None,

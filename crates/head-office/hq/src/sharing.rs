@@ -14,13 +14,15 @@ mod witness;
 
 use std::collections::BTreeSet;
 
+use admin::{Actor, Permit};
 use ledger::{Decision, Fact, LaneId, Seq, StoreId};
 use model::{Event, Receipt, SaleEvent};
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
+use crate::access::authorize;
 use crate::ingest::NewEntry;
 use crate::sql::{Tx, params};
-use crate::{HeadOffice, HqError, Result};
+use crate::{HeadOffice, HqError, PublishScope, Result};
 
 /// The longest name of a receipt, balance or coupon. A longer one might not fit in an index.
 const NAME_BYTES_MAX: usize = 256;
@@ -246,11 +248,12 @@ impl HeadOffice {
         store: StoreId,
         lane: LaneId,
         from: Seq,
-        actor: &str,
+        actor: &Actor,
         now_ms: u64,
     ) -> Result<()> {
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         self.write(move |tx: &Tx<'_>| {
+authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             tx.lock_store(store)?;
             let known = "SELECT number FROM lane WHERE store = $1 AND lane = $2";
             tx.query_opt(known, params![store, lane], |_| Ok(()))?
@@ -273,7 +276,7 @@ impl HeadOffice {
                 tx.execute(sql, params![store])?;
             }
             let detail = format!("store {store}, lane {lane}, from entry {from}");
-            crate::audit::record(tx, &actor, "repudiate", &detail, now_ms)
+            crate::audit::record(tx, &actor.name, "repudiate", &detail, now_ms)
         })
         .await
     }

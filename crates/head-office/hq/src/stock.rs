@@ -36,7 +36,7 @@ pub(crate) fn day_totals(
     tx.query_opt(sql, params![store, day], |row| row.cbor(0))
 }
 
-fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>> {
+pub(crate) fn region_of(tx: &Tx<'_>, store: StoreId) -> Result<Option<String>> {
     let sql = "SELECT region FROM store WHERE store = $1";
     tx.fetch_opt(sql, params![store])
 }

@@ -2,13 +2,14 @@
 
 use std::sync::Arc;
 
+use admin::{Actor, Permit};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::http::StatusCode;
 use axum::response::NoContent;
 use hq::{
-    AccessScope, AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, OperatorAccount,
-    OperatorCredentials, OperatorPassword, Paged, page_limit,
+    AuditRecord, HqToken, HqTokenRequest, IssuedHqToken, OperatorAccount, OperatorCredentials,
+    OperatorPassword, Paged, page_limit,
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -46,10 +47,10 @@ impl HashingQueue {
 }
 
 pub(crate) fn routes(routes: &mut Routes) {
-    use AccessScope::{Admin, Read};
+    use Permit::{Admin, View};
     routes.post("/v1/users", Admin, "Adds an operator account.", add_user);
     routes.get("/v1/users", Admin, "Lists operator accounts.", users);
-    let summary = "Removes an operator account and ends its sessions.";
+    let summary = "Removes an operator account and ends its sessions and tokens.";
     routes.delete("/v1/users/{name}", Admin, summary, remove_user);
     routes.post_without_token(
         "/v1/sessions",
@@ -59,7 +60,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     let summary = "Exchanges the admin token for a session of 12 hours.";
     routes.post("/v1/sessions/admin", Admin, summary, admin_session);
     let summary = "Revokes the token that this request carries.";
-    routes.delete("/v1/sessions/current", Read, summary, sign_out);
+    routes.delete("/v1/sessions/current", View, summary, sign_out);
     routes.post(
         "/v1/tokens",
         Admin,
@@ -98,14 +99,13 @@ async fn add_user(
     caller: Caller,
     Json(NewUser { account, password }): Json<NewUser>,
 ) -> Result<Json<AddedUser>, Problem> {
-    caller.require_chain()?;
     let added = create_user(&state, caller.actor(), account, password);
     added.await.map(Json)
 }
 
 pub(super) async fn create_user(
     state: &AppState,
-    actor: &str,
+    actor: &Actor,
     account: OperatorAccount,
     password: String,
 ) -> Result<AddedUser, Problem> {
@@ -142,7 +142,6 @@ async fn remove_user(
     caller: Caller,
     Path(name): Path<String>,
 ) -> Result<NoContent, Problem> {
-    caller.require_chain()?;
     state
         .hq
         .remove_operator(caller.actor(), name, now_ms())
@@ -238,7 +237,6 @@ async fn create_token(
     caller: Caller,
     Json(request): Json<HqTokenRequest>,
 ) -> Result<Json<IssuedHqToken>, Problem> {
-    caller.require_chain()?;
     let issued = state
         .hq
         .create_token(caller.actor(), request, random_bytes()?, now_ms());
@@ -259,7 +257,6 @@ async fn revoke_token(
     caller: Caller,
     Path(id): Path<String>,
 ) -> Result<NoContent, Problem> {
-    caller.require_chain()?;
     state.hq.revoke_token(caller.actor(), id, now_ms()).await?;
     Ok(NoContent)
 }

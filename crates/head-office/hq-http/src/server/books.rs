@@ -1,8 +1,9 @@
 //! Routes for bookkeeping: each store's books and liabilities, and the settlement between stores.
 
+use admin::Permit;
 use axum::Json;
 use axum::extract::{Query, State};
-use hq::{AccessScope, StoreLiabilities, StoreSettlement};
+use hq::{StoreLiabilities, StoreSettlement};
 use ledger::{StoreBooks, StoreId};
 use model::BusinessDay;
 use schemars::JsonSchema;
@@ -12,12 +13,12 @@ use super::{AppState, Caller, Problem, Routes};
 
 pub(crate) fn routes(routes: &mut Routes) {
     let summary = "Returns the net postings of a store's business days.";
-    routes.get("/v1/books", AccessScope::Read, summary, books);
+    routes.get("/v1/books", Permit::Costs, summary, books);
     let summary = "Returns the gift cards, store credit, points and deposits that a store owes.";
-    routes.get("/v1/liabilities", AccessScope::Read, summary, liabilities);
+    routes.get("/v1/liabilities", Permit::Costs, summary, liabilities);
     let summary =
         "Returns the gift card balances and points that each pair of stores has exchanged.";
-    routes.get("/v1/settlement", AccessScope::Read, summary, settlement);
+    routes.get("/v1/settlement", Permit::Costs, summary, settlement);
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -1,14 +1,12 @@
 //! Authenticates operators and programs, and checks their scopes and regions.
 
-use std::collections::BTreeSet;
-
+use admin::{Actor, Permit};
 use axum::extract::{FromRequestParts, Request, State};
 use axum::http::header::AUTHORIZATION;
 use axum::http::request::Parts;
 use axum::http::{HeaderMap, StatusCode};
 use axum::middleware::Next;
 use axum::response::Response;
-use hq::AccessScope;
 use ledger::StoreId;
 
 use super::{AppState, Problem, now_ms};
@@ -16,49 +14,27 @@ use crate::ADMIN_TOKEN_FILE;
 
 /// The operator or program that sent a request.
 ///
-/// A handler that takes a `Caller` must check its region. Any other handler is available only to callers with
-/// access to the whole chain.
+/// A handler that takes a `Caller` must check its region, or pass its actor to an operation that does. Any
+/// other handler is available only to callers with access to the whole chain.
 #[derive(Clone, Debug)]
 pub(crate) struct Caller {
-    actor: String,
-    scopes: BTreeSet<AccessScope>,
-    region: Option<String>,
+    actor: Actor,
     /// The id of the token, or `None` for the admin token.
     pub(super) token: Option<String>,
 }
 
 impl Caller {
-    /// Returns the name to record in the audit log.
-    pub(crate) fn actor(&self) -> &str {
+    pub(crate) fn actor(&self) -> &Actor {
         &self.actor
     }
 
     /// Returns the region that the caller is limited to, or `None` for the whole chain.
     pub(crate) fn region(&self) -> Option<&str> {
-        self.region.as_deref()
-    }
-
-    pub(crate) fn require(&self, scope: AccessScope) -> Result<(), Problem> {
-        if self.scopes.contains(&scope) {
-            return Ok(());
-        }
-        let message = format!("This request needs the {scope} scope: ask an admin for access.");
-        Err(Problem::new(StatusCode::FORBIDDEN, message))
+        self.actor.region.as_deref()
     }
 
     pub(crate) fn require_chain(&self) -> Result<(), Problem> {
-        // No caller is limited to the empty region.
-        self.require_region("")
-    }
-
-    pub(crate) fn require_region(&self, region: &str) -> Result<(), Problem> {
-        match self.region() {
-            Some(own) if own != region => Err(Problem::new(
-                StatusCode::FORBIDDEN,
-                format!("Your access is limited to the region {own}: ask an admin for more."),
-            )),
-            _ => Ok(()),
-        }
+        Ok(hq::require_region(&self.actor, "")?)
     }
 
     /// Checks access to a store. A regional caller cannot tell an unknown store from one in another region.
@@ -67,11 +43,14 @@ impl Caller {
         state: &AppState,
         store: StoreId,
     ) -> Result<(), Problem> {
-        if self.region.is_none() {
+        if self.actor.region.is_none() {
             return Ok(());
         }
         let region = state.hq.region_of_store(store).await?;
-        self.require_region(&region.unwrap_or_default())
+        Ok(hq::require_region(
+            &self.actor,
+            &region.unwrap_or_default(),
+        )?)
     }
 }
 
@@ -88,7 +67,7 @@ impl FromRequestParts<AppState> for Caller {
 #[derive(Clone)]
 pub(super) struct Guard {
     pub(super) state: AppState,
-    pub(super) scope: AccessScope,
+    pub(super) permit: Permit,
     pub(super) handler_checks_region: bool,
 }
 
@@ -99,7 +78,7 @@ pub(super) async fn authorize(
     next: Next,
 ) -> Result<Response, Problem> {
     let caller = authenticate(&guard.state, request.headers()).await?;
-    caller.require(guard.scope)?;
+    hq::require_permit(&caller.actor, guard.permit)?;
     if !guard.handler_checks_region {
         caller.require_chain()?;
     }
@@ -117,18 +96,14 @@ async fn authenticate(state: &AppState, headers: &HeaderMap) -> Result<Caller, P
     let offered = offered_token(headers).ok_or_else(refused)?;
     if state.admin_token.matches(offered) {
         return Ok(Caller {
-            actor: ADMIN_TOKEN_FILE.to_owned(),
-            scopes: AccessScope::ALL.into(),
-            region: None,
+            actor: Actor::unrestricted(ADMIN_TOKEN_FILE),
             token: None,
         });
     }
     let token = state.hq.find_token(offered, now_ms()).await?;
     let token = token.ok_or_else(refused)?;
     Ok(Caller {
-        actor: token.actor().name,
-        scopes: token.scopes,
-        region: token.region,
+        actor: token.actor(),
         token: Some(token.id),
     })
 }

@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use admin::Permit;
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::NoContent;
 use axum::routing::post;
 use catalog::{CustomerField, CustomerId};
-use hq::AccessScope;
 use wire::{HqCustomerPage, HqPurchase};
 
 use super::{AppState, Caller, Cbor, Problem, Routes, SignedRequest, decode_cbor, now_ms};
@@ -20,14 +20,9 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/customers", post(sync));
     routes.lane("/v1/stores/{store}/customer-purchases", post(purchases));
     let path = "/v1/customers/{number}";
-    routes.get(
-        path,
-        AccessScope::Journals,
-        "Read a customer's fields.",
-        read,
-    );
+    routes.get(path, Permit::Customers, "Read a customer's fields.", read);
     let summary = "Erase a customer at head office and in all stores.";
-    routes.delete(path, AccessScope::Publish, summary, erase);
+    routes.delete(path, Permit::EraseCustomers, summary, erase);
     routes.every(
         "purging erased customers",
         PURGE_INTERVAL,
@@ -59,7 +54,12 @@ async fn read(
     Path(number): Path<String>,
 ) -> Result<Json<BTreeMap<CustomerField, String>>, Problem> {
     caller.require_chain()?;
-    let customer = state.hq.customer(CustomerId(number)).await?;
+    let customer = state.hq.customer(CustomerId(number.clone())).await?;
+    state
+        .hq
+        .audit_customer_access("view-customers", number, caller.actor().clone(), now_ms())
+        .await?;
+
     let fields = CustomerField::ALL.map(|field| (field, customer.field_text(field)));
     let fields = fields.into_iter().filter(|(_, text)| !text.is_empty());
     Ok(Json(fields.collect()))
@@ -70,7 +70,6 @@ async fn erase(
     caller: Caller,
     Path(number): Path<String>,
 ) -> Result<NoContent, Problem> {
-    caller.require_chain()?;
     let id = CustomerId(number);
     let erased = state.hq.erase_customer(id, caller.actor(), now_ms());
     erased.await?;

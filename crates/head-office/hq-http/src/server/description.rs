@@ -1,6 +1,6 @@
 //! Generates the OpenAPI 3.1 description from the routes and their handlers' request and response types.
 
-use hq::AccessScope;
+use admin::Permit;
 use openapi::{DescribeRequest, DescribeResponse, Operation, Schemas};
 use serde_json::{Value, json};
 
@@ -26,11 +26,12 @@ impl Description {
         &mut self,
         method: &str,
         path: &'static str,
-        scope: Option<AccessScope>,
+        permit: Option<Permit>,
         summary: &str,
         describe: fn(&mut Operation<'_>),
     ) -> bool {
-        let security = Vec::from_iter(scope.map(|scope| json!({ "token": [scope] })));
+        let choices = permit.into_iter().flat_map(Permit::access_scopes);
+        let security = Vec::from_iter(choices.map(|scopes| json!({ "token": scopes })));
         let mut operation = Operation::new(path, summary, &mut self.schemas);
         operation.described["security"] = security.into();
         operation.add_problem_response();

@@ -1,11 +1,12 @@
 //! Routes for enrolling stores, and for listing and revoking their keys.
 
+use admin::Permit;
 use axum::Json;
 use axum::extract::{Path, Query, Request, State};
 use axum::http::header::{CONTENT_LENGTH, TRANSFER_ENCODING};
 use axum::response::NoContent;
 use axum::routing::post;
-use hq::{AccessScope, EnrollmentOffer, LaneKeySummary, Paged};
+use hq::{EnrollmentOffer, LaneKeySummary, Paged};
 use ledger::{Certificate, LaneId, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -58,11 +59,11 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/keys", post(report_lanes));
     routes.lane("/v1/stores/{store}/certificates", post(accept_certificate));
     let summary = "Issues a one-time code with which a store enrolls.";
-    routes.post("/v1/enrollment-codes", AccessScope::Stores, summary, issue);
+    routes.post("/v1/enrollment-codes", Permit::Manage, summary, issue);
     let summary = "Permanently revokes a lane's key, or a store and all of its keys.";
-    routes.post("/v1/revocations", AccessScope::Stores, summary, revoke);
+    routes.post("/v1/revocations", Permit::Manage, summary, revoke);
     let summary = "Lists the keys of a store's lanes.";
-    routes.get("/v1/keys", AccessScope::Read, summary, keys);
+    routes.get("/v1/keys", Permit::Reports, summary, keys);
 }
 
 #[derive(Deserialize)]
@@ -150,7 +151,6 @@ async fn issue(
         region: request.region.unwrap_or(defaults.region),
         store: request.store,
     };
-    caller.require_region(&offer.region)?;
     let url = request.url.as_deref().unwrap_or(state.address.url());
     let fingerprint = if request.no_pin {
         None
@@ -174,7 +174,6 @@ async fn revoke(
     caller: Caller,
     Json(request): Json<RevocationRequest>,
 ) -> Result<NoContent, Problem> {
-    caller.require_store(&state, request.store).await?;
     if request.lane.is_some() == request.all_lanes {
         let text = "Nothing was revoked: send either 'lane' or 'all_lanes'.";
         return Err(Problem::bad_request(text));

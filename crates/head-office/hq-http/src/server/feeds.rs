@@ -1,8 +1,9 @@
 //! The route of the cursor feeds.
 
+use admin::Permit;
 use axum::extract::{Path, Query, State};
 use axum::response::{IntoResponse, Response};
-use hq::{AccessScope, FeedCursor};
+use hq::FeedCursor;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -11,7 +12,7 @@ use super::{AppState, Caller, Problem, Routes};
 pub(crate) fn routes(routes: &mut Routes) {
     routes.get(
         "/v1/feed/{feed}",
-        AccessScope::Journals,
+        Permit::Customers,
         "Read the receipts, stock, customers or exceptions feed as JSON lines. The Lanemesh-Cursor \
          header is the next value of `after`, and Lanemesh-More says whether more is available now.",
         read_feed,

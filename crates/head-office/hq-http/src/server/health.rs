@@ -2,13 +2,14 @@
 
 use std::time::Duration;
 
+use admin::{Actor, Permit};
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::response::NoContent;
 use futures::StreamExt;
 use futures::stream::FuturesUnordered;
 use hq::{
-    AccessScope, AlertChannel, AlertDelivery, AlertDestination, ChainAlert, DayVerdict, DaysQuery,
+    AlertChannel, AlertDelivery, AlertDestination, ChainAlert, DayVerdict, DaysQuery,
     DestinationSummary, HeadOffice, HqError, Paged, StoreHealthSummary, StoreOutage,
 };
 use schemars::JsonSchema;
@@ -21,27 +22,27 @@ use crate::alerts::{send_alert, validate, webhook_secret};
 const OUTBOX_INTERVAL: Duration = Duration::from_secs(1);
 
 pub(crate) fn routes(routes: &mut Routes) {
-    use AccessScope::{Admin, Read};
+    use Permit::{Admin, Reports};
     let destination = "/v1/alert-destinations/{name}";
     routes.get(
         "/v1/store-health",
-        Read,
+        Reports,
         "List the state of each store and its lanes.",
         stores,
     );
     routes.get(
         "/v1/outages/{store}",
-        Read,
+        Reports,
         "List a store's past outages, newest first.",
         outages,
     );
     routes.get(
         "/v1/days",
-        Read,
+        Reports,
         "List the completeness of each store's days.",
         days,
     );
-    routes.get("/v1/alerts", Read, "List alerts, newest first.", alerts);
+    routes.get("/v1/alerts", Reports, "List alerts, newest first.", alerts);
     routes.get(
         "/v1/alert-destinations",
         Admin,
@@ -198,7 +199,6 @@ async fn save(
     Path(name): Path<String>,
     Json(request): Json<DestinationRequest>,
 ) -> Result<Json<SavedDestination>, Problem> {
-    caller.require_chain()?;
     let DestinationRequest {
         channel,
         region,
@@ -211,7 +211,7 @@ async fn save(
 
 pub(super) async fn save_destination(
     hq: &HeadOffice,
-    actor: &str,
+    actor: &Actor,
     name: &str,
     settings: AlertDestination,
     password: Option<String>,
@@ -233,7 +233,6 @@ async fn remove(
     caller: Caller,
     Path(name): Path<String>,
 ) -> Result<NoContent, Problem> {
-    caller.require_chain()?;
     state
         .hq
         .remove_alert_destination(caller.actor(), &name, now_ms())

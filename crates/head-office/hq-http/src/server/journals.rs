@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use admin::Permit;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::routing::{get, post};
 use hq::{
-    AccessScope, EntryPage, HqError, PAGE_ENTRIES_MAX, Paged, PreparedBatch, QuarantinedEntry,
-    StoreListing, StoreSummary, TotalRow,
+    EntryPage, HqError, PAGE_ENTRIES_MAX, Paged, PreparedBatch, QuarantinedEntry, StoreListing,
+    StoreSummary, TotalRow,
 };
 use ledger::{LaneId, Seq, StoreId};
 use model::BusinessDay;
@@ -38,15 +39,15 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/batches", post(upload));
     routes.lane("/v1/stores/{store}/journals/{lane}/{from}", get(download));
     let summary = "Lists the stores, with the head of each lane's journal.";
-    routes.get("/v1/stores", AccessScope::Read, summary, stores);
+    routes.get("/v1/stores", Permit::Reports, summary, stores);
     let summary = "Lists sales totals by store, business day and lane.";
-    routes.get("/v1/totals", AccessScope::Read, summary, totals);
+    routes.get("/v1/totals", Permit::Reports, summary, totals);
     let summary = "Lists the entries that need review.";
-    routes.get("/v1/quarantine", AccessScope::Read, summary, quarantine);
+    routes.get("/v1/quarantine", Permit::Reports, summary, quarantine);
     let summary = "Returns a page of a lane's journal, exactly as the store uploaded it.";
     routes.get(
         "/v1/lanes/{lane}/entries",
-        AccessScope::Journals,
+        Permit::Customers,
         summary,
         entries,
     );

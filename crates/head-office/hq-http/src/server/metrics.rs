@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use admin::Permit;
 use axum::Json;
 use axum::extract::{Request, State};
 use axum::http::StatusCode;
@@ -9,7 +10,6 @@ use axum::http::header::CONTENT_TYPE;
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
 use axum::routing::get;
-use hq::AccessScope;
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::Family;
 use prometheus_client::metrics::gauge::Gauge;
@@ -71,7 +71,7 @@ impl Metrics {
 
 pub(crate) fn routes(routes: &mut Routes) {
     let summary = "Returns this process's metrics in the OpenMetrics text format.";
-    routes.get("/metrics", AccessScope::Metrics, summary, metrics);
+    routes.get("/metrics", Permit::Metrics, summary, metrics);
     routes.unguarded("/healthz", get(async || Json(json!({ "ok": true }))));
     routes.unguarded("/readyz", get(ready));
 }

@@ -2,6 +2,7 @@
 
 use std::net::SocketAddr;
 
+use admin::Actor;
 use axum::Router;
 use axum::extract::Request;
 use axum::response::IntoResponse;
@@ -23,7 +24,7 @@ pub struct HqPeer {
     pub is_tls: bool,
 }
 
-/// The operations that the pages share with the API. The caller checks permissions.
+/// The operations that the pages share with the API.
 #[derive(Clone)]
 pub struct HqServices(AppState);
 
@@ -60,7 +61,7 @@ impl HqServices {
 
     pub async fn add_user(
         &self,
-        actor: &str,
+        actor: &Actor,
         account: OperatorAccount,
         password: String,
     ) -> Result<AddedUser, HqError> {
@@ -71,7 +72,7 @@ impl HqServices {
     /// Saves a destination for alerts. Returns the signing secret if it is a webhook.
     pub async fn save_destination(
         &self,
-        actor: &str,
+        actor: &Actor,
         name: &str,
         settings: AlertDestination,
         password: Option<String>,

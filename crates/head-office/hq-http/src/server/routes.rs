@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use admin::Permit;
 use axum::extract::DefaultBodyLimit;
 use axum::handler::Handler;
 use axum::middleware::{from_fn_with_state, map_response};
@@ -9,7 +10,7 @@ use axum::response::Response;
 use axum::routing::{MethodRouter, delete, get, post, put};
 use axum::{Extension, Router};
 use futures::future::BoxFuture;
-use hq::{AccessScope, HqError};
+use hq::HqError;
 use openapi::DescribeHandler;
 
 use super::AppState;
@@ -27,11 +28,11 @@ pub(crate) struct Routes {
 
 macro_rules! scoped_methods {
     ($($method:ident)*) => {$(
-        /// Adds a route that requires a token with `scope`, and describes it from the handler's types.
+        /// Adds a route that requires a token with `permit`, and describes it from the handler's types.
         pub(crate) fn $method<H, T, Parts>(
             &mut self,
             path: &'static str,
-            scope: AccessScope,
+            permit: Permit,
             summary: &str,
             handler: H,
         ) where
@@ -39,8 +40,8 @@ macro_rules! scoped_methods {
             T: 'static,
         {
             let method = stringify!($method);
-            let takes_caller = self.description.add(method, path, Some(scope), summary, H::describe);
-            self.guarded(path, scope, takes_caller, $method(handler));
+            let takes_caller = self.description.add(method, path, Some(permit), summary, H::describe);
+            self.guarded(path, permit, takes_caller, $method(handler));
         }
     )*};
 }
@@ -105,13 +106,13 @@ impl Routes {
     fn guarded(
         &mut self,
         path: &'static str,
-        scope: AccessScope,
+        permit: Permit,
         handler_checks_region: bool,
         route: MethodRouter<AppState>,
     ) {
         let guard = Guard {
             state: self.state.clone(),
-            scope,
+            permit,
             handler_checks_region,
         };
         self.unguarded(

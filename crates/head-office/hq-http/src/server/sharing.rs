@@ -1,10 +1,10 @@
 //! Routes for the receipts, balances and coupons that stores share, and for the witness.
 
+use admin::Permit;
 use axum::Json;
 use axum::extract::{Path, State};
 use axum::response::NoContent;
 use axum::routing::{get, post};
-use hq::AccessScope;
 use ledger::WitnessRecord;
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -20,7 +20,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/witness", post(witness));
     routes.post(
         "/v1/repudiations",
-        AccessScope::Stores,
+        Permit::Manage,
         "Undo a stolen lane's effect on other stores' receipts and coupons.",
         repudiate,
     );
@@ -94,7 +94,6 @@ async fn repudiate(
 ) -> Result<NoContent, Problem> {
     let store = parse_id(&request.store)?;
     let lane = parse_id(&request.lane)?;
-    caller.require_store(&state, store).await?;
     (state.hq)
         .repudiate(store, lane, request.from, caller.actor(), now_ms())
         .await?;

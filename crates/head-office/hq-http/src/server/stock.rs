@@ -1,9 +1,10 @@
 //! Routes for stock levels, transfers and allocation.
 
+use admin::Permit;
 use axum::Json;
 use axum::extract::{Path, Query, State};
 use axum::routing::post;
-use hq::{AccessScope, AllocationRequest, Paged, page_limit};
+use hq::{AllocationRequest, Paged, page_limit};
 use model::{StockDayTotals, StockInStore, StockTransfer};
 use schemars::JsonSchema;
 use serde::Deserialize;
@@ -18,25 +19,24 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.lane("/v1/stores/{store}/stock", post(exchange));
     routes.get(
         "/v1/stock/{item}",
-        AccessScope::Read,
+        Permit::Reports,
         "List an item's stock in each store, with the age of each number.",
         levels,
     );
     routes.get(
-        "/v1/stock-days/{store}/{day}",
-        AccessScope::Read,
+        "/v1/stock-days/{store}/{day}", Permit::Costs,
         "Get a store's cost of sales, shrinkage and other changes in the value of its stock on one day.",
         stock_day,
     );
     routes.get(
         "/v1/stock-transfers",
-        AccessScope::Read,
+        Permit::Reports,
         "List the transfers that are requested or in transit.",
         transfers,
     );
     routes.post(
         "/v1/allocations",
-        AccessScope::Publish,
+        Permit::Stock,
         "Divide a warehouse's stock among stores by sales rate, and request the transfers.",
         allocate,
     );
@@ -105,7 +105,6 @@ async fn allocate(
     caller: Caller,
     Json(request): Json<AllocationRequest>,
 ) -> Result<Json<Vec<StockTransfer>>, Problem> {
-    caller.require_chain()?;
     Ok(Json(
         state
             .hq

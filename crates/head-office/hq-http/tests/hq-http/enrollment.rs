@@ -172,7 +172,8 @@ async fn guessed_and_expired_codes_are_refused() {
     };
     let yesterday = now_ms() - 24 * 60 * 60 * 1000;
     let hq = office.running.hq();
-    let issued = hq.issue_enrollment_code("Ada", offer, &[7; 16], yesterday);
+    let ada = admin::Actor::unrestricted("Ada");
+    let issued = hq.issue_enrollment_code(&ada, offer, &[7; 16], yesterday);
     issued.await.unwrap();
     assert_refused(redeem(&code, STORE, &[1]).await, "code has expired");
     assert!(office.stores().await.is_empty());

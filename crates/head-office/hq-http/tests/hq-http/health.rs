@@ -63,9 +63,10 @@ impl Chain {
         let region = region.map(str::to_owned);
         let settings = AlertDestination { channel, region };
         let secret = SECRET.to_owned();
+        let actor = admin::Actor::unrestricted("test");
         let saved = self
             .hq
-            .save_alert_destination("test", name, settings, secret, self.now_ms);
+            .save_alert_destination(&actor, name, settings, secret, self.now_ms);
         saved.await.unwrap();
     }
 

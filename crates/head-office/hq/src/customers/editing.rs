@@ -2,12 +2,15 @@
 
 use std::collections::BTreeMap;
 
+use admin::{Actor, Permit};
 use catalog::{Customer, CustomerField, CustomerId};
 use ledger::CustomerRecord;
-use model::PurchaseHistory;
+use model::{Account, PurchaseHistory};
 use money::Currency;
+use reports::ReportScope;
 
 use super::{Directory, Stored, decode, load, not_found};
+use crate::access::{require_for_chain, require_permit};
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result};
 
@@ -38,11 +41,8 @@ fn resolve(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
     Ok(found.filter(|it| !it.record.is_erased()))
 }
 
-fn describe(tx: &Tx<'_>, id: &CustomerId, currency: Currency) -> Result<Option<ChainCustomer>> {
-    let Some(customer) = resolve(tx, id)?.and_then(|it| it.record.customer()) else {
-        return Ok(None);
-    };
-    let id = &customer.id;
+/// Returns a customer's number, followed by the numbers that were merged into it.
+fn numbers_of(tx: &Tx<'_>, id: &CustomerId) -> Result<Vec<CustomerId>> {
     let sql = "SELECT DISTINCT a.customer FROM merged_customer a
                JOIN merged_customer b ON b.store = a.store AND b.family = a.family
                WHERE b.customer = $1 AND a.customer <> $1";
@@ -52,6 +52,38 @@ fn describe(tx: &Tx<'_>, id: &CustomerId, currency: Currency) -> Result<Option<C
             numbers.push(alias);
         }
     }
+    Ok(numbers)
+}
+
+/// Returns whether a customer owes money on account in any of the stores' currencies.
+fn owes_money(tx: &Tx<'_>, numbers: &[CustomerId]) -> Result<bool> {
+    let accounts = Vec::from_iter(numbers.iter().cloned().map(Account::Receivable));
+    let codes: Vec<String> = tx.fetch("SELECT DISTINCT currency FROM store", params![])?;
+    for currency in codes
+        .iter()
+        .filter_map(|code| code.parse::<Currency>().ok())
+    {
+        let movements = tx.reports(|db| {
+            reports::balance_movements(db, &ReportScope::Chain, &accounts, currency)
+        })?;
+        if movements
+            .iter()
+            .map(|it| it.amount)
+            .fold(0, i64::saturating_add)
+            > 0
+        {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+fn describe(tx: &Tx<'_>, id: &CustomerId, currency: Currency) -> Result<Option<ChainCustomer>> {
+    let Some(customer) = resolve(tx, id)?.and_then(|it| it.record.customer()) else {
+        return Ok(None);
+    };
+    let id = &customer.id;
+    let numbers = numbers_of(tx, id)?;
     let sql = "SELECT history FROM customer_total WHERE customer = $1 AND currency = $2";
     let mut history = PurchaseHistory::default();
     for Cbor(part) in tx.fetch(sql, params![id.0, currency.code()])? {
@@ -97,9 +129,11 @@ impl HeadOffice {
         id: CustomerId,
         is_new: bool,
         fields: BTreeMap<CustomerField, String>,
-        actor: String,
+        actor: Actor,
         now_ms: u64,
     ) -> Result<bool> {
+        require_for_chain(&actor, Permit::EditCustomers)?;
+
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 let old = load(tx, &id)?;
@@ -126,7 +160,7 @@ impl HeadOffice {
                     ));
                 }
                 directory.save(old.as_ref(), &record)?;
-                crate::audit::record(tx, &actor, "save-customer", &id.0, now_ms).map(|()| true)
+                crate::audit::record(tx, &actor.name, "save-customer", &id.0, now_ms).map(|()| true)
             })
         })
         .await
@@ -138,9 +172,11 @@ impl HeadOffice {
         &self,
         from: CustomerId,
         into: CustomerId,
-        actor: String,
+        actor: Actor,
         now_ms: u64,
     ) -> Result<()> {
+        require_for_chain(&actor, Permit::MergeCustomers)?;
+
         self.write(move |tx| {
             Directory::write(tx, now_ms, |directory| {
                 let find = |id| resolve(tx, id)?.ok_or_else(|| not_found(id));
@@ -155,8 +191,41 @@ impl HeadOffice {
                 directory.save(Some(&from), &alias)?;
                 directory.save(Some(&into), &kept)?;
                 let detail = format!("{} into {}", alias.id, kept.id);
-                crate::audit::record(tx, &actor, "merge-customers", &detail, now_ms)
+                crate::audit::record(tx, &actor.name, "merge-customers", &detail, now_ms)
             })
+        })
+        .await
+    }
+
+    /// Erases a customer here and, as they connect, in all stores, unless they owe money. It is safe to repeat.
+    pub async fn erase_customer(&self, id: CustomerId, actor: &Actor, now_ms: u64) -> Result<()> {
+        require_for_chain(actor, Permit::EraseCustomers)?;
+
+        let actor = actor.name.clone();
+        self.write(move |tx| {
+            Directory::write(tx, now_ms, |directory| {
+                // A merged number keeps its own copy of the details.
+                let mut numbers = match resolve(tx, &id)? {
+                    Some(current) => numbers_of(tx, &current.record.id)?,
+                    None => Vec::new(),
+                };
+                if owes_money(tx, &numbers)? {
+                    let reason = "the customer owes money: settle their account first";
+                    return Err(HqError::Conflict(reason.to_owned()));
+                }
+                if !numbers.contains(&id) {
+                    numbers.push(id.clone());
+                }
+
+                for number in &numbers {
+                    let old = load(tx, number)?.ok_or_else(|| not_found(number))?;
+                    let mut record = old.record.clone();
+                    record.erase();
+                    directory.save(Some(&old), &record)?;
+                }
+                Ok(())
+            })?;
+            crate::audit::record(tx, &actor, "erase-customer", &id.0, now_ms)
         })
         .await
     }
@@ -166,10 +235,12 @@ impl HeadOffice {
         &self,
         action: &'static str,
         detail: String,
-        actor: String,
+        actor: Actor,
         now_ms: u64,
     ) -> Result<()> {
-        self.write(move |tx| crate::audit::record(tx, &actor, action, &detail, now_ms))
+        require_permit(&actor, Permit::Customers)?;
+
+        self.write(move |tx| crate::audit::record(tx, &actor.name, action, &detail, now_ms))
             .await
     }
 }

@@ -6,12 +6,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use admin::{Actor, Permit};
 use catalog::MailServer;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::alerts::{ChainAlert, lock};
 use super::{DAY_MS, MINUTE_MS, printable};
+use crate::access::require_for_chain;
 use crate::sql::{Cbor, Tx, params};
 use crate::{Feed, HeadOffice, HqError, Paged, Result, audit, page_limit};
 
@@ -217,19 +219,21 @@ impl HeadOffice {
     /// that it was entered for.
     pub async fn save_alert_destination(
         &self,
-        actor: &str,
+        actor: &Actor,
         name: &str,
         settings: AlertDestination,
         secret: String,
         now_ms: u64,
     ) -> Result<()> {
+        require_for_chain(actor, Permit::Admin)?;
+
         let is_allowed = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
         if !(1..=NAME_BYTES_MAX).contains(&name.len()) || !name.bytes().all(is_allowed) {
             return Err(HqError::Invalid(format!(
                 "a destination's name must have 1 to {NAME_BYTES_MAX} letters, digits or hyphens"
             )));
         }
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         let name = name.to_owned();
         self.write(move |tx| {
             lock(tx)?;
@@ -255,7 +259,7 @@ impl HeadOffice {
                 announced: BTreeMap::new(),
             };
             destination.queue(tx, &name, NoticeBody::Saved { name: name.clone() }, now_ms)?;
-            audit::record(tx, &actor, "save-alert-destination", &name, now_ms)
+            audit::record(tx, &actor.name, "save-alert-destination", &name, now_ms)
         })
         .await
     }
@@ -263,11 +267,13 @@ impl HeadOffice {
     /// Removes a destination and its queued messages.
     pub async fn remove_alert_destination(
         &self,
-        actor: &str,
+        actor: &Actor,
         name: &str,
         now_ms: u64,
     ) -> Result<()> {
-        let actor = actor.to_owned();
+        require_for_chain(actor, Permit::Admin)?;
+
+        let actor = actor.clone();
         let name = name.to_owned();
         self.write(move |tx| {
             lock(tx)?;
@@ -280,7 +286,7 @@ impl HeadOffice {
                 return Err(HqError::NotFound(message));
             }
             tx.execute("DELETE FROM outbox WHERE destination = $1", params![name])?;
-            audit::record(tx, &actor, "remove-alert-destination", &name, now_ms)
+            audit::record(tx, &actor.name, "remove-alert-destination", &name, now_ms)
         })
         .await
     }

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use admin::{Actor, Permit};
 use catalog::ItemId;
 use ledger::StoreId;
 use model::{ChainStore, StockTransfer, StockTransferLine, StockTransferStage, StockTransferStep};
@@ -14,6 +15,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{chain_store, create_transfer, document};
+use crate::access::require_for_chain;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result, audit};
 
@@ -218,9 +220,11 @@ impl HeadOffice {
     pub async fn allocate_stock(
         &self,
         request: AllocationRequest,
-        actor: &str,
+        actor: &Actor,
         now_ms: u64,
     ) -> Result<Vec<StockTransfer>> {
+        require_for_chain(actor, Permit::Stock)?;
+
         if !(1..=DAYS_MAX).contains(&request.days) {
             let reason = format!("the days of supply must be between 1 and {DAYS_MAX}");
             return Err(HqError::Invalid(reason));
@@ -235,7 +239,7 @@ impl HeadOffice {
             return Ok(transfers);
         };
         let detail = format!("{} transfers from {}", transfers.len(), first.from.name);
-        let actor = actor.to_owned();
+        let actor = actor.clone();
         let create = move |tx: &Tx<'_>| {
             for transfer in &transfers {
                 // Two allocations that were planned at the same time start with the same number.
@@ -245,7 +249,7 @@ impl HeadOffice {
                     return Err(HqError::Conflict(reason.to_owned()));
                 }
             }
-            audit::record(tx, &actor, "allocate", &detail, now_ms)?;
+            audit::record(tx, &actor.name, "allocate", &detail, now_ms)?;
             Ok(transfers.clone())
         };
         self.write(create).await
