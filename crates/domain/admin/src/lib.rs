@@ -7,9 +7,11 @@
 mod access;
 mod command;
 mod decision;
+mod item_index;
 mod state;
 
 pub use access::{Actor, Permit};
 pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
 pub use decision::{AdminRefusal, Change, ChangedRecord, Decision, Question};
+pub use item_index::ItemIndex;
 pub use state::{AdminState, DecisionSite};

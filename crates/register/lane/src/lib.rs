@@ -59,6 +59,7 @@ use storage::{Journal, StateReader};
 use tokio::sync::{broadcast, watch};
 
 pub use access::Authorization;
+pub use admin::ItemIndex;
 pub use backups::{
     BackupMedia, BackupRecords, add_backup_destination, back_up_stopped_lane, create_recovery_key,
     prepare_backup_destination, restore_store,
@@ -74,7 +75,6 @@ pub use peripherals::{
     receipt_document,
 };
 pub use queries::LaneQueries;
-pub use register::item_index::ItemIndex;
 pub use register::needs::Scale;
 pub use register::{LaneEvent, PinCheck, PinHash};
 pub use replica::{

@@ -11,7 +11,6 @@ pub mod authority;
 pub mod books;
 pub mod handle;
 pub mod inputs;
-pub mod item_index;
 pub mod needs;
 pub mod prices;
 pub mod reservations;

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use admin::ItemIndex;
 use api::{ItemMatch, format_unit_price};
 use catalog::{Customer, CustomerId, Item, ItemCode, ItemId, Reference};
 use ledger::StoreView;
@@ -12,7 +13,6 @@ use replica::TentativeReader;
 use tokio::sync::Mutex;
 
 use crate::LaneError;
-use crate::register::item_index::ItemIndex;
 
 /// The number of items read at a time, so that searching a large catalog does not block other tasks for long.
 pub const PAGE_SIZE: usize = 1000;

@@ -1,123 +1,82 @@
 //! Finds items by a scanned code, or by parts of their names and codes.
 
-use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Weak};
+use std::sync::Arc;
 
+use admin::ItemIndex;
 use catalog::{
     BookVersion, CodeRules, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId,
-    Item, ItemCode, ItemId, Reference, ScannedCode, ScannedItem, Settings, TaxCategory, TaxId,
-    fold_text,
+    Item, ItemCode, ItemId, Language, Reference, ScannedCode, ScannedItem, Settings, TaxCategory,
+    TaxId, fold_text,
 };
 use maud::{Markup, html};
 use parking_lot::Mutex;
 
 use crate::{Cx, PageReply, PageResult, SiteRecords, form};
 
-const INDEXES_MAX: usize = 8;
+const INDEXES_MAX: usize = 2;
 const WORDS_MAX: usize = 8;
 const SUGGESTIONS_MAX: usize = 8;
 
-/// An item, prepared for searching.
-#[derive(Clone)]
-pub(super) struct IndexedItem {
-    pub item: Arc<Item>,
-    /// The folded name, brand, number and codes.
-    pub text: Arc<str>,
-    /// The length of the name up to its first comma. Imports name variants like `Shirt, blue, XL`.
-    stem_bytes: usize,
-    /// A hash that is the same for all variants of a product.
-    pub family: u64,
+/// An index, with the items and the language that it was built from.
+struct CachedIndex {
+    items: Vec<Arc<Item>>,
+    language: Language,
+    index: Arc<ItemIndex>,
 }
 
-impl IndexedItem {
-    fn new(item: &Arc<Item>) -> IndexedItem {
-        let mut text = fold_text(&item.description);
-        let stem_bytes = text.find(", ").unwrap_or(text.len());
-        let mut hasher = DefaultHasher::new();
-        (&text[..stem_bytes], &item.department).hash(&mut hasher);
-        let codes = item.codes.iter().map(ItemCode::to_printed);
-        for word in codes.chain(item.brand.clone()).chain([item.id.0.clone()]) {
-            text.extend(["\n", &fold_text(&word)]);
-        }
-        IndexedItem {
-            item: item.clone(),
-            text: text.into(),
-            stem_bytes,
-            family: hasher.finish(),
-        }
-    }
+/// Returns an index of the records. Scopes and versions that differ only in fields such as prices share one.
+fn index(records: &SiteRecords) -> Arc<ItemIndex> {
+    static INDEXES: Mutex<Vec<CachedIndex>> = Mutex::new(Vec::new());
 
-    pub fn stem(&self) -> &str {
-        &self.text[..self.stem_bytes]
-    }
-}
-
-type SearchIndex = Arc<[IndexedItem]>;
-
-/// Returns all items in order of id. After an edit, only the changed items are prepared again.
-pub(super) fn index(records: &Arc<SiteRecords>) -> SearchIndex {
-    static INDEXES: Mutex<Vec<(Weak<SiteRecords>, SearchIndex)>> = Mutex::new(Vec::new());
-    let mut indexes = INDEXES.lock();
-    let source = Arc::downgrade(records);
-    if let Some((_, index)) = indexes.iter().find(|(known, _)| known.ptr_eq(&source)) {
-        return index.clone();
-    }
-    let index = {
-        let mut old = indexes
-            .iter()
-            .take(1)
-            .flat_map(|(_, index)| index.iter())
-            .peekable();
-        SearchIndex::from_iter(records.items.values().map(|item| {
-            while old.next_if(|it| it.item.id < item.id).is_some() {}
-            let same = old.next_if(|it| Arc::ptr_eq(&it.item, item));
-            same.cloned().unwrap_or_else(|| IndexedItem::new(item))
-        }))
+    let language = records.settings.language;
+    let is_current = |cached: &&CachedIndex| {
+        let mut pairs = cached.items.iter().zip(records.items.values());
+        cached.language == language
+            && cached.items.len() == records.items.len()
+            && pairs.all(|(old, new)| Arc::ptr_eq(old, new) || ItemIndex::is_unaffected(old, new))
     };
-    indexes.retain(|(known, _)| known.strong_count() > 0);
-    indexes.insert(0, (source, index.clone()));
-    indexes.truncate(INDEXES_MAX);
+    let mut indexes = INDEXES.lock();
+    if let Some(cached) = indexes.iter().find(is_current) {
+        return cached.index.clone();
+    }
+
+    indexes.truncate(INDEXES_MAX - 1);
+    let items = Vec::from_iter(records.items.values().cloned());
+    let mut index = ItemIndex::new(BookVersion::default(), language);
+    items.iter().for_each(|item| index.push(item));
+    let index = Arc::new(index);
+    indexes.insert(
+        0,
+        CachedIndex {
+            items,
+            language,
+            index: index.clone(),
+        },
+    );
     index
 }
 
-/// The text in a search box.
-pub(super) struct SearchTerms {
-    words: Vec<String>,
-    scanned: Option<Arc<Item>>,
-}
-
-impl SearchTerms {
-    pub fn new(cx: &Cx, records: &SiteRecords, text: &str) -> SearchTerms {
-        SearchTerms {
-            words: text
-                .split_whitespace()
-                .take(WORDS_MAX)
-                .map(fold_text)
-                .collect(),
-            scanned: look_up(cx, records, text).map(|(item, _)| item),
-        }
+/// Returns the best matches in the order in which a register lists them. A complete code comes first, and
+/// always finds its item.
+pub(super) fn matching_ids(
+    cx: &Cx,
+    records: &SiteRecords,
+    text: &str,
+    limit: usize,
+    with_archived: bool,
+) -> Vec<ItemId> {
+    let words = Vec::from_iter(text.split_whitespace().take(WORDS_MAX)).join(" ");
+    if words.is_empty() {
+        return Vec::new();
     }
 
-    /// Ranks a match: 0 for the scanned item, 1 for whole words, 2 for their beginnings, and 3 for other parts.
-    pub fn rank(&self, entry: &IndexedItem) -> Option<u8> {
-        if self
-            .scanned
-            .as_ref()
-            .is_some_and(|it| Arc::ptr_eq(it, &entry.item))
-        {
-            return Some(0);
-        }
-        let text = &*entry.text;
-        let rank = |(at, word): (usize, &str)| {
-            if text[..at].ends_with(char::is_alphanumeric) {
-                return 3;
-            }
-            1 + u8::from(text[at + word.len()..].starts_with(char::is_alphanumeric))
-        };
-        let best = |word: &String| text.match_indices(word).map(rank).min();
-        let is_match = self.words.iter().all(|word| text.contains(word));
-        is_match.then(|| self.words.iter().filter_map(best).max().unwrap_or(1))
+    let mut ids = index(records).find(&words, limit, with_archived);
+    if let Some((item, _)) = look_up(cx, records, text) {
+        ids.retain(|id| *id != item.id);
+        ids.insert(0, item.id.clone());
+        ids.truncate(limit);
     }
+    ids
 }
 
 /// Returns the item with this number, barcode, PLU code, GS1 code or scale label, and the data in the code.
@@ -162,22 +121,9 @@ pub(super) fn holder<'a>(records: &'a SiteRecords, code: &ItemCode) -> Option<&'
 
 /// Returns the best matches. An archived item is found only by a complete code.
 pub fn search(cx: &Cx, records: &Arc<SiteRecords>, text: &str, limit: usize) -> Vec<Arc<Item>> {
-    let index = index(records);
-    let terms = SearchTerms::new(cx, records, text);
-    if terms.words.is_empty() {
-        return Vec::new();
-    }
-    let ranked = index
-        .iter()
-        .filter_map(|entry| Some((terms.rank(entry)?, entry)));
-    let mut found =
-        Vec::from_iter(ranked.filter(|(rank, entry)| *rank == 0 || !entry.item.archived));
-    keep_first(&mut found, limit, |&(rank, entry)| {
-        (rank, entry.item.description.len(), &entry.text)
-    });
-    found
-        .into_iter()
-        .map(|(_, entry)| entry.item.clone())
+    let ids = matching_ids(cx, records, text, limit, false);
+    ids.iter()
+        .filter_map(|id| records.items.get(id).cloned())
         .collect()
 }
 

@@ -1,6 +1,5 @@
 //! The list of items, with its filters and the row in which a price is edited.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
@@ -9,7 +8,7 @@ use maud::{Markup, html};
 use money::Money;
 use reports::ReportFilter;
 
-use super::find::{SearchTerms, index, keep_first};
+use super::find::{keep_first, look_up, matching_ids};
 use super::price::{self, FutureItem, UnitMargin, cost_text, quantity_text};
 use crate::pages::promotions::RunningOffers;
 use crate::pages::stock::ItemStock;
@@ -70,7 +69,6 @@ impl ItemTab {
 pub(super) struct ListedItem {
     pub item: Arc<Item>,
     pub stock: ItemStock,
-    family: u64,
 }
 
 /// The items that the filters select.
@@ -80,11 +78,17 @@ pub(super) struct Selection {
     tab_counts: [usize; TABS.len()],
 }
 
-/// Returns the first `limit` items: best matches first, then best sellers, with variants kept together.
+fn product(item: &Item) -> Option<&catalog::ProductId> {
+    item.selling.variant.as_ref().map(|it| &it.product)
+}
+
+/// Returns the first `limit` items: the best matches or else the best sellers, with variants kept together.
 pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> OfficeResult<Selection> {
-    let index = index(records);
     let levels = cx.host.stock(cx)?;
-    let terms = SearchTerms::new(cx, records, cx.param("q"));
+    let is_search = cx.has("q");
+    let scanned = look_up(cx, records, cx.param("q")).map(|(item, _)| item.id.clone());
+    let matches = matching_ids(cx, records, cx.param("q"), usize::MAX, true);
+    let places: HashMap<&ItemId, i64> = matches.iter().zip(0..).collect();
     let department = cx.param("department");
     let tab = TABS
         .iter()
@@ -93,12 +97,11 @@ pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> Offic
     cx.require(tab.2)?;
     let mut found = Vec::new();
     let mut tab_counts = [0; TABS.len()];
-    let mut sales = HashMap::<u64, i64>::new();
+    let mut product_ranks = BTreeMap::new();
     // Both lists are in order of id, and walking them together is much faster than a lookup for each item.
     let mut rest = levels.items.iter().peekable();
     let untracked = ItemStock::default();
-    for entry in index.iter() {
-        let item = &*entry.item;
+    for item in records.items.values() {
         while rest.next_if(|(id, _)| **id < item.id).is_some() {}
         let stock = rest
             .next_if(|(id, _)| **id == item.id)
@@ -108,26 +111,42 @@ pub(super) fn select(cx: &Cx, records: &Arc<SiteRecords>, limit: usize) -> Offic
         }
         let is_listed =
             tab.holds(item, stock) && (department.is_empty() || item.department.0 == department);
-        if let Some(rank) = terms.rank(entry).filter(|rank| is_listed || *rank == 0) {
-            found.push((rank, 0, entry, stock));
-            if stock.daily_milli > 0 {
-                let best = sales.entry(entry.family).or_default();
-                *best = stock.daily_milli.max(*best);
+        let rank = if is_search {
+            places.get(&item.id).copied()
+        } else {
+            Some(-stock.daily_milli.max(0))
+        };
+        if let Some(rank) = rank
+            && (is_listed || scanned.as_ref() == Some(&item.id))
+        {
+            found.push((rank, item, stock));
+            if let Some(product) = product(item) {
+                let best = product_ranks.entry(product).or_insert(rank);
+                *best = rank.min(*best);
             }
         }
     }
-    for (_, sold, entry, _) in &mut found {
-        *sold = sales.get(&entry.family).copied().unwrap_or(0);
+
+    for (rank, item, _) in &mut found {
+        if let Some(product) = product(item) {
+            *rank = product_ranks[product];
+        }
     }
     let total = found.len();
-    keep_first(&mut found, limit, |&(rank, sold, entry, stock)| {
-        let family = (Reverse(sold), entry.stem(), entry.family);
-        (rank, family, Reverse(stock.daily_milli), &entry.text)
+    keep_first(&mut found, limit, |&(rank, item, _)| {
+        let variant = item.selling.variant.as_ref();
+        let name = variant.map_or(&item.description, |it| &it.name);
+        (
+            rank,
+            name,
+            variant.map(|it| (&it.product, it.position)),
+            &item.id,
+        )
     });
-    let items = found.into_iter().map(|(_, _, entry, stock)| ListedItem {
-        item: entry.item.clone(),
+
+    let items = found.into_iter().map(|(_, item, stock)| ListedItem {
+        item: item.clone(),
         stock: *stock,
-        family: entry.family,
     });
     Ok(Selection {
         items: items.collect(),
@@ -333,7 +352,7 @@ impl ItemRows<'_> {
                     th.n.price-column scope="col" { (t!(cx, "items-price")) }
                     @if cx.may(Permit::Costs) { th.n.wide-only scope="col" { (t!(cx, "items-margin")) } }
                 } }
-                @for variants in rows.chunk_by(|one, other| one.family == other.family) {
+                @for variants in rows.chunk_by(|one, other| product(&one.item).is_some() && product(&one.item) == product(&other.item)) {
                     tbody { @for row in variants { (self.row(row, offers.label(cx, &row.item))) } }
                 }
             }

@@ -1,4 +1,4 @@
-//! An index of item names and codes for search-as-you-type.
+//! The item search of registers and pages: an index of names, brands and codes for search-as-you-type.
 //!
 //! Each item is a row of text, and a search reads only the rows that might match. Words that contain letters
 //! repeat often, so the index maps each such word to a list of its rows. Numbers and codes are nearly all
@@ -84,10 +84,20 @@ impl ItemIndex {
         }
     }
 
+    /// Returns whether an index that holds `before` needs no update after it has changed to `after`.
+    pub fn is_unaffected(before: &Item, after: &Item) -> bool {
+        before.id == after.id
+            && before.description == after.description
+            && before.department == after.department
+            && before.brand == after.brand
+            && before.codes == after.codes
+            && before.archived == after.archived
+    }
+
     pub fn push(&mut self, item: &Item) {
         // Strip the two-character prefix that identifies the code type.
-        let codes =
-            Vec::from_iter(item.codes.iter().map(|code| fold_text(&code.key()[2..]))).join(" ");
+        let codes = item.codes.iter().map(|code| fold_text(&code.key()[2..]));
+        let codes = Vec::from_iter(codes.chain(item.brand.as_deref().map(fold_text))).join(" ");
         let name = fold_text(&item.description);
         let department = fold_text(&item.department.0);
         let text = format!("\n{name}\t{department}\t{codes}\t{}", item.id);
