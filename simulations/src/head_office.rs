@@ -692,7 +692,9 @@ impl HqLink for SimHqLink {
         let bytes = encoded_len(&request);
         let handle = async {
             let result = self.office.try_query(async |db| {
-                db.sync_customers(store, request, self.office.clock.wall_ms())
+                // Simulated requests are not signed, and the lane only labels the audit records.
+                let lane = ledger::LaneId([0; 16]);
+                db.sync_customers(store, lane, request, self.office.clock.wall_ms())
                     .await
             });
             let response = result.ok_or_else(not_running)?;

@@ -189,8 +189,8 @@ fn serve_until_stopped(args: &HqArgs, dir: &Path, json: bool) -> anyhow::Result<
             eprintln!("{}", json!({ "running": true, "url": url }));
         } else {
             eprintln!(
-                "Head office is running on {url}. To add a store, run `lanemesh hq enroll --dir {} \
-                 --name NAME`. Press Ctrl-C to stop.",
+                "Head office is running on {url}. To open its pages in a browser and add a store, run \
+                 `lanemesh hq link --dir {}`. Press Ctrl-C to stop.",
                 dir.display(),
             );
         }

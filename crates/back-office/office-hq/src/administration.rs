@@ -199,7 +199,7 @@ fn add_user(cx: &Cx) -> PageResult {
     secret_page(cx, &title, hint, &added.totp_secret, "/admin")
 }
 
-fn qr_code(text: &str, label: &str) -> OfficeResult<Markup> {
+pub(crate) fn qr_code(text: &str, label: &str) -> OfficeResult<Markup> {
     let code = qrcodegen::QrCode::encode_text(text, qrcodegen::QrCodeEcc::Medium)
         .map_err(OfficeError::unavailable)?;
     let modules = (0..code.size()).flat_map(|y| (0..code.size()).map(move |x| (x, y)));

@@ -12,6 +12,9 @@ use crate::standings::{NAMED_MAX, Standings, is_offline, offline_text};
 use crate::stores::{finding_text, store_url};
 use crate::{ChainOffice, publishing, today};
 
+/// The number of open exceptions up to which each has an entry of its own.
+const EXCEPTIONS_LISTED_MAX: u64 = 25;
+
 fn item(icon: Icon, title: String, detail: String, link: String) -> AttentionItem {
     let id = format!("{}:{link}", icon.unicode());
     AttentionItem {
@@ -103,6 +106,42 @@ pub(crate) fn exceptions(store: &ScopeStore, standings: &Standings) -> u64 {
         .map_or(0, |it| it.health.open_exceptions)
 }
 
+fn open_exceptions(
+    office: &ChainOffice,
+    cx: &Cx,
+    stores: &[ScopeStore],
+    standings: &Standings,
+) -> OfficeResult<Vec<AttentionItem>> {
+    let troubled = Vec::from_iter(stores.iter().filter(|it| exceptions(it, standings) > 0));
+    let count = troubled
+        .iter()
+        .map(|it| exceptions(it, standings))
+        .fold(0, u64::saturating_add);
+    if count > EXCEPTIONS_LISTED_MAX {
+        let (subject, link) = subject(cx, &troubled, "problems");
+        let title = t!(cx, "chain-exceptions", count = count, stores = subject);
+        return Ok(vec![item(
+            Icon::Inbox,
+            title,
+            t!(cx, "chain-exceptions-note"),
+            link,
+        )]);
+    }
+
+    let mut items = Vec::new();
+    for store in troubled {
+        let limit = exceptions(store, standings) as usize;
+        let records = office.wait(office.hq.store_exceptions(store.store, 0, limit))?;
+        for record in records.iter().filter(|it| it.settled.is_none()) {
+            let mut item = crate::problems::describe(cx, store, record);
+            item.title = format!("{}: {}", store.name, item.title);
+            item.link = Some(store_url(cx, store.store));
+            items.push(item);
+        }
+    }
+    Ok(items)
+}
+
 fn alerts(
     office: &ChainOffice,
     cx: &Cx,
@@ -122,6 +161,8 @@ fn alerts(
             AlertCause::Clock => (Icon::Clock, "chain-alert-clock"),
             AlertCause::Disk => (Icon::HardDrive, "chain-alert-disk"),
             AlertCause::Journal => (Icon::TriangleAlert, "chain-alert-journal"),
+            AlertCause::Customers => (Icon::TriangleAlert, "chain-alert-customers"),
+            AlertCause::Repudiation => (Icon::TriangleAlert, "chain-alert-repudiation"),
         };
         let stores = Vec::from_iter(
             alert
@@ -162,21 +203,7 @@ impl AttentionHost for ChainOffice {
                 link,
             ));
         }
-        let troubled = Vec::from_iter(stores.iter().filter(|it| exceptions(it, &standings) > 0));
-        if !troubled.is_empty() {
-            let count = troubled
-                .iter()
-                .map(|it| exceptions(it, &standings))
-                .fold(0, u64::saturating_add);
-            let (subject, link) = subject(cx, &troubled, "problems");
-            let title = t!(cx, "chain-exceptions", count = count, stores = subject);
-            items.push(item(
-                Icon::Inbox,
-                title,
-                t!(cx, "chain-exceptions-note"),
-                link,
-            ));
-        }
+        items.extend(open_exceptions(self, cx, &stores, &standings)?);
         items.extend(alerts(self, cx, &stores)?);
         for draft in publishing::waiting(cx, &stores)? {
             let link = cx.url("/publishing/draft", &[("id", &draft.id)]);

@@ -5,11 +5,13 @@
 
 mod accounting;
 mod administration;
+mod allocation;
 mod attention;
 mod changes;
 mod customers;
 mod items;
 mod lanes;
+mod problems;
 mod publishing;
 mod receipts;
 mod records;
@@ -126,6 +128,7 @@ impl OfficeHost for ChainOffice {
     fn routes(&self) -> Vec<PageRoute> {
         let areas = [
             administration::routes(),
+            allocation::routes(),
             publishing::routes(),
             scope::routes(),
             sign_in::routes(),

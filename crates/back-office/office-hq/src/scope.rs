@@ -95,8 +95,8 @@ impl ChainOffice {
         })
     }
 
-    /// Returns the settings that determine how amounts and times are shown. They are those of the first store
-    /// with the most common currency.
+    /// Returns the settings that determine how amounts, times and tiers are shown. They are those of the first
+    /// store with the most common currency.
     fn display_settings(&self, stores: &[ScopeStore]) -> OfficeResult<Settings> {
         let mut counts = BTreeMap::<_, usize>::new();
         for store in stores {
@@ -121,6 +121,7 @@ impl ChainOffice {
             time_zone: own.time_zone,
             language: own.language,
             country: own.country,
+            tiers: own.tiers,
             day_starts_at_hour: own.day_starts_at_hour,
             ..Settings::default()
         })

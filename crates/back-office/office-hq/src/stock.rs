@@ -1,10 +1,12 @@
 //! The stock that the scope's stores have reported.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use api::StockList;
-use model::{BusinessDay, StockDayTotals};
+use catalog::ItemId;
+use model::{BusinessDay, StockDayTotals, StockInStore};
 use office::pages::stock::{ItemStock, SiteStock, StockHost};
 use office::{Cx, OfficeResult};
 use parking_lot::Mutex;
@@ -12,6 +14,7 @@ use reports::ReportScope;
 
 use crate::ChainOffice;
 
+const STORES_MAX: usize = 10_000;
 const SCOPES_KEPT: usize = 16;
 /// A sum is kept this many times as long as it took, which limits the load that a large chain causes.
 const LIFETIME_FACTOR: u32 = 30;
@@ -64,6 +67,17 @@ impl StockHost for ChainOffice {
         }
         cache.push((scope.clone(), expires, stock.clone()));
         Ok(stock)
+    }
+
+    fn stock_by_store(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<StockInStore>> {
+        let page = self.wait(self.hq.stock_of_item(
+            item.0.clone(),
+            (None, STORES_MAX),
+            crate::now_ms(),
+        ))?;
+        let mut levels = BTreeMap::from_iter(page.items.into_iter().map(|it| (it.store, it)));
+        let stores = self.stores(cx)?.into_iter();
+        Ok(stores.filter_map(|it| levels.remove(&it.store)).collect())
     }
 
     fn stock_days(

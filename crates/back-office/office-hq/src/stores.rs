@@ -14,9 +14,10 @@ use office::table::{DataCell, DataTable};
 use office::widgets::{self, Tint, button, card, list_row, mark, tag};
 use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
 
+use crate::administration::{qr_code, secret_page};
 use crate::attention::{exceptions, is_incomplete};
 use crate::standings::{self, GRID_DAYS, is_offline};
-use crate::{ChainOffice, actor, current_page, now_ms, random_bytes};
+use crate::{ChainOffice, actor, current_page, now_ms, problems, random_bytes};
 
 const NAME_CHARS_MAX: usize = 64;
 const OUTAGES_SHOWN: usize = 10;
@@ -31,6 +32,11 @@ pub(crate) fn routes() -> Vec<PageRoute> {
         PageRoute::post("/stores/region", Permit::Manage, set_region),
         PageRoute::get("/stores/revoke", Permit::Manage, revoke_form),
         PageRoute::post("/stores/revoke", Permit::Manage, revoke),
+        PageRoute::post(
+            "/stores/revert",
+            Permit::EditCustomers,
+            problems::revert_customers,
+        ),
     ]
 }
 
@@ -46,7 +52,7 @@ pub(crate) fn add_button(cx: &Cx) -> Markup {
     }
 }
 
-fn named_store(cx: &Cx) -> OfficeResult<ScopeStore> {
+pub(crate) fn named_store(cx: &Cx) -> OfficeResult<ScopeStore> {
     ChainOffice::of(cx).store(
         cx,
         cx.param("id").parse().map_err(|_| OfficeError::NotFound)?,
@@ -284,6 +290,7 @@ fn view(cx: &Cx) -> PageResult {
                 @if cx.may(Permit::Manage) { (enrollment_card(cx, &store)) }
             }
         }
+        (problems::problems_card(cx, &store)?)
     };
     cx.page(
         &store.name,
@@ -361,9 +368,9 @@ fn show_code(cx: &Cx, offer: EnrollmentOffer) -> PageResult {
         &secret,
         now_ms(),
     ))?;
-    let code = EnrollmentCode::new(office.services.address().clone(), secret);
-    let hint = html! { p { (t!(cx, "stores-code-hint", time = cx.when(expires_ms))) " " code { "lanemesh enroll" } } };
-    crate::administration::secret_page(cx, &title, hint, &code.to_string(), "/stores")
+    let code = EnrollmentCode::new(office.services.address().clone(), secret).to_string();
+    let hint = html! { p { (t!(cx, "stores-code-hint", time = cx.when(expires_ms))) } (qr_code(&code, &title)?) };
+    secret_page(cx, &title, hint, &code, "/stores")
 }
 
 fn set_region(cx: &Cx) -> PageResult {

@@ -3,17 +3,12 @@
 use lane::office::OfficeRequest;
 use lane::office::attention::AttentionCall;
 use ledger::{ExceptionKind, ExceptionRecord};
-use money::Money;
 use office::pages::attention::{AttentionHost, AttentionItem, resolutions};
 use office::{Cx, Icon, OfficeError, OfficeResult, SavedChange, t};
 
 use crate::LaneOffice;
 
 fn describe(cx: &Cx, record: &ExceptionRecord, blocks_publication: bool) -> AttentionItem {
-    let at_stake = record
-        .message
-        .argument("amount")
-        .and_then(|text| text.split(' ').next());
     let (icon, link) = match record.kind {
         ExceptionKind::StockRecount => (Icon::ClipboardList, Some("/stock?show=recount")),
         ExceptionKind::StockBelowZero => (Icon::Package, Some("/stock?show=negative")),
@@ -31,14 +26,11 @@ fn describe(cx: &Cx, record: &ExceptionRecord, blocks_publication: bool) -> Atte
         resolutions(cx)
     };
     AttentionItem {
-        id: record.number.to_string(),
         icon,
         is_urgent: link.is_none(),
-        title: record.kind.headline().localize(cx.locale).to_owned(),
-        detail: record.message.localize(cx.locale),
-        at_stake: at_stake.and_then(|text| Money::parse(text, cx.currency()).ok()),
         link: link.map(str::to_owned),
         decisions,
+        ..AttentionItem::exception(cx, record, cx.currency())
     }
 }
 

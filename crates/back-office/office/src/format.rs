@@ -17,7 +17,13 @@ impl Cx {
 
     /// Formats an amount with its currency symbol: `$1,850.88`.
     pub fn money(&self, money: Money) -> String {
-        self.locale.format_money(money)
+        self.grouping_locale().format_money(money)
+    }
+
+    /// Returns the locale for amounts that are only read. It groups digits even if no country is set.
+    pub(crate) fn grouping_locale(&self) -> i18n::Locale {
+        let unknown = "ZZ".parse().ok();
+        i18n::Locale::new(self.locale.language, self.locale.country.or(unknown))
     }
 
     /// Formats a count, or an amount without its currency symbol: `1,850.88`.

@@ -58,7 +58,7 @@ impl DataCell {
     /// The currency is shown only if it is not the site's.
     pub fn money(cx: &Cx, money: Money) -> DataCell {
         if money.currency() == cx.currency() {
-            return DataCell::number(cx, money);
+            return DataCell::new(cx.grouping_locale().format_amount(money).render(), money);
         }
         DataCell::number(cx, format!("{money} {}", money.currency()))
     }

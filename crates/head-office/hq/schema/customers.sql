@@ -34,14 +34,26 @@ CREATE TABLE customer_version (
     PRIMARY KEY (version)
 );
 
--- The number of customers that each store has erased or merged in one hour.
--- distributed by store
-CREATE TABLE customer_removals (
+-- The recent changes that stores have made to existing customers. Each keeps the version that it replaced.
+-- reference
+CREATE TABLE customer_change (
+    version BIGINT NOT NULL,
+    customer TEXT NOT NULL,
     store BYTEA NOT NULL,
-    unix_hour BIGINT NOT NULL,
-    removed BIGINT NOT NULL,
-    PRIMARY KEY (store)
+    lane BYTEA NOT NULL,
+    at_ms BIGINT NOT NULL,
+    -- The hourly limit that the change counts against.
+    kind TEXT NOT NULL,
+    -- The size of the replaced version, or 0 once it has been overwritten.
+    kept_bytes BIGINT NOT NULL,
+    -- A short checksum of the new value of each changed field, as CBOR.
+    written BYTEA NOT NULL,
+    PRIMARY KEY (version)
 );
+
+CREATE INDEX customer_change_by_customer ON customer_change (customer);
+CREATE INDEX customer_change_by_store ON customer_change (store, at_ms);
+CREATE INDEX customer_change_by_time ON customer_change (at_ms);
 
 -- distributed by customer
 CREATE TABLE customer_total (

@@ -8,6 +8,29 @@ CREATE TABLE heartbeat (
     PRIMARY KEY (store)
 );
 
+-- The exceptions in each store's inbox, as its heartbeats have reported them.
+-- distributed by store
+CREATE TABLE store_exception (
+    store BYTEA NOT NULL,
+    number BIGINT NOT NULL,
+    is_open BIGINT NOT NULL,
+    -- A ledger::ExceptionRecord as CBOR.
+    record BYTEA NOT NULL,
+    PRIMARY KEY (store, number)
+);
+
+-- See hq::LaneIncident.
+-- distributed by store
+CREATE TABLE lane_incident (
+    store BYTEA NOT NULL,
+    unix_hour BIGINT NOT NULL,
+    lane BYTEA NOT NULL,
+    -- An hq::AlertCause as CBOR.
+    cause BYTEA NOT NULL,
+    detail TEXT NOT NULL,
+    PRIMARY KEY (store, unix_hour, lane, cause)
+);
+
 -- The latest start or clean shutdown in each journal.
 -- distributed by store
 CREATE TABLE lane_power (

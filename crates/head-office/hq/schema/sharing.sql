@@ -82,6 +82,16 @@ CREATE TABLE balance_gain (
     PRIMARY KEY (balance, store)
 );
 
+-- The part of balance_gain that comes from a stolen lane's entries.
+-- distributed by balance
+CREATE TABLE repudiated_gain (
+    balance TEXT NOT NULL,
+    store BYTEA NOT NULL,
+    lane BYTEA NOT NULL,
+    gained BIGINT NOT NULL,
+    PRIMARY KEY (balance, store, lane)
+);
+
 -- Customers that a store has merged. Customers with the same family share one points balance in that store.
 -- distributed by store
 CREATE TABLE merged_customer (

@@ -1,11 +1,11 @@
 //! The chain's customer directory (see [`ledger::CustomerRecord`]), and each store's purchases by customer.
 //!
 //! Any store may add and edit customers. It reports only its own purchases, under the id that its key proves,
-//! and receives the sum of all other stores'. An erasure or a merge cannot be undone, so a store may make only
-//! a limited number of them per hour.
+//! and receives the sum of all other stores'. Its changes to existing customers are limited per hour.
 //!
 //! Every write locks the counter first, so changes become visible in the order of their numbers.
 
+pub(crate) mod changes;
 mod editing;
 mod published;
 mod purchases;
@@ -13,20 +13,19 @@ mod purchases;
 use std::collections::BTreeMap;
 
 use catalog::{Customer, CustomerId};
-use ledger::{CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, StoreId};
+use ledger::{CUSTOMER_RECORD_BYTES_MAX, CustomerCursor, CustomerRecord, LaneId, StoreId};
 use model::PurchaseHistory;
 use wire::{CUSTOMER_PAGE_BYTES, CUSTOMERS_PER_MESSAGE_MAX, HqCustomerPage, HqCustomerSync};
 
+use crate::health::HOUR_MS;
 use crate::sql::{Cbor, Tx, params};
 use crate::{HeadOffice, HqError, Result};
+pub use changes::CUSTOMER_CHANGES_MAX;
+use changes::Sender;
 pub use editing::ChainCustomer;
 pub(crate) use published::PublishedCustomers;
 pub(crate) use purchases::record;
 
-/// The number of the chain's customers that one store may erase or merge per hour. It sends the rest again
-/// later.
-pub const CUSTOMER_REMOVALS_MAX: u64 = 100;
-const HOUR_MS: u64 = 3_600_000;
 /// The maximum size of the totals that travel with a record.
 const TOTALS_BYTES_MAX: usize = CUSTOMER_RECORD_BYTES_MAX / 2;
 
@@ -55,6 +54,12 @@ fn load(tx: &Tx<'_>, id: &CustomerId) -> Result<Option<Stored>> {
             published: row.get(2)?,
         })
     })
+}
+
+fn wipe_version(tx: &Tx<'_>, version: u64, bytes: usize) -> Result<()> {
+    let sql = "UPDATE customer_version SET record = $2 WHERE version = $1";
+    tx.execute(sql, params![version, vec![0_u8; bytes]])
+        .map(drop)
 }
 
 fn position(tx: &Tx<'_>) -> Result<Option<CustomerCursor>> {
@@ -103,14 +108,13 @@ impl<'a> Directory<'a> {
         self.issued
     }
 
-    /// Replaces the row `old` with `record`.
+    /// Makes `record` the current version, and overwrites the version `old`.
     fn save(&mut self, old: Option<&Stored>, record: &CustomerRecord) -> Result<()> {
         let tx = self.tx;
         let number = self.next_number();
         let id = &record.id.0;
         if let Some(old) = old {
-            let sql = "UPDATE customer_version SET record = $2 WHERE version = $1";
-            tx.execute(sql, params![old.version, vec![0_u8; old.bytes]])?;
+            wipe_version(tx, old.version, old.bytes)?;
         }
         let sql = "INSERT INTO customer_version (version, record) VALUES ($1, $2)";
         tx.execute(sql, params![number, record.to_bytes()])?;
@@ -119,6 +123,7 @@ impl<'a> Directory<'a> {
                    ON CONFLICT (customer) DO UPDATE SET last_change = $2, version = $2";
         tx.execute(sql, params![id, number])?;
         if record.is_erased() {
+            changes::wipe(tx, &record.id)?;
             for sql in [
                 "UPDATE customer SET published = 0 WHERE customer = $1",
                 "DELETE FROM customer_total WHERE customer = $1",
@@ -132,42 +137,29 @@ impl<'a> Directory<'a> {
         Ok(())
     }
 
-    /// Counts an erasure or a merge. Returns `false` if the store has reached its limit.
-    fn count_removal(&self, store: StoreId, now_ms: u64) -> Result<bool> {
-        let tx = self.tx;
-        let hour = now_ms / HOUR_MS;
-        let sql = "SELECT removed FROM customer_removals WHERE store = $1 AND unix_hour = $2";
-        let removed = tx.fetch_opt::<u64>(sql, params![store, hour])?;
-        let removed = removed.unwrap_or(0) + 1;
-        if removed > CUSTOMER_REMOVALS_MAX {
-            return Ok(false);
-        } else if removed == CUSTOMER_REMOVALS_MAX {
-            tracing::warn!("store {store} has erased or merged {removed} customers within an hour");
-        }
-        let sql = "INSERT INTO customer_removals (store, unix_hour, removed) VALUES ($1, $2, $3)
-                   ON CONFLICT (store) DO UPDATE SET unix_hour = $2, removed = $3";
-        tx.execute(sql, params![store, hour, removed]).map(|_| true)
-    }
-
     /// Merges a store's record. Returns `false` if the chain uses its number for someone else.
-    fn receive(&mut self, store: StoreId, record: &CustomerRecord, now_ms: u64) -> Result<bool> {
+    fn receive(
+        &mut self,
+        sender: Sender,
+        record: &CustomerRecord,
+        counts: &mut BTreeMap<String, u64>,
+        now_ms: u64,
+    ) -> Result<bool> {
         let Some(old) = load(self.tx, &record.id)? else {
             self.save(None, &record.clone().into_shared(record.origin))?;
             return Ok(true);
         };
         if record.is_separate_from(&old.record) {
             let sql = "DELETE FROM customer_total WHERE customer = $1 AND store = $2";
-            if self.tx.execute(sql, params![record.id.0, store])? > 0 {
+            if self.tx.execute(sql, params![record.id.0, sender.store])? > 0 {
                 self.announce(&record.id)?;
             }
             return Ok(false);
         }
         let mut merged = record.clone().into_shared(old.record.origin);
         merged.merge(old.record.clone());
-        let is_removal = merged.is_erased() != old.record.is_erased()
-            || merged.merged_into() != old.record.merged_into();
-        if merged != old.record && (!is_removal || self.count_removal(store, now_ms)?) {
-            self.save(Some(&old), &merged)?;
+        if merged != old.record {
+            self.save_change(sender, &old, &merged, counts, now_ms)?;
         }
         Ok(true)
     }
@@ -181,20 +173,29 @@ impl<'a> Directory<'a> {
 
     fn sync(
         &mut self,
-        store: StoreId,
+        sender: Sender,
         request: &HqCustomerSync,
         now_ms: u64,
     ) -> Result<Vec<CustomerId>> {
+        let store = sender.store;
         if is_rolled_back(self.tx, request.after, now_ms)? {
             tracing::warn!("store {store} has customer changes that this database has lost");
             resume_after_restore(self.tx, now_ms)?;
         }
+
+        changes::expire(self.tx, now_ms)?;
+        let earlier = changes::counts(self.tx, store, now_ms)?;
+        let mut counts = earlier.clone();
         let mut taken = Vec::new();
         for record in request.records.iter().filter(|it| it.is_valid(now_ms)) {
-            if !self.receive(store, record, now_ms)? {
+            if !self.receive(sender, record, &mut counts, now_ms)? {
                 taken.push(record.id.clone());
             }
         }
+        if counts != earlier {
+            changes::report(self.tx, sender, counts.values().sum(), now_ms)?;
+        }
+
         for (id, history) in &request.totals {
             let is_wanted = CustomerRecord::new(id.clone(), None).is_valid(now_ms)
                 && !taken.contains(id)
@@ -298,6 +299,7 @@ impl HeadOffice {
     pub async fn sync_customers(
         &self,
         store: StoreId,
+        lane: LaneId,
         request: HqCustomerSync,
         now_ms: u64,
     ) -> Result<HqCustomerPage> {
@@ -322,7 +324,11 @@ impl HeadOffice {
             return Ok(page);
         }
         let taken = self
-            .write(move |tx| Directory::write(tx, now_ms, |it| it.sync(store, &request, now_ms)))
+            .write(move |tx| {
+                Directory::write(tx, now_ms, |it| {
+                    it.sync(Sender { store, lane }, &request, now_ms)
+                })
+            })
             .await?;
         let page = self.read(read).await?.ok_or(HqError::Closed)?;
         Ok(HqCustomerPage { taken, ..page })

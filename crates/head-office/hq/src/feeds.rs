@@ -15,6 +15,7 @@ use std::str::FromStr;
 use ledger::{LaneId, Seq, StoreId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 
 use crate::ingest::NewEntry;
 use crate::sql::{Cbor, Tx, params};
@@ -113,14 +114,14 @@ pub struct FeedPage {
     pub has_more: bool,
 }
 
-/// A reference to a journal entry.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-struct Item(
-    LaneId,
-    Seq,
-    /// The reason, if the item reports that the entry was quarantined.
-    Option<String>,
-);
+enum Item {
+    /// A reference to a journal entry.
+    #[serde(rename = "e")]
+    Entry(LaneId, Seq),
+    /// A finished line of JSON, about something that is in no journal.
+    Line(String),
+}
 
 type Items = BTreeMap<Feed, Vec<Item>>;
 type Positions = BTreeMap<Feed, u64>;
@@ -130,7 +131,7 @@ pub(crate) fn record(tx: &Tx<'_>, store: StoreId, entries: &[NewEntry]) -> Resul
     let mut items = Items::new();
     for entry in entries {
         for feed in lines::feeds_of(&entry.body.fact) {
-            let item = Item(entry.lane, entry.seq, None);
+            let item = Item::Entry(entry.lane, entry.seq);
             items.entry(*feed).or_default().push(item);
         }
     }
@@ -145,7 +146,13 @@ pub(crate) fn record_exception(
     seq: Seq,
     reason: &str,
 ) -> Result<()> {
-    let item = Item(lane, seq, Some(reason.to_owned()));
+    let line = json!({ "store": store, "lane": lane, "seq": seq, "quarantined": reason });
+    record_line(tx, store, &line)
+}
+
+/// Adds a line to the exceptions feed. The store must be locked.
+pub(crate) fn record_line(tx: &Tx<'_>, store: StoreId, line: &serde_json::Value) -> Result<()> {
+    let item = Item::Line(line.to_string());
     enqueue(tx, store, &Items::from([(Feed::Exceptions, vec![item])]))
 }
 

@@ -8,6 +8,7 @@ mod alerts;
 mod days;
 mod facts;
 mod outbox;
+mod problems;
 mod record;
 mod standing;
 mod status;
@@ -17,6 +18,8 @@ pub use days::{Completeness, DayFinding, DayFindingKind, DayVerdict, DaysQuery};
 pub use outbox::{
     AlertChannel, AlertDelivery, AlertDestination, AlertNotice, DestinationSummary, NoticeBody,
 };
+pub(crate) use problems::HOUR_MS;
+pub use problems::LaneIncident;
 pub(crate) use record::{contact, heartbeat, record, recount};
 pub use standing::StoreStanding;
 pub use status::{LaneContactState, LaneHealth, StoreCondition, StoreHealthSummary, StoreOutage};
@@ -27,7 +30,7 @@ const DAY_MS: u64 = 24 * 60 * MINUTE_MS;
 const CONTACT_TIMEOUT_MS: u64 = 90_000;
 
 /// Makes text from outside safe to show in a terminal or a mail header.
-fn printable(text: &str, chars_max: usize) -> String {
+pub(crate) fn printable(text: &str, chars_max: usize) -> String {
     let chars = text.chars().filter(|char| !char.is_control());
     chars.take(chars_max).collect()
 }

@@ -48,14 +48,14 @@ pub use access::{HqToken, HqTokenRequest, IssuedHqToken, require_permit, require
 pub use admin::AccessScope;
 pub use audit::AuditRecord;
 pub use copies::{DatabaseCopy, open_sqlite, open_sqlite_snapshot};
-pub use customers::{CUSTOMER_REMOVALS_MAX, ChainCustomer};
+pub use customers::{CUSTOMER_CHANGES_MAX, ChainCustomer};
 pub use enrollment::{EnrollmentOffer, LaneKeySummary, OwnCertificate, hash_enrollment_secret};
 pub use error::HqError;
 pub use feeds::{Feed, FeedCursor, FeedPage};
 pub use health::{
     ALERT_CHECK_INTERVAL, AlertCause, AlertChannel, AlertDelivery, AlertDestination, AlertNotice,
     ChainAlert, Completeness, DayFinding, DayFindingKind, DayVerdict, DaysQuery,
-    DestinationSummary, LaneContactState, LaneHealth, NoticeBody, StoreCondition,
+    DestinationSummary, LaneContactState, LaneHealth, LaneIncident, NoticeBody, StoreCondition,
     StoreHealthSummary, StoreOutage, StoreStanding,
 };
 pub use ingest::PreparedBatch;

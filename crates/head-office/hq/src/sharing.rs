@@ -8,6 +8,7 @@
 mod balances;
 mod custody;
 mod receipts;
+mod repudiation;
 pub(crate) mod settlement;
 mod single_use;
 mod witness;
@@ -20,6 +21,8 @@ use model::{Event, Receipt, SaleEvent};
 use wire::{HqCustody, HqReservationRequest, HqReservationResponse};
 
 use crate::access::authorize;
+use crate::customers::changes::{Sender, revert};
+use crate::health::HOUR_MS;
 use crate::ingest::NewEntry;
 use crate::sql::{Tx, params};
 use crate::{HeadOffice, HqError, PublishScope, Result};
@@ -29,7 +32,6 @@ const NAME_BYTES_MAX: usize = 256;
 /// The largest amount that is stored for one receipt, so that sums cannot overflow.
 const AMOUNT_MAX: i64 = 1 << 53;
 const LOCK_BUCKETS: u16 = 16_384;
-const HOUR_MS: u64 = 60 * 60 * 1000;
 
 /// The number of different receipts of other stores that a store may ask about per hour.
 pub const RECEIPT_LOOKUPS_MAX: u64 = 200;
@@ -242,7 +244,8 @@ impl HeadOffice {
 
     /// Undoes a stolen lane's effect on other stores' receipts and coupons. The lane's entries from `from` on
     /// no longer count as refundable receipts, returns or coupon uses, and the store's requests and
-    /// unreleased transfers end. The entries stay in the journal and in the totals.
+    /// unreleased transfers end. The balances that they added are frozen, and the lane's later edits to customers
+    /// are reverted. The entries stay in the journal and in the totals.
     pub async fn repudiate(
         &self,
         store: StoreId,
@@ -275,7 +278,15 @@ authorize(tx, &actor, Permit::Manage, &PublishScope::Store(store))?;
             ] {
                 tx.execute(sql, params![store])?;
             }
-            let detail = format!("store {store}, lane {lane}, from entry {from}");
+            repudiation::freeze(tx, store, lane, from, now_ms)?;
+
+// The thief chose the times of the later entries.
+let trusted = crate::journals::entries(tx, store, lane, from.max(2) - 1, 1)?;
+let trusted = trusted.iter().flat_map(|entry| entry.body()).next();
+let since_ms = if from > 1 { trusted.map_or(now_ms, |body| body.hlc.wall_ms) } else { 0 };
+let reverted = revert(tx, Sender { store, lane }, since_ms..u64::MAX, now_ms)?;
+
+let detail = format!("store {store}, lane {lane}, from entry {from}, {reverted} customer edits reverted");
             crate::audit::record(tx, &actor.name, "repudiate", &detail, now_ms)
         })
         .await

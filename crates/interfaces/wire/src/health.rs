@@ -22,9 +22,22 @@ pub struct HqHeartbeat {
     pub unsent_sales: u64,
     #[serde(rename = "x", skip_serializing_if = "is_default")]
     pub open_exceptions: u64,
+    /// The exceptions that are new to head office or have changed.
+    #[serde(rename = "e", skip_serializing_if = "is_default")]
+    pub exceptions: Vec<HqException>,
     /// Every member of the store, with its lane number.
     #[serde(rename = "l")]
     pub lanes: Vec<(u32, LanePresence)>,
+}
+
+/// An encoded [`ledger::ExceptionRecord`]. It is opaque, so that a kind of exception that head office does not
+/// know cannot hold up the batch.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct HqException(#[serde(with = "serde_bytes")] pub Vec<u8>);
+
+impl HqException {
+    pub const PER_HEARTBEAT_MAX: usize = 16;
+    pub const BYTES_MAX: usize = 16 * 1024;
 }
 
 /// One lane's health, as reported by the syncing lane.

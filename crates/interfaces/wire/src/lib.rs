@@ -26,7 +26,7 @@ pub use customers::{
     HQ_PURCHASES_MAX, HqCustomerPage, HqCustomerSync, HqPurchase,
 };
 pub use enrollment::{HqEnrollRequest, HqEnrolled, HqLaneKey, HqLaneKeys, HqStoreProfile};
-pub use health::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
+pub use health::{HqException, HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 pub use hq::{
     HQ_LONG_POLL_TIMEOUT, HQ_TRANSFERS_MAX, HqCustody, HqReceipt, HqReceiptResponse,
     HqReservationRequest, HqReservationResponse,

@@ -325,6 +325,7 @@ fn batch() -> HqBatch {
             day_starts_at_hour: 4,
             unsent_sales: 2,
             open_exceptions: 1,
+            exceptions: Vec::new(),
             lanes: vec![
                 (1, wire::LanePresence::Running(vitals())),
                 (2, wire::LanePresence::SwitchedOff),

@@ -10,7 +10,7 @@
 //! - After a failure, the lane sends empty batches until one is answered. These overlap, so that the lane
 //!   notices quickly when the line returns, and still tolerates a slow response.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -21,8 +21,8 @@ use ledger::{Entry, Head, LaneId, Seq, StoreId};
 use providers::{SharedClock, SharedRandom, timeout};
 use tokio::sync::{mpsc, oneshot, watch};
 use wire::{
-    Heads, HqAck, HqBatch, HqHeartbeat, HqJournals, HqRoster, HqSyncReport, PackedEntries,
-    journals_digest,
+    Heads, HqAck, HqBatch, HqException, HqHeartbeat, HqJournals, HqRoster, HqSyncReport,
+    PackedEntries, journals_digest,
 };
 
 use crate::backlog::Backlog;
@@ -168,6 +168,8 @@ pub struct Uploader {
     next_report: Duration,
     next_save: Duration,
     next_heartbeat: Duration,
+    /// The exceptions that head office has acknowledged.
+    exceptions: BTreeSet<HqException>,
 }
 
 /// This lane's own contact with head office. It is reset when the lane stops trying.
@@ -196,6 +198,7 @@ struct Sent {
     packed_bytes: usize,
     is_full: bool,
     has_heartbeat: bool,
+    exceptions: Vec<HqException>,
     roster: Option<HqRoster>,
     expected: HqJournals,
     /// The first entry of each journal in the batch.
@@ -244,6 +247,7 @@ impl Uploader {
             next_report: now,
             next_save: now,
             next_heartbeat: now,
+            exceptions: BTreeSet::new(),
             deps,
         };
         uploader.backlog.refresh(uploader.deps.source.as_ref(), now);
@@ -504,6 +508,12 @@ impl Uploader {
             batch.heartbeat = self.deps.source.heartbeat();
             sent.has_heartbeat = batch.heartbeat.is_some();
         }
+        if let Some(HqHeartbeat { exceptions, .. }) = &mut batch.heartbeat {
+            self.exceptions.retain(|it| exceptions.contains(it));
+            exceptions.retain(|it| !self.exceptions.contains(it));
+            exceptions.truncate(HqException::PER_HEARTBEAT_MAX);
+            sent.exceptions.clone_from(exceptions);
+        }
         batch.expected = Some(journals_digest(&sent.expected));
         let limit = if sent.is_query {
             QUERY_TIMEOUT
@@ -531,8 +541,10 @@ impl Uploader {
         let known_roster = if ack.journals.is_none() {
             known_roster
         } else {
+            self.exceptions.clear();
             None
         };
+        self.exceptions.extend(sent.exceptions);
         self.roster = sent.roster.or(known_roster);
         self.backlog.remote = ack.journals.unwrap_or(sent.expected);
         self.backlog

@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use ledger::ExceptionRecord;
 use maud::{Markup, html};
 use money::Money;
 use reports::{CashCountRow, ReportFilter, RowRange, TrailCriteria};
@@ -50,6 +51,30 @@ pub struct AttentionItem {
     pub link: Option<String>,
     /// The value and the label of each button.
     pub decisions: Vec<(String, String)>,
+}
+
+impl AttentionItem {
+    /// Describes an exception of a store that uses `currency`, without a link or decisions.
+    pub fn exception(
+        cx: &Cx,
+        record: &ExceptionRecord,
+        currency: money::Currency,
+    ) -> AttentionItem {
+        let amount = record
+            .message
+            .argument("amount")
+            .and_then(|text| text.split(' ').next());
+        AttentionItem {
+            id: record.number.to_string(),
+            icon: Icon::TriangleAlert,
+            is_urgent: false,
+            title: record.kind.headline().localize(cx.locale).to_owned(),
+            detail: record.message.localize(cx.locale),
+            at_stake: amount.and_then(|text| Money::parse(text, currency).ok()),
+            link: None,
+            decisions: Vec::new(),
+        }
+    }
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {

@@ -35,6 +35,11 @@ pub trait StockHost {
     /// Returns the stock of all items, from a cache.
     fn stock(&self, cx: &Cx) -> OfficeResult<Arc<SiteStock>>;
 
+    /// Returns an item's stock in each store of the scope, by name. A lane returns nothing.
+    fn stock_by_store(&self, _cx: &Cx, _item: &ItemId) -> OfficeResult<Vec<model::StockInStore>> {
+        Ok(Vec::new())
+    }
+
     /// Returns the daily changes in the value of the scope's stock, oldest first.
     fn stock_days(
         &self,
@@ -241,6 +246,9 @@ fn section(cx: &Cx, records: &SiteRecords, body: Markup) -> PageResult {
     let header = html! {
         h1 { (t!(cx, "nav-stock")) }
         .row.wrap.button-bar {
+            @if cx.site.is_head_office && cx.may(Permit::Stock) && cx.viewer.region.is_none() {
+                (widgets::button(&cx.url("/stock/allocate", &[]), Icon::Truck, &t!(cx, "stock-allocate")))
+            }
             @if may(cx, records, Permission::AdjustStock) {
                 (widgets::button(&cx.url("/scan", &[("do", "write-off")]), Icon::Trash2, &t!(cx, "stock-write-off")))
             }

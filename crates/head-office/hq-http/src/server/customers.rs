@@ -35,7 +35,9 @@ async fn sync(
     signed: SignedRequest,
 ) -> Result<Cbor<HqCustomerPage>, Problem> {
     let request = decode_cbor(&signed.body)?;
-    let page = state.hq.sync_customers(signed.store, request, now_ms());
+    let page = state
+        .hq
+        .sync_customers(signed.store, signed.lane, request, now_ms());
     Ok(Cbor(page.await?))
 }
 

@@ -21,7 +21,7 @@ pub(crate) fn routes(routes: &mut Routes) {
     routes.post(
         "/v1/repudiations",
         Permit::Manage,
-        "Undo a stolen lane's effect on other stores' receipts and coupons.",
+        "Undo a stolen lane's effect on other stores' receipts, coupons, balances and customers.",
         repudiate,
     );
 }

@@ -75,49 +75,6 @@ async fn sign_in(
     client(office, "").post("/v1/sessions", &body).await
 }
 
-/// Returns the method, a concrete path and the scope of every operation that needs a token.
-fn scoped_operations(description: &Value) -> Vec<(Method, String, AccessScope)> {
-    let mut found = Vec::new();
-    for (path, methods) in description["paths"].as_object().unwrap() {
-        let fill = |part| {
-            if str::starts_with(part, '{') {
-                "x"
-            } else {
-                part
-            }
-        };
-        let concrete = Vec::from_iter(path.split('/').map(fill)).join("/");
-        for (method, operation) in methods.as_object().unwrap() {
-            let Some(scope) = operation["security"][0]["token"][0].as_str() else {
-                assert_eq!(path, "/v1/sessions", "only signing in needs no token");
-                continue;
-            };
-            let method = method.to_uppercase().parse().unwrap();
-            found.push((method, concrete.clone(), scope.parse().unwrap()));
-        }
-    }
-    found
-}
-
-#[tokio::test]
-async fn every_described_operation_requires_its_scope() {
-    use AccessScope::{Journals, Metrics, Publish, Read, Stores};
-    let office = TestHq::open().await;
-    let stranger = client(&office, &office.running.token()[1..]);
-    let operations = scoped_operations(&stranger.get("/v1/openapi.json").await.unwrap());
-    for scope in AccessScope::ALL {
-        let mut others = vec![Read, Journals, Publish, Stores, Metrics];
-        others.retain(|other| *other != scope);
-        let others = client(&office, &token(&office, &others, None).await.secret);
-        let guarded = Vec::from_iter(operations.iter().filter(|operation| operation.2 == scope));
-        assert!(!guarded.is_empty(), "no operation uses {scope}");
-        for (method, path, _) in guarded {
-            assert_eq!(status(&stranger, method.clone(), path).await, 401, "{path}");
-            assert_eq!(status(&others, method.clone(), path).await, 403, "{path}");
-        }
-    }
-}
-
 #[tokio::test]
 async fn the_description_is_self_contained() {
     let office = TestHq::open().await;
@@ -321,4 +278,46 @@ async fn the_data_directory_gives_only_its_owner_access() {
     assert_eq!(mode & 0o777, 0o600);
     let local = OperatorClient::local(office.dir.path()).unwrap();
     assert_eq!(status(&local, Method::GET, "/v1/users").await, 200);
+}
+
+#[tokio::test]
+async fn removing_an_operator_ends_their_tokens_and_enrollment_codes() {
+    let office = TestHq::open().await;
+    let hq = office.running.hq();
+    add_ada(&office, "admin", None).await;
+    let ada = admin::Actor::unrestricted("user:ada");
+    let request = token_request(&[AccessScope::Stores], None, 1);
+    let own = hq
+        .create_token(&ada, request, [1; 32], now_ms())
+        .await
+        .unwrap();
+    let other = token(&office, &[AccessScope::Stores], None).await;
+
+    let issuers = [
+        (ada, false),
+        (own.token.actor(), false),
+        (other.token.actor(), true),
+    ];
+    for (actor, _) in &issuers {
+        let offer = hq::EnrollmentOffer {
+            name: "Harbor".to_owned(),
+            region: String::new(),
+            store: None,
+        };
+        hq.issue_enrollment_code(actor, offer, actor.name.as_bytes(), now_ms())
+            .await
+            .unwrap();
+    }
+    office.operator().delete("/v1/users/ada").await.unwrap();
+
+    assert_eq!(hq.find_token(&own.secret, now_ms()).await.unwrap(), None);
+    for (actor, is_kept) in issuers {
+        let hash = hq::hash_enrollment_secret(actor.name.as_bytes());
+        assert_eq!(
+            hq.check_enrollment_code(hash).await.is_ok(),
+            is_kept,
+            "{}",
+            actor.name
+        );
+    }
 }

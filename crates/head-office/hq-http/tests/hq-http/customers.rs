@@ -1,7 +1,7 @@
 //! Tests of the chain's customer directory, including attacks with an enrolled lane's key.
 
 use catalog::CustomerField;
-use hq::CUSTOMER_REMOVALS_MAX;
+use hq::CUSTOMER_CHANGES_MAX;
 use hq_http::HttpHqLink;
 use ledger::{CustomerCursor, CustomerRecord, MemoryTables, StoreId, StoreView, Table, Tables};
 use model::PurchaseHistory;
@@ -11,7 +11,7 @@ use serde_json::{Value, json};
 use sync::HqLink;
 use wire::{HqCustomerPage, HqCustomerSync};
 
-use crate::office::{TestHq, now_ms};
+use crate::office::{SIGNING_LANE, TestHq, now_ms};
 
 struct Shop(StoreId, HttpHqLink);
 
@@ -140,7 +140,10 @@ async fn a_database_that_is_behind_a_store_starts_one_new_generation() {
             applied_index: 0,
             currency: Currency::USD,
         };
-        let page = hq.sync_customers(shop.0, request, later).await.unwrap();
+        let page = hq
+            .sync_customers(shop.0, SIGNING_LANE, request, later)
+            .await
+            .unwrap();
         page.cursor.generation
     };
     let old = first.generation;
@@ -153,11 +156,69 @@ async fn a_database_that_is_behind_a_store_starts_one_new_generation() {
 async fn a_store_can_erase_only_so_many_customers_per_hour() {
     let office = TestHq::open().await;
     let thief = Shop::enroll(&office, 1).await;
-    let all = (0..CUSTOMER_REMOVALS_MAX + 5).map(|n| thief.person(&n.to_string(), "Ada"));
+    let all = (0..CUSTOMER_CHANGES_MAX + 5).map(|n| thief.person(&n.to_string(), "Ada"));
     let mut records = thief.sync(all.collect(), None).await.records;
     records.iter_mut().for_each(CustomerRecord::erase);
     let records = thief.sync(records, None).await.records;
     assert_eq!(records.iter().filter(|it| !it.is_erased()).count(), 5);
+}
+
+#[tokio::test]
+async fn overwriting_another_stores_customers_is_limited_audited_and_reversible() {
+    let office = TestHq::open().await;
+    let hq = office.running.hq();
+    let owner = Shop::enroll(&office, 1).await;
+    let thief = Shop::enroll(&office, 2).await;
+    let at_ms = now_ms();
+    let rename = async |shop: &Shop, records: &[CustomerRecord], name: &str| {
+        let mut records = records.to_vec();
+        for record in &mut records {
+            record.write(CustomerField::Name, name, at_ms);
+        }
+        let request = HqCustomerSync {
+            after: CustomerCursor::default(),
+            records,
+            totals: Vec::new(),
+            applied_index: 0,
+            currency: Currency::USD,
+        };
+        hq.sync_customers(shop.0, SIGNING_LANE, request, at_ms)
+            .await
+            .unwrap()
+            .records
+    };
+    let named = |records: &[CustomerRecord], name: &str| {
+        Vec::from_iter(
+            records
+                .iter()
+                .filter(|it| it.customer().unwrap().name == name)
+                .cloned(),
+        )
+    };
+
+    let all = Vec::from_iter((0..105).map(|n| owner.person(&n.to_string(), "Ada")));
+    let all = rename(&owner, &all, "Ada").await;
+    let all = rename(&thief, &all[..1], "Trial").await;
+    let trial = named(&all, "Trial");
+    rename(&thief, &trial, "Mallory").await;
+    let all = rename(&thief, &named(&all, "Ada"), "Mallory").await;
+    let overwritten = named(&all, "Mallory");
+    assert_eq!(overwritten.len(), 99);
+    rename(&owner, &overwritten[98..], "Ada King").await;
+
+    let log = hq.audit_log(0, 100).await.unwrap().items;
+    assert_eq!(log.last().unwrap().action, "change-customers");
+    let incident = hq.lane_incidents(thief.0).await.unwrap().remove(0);
+    let actor = admin::Actor::unrestricted("test");
+    hq.revert_customers(&actor, thief.0, incident.lane, incident.at_ms, at_ms)
+        .await
+        .unwrap();
+
+    let all = rename(&owner, &[], "").await;
+    assert_eq!(
+        ["Ada", "Ada King"].map(|name| named(&all, name).len()),
+        [104, 1]
+    );
 }
 
 #[tokio::test]

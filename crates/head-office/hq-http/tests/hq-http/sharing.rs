@@ -423,3 +423,36 @@ async fn a_day_that_closes_before_its_stock_is_reported_has_no_supplement() {
     assert_eq!(books.days[0].changes, closed.changes);
     assert_eq!(books.days[0].closed.as_deref(), Some(&closed));
 }
+
+#[tokio::test]
+async fn a_repudiated_gift_card_is_recalled_frozen_and_reported() {
+    let office = TestHq::open().await;
+    let [mut thief, b, c] = Branch::three(&office).await;
+    let card = "USD/gift:60001234";
+    let send = |to: &Branch, total: i64| exchange(transfer(card, to, total), Vec::new());
+    thief.sell_card(&office, "60001234", 900_000).await;
+    b.request(card).await;
+    thief.ask(&office, send(&b, 900_000), 0).await;
+
+    for _ in 0..2 {
+        repudiate(&office, &thief, 1).await;
+    }
+    let incidents = office
+        .running
+        .hq()
+        .lane_incidents(thief.id())
+        .await
+        .unwrap();
+    assert_eq!(incidents[0].detail, "…1234: 9000.00 USD");
+
+    let tomorrow = crate::office::now_ms() + 86_400_000;
+    let asked = b
+        .ask(&office, exchange(Vec::new(), Vec::new()), tomorrow)
+        .await;
+    assert_eq!(asked.outgoing, transfer(card, &thief, 0));
+
+    b.ask(&office, send(&thief, 500_000), tomorrow).await;
+    c.request(card).await;
+    thief.ask(&office, send(&c, 500_000), 0).await;
+    assert!(c.incoming(&office).await.is_empty());
+}

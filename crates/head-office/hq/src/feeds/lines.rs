@@ -41,11 +41,14 @@ pub(super) fn render(
     // The entries that were last read from each journal. Neighboring items usually share a segment.
     let mut loaded: BTreeMap<LaneId, Vec<Entry>> = BTreeMap::new();
     let mut lines = Vec::new();
-    for Item(lane, seq, quarantined) in items {
-        if let Some(reason) = quarantined {
-            lines.push(json!({ "store": store, "lane": lane, "seq": seq, "quarantined": reason }));
-            continue;
-        }
+    for item in items {
+        let (lane, seq) = match item {
+            Item::Entry(lane, seq) => (lane, seq),
+            Item::Line(text) => {
+                lines.extend(text.parse::<Value>());
+                continue;
+            }
+        };
         let entries = loaded.entry(*lane).or_default();
         if !entries.iter().any(|entry| entry.seq == *seq) {
             *entries = journals::entries(tx, store, *lane, *seq, span(items, *lane, *seq))?;
@@ -58,8 +61,11 @@ pub(super) fn render(
 
 /// Returns how many entries to read from `from` on in order to cover the lane's items.
 fn span(items: &[Item], lane: LaneId, from: Seq) -> usize {
-    let own = items.iter().filter(|Item(of, ..)| *of == lane);
-    let last = own.map(|Item(_, seq, _)| *seq).fold(from, Seq::max);
+    let own = items.iter().filter_map(|item| match item {
+        Item::Entry(of, seq) if *of == lane => Some(*seq),
+        _ => None,
+    });
+    let last = own.fold(from, Seq::max);
     usize::try_from(last - from).map_or(PAGE_ENTRIES_MAX, |gap| gap.min(PAGE_ENTRIES_MAX - 1) + 1)
 }
 

@@ -52,6 +52,10 @@ pub enum AlertCause {
     Disk,
     /// A journal forked, or an entry was quarantined, within the last day.
     Journal,
+    /// A lane has changed unusually many customers within the last day.
+    Customers,
+    /// Entries that were repudiated within the last day had added to gift cards or points.
+    Repudiation,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
@@ -152,6 +156,10 @@ impl Check {
         if heartbeat.incident_ms > 0 && now_ms < heartbeat.incident_ms + DAY_MS {
             let detail = "See /v1/quarantine, and the forks in /v1/stores.".to_owned();
             add(AlertCause::Journal, heartbeat.incident_ms, Some(0), detail);
+        }
+        for it in super::problems::incidents(tx, store, now_ms.saturating_sub(DAY_MS))? {
+            let detail = format!("Lane {}: {}", it.lane.short(), it.detail);
+            add(it.cause, it.at_ms, Some(0), detail);
         }
         Ok(problems)
     }
@@ -338,6 +346,8 @@ fn new_alert(id: u64, problems: &[&Problem], now_ms: u64) -> ChainAlert {
         AlertCause::Journal => {
             format!("{subject} {have} a forked journal or a quarantined entry.")
         }
+        AlertCause::Customers => format!("{subject} {have} changed unusually many customers."),
+        AlertCause::Repudiation => format!("{subject} {have} repudiated gift cards or points."),
     };
     let details = problems.iter().take(DETAILS_MAX);
     let stores = Vec::from_iter(problems.iter().map(|it| it.store));
@@ -369,6 +379,9 @@ fn recovery_message(alert: &ChainAlert) -> String {
         AlertCause::Disk => format!("{subject} {are} no longer reporting a disk problem."),
         AlertCause::Journal => {
             format!("{subject} {have} had no new fork or quarantined entry for a day.")
+        }
+        AlertCause::Customers | AlertCause::Repudiation => {
+            format!("{subject} {have} had no further incident for a day.")
         }
     }
 }

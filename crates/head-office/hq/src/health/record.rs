@@ -240,6 +240,8 @@ pub(crate) fn heartbeat(
     heartbeat: &HqHeartbeat,
     now_ms: u64,
 ) -> Result<()> {
+    super::problems::record_exceptions(tx, store, &heartbeat.exceptions)?;
+
     let facts = StoreFacts::read(tx, store, now_ms)?;
     let before = facts.heartbeat.clone().unwrap_or_default();
     let mut after = HeartbeatRecord {

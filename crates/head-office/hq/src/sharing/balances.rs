@@ -23,6 +23,7 @@ use crate::{Result, signals};
 /// How long a store has to transfer a requested balance. After that the customer has probably left, so the
 /// balance stays where it is.
 const REQUEST_TTL_MS: u64 = 60_000;
+const RECALL_TTL_MS: u64 = 30 * 24 * super::HOUR_MS;
 /// The number of steps after which [`releasable`] gives up until the next request.
 const RELEASE_STEPS_MAX: usize = 256;
 /// The number of merged customer numbers whose points count toward one balance.
@@ -103,8 +104,9 @@ struct Account {
 
 impl Account {
     fn load(tx: &Tx<'_>, balance: &str) -> Result<Account> {
-        let sql = "SELECT store, gained FROM balance_gain WHERE balance = $1";
-        let gains = tx.query(sql, params![balance], |row| {
+        let sql = "SELECT store, gained FROM balance_gain WHERE balance = $1
+                   UNION ALL SELECT store, -gained FROM repudiated_gain WHERE balance = $1";
+        let parts: Vec<(StoreId, i128)> = tx.query(sql, params![balance], |row| {
             Ok((row.get(0)?, i128::from(row.get::<i64>(1)?)))
         })?;
         let sql = "SELECT sender, receiver, sent, released FROM transfer
@@ -118,7 +120,10 @@ impl Account {
             })
         })?;
         let issued = custody::issuer(tx, balance)?.map(|issuer| (issuer, 1));
-        let gains = gains.into_iter().chain(issued).collect();
+        let mut gains = BTreeMap::<StoreId, i128>::new();
+        for (store, gained) in parts.into_iter().chain(issued) {
+            *gains.entry(store).or_default() += gained;
+        }
         Ok(Account { gains, flows })
     }
 
@@ -285,6 +290,18 @@ fn ask(
                RETURNING receiver";
     let receivers: Vec<StoreId> = tx.fetch(sql, params![balance])?;
     (BTreeSet::from_iter(receivers).into_iter()).try_for_each(|store| signals::raise(tx, store))
+}
+
+/// Asks the stores that may hold part of a balance to send it back to `store`, even if they connect only later.
+/// The balance must be locked.
+pub(super) fn recall(tx: &Tx<'_>, store: StoreId, balance: &str, now_ms: u64) -> Result<()> {
+    ask(
+        tx,
+        store,
+        release(tx, balance)?,
+        balance,
+        now_ms + RECALL_TTL_MS,
+    )
 }
 
 /// Moves a receipt from `store` to the store that issued it. If `store` refunded the receipt without holding it,

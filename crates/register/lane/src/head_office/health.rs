@@ -2,21 +2,24 @@
 //!
 //! Peers return their vitals in response to the syncing lane's reports, so this needs no messages of its own.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use api::{LaneView, Mode};
-use ledger::LaneId;
+use ledger::{LaneId, StoreView};
 use parking_lot::Mutex;
 use replica::MembershipFault;
 use tokio::sync::watch;
-use wire::{HqHeartbeat, LaneFault, LanePresence, LaneVitals};
+use wire::{HqException, HqHeartbeat, LaneFault, LanePresence, LaneVitals};
 
 use crate::{Core, Shared};
 
 /// How long a peer's vitals stay valid. Peers are asked at least every five seconds.
 const VITALS_LIFETIME: Duration = Duration::from_secs(12);
+/// The number of exceptions that are kept up to date at head office.
+const EXCEPTIONS_MAX: usize = 1000;
 
 /// The parts of a lane that report on its health.
 struct VitalsSources {
@@ -76,12 +79,33 @@ pub fn vitals(core: &Core) -> Option<LaneVitals> {
     })
 }
 
+/// Returns the open exceptions and then the latest decisions. Only committed ones have their final numbers.
+fn exceptions(core: &Core) -> Option<Vec<HqException>> {
+    let list = core
+        .state
+        .read_with_index(|_, tables| StoreView::new(tables).exception_list());
+    let mut records = list.ok()?.ok()?;
+    records.sort_by_key(|record| {
+        let settled_ms = record.settled.as_ref().map_or(u64::MAX, |it| it.at.unix_ms);
+        Reverse((settled_ms, record.number))
+    });
+
+    let encoded = records.iter().take(EXCEPTIONS_MAX).flat_map(wire::encode);
+    Some(
+        encoded
+            .filter(|it| it.len() <= HqException::BYTES_MAX)
+            .map(HqException)
+            .collect(),
+    )
+}
+
 /// Returns the store's heartbeat, or `None` while this lane is starting or cannot read its state.
 pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
     let own = vitals(core)?;
     let view = core.health.sources.get()?.view.borrow().clone();
     let settings = core.tentative.settings().ok()?;
     let now = core.clock.monotonic_time();
+    let exceptions = exceptions(core).unwrap_or_default();
     let peers = core.health.peers.lock();
     let lanes = view.status.lanes.iter().map(|lane| {
         let presence = match peers.get(&lane.lane) {
@@ -101,6 +125,7 @@ pub fn heartbeat(core: &Core) -> Option<HqHeartbeat> {
         day_starts_at_hour: settings.day_starts_at_hour,
         unsent_sales: view.status.hq.lag_sales,
         open_exceptions: view.status.exceptions,
+        exceptions,
         lanes: lanes.collect(),
     })
     .filter(|heartbeat| !heartbeat.lanes.is_empty())

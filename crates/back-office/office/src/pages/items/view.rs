@@ -34,6 +34,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         .two {
             .stack {
                 (overview(cx, &records, &item)?)
+                (stock_by_store(cx, &item)?)
                 @if may_edit {
                     @let form = price::price_form(cx, &item, &view_url(cx, &item));
                     (card(&t!(cx, "items-change-price"), html! {}, html! { .pad { (form) } }))
@@ -89,6 +90,24 @@ fn overview(cx: &Cx, records: &Arc<SiteRecords>, item: &Item) -> OfficeResult<Ma
             }
         }
     })
+}
+
+fn stock_by_store(cx: &Cx, item: &Item) -> OfficeResult<Markup> {
+    let levels = cx.host.stock_by_store(cx, &item.id)?;
+    if levels.is_empty() {
+        return Ok(Markup::default());
+    }
+
+    let rows = html! {
+        .list {
+            @for level in levels {
+                @let url = cx.url("/items/view", &[("id", &item.id.0), ("scope", &format!("store:{}", level.store))]);
+                @let known = cx.when(cx.site.now.unix_ms.saturating_sub(level.age_s * 1000));
+                (list_row(&url, html! {}, &level.name, &known, html! { b { (quantity_text(cx, item, level.milli)) } }))
+            }
+        }
+    };
+    Ok(card(&t!(cx, "stock-by-store"), html! {}, rows))
 }
 
 fn scheduled(cx: &Cx, records: &SiteRecords, item: &Item) -> Markup {

@@ -1,0 +1,106 @@
+//! Divides a warehouse's stock among the scope's stores, after a preview of the transfers.
+
+use hq::{AllocationRequest, PublishScope};
+use maud::{Markup, html};
+use model::StockTransfer;
+use office::form::{self, field};
+use office::table::{DataCell, DataTable};
+use office::{Cx, OfficeError, OfficeResult, PageResult, PageRoute, Permit, t};
+
+use crate::scope::{publish_scope, widest};
+use crate::{ChainOffice, actor, current_page, now_ms};
+
+pub(crate) fn routes() -> Vec<PageRoute> {
+    vec![
+        PageRoute::get("/stock/allocate", Permit::Stock, page),
+        PageRoute::post("/stock/allocate", Permit::Stock, page),
+    ]
+}
+
+/// Plans the transfers, and requests them if the form was posted. Returns `None` if the form is incomplete.
+fn allocate(cx: &Cx) -> OfficeResult<Option<Vec<StockTransfer>>> {
+    if !cx.has("warehouse") {
+        return Ok(None);
+    }
+    let Some(days) = cx.read_integer("days", 1, 365) else {
+        return Ok(None);
+    };
+
+    // An empty list of stores stands for the whole chain.
+    let office = ChainOffice::of(cx);
+    let mut stores = Vec::new();
+    if publish_scope(cx) != PublishScope::Chain {
+        stores.extend(office.stores(cx)?.iter().map(|it| it.store.to_string()));
+        if stores.is_empty() {
+            return Err(OfficeError::NotFound);
+        }
+    }
+
+    let request = AllocationRequest {
+        warehouse: cx.param("warehouse").to_owned(),
+        days: days as u32,
+        stores,
+        items: Default::default(),
+        dry_run: !cx.is_post,
+    };
+    let transfers = office.wait(office.hq.allocate_stock(request, &actor(cx), now_ms()));
+    cx.attempt("warehouse", transfers)
+}
+
+fn preview(cx: &Cx, transfers: &[StockTransfer]) -> OfficeResult<Markup> {
+    let records = cx.records()?;
+    let mut table = DataTable::new(cx, "allocation", t!(cx, "stock-transfers"))
+        .paged()
+        .when_empty(t!(cx, "allocation-empty"))
+        .column(t!(cx, "stock-store"))
+        .column(t!(cx, "stock-item"))
+        .numeric(t!(cx, "stock-quantity"));
+
+    let lines = transfers
+        .iter()
+        .flat_map(|it| it.lines().iter().map(move |line| (&it.to.name, line)));
+    for (store, line) in current_page(cx, lines) {
+        let item = records.items.get(&line.item);
+        table.row(vec![
+            DataCell::text(store),
+            DataCell::text(item.map_or(&line.item.0, |it| &it.description)),
+            DataCell::quantity(cx, line.quantity),
+        ]);
+    }
+
+    let button = form::buttons(cx, &t!(cx, "allocation-request"), "");
+    Ok(
+        html! { .card { (table) @if !transfers.is_empty() { .pad { (form::post(&cx.here(&[]), button)) } } } },
+    )
+}
+
+fn page(cx: &Cx) -> PageResult {
+    let transfers = allocate(cx)?;
+    if cx.is_post && transfers.is_some() {
+        return cx.done(
+            &cx.url("/stock/transfers", &[]),
+            &t!(cx, "allocation-requested"),
+        );
+    }
+
+    let office = ChainOffice::of(cx);
+    let stores = office.wait(office.hq.stores_in(widest(&cx.viewer)))?;
+    let mut choices = vec![(String::new(), "–".to_owned())];
+    choices.extend(stores.into_iter().map(|it| (it.store.to_string(), it.name)));
+
+    let days = if cx.has("days") {
+        cx.param("days")
+    } else {
+        "14"
+    };
+    let fields = html! {
+        (field(cx, "warehouse", t!(cx, "allocation-warehouse")).select(choices).value(cx.param("warehouse")))
+        (field(cx, "days", t!(cx, "allocation-days")).integer().value(days))
+    };
+    let body = html! {
+        p.soft { (t!(cx, "allocation-hint")) }
+        (form::filters(cx, &[], fields))
+        @if let Some(transfers) = &transfers { (preview(cx, transfers)?) }
+    };
+    cx.page(&t!(cx, "stock-allocate"), html! {}, body)
+}

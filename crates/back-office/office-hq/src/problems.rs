@@ -1,0 +1,99 @@
+//! A store's exceptions with their decisions, and the incidents of its lanes.
+
+use hq::{AlertCause, ScopeStore};
+use ledger::{ExceptionRecord, Settlement};
+use maud::{Markup, html};
+use office::pages::attention::AttentionItem;
+use office::table::{DataCell, DataTable};
+use office::widgets::{Tint, card, list_row, mark};
+use office::{Cx, Icon, OfficeError, OfficeResult, PageResult, Permit, form, t};
+
+use crate::stores::{named_store, store_url};
+use crate::{ChainOffice, actor, now_ms};
+
+pub(crate) fn describe(cx: &Cx, store: &ScopeStore, record: &ExceptionRecord) -> AttentionItem {
+    AttentionItem::exception(cx, record, store.currency.parse().unwrap_or(cx.currency()))
+}
+
+fn decision(cx: &Cx, settled: Option<&Settlement>) -> DataCell {
+    let Some(Settlement { by, at, decision }) = settled else {
+        return DataCell::text(t!(cx, "stores-problem-open"));
+    };
+    DataCell::text(decision).note(&format!("{by} · {}", cx.when(at.unix_ms)))
+}
+
+pub(crate) fn problems_card(cx: &Cx, store: &ScopeStore) -> OfficeResult<Markup> {
+    let office = ChainOffice::of(cx);
+    let title = t!(cx, "nav-attention");
+    let mut table = DataTable::new(cx, "problems", title.clone())
+        .paged()
+        .when_empty(t!(cx, "stores-no-problems"))
+        .column(t!(cx, "stores-problem"))
+        .numeric(t!(cx, "attention-at-stake"))
+        .optional()
+        .column(t!(cx, "stores-decision"));
+
+    let (offset, limit) = cx.paging();
+    for record in office.wait(office.hq.store_exceptions(store.store, offset, limit))? {
+        let item = describe(cx, store, &record);
+        table.row(vec![
+            DataCell::new(html! { (item.title) }, &item.detail).note(&item.detail),
+            item.at_stake
+                .map(|it| DataCell::money(cx, it))
+                .unwrap_or_default(),
+            decision(cx, record.settled.as_ref()),
+        ]);
+    }
+
+    let mut rows = Vec::new();
+    for incident in office.wait(office.hq.lane_incidents(store.store))? {
+        let is_edit = incident.cause == AlertCause::Customers;
+        let message = if is_edit {
+            "stores-changed-customers"
+        } else {
+            "stores-repudiated"
+        };
+        let text = t!(cx, message, detail = incident.detail);
+        let lane = incident.lane.to_string();
+        let at = incident.at_ms.to_string();
+        let url = cx.url(
+            "/stores/revert",
+            &[("id", cx.param("id")), ("lane", &lane), ("at", &at)],
+        );
+        let may_undo = is_edit && cx.may(Permit::EditCustomers);
+        let undo = html! { @if may_undo { (form::action(cx, &url, &t!(cx, "undo-button"))) } };
+        rows.push(list_row(
+            "",
+            mark(Tint::Warn, Icon::TriangleAlert),
+            &cx.when(incident.at_ms),
+            &text,
+            undo,
+        ));
+    }
+    Ok(card(
+        &title,
+        html! {},
+        html! { .list { @for row in rows { (row) } } (table) },
+    ))
+}
+
+pub(crate) fn revert_customers(cx: &Cx) -> PageResult {
+    let office = ChainOffice::of(cx);
+    let store = named_store(cx)?.store;
+    let lane = cx
+        .param("lane")
+        .parse()
+        .map_err(|_| OfficeError::NotFound)?;
+    let at_ms = cx.param("at").parse().map_err(|_| OfficeError::NotFound)?;
+
+    let count =
+        office.wait(
+            office
+                .hq
+                .revert_customers(&actor(cx), store, lane, at_ms, now_ms()),
+        )?;
+    cx.done(
+        &store_url(cx, store),
+        &t!(cx, "stores-reverted", count = count),
+    )
+}
