@@ -3,6 +3,8 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::Record;
+
 /// A kind of record that can have a conflict rule. Quantities need no rule: points and money are added up,
 /// and published stock is a count.
 #[derive(
@@ -44,7 +46,31 @@ impl ConflictRule {
     }
 }
 
+impl RecordKind {
+    /// Returns the kind of rule that applies to a field, or `None` if head office always wins.
+    pub fn of(record: &Record, field: &str) -> Option<RecordKind> {
+        match record {
+            Record::Item(_) => (field == Record::PRICE).then_some(RecordKind::Prices),
+            Record::Promotion(_) => Some(RecordKind::Promotions),
+            // A change of rule must change neither the currency nor the rule itself.
+            Record::Settings(_) if matches!(field, "currency" | Record::CONFLICTS) => None,
+            Record::Settings(_) => Some(RecordKind::Settings),
+            Record::Tax(_) => Some(RecordKind::Taxes),
+            Record::Department(_) => Some(RecordKind::Departments),
+            Record::Employee(_) => Some(RecordKind::Employees),
+            Record::Recall(_) => Some(RecordKind::Recalls),
+            _ => None,
+        }
+    }
+}
+
 impl crate::Settings {
+    /// Returns the rule for a field of a complete record.
+    pub fn rule_for(&self, record: &Record, field: &str) -> ConflictRule {
+        RecordKind::of(record, field)
+            .map_or(ConflictRule::HeadOffice, |kind| self.conflict_rule(kind))
+    }
+
     pub fn conflict_rule(&self, kind: RecordKind) -> ConflictRule {
         self.conflicts.get(&kind).copied().unwrap_or(match kind {
             RecordKind::Prices => ConflictRule::Newest,

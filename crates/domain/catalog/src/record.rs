@@ -11,7 +11,7 @@ use crate::{
     Settings, TaxCategory, TaxId,
 };
 
-/// The version of the price book. It identifies the changes to reference data that are in effect: the last six
+/// The version of the price book. It identifies the changes to reference data that are in effect: the last nine
 /// digits are their checksum, and the other digits are their number. A cart keeps using the version that was
 /// current at its first scan.
 #[derive(
@@ -86,6 +86,16 @@ pub struct Recall {
 impl Recall {
     /// The maximum number of individually recalled lots per item. A larger recall must use `all_lots`.
     pub const LOTS_MAX: usize = 1000;
+
+    /// Returns the record that ends an item's recall.
+    pub fn lifted(item: ItemId) -> Recall {
+        Recall {
+            item,
+            all_lots: false,
+            lots: Vec::new(),
+            reason: String::new(),
+        }
+    }
 
     /// Returns whether units of this lot must not be sold.
     pub fn covers_lot(&self, lot: Option<&str>) -> bool {

@@ -66,8 +66,8 @@ pub use reference::change_log::{AccessChange, AccessGrant, LoggedChangeSet};
 pub use reference::change_set::{
     CHANGE_PART_BYTES, ChangeSet, ChangeSource, Edit, RecordChange, Revision, Revisions,
 };
-pub use reference::merge::PRICES_KEPT;
-pub use reference::publish::PUBLICATIONS_KEPT;
+pub use reference::publish::{PUBLICATIONS_KEPT, PublishedFields, StagedPublication};
+pub use reference::slots::PRICES_KEPT;
 pub use reference::undo::{FormOrigin, ReplacedRecord, UndoableChange};
 pub use reference::unknown_codes::UnknownCodeRecord;
 pub use reservations::escrow::{EscrowRecord, Grant, Holder, ReservationTotals, ShareRequest};

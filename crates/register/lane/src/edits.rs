@@ -90,7 +90,8 @@ fn prepare(core: &Core, mut edit: Edit) -> Result<Prepared, LaneError> {
     let now_ms = core.hybrid_clock.next_timestamp().wall_ms;
     let prepared = core.tentative.read(|tables| {
         let store = StoreView::new(tables);
-        if let ChangeSource::Publication { number, .. } = edit.source
+        if let ChangeSource::Publication { number, .. } | ChangeSource::Announced { number } =
+            edit.source
             && number <= store.applied_publications()?.last
         {
             return Ok(Ok(None));

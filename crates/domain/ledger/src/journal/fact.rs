@@ -76,6 +76,7 @@ impl Fact {
                 set.changes.clear();
                 set.credentials.clear();
                 set.rejected = None;
+                set.rejected_ids.clear();
             }
             Fact::Salvaged { entry, proof } => {
                 proof.following.clear();

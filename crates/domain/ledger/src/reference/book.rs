@@ -22,8 +22,9 @@ use crate::{
 /// The key of the [`BookHead`]. That row changes whenever any reference data changes.
 pub(crate) const HEAD_KEY: &[u8] = b"head";
 const RECENT_KEY: &[u8] = b"recent";
-/// A version is the number of change sets times this value, plus the checksum.
-const CHECKSUMS: u64 = 1_000_000;
+/// A version is the number of change sets times this value, plus the checksum. It stays below 2^53, which
+/// JSON represents exactly, for nine million change sets.
+const CHECKSUMS: u64 = 1_000_000_000;
 /// The number of change set ids that are kept to resolve pinned versions.
 const RECENT_MAX: usize = 1000;
 /// The maximum number of steps in the search for a pinned version.
@@ -388,7 +389,7 @@ impl Rules<'_, '_> {
         let access = self.log_change_set(lane, set, &changes)?;
         self.record_replaced(set, &changes)?;
 
-        let conflicts = self.merge_changes(set, &changes)?;
+        let conflicts = self.merge_changes(set.id, set.source, &changes)?;
         self.import_stock(set, &changes)?;
         self.merge_credentials(set)?;
         self.keep_a_manager(set)?;
@@ -409,6 +410,8 @@ impl Rules<'_, '_> {
             if let Some(note) = set.rejected.clone() {
                 self.raise_for_entry(ExceptionKind::RecordsRejected, None, note)?;
             }
+        } else if matches!(set.source, ChangeSource::Announced { .. }) {
+            self.report_conflicts(conflicts, set.id.ms)?;
         }
         Ok(())
     }

@@ -1,23 +1,22 @@
 //! Change sets, the facts that change reference data.
 //!
-//! A lane turns an [`Edit`] into a [`ChangeSet`] by comparing it with its tentative state. All decisions are
-//! made at that point and recorded as one [`Revision`] per written field. Applying a change set only keeps
-//! the highest revision of each field (see `merge`), so the order of application does not matter.
+//! A lane turns an [`Edit`] into a [`ChangeSet`] by comparing it with its tentative state. The store's own
+//! writes have one [`Revision`] per field, and head office's have [`PublishedFields`]. Both merge in any order
+//! (see `slots`).
 //!
 //! A change set that is too large for one entry is journaled as parts, followed by an entry that lists them.
 //! Only that last entry has an effect, which makes a change set atomic.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
-use catalog::{ConflictRule, Employee, EmployeeId, Record, Reference};
+use catalog::{Employee, EmployeeId, OwnSlot, Record, Reference};
 use i18n::Note;
 use money::Currency;
 use serde::{Deserialize, Serialize};
 
-use crate::reference::conflicts::rule_kind;
 use crate::reference::merge::record_key;
-use crate::reference::publish::rejection_note;
+use crate::reference::publish::{PublishedFields, rejection_note};
+use crate::reference::slots::Writer;
 use crate::state::store::encode;
 use crate::{Credential, CredentialHolder, Fact, Result, Seq, StoreView, Table};
 
@@ -34,9 +33,9 @@ pub struct Revision {
     pub step: u32,
     /// The number of the writing lane, or 0 for a publication.
     pub lane: u32,
-    /// The last publication that is known to have written the field, or 0.
+    /// The last publication that the store had applied at the time, or 0.
     pub publication: u64,
-    /// Whether the store chose the value. Only such a value can conflict with a publication.
+    /// Whether the store insists on the value. It does not after a manager has accepted head office's.
     pub is_local: bool,
 }
 
@@ -62,6 +61,16 @@ impl From<Revision> for RevisionTuple {
 }
 
 impl Revision {
+    /// Returns the store's slot that this revision writes. A revision without a time writes none: it marks the
+    /// defaults of a record that head office created.
+    pub fn own_slot(self) -> Option<OwnSlot> {
+        (self.ms > 0).then_some(OwnSlot {
+            ms: self.ms,
+            seen: self.publication,
+            has_yielded: !self.is_local,
+        })
+    }
+
     /// Returns this revision, moved just above `seen` unless it is already later.
     pub(crate) fn above(self, seen: Revision) -> Revision {
         let (ms, step) = match seen.step.checked_add(1) {
@@ -76,8 +85,8 @@ impl Revision {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Revisions(
     /// The revision of the fields that are not listed.
-    Revision,
-    BTreeMap<String, Revision>,
+    pub(crate) Revision,
+    pub(crate) BTreeMap<String, Revision>,
 );
 
 impl Revisions {
@@ -92,20 +101,6 @@ impl Revisions {
     pub(crate) fn latest(&self) -> Revision {
         self.1.values().copied().fold(self.0, Revision::max)
     }
-
-    pub(crate) fn raise(&mut self, field: &str, revision: Revision) {
-        if revision > self.of(field) {
-            self.1.insert(field.to_owned(), revision);
-        }
-    }
-
-    pub(crate) fn merge(&mut self, other: &Revisions) {
-        self.0 = self.0.max(other.0);
-        self.1.retain(|_, revision| *revision > self.0);
-        for (field, revision) in &other.1 {
-            self.raise(field, *revision);
-        }
-    }
 }
 
 /// A write to some of a record's fields.
@@ -114,6 +109,8 @@ pub struct RecordChange {
     /// The complete record, so that the change can be applied before the one that created the record.
     pub record: Record,
     pub revisions: Revisions,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub published: Option<PublishedFields>,
 }
 
 /// The origin of a change set.
@@ -130,7 +127,9 @@ pub enum ChangeSource {
         /// When it was published, by head office's clock.
         at_ms: u64,
     },
-    /// Published records that were held back until a manager accepted them, or until their `valid_from`.
+    /// The part of a publication that starts later.
+    Announced { number: u64 },
+    /// A manager's decision that the store's values give way to head office's.
     Accepted,
 }
 
@@ -143,8 +142,8 @@ pub struct Edit {
     pub records: Vec<Record>,
     /// The fields that the author set explicitly, such as the columns of a file.
     pub stated: BTreeSet<String>,
-    /// More fields that were set explicitly, but only for one record. See [`Edit::push_with_stated`].
-    pub stated_by_record: BTreeMap<(u8, Vec<u8>), Arc<BTreeSet<String>>>,
+    /// Writes to published slots, from a [`crate::StagedPublication`].
+    pub published: Vec<RecordChange>,
     /// Whether only the `stated` fields of existing records are written. This keeps the changes that others
     /// made after the author read the records.
     pub only_stated: bool,
@@ -154,6 +153,8 @@ pub struct Edit {
     pub starts_ms: Option<u64>,
     /// The reasons why records of a publication had to be omitted.
     pub skipped: Vec<String>,
+    /// The ids of the first of those records.
+    pub rejected_ids: Vec<String>,
     /// Set if the edit comes from the back office.
     pub form: Option<crate::FormOrigin>,
 }
@@ -166,15 +167,6 @@ impl Edit {
             records,
             ..Edit::default()
         }
-    }
-
-    /// Adds a record, with the fields that the author set explicitly in it.
-    pub fn push_with_stated(&mut self, record: Record, stated: &Arc<BTreeSet<String>>) {
-        if let Some((table, id)) = record_key(&record) {
-            self.stated_by_record
-                .insert((table as u8, id), stated.clone());
-        }
-        self.records.push(record);
     }
 }
 
@@ -197,6 +189,9 @@ pub struct ChangeSet {
     pub removed_managers: Vec<EmployeeId>,
     /// The exception to raise because records of a publication were omitted.
     pub rejected: Option<Note>,
+    /// The ids of the first of those records.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub rejected_ids: Vec<String>,
     /// Set if the change set comes from the back office.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub form: Option<crate::FormOrigin>,
@@ -279,7 +274,7 @@ impl StoreView<'_> {
     ) -> Result<Result<ChangeSet, String>> {
         self.expand_promotion_files(&mut edit)?;
 
-        let total = edit.records.len() + edit.skipped.len();
+        let total = edit.records.len() + edit.published.len() + edit.skipped.len();
         let mut records = last_versions(std::mem::take(&mut edit.records));
         edit.skipped.extend(self.remove_unusable(&mut records)?);
 
@@ -303,14 +298,21 @@ impl StoreView<'_> {
         }
 
         let id = self.next_change_set_id(lane, now_ms, edit.starts_ms)?;
-        let removed_managers = records.iter().filter_map(|record| match record {
+        let (own, stock_import) = self.prepare_changes(records, &edit, (id, now_ms))?;
+        let mut changes = std::mem::take(&mut edit.published);
+        changes.extend(own);
+
+        let staff = changes
+            .iter()
+            .filter(|it| matches!(it.record, Record::Employee(_)));
+        let staff = self.preview_changes(&Vec::from_iter(staff.cloned()))?;
+        let removed_managers = staff.iter().filter_map(|record| match record {
             Record::Employee(new) if !new.is_active_manager() => {
                 self.employee(&new.id).filter(Employee::is_active_manager)
             }
             _ => None,
         });
         let removed_managers = removed_managers.map(|old| old.id).collect();
-        let (changes, stock_import) = self.prepare_changes(records, &edit, (id, now_ms))?;
 
         let known = self.credential_revisions()?;
         let credentials = edit.credentials.into_iter().map(|(holder, credential)| {
@@ -329,6 +331,7 @@ impl StoreView<'_> {
             credentials: credentials.collect(),
             removed_managers,
             rejected,
+            rejected_ids: edit.rejected_ids,
             form: edit.form,
         }))
     }
@@ -363,6 +366,17 @@ impl StoreView<'_> {
             None
         };
 
+        let revision = Revision {
+            // A scheduled edit also replaces whatever is published before it starts.
+            publication: if edit.starts_ms.is_some() {
+                u64::MAX
+            } else {
+                self.applied_publications()?.last
+            },
+            is_local: edit.source != ChangeSource::Accepted,
+            ..id
+        };
+
         let mut changes = Vec::with_capacity(records.len());
         for record in records {
             if is_stock(&record)
@@ -370,7 +384,7 @@ impl StoreView<'_> {
             {
                 changes.push(self.prepare_stock_change(record, edit.source, (import, id.lane))?);
             } else {
-                changes.extend(self.prepare_change(record, edit, id)?);
+                changes.extend(self.prepare_change(record, edit, revision)?);
             }
         }
         Ok((changes, import))
@@ -378,6 +392,14 @@ impl StoreView<'_> {
 
     /// Removes the records that this store cannot accept, and returns the reasons.
     pub fn remove_unusable(&self, records: &mut Vec<Record>) -> Result<Vec<String>> {
+        let unusable = self.split_off_unusable(records)?.into_iter();
+        Ok(unusable.map(|(_, reason)| reason).collect())
+    }
+
+    pub(crate) fn split_off_unusable(
+        &self,
+        records: &mut Vec<Record>,
+    ) -> Result<Vec<(Record, String)>> {
         let mut currencies = RecordCheck {
             currency: self.settings().currency,
             is_priced: self.item_count()? > 0
@@ -411,7 +433,7 @@ impl StoreView<'_> {
             };
 
             let is_usable = reason.is_none();
-            reasons.extend(reason);
+            reasons.extend(reason.map(|reason| (record.clone(), reason)));
             is_usable
         });
         Ok(reasons)
@@ -419,7 +441,7 @@ impl StoreView<'_> {
 
     /// Adds records that remove each reassigned code from the item that had it before. Otherwise, importing
     /// that item again would reclaim the code.
-    fn release_moved_codes(&self, records: &mut Vec<Record>) -> Result<()> {
+    pub(crate) fn release_moved_codes(&self, records: &mut Vec<Record>) -> Result<()> {
         // If several of the new records list a code, the last one gets it.
         let mut taken = BTreeSet::new();
         for record in records.iter_mut().rev() {
@@ -462,92 +484,52 @@ impl StoreView<'_> {
     /// Returns the write that turns the store's record into `record`, or `None` if there is nothing to write.
     fn prepare_change(
         &self,
-        record: Record,
+        mut record: Record,
         edit: &Edit,
-        id: Revision,
+        revision: Revision,
     ) -> Result<Option<RecordChange>> {
-        let seen = self.record_history(&record)?.revisions;
-
-        let revise = |field: &str, seen: Revision, differs: bool| match edit.source {
-            ChangeSource::Publication { number, at_ms, .. } => {
-                let published = Revision {
-                    ms: at_ms,
-                    publication: number,
-                    ..Revision::default()
-                };
-                let rule =
-                    rule_kind(&record, field).map(|kind| self.settings().conflict_rule(kind));
-                published_revision(published, seen, differs, rule)
-            }
-            source => local_revision(source, id, seen, differs),
-        };
-
+        let history = self.record_history(&record)?;
+        let settings = self.settings();
         let old = match &record {
-            Record::Settings(_) => Some(Record::Settings(self.settings().as_ref().clone())),
+            Record::Settings(_) => Some(Record::Settings(settings.as_ref().clone())),
             other => self.stored_record(other)?,
         };
-        let own = record_key(&record)
-            .and_then(|(table, id)| edit.stated_by_record.get(&(table as u8, id)));
-        let is_stated =
-            |field: &str| edit.stated.contains(field) || own.is_some_and(|own| own.contains(field));
 
         let mut revisions = Revisions::default();
         match old {
-            None => revisions.0 = revise(Record::PRICE, seen.latest(), true),
-            Some(old) => {
+            Some(old) if !history.is_withdrawn(&old) => {
                 for (field, differs) in old.compare_fields(&record) {
-                    let is_changed = differs && !edit.only_stated;
-                    if is_changed || field == Record::WHOLE || is_stated(&field) {
-                        revisions.raise(&field, revise(&field, seen.of(&field), differs));
+                    let is_stated = field == Record::WHOLE || edit.stated.contains(&*field);
+                    let is_written = is_stated || (differs && !edit.only_stated);
+                    if !is_written {
+                        continue;
+                    }
+
+                    // Repeating a published value does not make it the store's own.
+                    let writer = history.writer(&field, settings.rule_for(&old, &field));
+                    let is_published = matches!(writer, Some(Writer::Published(..)));
+                    let is_new = edit.source != ChangeSource::Accepted
+                        && (differs || edit.starts_ms.is_some());
+                    if is_new || !is_published {
+                        let revision = history.above(revision, Some(&*field));
+                        revisions.1.insert(field.into_owned(), revision);
                     }
                 }
+
+                // The store's values stay in their slots, in case head office withdraws its own.
+                if edit.source == ChangeSource::Accepted {
+                    record = old;
+                }
             }
+            Some(old) if old == record => {}
+            _ => revisions.0 = history.above(revision, None),
         }
 
         let is_needed = revisions != Revisions::default();
-        Ok(is_needed.then_some(RecordChange { record, revisions }))
-    }
-}
-
-/// Returns the revision of a field that the store writes in change set `id`. Its current revision is `seen`.
-fn local_revision(source: ChangeSource, id: Revision, seen: Revision, differs: bool) -> Revision {
-    let revision = match source {
-        // Repeating a value does not change where it came from.
-        ChangeSource::Store if !differs => Revision {
-            ms: id.ms,
-            step: id.step,
-            lane: id.lane,
-            ..seen
-        },
-        ChangeSource::Store => Revision {
-            is_local: true,
-            publication: seen.publication,
-            ..id
-        },
-        _ => Revision {
-            publication: seen.publication,
-            ..id
-        },
-    };
-    revision.above(seen)
-}
-
-/// Expresses a conflict rule as the revision of a published field whose current revision is `seen`. The
-/// result does not depend on the lane or its clock, so a second copy of a publication changes nothing.
-fn published_revision(
-    published: Revision,
-    seen: Revision,
-    differs: bool,
-    rule: Option<ConflictRule>,
-) -> Revision {
-    let lowest = Revision { ms: 0, ..published };
-    let is_conflict = seen.is_local && differs;
-    match rule {
-        _ if seen.publication >= published.publication => lowest,
-        Some(ConflictRule::Store | ConflictRule::Ask) if is_conflict => lowest,
-        // Stay below any local edit that this lane has not seen yet.
-        Some(ConflictRule::Store | ConflictRule::Ask) => lowest.above(seen),
-        Some(ConflictRule::Newest) if is_conflict && seen.ms > published.ms => published,
-        Some(ConflictRule::Newest | ConflictRule::HeadOffice) | None => published.above(seen),
+        Ok(is_needed.then_some(RecordChange {
+            record,
+            revisions,
+            published: None,
+        }))
     }
 }

@@ -1,20 +1,18 @@
 //! Reports conflicts, in which head office and the store have both changed a field of a record. The store's
-//! [`ConflictRule`] decides which value is used when the publication is journaled (see `change_set`).
+//! [`ConflictRule`] decides which value is used (see `slots`).
 //!
-//! A field counts as locally modified from the time the store changes it until a published value takes
-//! effect. If a rule holds back the published value, that value is stored with the exception so that a
-//! manager can still accept it.
+//! If a rule holds back the published value, both versions are stored with the exception, so that a manager can
+//! still accept it.
 
-use catalog::{ConflictRule, Record, RecordKind, Reference};
+use catalog::{ConflictRule, Record, RecordKind, Settings};
 use i18n::{Note, exception, record};
 use model::LocalTime;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
 use crate::reference::publish::summarize;
-use crate::{
-    ExceptionKind, RecordChange, Result, Revision, Revisions, Settlement, StoreView, Table,
-};
+use crate::reference::slots::{RecordHistory, Writer};
+use crate::{ExceptionKind, RecordChange, Result, Revision, Settlement, StoreView, Table};
 
 /// The store's and head office's versions of a record.
 #[derive(Serialize, Deserialize)]
@@ -28,23 +26,6 @@ pub(crate) struct Conflict {
     by: String,
     rule: ConflictRule,
     is_held_back: bool,
-}
-
-/// Returns the kind of rule that applies to a field, or `None` if the published value always wins.
-pub(crate) fn rule_kind(record: &Record, field: &str) -> Option<RecordKind> {
-    match record {
-        Record::Item(_) => (field == Record::PRICE).then_some(RecordKind::Prices),
-        Record::Promotion(_) | Record::Promotions(_) => Some(RecordKind::Promotions),
-        Record::Settings(_) => Some(RecordKind::Settings),
-        Record::Tax(_) => Some(RecordKind::Taxes),
-        Record::Department(_) => Some(RecordKind::Departments),
-        Record::Employee(_) => Some(RecordKind::Employees),
-        Record::Recall(_) => Some(RecordKind::Recalls),
-        Record::Photo(_) => None,
-        Record::Stock { .. } | Record::Customer(_) | Record::Row(_) | Record::SettingsPatch(_) => {
-            None
-        }
-    }
 }
 
 fn held_key(exception: u64) -> Vec<u8> {
@@ -92,48 +73,72 @@ impl Conflict {
     }
 }
 
+/// A field in which a published change meets another value of the store's own.
+pub(crate) struct Contest<'a> {
+    field: &'a str,
+    own: Revision,
+    rule: ConflictRule,
+}
+
+impl<'a> Contest<'a> {
+    /// Finds the contests of a change that has not been merged into `old` and its history yet.
+    pub fn find(
+        change: &'a RecordChange,
+        old: &Record,
+        history: &RecordHistory,
+        settings: &Settings,
+    ) -> Vec<Contest<'a>> {
+        let Some(published) = &change.published else {
+            return Vec::new();
+        };
+
+        let contests = published.fields.iter().filter_map(|field| {
+            let rule = settings.conflict_rule(RecordKind::of(old, field)?);
+            let own = history.writer(field, rule)?.revision();
+            let is_contested = own.is_local
+                && history.published_writer(field) != Some(published.writer())
+                && old.field_value(field) != change.record.field_value(field);
+            is_contested.then_some(Contest { field, own, rule })
+        });
+        contests.collect()
+    }
+}
+
 impl StoreView<'_> {
-    /// Returns the conflict to report for a published change that turned `old` into `new`, if any. `known`
-    /// holds the revisions of `old`.
+    /// Returns the conflict to report for a published change that turned `old` into `new`, if any.
     pub(crate) fn find_conflict(
         &self,
         (old, new): (&Record, &Record),
-        known: &Revisions,
+        history: &RecordHistory,
         change: &RecordChange,
-        published_ms: u64,
+        contests: Vec<Contest<'_>>,
     ) -> Result<Option<Conflict>> {
-        let mut ours = new.clone();
-        let mut theirs = new.clone();
-        let mut found = None;
-        let mut is_held_back = false;
-
-        for (field, differs) in old.compare_fields(&change.record) {
-            let local = known.of(&field);
-            let published = change.revisions.of(&field);
-            // Replacing an older local value is routine.
-            let is_notable = published < local || local.ms > published_ms;
-            if differs
-                && local.is_local
-                && published != Revision::default()
-                && is_notable
-                && let Some(kind) = rule_kind(old, &field)
-            {
-                ours.copy_field(old, &field);
-                theirs.copy_field(&change.record, &field);
-                is_held_back |= published < local;
-                found = Some((kind, local));
-            }
-        }
-
-        let Some((kind, local)) = found else {
+        let Some(published) = &change.published else {
             return Ok(None);
         };
-        Ok(Some(Conflict {
-            versions: Versions { ours, theirs },
-            by: self.author_of(local)?,
-            rule: self.settings().conflict_rule(kind),
-            is_held_back,
-        }))
+
+        let mut found = None;
+        for Contest { field, own, rule } in contests {
+            let is_held_back = history.writer(field, rule) == Some(Writer::Own(own));
+            // Replacing an older local value is routine.
+            let is_notable = is_held_back || own.ms > published.slot.ms;
+            if is_notable && history.published_writer(field) == Some(published.writer()) {
+                let by = self.author_of(own)?;
+                let conflict = found.get_or_insert_with(|| Conflict {
+                    versions: Versions {
+                        ours: new.clone(),
+                        theirs: new.clone(),
+                    },
+                    by,
+                    rule,
+                    is_held_back,
+                });
+                conflict.versions.ours.copy_field(old, field);
+                conflict.versions.theirs.copy_field(&change.record, field);
+                conflict.is_held_back |= is_held_back;
+            }
+        }
+        Ok(found)
     }
 
     /// Returns the store's records with the head office values that are waiting for a manager's decision on

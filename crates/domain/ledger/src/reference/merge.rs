@@ -1,73 +1,27 @@
 //! Merges the changes of a change set into the store's records.
 //!
-//! Invariant: each field has the value with the highest [`Revision`], so the records do not depend on the
-//! order in which change sets are applied, or on how often a change is applied. Only exceptions do.
+//! Invariant: the records do not depend on the order in which change sets are applied (see `slots`). Only
+//! exceptions do.
+
+use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{
-    BookVersion, Employee, EmployeeId, Item, ItemCode, ItemId, PromotionRecord, Recall, Record,
-    Role, Settings,
+    BookVersion, ConflictRule, Employee, EmployeeId, Item, ItemCode, ItemId, Layer,
+    PromotionRecord, Recall, Record, RecordKind, Reference, Role, Settings,
 };
 use i18n::exception;
 use money::UnitPrice;
-use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
-use crate::reference::conflicts::Conflict;
-use crate::state::store::{SETTINGS_KEY, encode, row};
+use crate::reference::conflicts::{Conflict, Contest};
+use crate::reference::slots::{RecordHistory, Writer};
+use crate::state::store::{SETTINGS_KEY, decode, encode, row};
 use crate::{
-    ChangeSet, ChangeSource, ExceptionKind, RecordChange, Result, Revision, Revisions, StoreView,
-    Table,
+    ChangeSet, ChangeSource, ExceptionKind, RecordChange, Result, Revision, Rows, StoreView, Table,
 };
 
-/// The number of prices to keep for each item, so that an open cart can still be priced with the version it
-/// started with.
-pub const PRICES_KEPT: usize = 9;
-/// The number of versions to keep of each promotion, for the same reason.
-const PROMOTIONS_KEPT: usize = 16;
 /// The key of the manager who was removed last, with the id of the change set that removed them.
 const REMOVED_MANAGER_KEY: &[u8] = b"removed-manager";
-
-/// The write history of a record.
-#[derive(Default, Serialize, Deserialize)]
-pub(crate) struct RecordHistory {
-    pub revisions: Revisions,
-    /// An item's latest prices in ascending order of revision, each with the id of its change set.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    prices: Vec<(Revision, Revision, UnitPrice)>,
-    /// A promotion's latest versions, in the same form.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    promotions: Vec<(Revision, Revision, PromotionRecord)>,
-}
-
-impl RecordHistory {
-    /// Keeps a written price or promotion for carts that pin it, even if a later one is in effect.
-    fn keep_for_carts(&mut self, set: Revision, change: &RecordChange) {
-        match &change.record {
-            Record::Item(item) if change.revisions.of(Record::PRICE) != Revision::default() => {
-                let prices = &mut self.prices;
-                prices.push((change.revisions.of(Record::PRICE), set, item.exact_price()));
-                prices.sort_by_key(|(revision, set, _)| (*revision, *set));
-                prices.drain(..prices.len().saturating_sub(PRICES_KEPT));
-            }
-            Record::Promotion(promotion) => {
-                let versions = &mut self.promotions;
-                versions.push((change.revisions.of(Record::WHOLE), set, promotion.clone()));
-                versions.sort_by_key(|(revision, set, _)| (*revision, *set));
-                versions.drain(..versions.len().saturating_sub(PROMOTIONS_KEPT));
-            }
-            _ => {}
-        }
-    }
-}
-
-impl From<Revisions> for RecordHistory {
-    fn from(revisions: Revisions) -> RecordHistory {
-        RecordHistory {
-            revisions,
-            ..RecordHistory::default()
-        }
-    }
-}
 
 /// The items that claim a code, in ascending order of revision. The last one holds the code.
 type Claims = Vec<(Revision, ItemId)>;
@@ -97,27 +51,9 @@ fn history_key(record: &Record) -> (Table, Vec<u8>) {
     (Table::RecordHistory, key.unwrap_or_default())
 }
 
-/// Returns `old` with the fields of `change` that have a higher revision than in `known`.
-fn merge_fields(old: &Record, known: &Revisions, change: &RecordChange) -> Record {
-    let mut merged = old.clone();
-    let fields = old.compare_fields(&change.record).into_iter();
-    for (field, _) in fields.filter(|(_, differs)| *differs) {
-        let written = change.revisions.of(&field);
-        let known = known.of(&field);
-        if written == Revision::default() {
-            continue;
-        }
-
-        if written > known || failpoints::is("late-change-overwrites-newer") {
-            merged.copy_field(&change.record, &field);
-        } else if written == known {
-            // Two lanes merged the same publication with different data, so any fixed choice will do.
-            let mut other = merged.clone();
-            other.copy_field(&change.record, &field);
-            merged = std::cmp::min_by_key(merged, other, encode);
-        }
-    }
-    merged
+fn codes_revision(history: &RecordHistory) -> Revision {
+    let writer = history.writer(Record::CODES, ConflictRule::HeadOffice);
+    writer.map(Writer::revision).unwrap_or_default()
 }
 
 impl StoreView<'_> {
@@ -126,31 +62,57 @@ impl StoreView<'_> {
         Ok(self.row(table, &key)?.unwrap_or_default())
     }
 
-    /// Returns the stored version of a record.
-    pub(crate) fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
-        let Some((table, key)) = record_key(record) else {
-            return Ok(None);
-        };
+    /// Returns the revision of the write that is in effect for a field of a record.
+    pub(crate) fn field_revision(&self, record: &Record, field: &str) -> Result<Revision> {
+        let rule = self.settings().rule_for(record, field);
+        let writer = self.record_history(record)?.writer(field, rule);
+        Ok(writer.map(Writer::revision).unwrap_or_default())
+    }
 
+    /// Returns the version of a record that is in effect.
+    pub(crate) fn stored_record(&self, record: &Record) -> Result<Option<Record>> {
+        match record {
+            Record::Employee(one) => Ok(self.employee_in_effect(&one.id)?.map(Record::Employee)),
+            Record::Recall(one) => Ok(self
+                .row(Table::Recall, one.item.0.as_bytes())?
+                .map(Record::Recall)),
+            other => self.merged_record(other),
+        }
+    }
+
+    /// Returns the result of a record's history, even for a lifted recall or a manager who has to stay in office.
+    fn merged_record(&self, record: &Record) -> Result<Option<Record>> {
+        record_key(record).map_or(Ok(None), |(table, key)| self.record_at(table, &key))
+    }
+
+    fn record_at(&self, table: Table, key: &[u8]) -> Result<Option<Record>> {
         let tables = self.tables;
-        Ok(match record {
-            Record::Item(_) => row(tables, table, &key)?.map(Record::Item),
-            Record::Department(_) => row(tables, table, &key)?.map(Record::Department),
-            Record::Tax(_) => row(tables, table, &key)?.map(Record::Tax),
-            Record::Employee(one) => self.employee_in_effect(&one.id)?.map(Record::Employee),
-            Record::Recall(_) => row(tables, table, &key)?.map(Record::Recall),
-            Record::Photo(photo) => Some(Record::Photo(self.photo(&photo.item)?)),
-            Record::Promotion(_) => row(tables, table, &key)?.map(Record::Promotion),
-            Record::Settings(_) => {
-                let stored: Option<Settings> = row(tables, table, &key)?;
-                Some(Record::Settings(stored.unwrap_or_default()))
-            }
-            Record::Stock { .. }
-            | Record::Customer(_)
-            | Record::Row(_)
-            | Record::Promotions(_)
-            | Record::SettingsPatch(_) => None,
+        let item = || ItemId(String::from_utf8_lossy(key).into_owned());
+        Ok(match table {
+            Table::Item => row(tables, table, key)?.map(Record::Item),
+            Table::Department => row(tables, table, key)?.map(Record::Department),
+            Table::Tax => row(tables, table, key)?.map(Record::Tax),
+            Table::Employee => row(tables, table, key)?.map(Record::Employee),
+            Table::Promotions => row(tables, table, key)?.map(Record::Promotion),
+            Table::Photo => Some(Record::Photo(self.photo(&item())?)),
+            Table::Settings => Some(Record::Settings(
+                row(tables, table, key)?.unwrap_or_default(),
+            )),
+            Table::Recall => Some(Record::Recall(
+                row(tables, table, key)?.unwrap_or_else(|| Recall::lifted(item())),
+            )),
+            _ => None,
         })
+    }
+
+    /// Returns a stored record as it would be without the layers that are more specific than `layer`. Like the
+    /// methods of [`Reference`], this defers read errors.
+    pub fn record_in_layer(&self, mut record: Record, layer: Layer) -> Record {
+        let history = self.defer_error(self.record_history(&record));
+        if let Some(history) = history.filter(RecordHistory::has_published) {
+            history.limit_to(layer, &mut record, &self.settings());
+        }
+        record
     }
 
     /// Returns an item's photo, which is empty if it has none.
@@ -161,15 +123,32 @@ impl StoreView<'_> {
 
     /// Returns the records as they would be after applying `changes`.
     pub fn preview_changes(&self, changes: &[RecordChange]) -> Result<Vec<Record>> {
-        let preview = |change: &RecordChange| {
-            let known = self.record_history(&change.record)?.revisions;
-            let old = self.stored_record(&change.record)?;
-            Ok(old.map_or_else(
-                || change.record.clone(),
-                |old| merge_fields(&old, &known, change),
-            ))
-        };
-        changes.iter().map(preview).collect()
+        let settings = self.settings();
+        let mut records = Vec::new();
+        let mut published = BTreeMap::new();
+        for change in changes {
+            if matches!(change.record, Record::Stock { .. }) {
+                records.push(change.record.clone());
+                continue;
+            }
+
+            let key = record_key(&change.record);
+            let (index, mut history) = match published.remove(&key) {
+                Some(earlier) => earlier,
+                None => {
+                    let old = self.merged_record(&change.record)?;
+                    records.push(old.unwrap_or_else(|| change.record.clone()));
+                    (records.len() - 1, self.record_history(&change.record)?)
+                }
+            };
+            history.add(&mut records[index], Revision::default(), change, &settings);
+
+            // Only a publication can change a record several times.
+            if change.published.is_some() {
+                published.insert(key, (index, history));
+            }
+        }
+        Ok(records)
     }
 
     pub(crate) fn code_holder(&self, code: &ItemCode) -> Result<Option<ItemId>> {
@@ -187,12 +166,35 @@ impl StoreView<'_> {
             return Ok(item.exact_price());
         }
 
-        let prices = self.record_history(&Record::Item(item.clone()))?.prices;
-        let pinned = prices.iter().rfind(|(_, set, _)| !ignored.contains(set));
-        let price = pinned.or(prices.first()).map(|(_, _, price)| *price);
-        Ok(price
-            .filter(|price| price.ceiling.currency() == item.price.currency())
-            .unwrap_or(item.exact_price()))
+        let rule = self.pinned_rule(RecordKind::Prices, &ignored)?;
+        let mut record = Record::Item(item.clone());
+        self.record_history(&record)?
+            .pin(&mut record, Record::PRICE, rule, &ignored);
+        Ok(match record {
+            Record::Item(pinned) if pinned.price.currency() == item.price.currency() => {
+                pinned.exact_price()
+            }
+            _ => item.exact_price(),
+        })
+    }
+
+    fn pinned_rule(&self, kind: RecordKind, ignored: &BTreeSet<Revision>) -> Result<ConflictRule> {
+        let conflicts = self.settings().conflicts.clone();
+        let mut record = Record::Settings(Settings {
+            conflicts,
+            ..Settings::default()
+        });
+        let history = self.record_history(&record)?;
+        let was_set = history.pin(
+            &mut record,
+            Record::CONFLICTS,
+            ConflictRule::HeadOffice,
+            ignored,
+        );
+        Ok(match record {
+            Record::Settings(pinned) if was_set => pinned.conflict_rule(kind),
+            _ => Settings::default().conflict_rule(kind),
+        })
     }
 
     /// Returns the promotion records that are in effect, in order of id.
@@ -206,8 +208,9 @@ impl StoreView<'_> {
     pub fn own_promotions(&self) -> Result<Vec<PromotionRecord>> {
         let mut own = Vec::new();
         for record in self.promotion_records()? {
-            let history = self.record_history(&Record::Promotion(record.clone()))?;
-            if history.revisions.latest().is_local {
+            let revision =
+                self.field_revision(&Record::Promotion(record.clone()), Record::WHOLE)?;
+            if revision.lane > 0 {
                 own.push(record);
             }
         }
@@ -220,12 +223,17 @@ impl StoreView<'_> {
         let mut records: Vec<PromotionRecord> = self.list_rows(Table::Promotions)?;
 
         if !ignored.is_empty() {
-            for record in std::mem::take(&mut records) {
-                let versions = self.record_history(&Record::Promotion(record))?.promotions;
-                let pinned = versions
-                    .into_iter()
-                    .rfind(|(_, set, _)| !ignored.contains(set));
-                records.extend(pinned.map(|(_, _, record)| record));
+            let rule = self.pinned_rule(RecordKind::Promotions, &ignored)?;
+            for mut record in std::mem::take(&mut records)
+                .into_iter()
+                .map(Record::Promotion)
+            {
+                let history = self.record_history(&record)?;
+                if history.pin(&mut record, Record::WHOLE, rule, &ignored)
+                    && let Record::Promotion(pinned) = record
+                {
+                    records.push(pinned);
+                }
             }
         }
 
@@ -271,58 +279,57 @@ impl Rules<'_, '_> {
     /// Merges changes into the store's records, and returns their conflicts with local changes.
     pub(crate) fn merge_changes(
         &mut self,
-        set: &ChangeSet,
+        set: Revision,
+        source: ChangeSource,
         changes: &[&RecordChange],
     ) -> Result<Vec<Conflict>> {
         let mut conflicts = Vec::new();
         let mut new_items = 0;
-        let is_merged = |change: &&&RecordChange| !matches!(change.record, Record::Stock { .. });
-        for change in changes.iter().filter(is_merged) {
+        let mut settings = self.view().settings();
+        let is_first_publication = matches!(source, ChangeSource::Publication { after: 0, .. });
+
+        for change in changes {
+            if record_key(&change.record).is_none_or(|(table, _)| table == Table::Stock) {
+                continue;
+            }
+
             let store = self.view();
-            let old = match &change.record {
-                // Merge with the stored employee, even if they stay in office as the last manager.
-                Record::Employee(one) => self
-                    .row(Table::Employee, one.id.0.as_bytes())?
-                    .map(Record::Employee),
-                other => store.stored_record(other)?,
-            };
-
+            let old = store.merged_record(&change.record)?;
             let mut history = store.record_history(&change.record)?;
-            let new = match &old {
-                Some(old) => Some(merge_fields(old, &history.revisions, change)),
-                // A lifted recall has revisions but no row.
-                None => (change.revisions.latest() >= history.revisions.latest())
-                    .then(|| change.record.clone()),
-            };
+            let mut new = old.as_ref().unwrap_or(&change.record).clone();
 
-            if let (Some(old), Some(new), ChangeSource::Publication { at_ms, .. }) =
-                (&old, &new, set.source)
+            let old_codes = codes_revision(&history);
+            let contests = Contest::find(change, &new, &history, &settings);
+            history.add(&mut new, set, change, &settings);
+
+            // The conflicts of a repeated write were reported when it first arrived.
+            if let (Some(old), Some(published)) = (&old, &change.published)
+                && (is_first_publication || published.slot.origin == published.number)
             {
-                conflicts.extend(store.find_conflict(
-                    (old, new),
-                    &history.revisions,
-                    change,
-                    at_ms,
-                )?);
+                conflicts.extend(store.find_conflict((old, &new), &history, change, contests)?);
             }
 
-            new_items += u64::from(old.is_none() && matches!(new, Some(Record::Item(_))));
-            let old_codes = history.revisions.of(Record::CODES);
-            history.revisions.merge(&change.revisions);
-            history.keep_for_carts(set.id, change);
-
-            let codes = history.revisions.of(Record::CODES);
-            if let Some(Record::Item(item)) = &new
-                && (codes != old_codes
-                    || !matches!(&old, Some(Record::Item(old)) if old.codes == item.codes))
-            {
-                self.claim_codes(old.as_ref(), item, codes)?;
+            if let Record::Item(item) = &new {
+                new_items += u64::from(old.is_none());
+                let codes = codes_revision(&history);
+                if codes != old_codes
+                    || !matches!(&old, Some(Record::Item(old)) if old.codes == item.codes)
+                {
+                    self.claim_codes(old.as_ref(), item, codes)?;
+                }
             }
 
-            if let Some(new) = new.filter(|new| Some(new) != old.as_ref()) {
+            if Some(&new) != old.as_ref() || matches!(new, Record::Settings(_)) {
                 self.put_record(&new)?;
             }
-            self.put_history(&change.record, &history)?;
+            self.put_history(&new, &history)?;
+
+            if let Record::Settings(new) = new
+                && new.conflicts != settings.conflicts
+            {
+                self.apply_conflict_rules(&new)?;
+                settings = new.into();
+            }
         }
 
         self.update_head(|head| {
@@ -331,7 +338,34 @@ impl Rules<'_, '_> {
         Ok(conflicts)
     }
 
-    pub(crate) fn put_history(&mut self, record: &Record, history: &RecordHistory) -> Result<()> {
+    /// Resolves every published record again, after the conflict rules have changed.
+    fn apply_conflict_rules(&mut self, settings: &Settings) -> Result<()> {
+        let store = self.view();
+        let mut changed = Vec::new();
+        for found in Rows::new(store.tables, Table::RecordHistory) {
+            let (key, value) = found?;
+            let mut history: RecordHistory = decode(&value)?;
+            if history.has_published()
+                && let Some((tag, id)) = key.split_first()
+                && let Some(table) = Table::ALL.into_iter().find(|table| *table as u8 == *tag)
+                && let Some(old) = store.record_at(table, id)?
+            {
+                let mut new = old.clone();
+                history.resolve(&mut new, settings);
+                if new != old {
+                    changed.push((new, history));
+                }
+            }
+        }
+
+        for (record, history) in changed {
+            self.put_record(&record)?;
+            self.put_history(&record, &history)?;
+        }
+        Ok(())
+    }
+
+    fn put_history(&mut self, record: &Record, history: &RecordHistory) -> Result<()> {
         let (table, key) = history_key(record);
         self.put_row(table, &key, history)
     }

@@ -6,5 +6,6 @@ pub(crate) mod change_set;
 pub(crate) mod conflicts;
 pub(crate) mod merge;
 pub(crate) mod publish;
+pub(crate) mod slots;
 pub(crate) mod undo;
 pub(crate) mod unknown_codes;

@@ -4,7 +4,7 @@
 //! The old values are recorded when a change set takes effect, which for a scheduled one is long after it
 //! was written. An undo is an ordinary change set.
 
-use catalog::{Department, Record};
+use catalog::Record;
 use serde::{Deserialize, Serialize};
 
 use crate::log::apply::Rules;
@@ -54,22 +54,6 @@ fn records_key(id: Revision, number: usize) -> Vec<u8> {
     [b"records/".as_slice(), &encode(&(id, number))].concat()
 }
 
-/// Returns the closest thing to deleting a record. A tax category has none.
-fn withdrawn(mut record: Record) -> Record {
-    match &mut record {
-        Record::Item(item) => item.archived = true,
-        Record::Employee(employee) => employee.left = true,
-        Record::Department(one) => *one = Department::removed(one.id.clone()),
-        Record::Promotion(one) => *one = catalog::PromotionRecord::removed(&one.id),
-        Record::Recall(recall) => {
-            recall.all_lots = false;
-            recall.lots = Vec::new();
-        }
-        _ => {}
-    }
-    record
-}
-
 impl StoreView<'_> {
     /// Returns whether a form was journaled as [`crate::AuditAction::SubmittedForm`].
     pub fn is_form_submitted(&self, form: &str) -> Result<bool> {
@@ -103,7 +87,7 @@ impl StoreView<'_> {
     pub fn inverse_records(&self, id: Revision) -> Result<Vec<Record>> {
         let mut inverse = Vec::new();
         for ReplacedRecord { before, after } in self.replaced_records(id, usize::MAX)? {
-            let before = before.unwrap_or_else(|| withdrawn(after.clone()));
+            let before = before.unwrap_or_else(|| after.clone().withdrawn());
             // A lifted recall has no row.
             let now = self.undoable_part(&after)?.unwrap_or_else(|| after.clone());
 

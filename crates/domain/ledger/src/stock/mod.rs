@@ -148,7 +148,11 @@ impl StoreView<'_> {
         }
 
         let revisions = Revisions::of_all_fields(revision);
-        Ok(RecordChange { record, revisions })
+        Ok(RecordChange {
+            record,
+            revisions,
+            published: None,
+        })
     }
 }
 
