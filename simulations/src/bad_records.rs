@@ -88,6 +88,7 @@ impl BadRecord {
                 credentials: Vec::new(),
                 removed_managers: Vec::new(),
                 rejected: None,
+                rejected_ids: Vec::new(),
                 form: None,
             }))],
             Self::Overflowing => {

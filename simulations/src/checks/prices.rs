@@ -1,22 +1,23 @@
 //! Checks prices against the change sets in the journals.
 //!
-//! A price book version names a collection of change sets, and an item's price is the one with the highest
-//! revision among them. Every lane must end up with those prices, and every manager's read and every receipt
+//! A price book version names a collection of change sets, and an item's price is the newest among them,
+//! because head office publishes to the whole chain under the default conflict rule.
+//! Every lane must end up with those prices, and every manager's read and every receipt
 //! must agree with the version that it reports. This also rules out a change set that is applied partly or
 //! twice.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use catalog::{BookVersion, ItemId, Record, Reference};
-use ledger::{Entry, Fact, LaneId, Revision, StoreView, TableError, book_version};
+use ledger::{
+    Entry, Fact, LaneId, PublishedFields, Revision, Revisions, StoreView, TableError, book_version,
+};
 use model::Receipt;
 
 use super::{Check, Excuse, History};
 use crate::fixtures;
 use crate::store::Store;
 use crate::timeline::Timeline;
-
-const NIGHT_MS: u64 = 12 * 3_600_000;
 
 /// The prices of all items at one lane, in minor units, and the version that the lane reported for them.
 #[derive(Clone, Debug)]
@@ -32,6 +33,19 @@ impl PriceList {
             version: view.version(),
             prices: items.map(|item| (item.id, item.price.minor())).collect(),
         })
+    }
+}
+
+/// Orders the writes of a price. Head office wins over an edit of the same millisecond.
+fn price_rank(own: &Revisions, published: Option<PublishedFields>) -> Revision {
+    match published {
+        Some(it) if it.fields.iter().any(|field| field == Record::PRICE) => Revision {
+            ms: it.slot.ms,
+            step: u32::MAX,
+            publication: it.slot.origin,
+            ..Revision::default()
+        },
+        _ => own.of(Record::PRICE),
     }
 }
 
@@ -67,7 +81,7 @@ impl PriceWrites {
                 .filter_map(|change| match change.record {
                     Record::Item(item) => Some((
                         item.id,
-                        change.revisions.of(Record::PRICE),
+                        price_rank(&change.revisions, change.published),
                         item.price.minor(),
                     )),
                     _ => None,
@@ -115,15 +129,6 @@ impl PriceWrites {
         let Some(prices) = self.prices_at(receipt.book, view)? else {
             return Ok(Vec::new());
         };
-
-        // Weeks later, so many collections are tried that one can have the version's checksum by chance. A cart
-        // cannot have pinned one with a change set from a later day.
-        let later = view.change_sets_since(receipt.book)?;
-        let newest = self.0.keys().rfind(|id| !later.contains(id));
-        let is_impossible = newest.is_some_and(|id| id.ms > receipt.priced_at.unix_ms + NIGHT_MS);
-        if timeline.excuse_if(Excuse::NotModeled, is_impossible) {
-            return Ok(Vec::new());
-        }
 
         // Skip returns, which use the original sale price, and account payments, which have no list price.
         let lines = receipt.lines.iter();

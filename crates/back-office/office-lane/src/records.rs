@@ -63,6 +63,8 @@ impl RecordCache {
     }
 
     fn load(&self, store: &StoreView<'_>, old: Option<Cached>) -> Result<Cached, TableError> {
+        // A new conflict rule can change the price of any item.
+        let old = old.filter(|old| old.records.settings.conflicts == store.settings().conflicts);
         let known =
             old.and_then(|old| Some((self.changed_since(store, old.version)?, old.records)));
         let mut records = match known {
@@ -94,6 +96,9 @@ impl RecordCache {
             for change in set.changes {
                 upcoming.extend(preview(store, &records, change)?);
             }
+            if upcoming.is_empty() {
+                continue;
+            }
             records.scheduled.push(UpcomingChange {
                 id: format_id(*id),
                 author: author_name(&records, &set.author),
@@ -115,6 +120,9 @@ fn preview(
     records: &SiteRecords,
     change: ledger::RecordChange,
 ) -> Result<Option<Record>, TableError> {
+    if change.published.is_some() {
+        return store.preview_published(&change);
+    }
     let Record::Item(new) = &change.record else {
         return Ok(store.preview_changes(&[change])?.pop());
     };

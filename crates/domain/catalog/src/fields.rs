@@ -209,6 +209,7 @@ impl RowPatch {
                 Some(field)
             }
             "product_type" if !self.is_foreign => Some("description"),
+            variant if variant.starts_with("variant_") => Some("selling"),
             "sold_by" | "weighed" => Some(Record::PRICE),
             "open_price" | "ask_serial" | "not_returnable" | "linked" | "kit" | "choose"
             | "tare" | "min_stock" | "floor" | "gift_card" | "attributes" | "fee"

@@ -336,7 +336,8 @@ fn batch() -> HqBatch {
 }
 
 fn manifest() -> HqManifest {
-    let chunk = HqChunk::pack(&[Record::Promotions("schema = 1".to_owned())]).unwrap();
+    let record = Record::Promotions("schema = 1".to_owned());
+    let chunk = HqChunk::pack(&[(catalog::LayerWrite::default(), record)]).unwrap();
     HqManifest {
         number: 7,
         at_ms: 0,

@@ -67,6 +67,7 @@ pub use backups::{
 pub use consensus::LogLimits;
 pub use decisions::DecisionError;
 pub use edits::EditError;
+pub use head_office::publications::publication_edits;
 pub use head_office::validation;
 pub use opening_balances::OpenedBalances;
 pub use peripherals::{

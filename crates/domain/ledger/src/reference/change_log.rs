@@ -216,8 +216,11 @@ impl Rules<'_, '_> {
         }
         self.put_row(Table::ChangeLog, &key, &summarize(set, changes))?;
 
-        let is_employee = |change: &&RecordChange| matches!(change.record, Record::Employee(_));
-        let may_grant = !set.credentials.is_empty() || changes.iter().any(is_employee);
+        // A new conflict rule can put another version of an employee into effect.
+        let affects_staff = |change: &&RecordChange| {
+            matches!(change.record, Record::Employee(_) | Record::Settings(_))
+        };
+        let may_grant = !set.credentials.is_empty() || changes.iter().any(affects_staff);
         if !may_grant {
             return Ok(None);
         }

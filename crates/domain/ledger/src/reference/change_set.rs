@@ -98,7 +98,12 @@ impl Revisions {
         self.1.get(field).copied().unwrap_or(self.0)
     }
 
-    pub(crate) fn latest(&self) -> Revision {
+    /// Returns the fields that have a revision of their own.
+    pub fn listed_fields(&self) -> impl Iterator<Item = &String> {
+        self.1.keys()
+    }
+
+    pub fn latest(&self) -> Revision {
         self.1.values().copied().fold(self.0, Revision::max)
     }
 }

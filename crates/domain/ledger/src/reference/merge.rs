@@ -63,7 +63,7 @@ impl StoreView<'_> {
     }
 
     /// Returns the revision of the write that is in effect for a field of a record.
-    pub(crate) fn field_revision(&self, record: &Record, field: &str) -> Result<Revision> {
+    fn field_revision(&self, record: &Record, field: &str) -> Result<Revision> {
         let rule = self.settings().rule_for(record, field);
         let writer = self.record_history(record)?.writer(field, rule);
         Ok(writer.map(Writer::revision).unwrap_or_default())
@@ -149,6 +149,13 @@ impl StoreView<'_> {
             }
         }
         Ok(records)
+    }
+
+    /// Returns the record after a scheduled part of a publication, or `None` if that was withdrawn or is overridden.
+    pub fn preview_published(&self, change: &RecordChange) -> Result<Option<Record>> {
+        let old = self.merged_record(&change.record)?;
+        let new = self.preview_changes(std::slice::from_ref(change))?.pop();
+        Ok(new.filter(|new| Some(new) != old.as_ref()))
     }
 
     pub(crate) fn code_holder(&self, code: &ItemCode) -> Result<Option<ItemId>> {

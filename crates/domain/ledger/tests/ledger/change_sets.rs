@@ -1,16 +1,17 @@
 //! Tests that change sets are atomic, and that their result does not depend on the order of application.
 
 use catalog::{
-    BookVersion, ConflictRule, Employee, Item, Recall, Record, RecordKind, Reference, Role,
-    Settings,
+    BookVersion, ConflictRule, Employee, Item, Layer, PublishedSlot, Recall, Record, RecordKind,
+    Reference, Role, Settings, SlotAction,
 };
 use ledger::{
-    ChangeSource, Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, Journals, LaneId,
-    Row, Seq, Table, TableError, Tables, TentativeBook,
+    Credential, CredentialHolder, Edit, Entry, ExceptionKind, Fact, Journals, LaneId, Row, Seq,
+    Table, TableError, Tables, TentativeBook,
 };
 use proptest::prelude::*;
 
 use crate::fixtures::{DAY, Journal, TestStore, employee, item};
+use crate::publish::{publication, to_slot};
 use crate::reference::{promotion, promotion_names};
 
 /// A lane with its own view of the store.
@@ -37,6 +38,11 @@ impl Editor {
 
     fn change(&mut self, now_ms: u64, records: Vec<Record>) -> BookVersion {
         self.edit(now_ms, Edit::new("101", records)).unwrap()
+    }
+
+    fn publish(&mut self, now_ms: u64, number: u64, at_ms: u64, records: Vec<Record>) {
+        let edit = publication(&self.store, (number, number - 1), at_ms, records);
+        self.edit(now_ms, edit).unwrap();
     }
 
     fn write(&mut self, fact: Fact) -> BookVersion {
@@ -101,19 +107,6 @@ fn person(id: &str, role: Role) -> Record {
         role,
         ..employee(id)
     })
-}
-
-fn publication(number: u64, at_ms: u64, records: Vec<Record>) -> Edit {
-    let after = number - 1;
-    let source = ChangeSource::Publication {
-        number,
-        after,
-        at_ms,
-    };
-    Edit {
-        source,
-        ..Edit::new("head office", records)
-    }
 }
 
 #[test]
@@ -373,11 +366,11 @@ fn a_second_copy_of_a_publication_does_not_undo_later_edits_or_sales() {
         cost: None,
     };
     let [mut a, mut b, _] = lanes(vec![priced("milk", 100)]);
-    a.edit(10, publication(1, 5, vec![priced("milk", 110), stock()]));
+    a.publish(10, 1, 5, vec![priced("milk", 110), stock()]);
     a.change(20, vec![priced("milk", 120)]);
     a.journal.sell(DAY, &[("milk", 1000, 120)]);
     a.write(Fact::LaneClosed);
-    b.edit(30, publication(1, 5, vec![priced("milk", 110), stock()]));
+    b.publish(30, 1, 5, vec![priced("milk", 110), stock()]);
     merge(&mut a, &mut b);
     assert_eq!(price(&b, "milk"), 120);
     assert_eq!(b.store.view().stock_milli(&"milk".into()).unwrap(), 8000);
@@ -392,10 +385,10 @@ fn the_store_rule_also_protects_an_edit_that_the_downloading_lane_has_not_seen()
         ..Settings::default()
     });
     let [mut a, mut b, _] = lanes(vec![settings]);
-    a.edit(2, publication(1, 2, vec![priced("milk", 100)]));
+    a.publish(2, 1, 2, vec![priced("milk", 100)]);
     b.receive(&a);
     b.change(10, vec![priced("milk", 120)]);
-    a.edit(30, publication(2, 20, vec![priced("milk", 110)]));
+    a.publish(30, 2, 20, vec![priced("milk", 110)]);
     assert_eq!(price(&a, "milk"), 110);
     merge(&mut a, &mut b);
     assert_eq!(price(&a, "milk"), 120);
@@ -445,7 +438,7 @@ fn a_redacted_fact_contains_no_secrets() {
 }
 
 /// Returns one of a few edits that overlap in every kind of record.
-fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
+fn some_edit(kind: u8, n: u8, store: &TestStore) -> Edit {
     let id = ["1", "2"][usize::from(n % 2)];
     let text = n.to_string();
     let record = match kind {
@@ -462,6 +455,10 @@ fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
         4 => promotion(id, &text),
         5 => Record::Settings(Settings {
             receipt_footer: text,
+            conflicts: (n > 3)
+                .then_some((RecordKind::Prices, ConflictRule::Store))
+                .into_iter()
+                .collect(),
             ..Settings::default()
         }),
         6 => Record::Stock {
@@ -485,11 +482,20 @@ fn some_edit(kind: u8, n: u8, published: u64) -> Edit {
         }
         // Each lane downloads the publication after the last one that it knows.
         _ => {
-            return publication(
-                published + 1,
-                10 * published,
-                vec![priced("1", 500 + published as i64)],
-            );
+            let after = store.view().applied_publications().unwrap().last;
+            let actions = [
+                SlotAction::Set,
+                SlotAction::Reset,
+                SlotAction::Set,
+                SlotAction::Clear,
+            ];
+            let slot = PublishedSlot {
+                layer: [Layer::Chain, Layer::Region][usize::from(n / 4)],
+                ms: 17 * after % 40,
+                origin: after + 1,
+                action: actions[after as usize % 4],
+            };
+            return to_slot(store, slot, after, some_edit(kind % 6, n, store).records);
         }
     };
     Edit::new("101", vec![record])
@@ -501,7 +507,7 @@ proptest! {
     /// The lanes have unrelated clocks and see only some of each other's journals.
     #[test]
     fn the_order_of_journals_does_not_matter(
-        steps in prop::collection::vec((0..3_usize, 0..11_u8, 0..8_u8, 0..40_u64, 0..6_usize), 1..20),
+        steps in prop::collection::vec((0..3_usize, 0..17_u8, 0..8_u8, 0..40_u64, 0..6_usize), 1..20),
         order in prop::collection::vec(0..3_usize, 30),
     ) {
         let mut all = lanes(vec![priced("1", 100), person("1", Role::Manager), person("2", Role::Manager)]);
@@ -510,8 +516,8 @@ proptest! {
             if let Some(source) = all.get(source).cloned() {
                 all[lane].receive(&source);
             }
-            let published = all[lane].store.view().applied_publications().unwrap().last;
-            all[lane].edit(now_ms, some_edit(kind, n, published));
+            let edit = some_edit(kind, n, &all[lane].store);
+            all[lane].edit(now_ms, edit);
         }
         let mut pending = all.clone().map(|lane| lane.journal.entries.into_iter());
         for lane in order {
@@ -545,18 +551,4 @@ fn a_change_of_currency_cannot_be_scheduled() {
         .unwrap_err();
     assert!(refusal.contains("cannot be scheduled"), "{refusal}");
     store.edit(10, edit()).unwrap();
-}
-
-#[test]
-fn a_field_that_one_published_record_states_is_not_written_in_the_others() {
-    let [mut a, mut b, _] = lanes(vec![priced("milk", 100), priced("tea", 100)]);
-    b.change(10, vec![priced("milk", 150), priced("tea", 150)]);
-    let mut edit = publication(1, 20, Vec::new());
-    for (id, field) in [("milk", "description"), ("tea", "price")] {
-        let stated = std::sync::Arc::new([field.to_owned()].into());
-        edit.push_with_stated(priced(id, 100), &stated);
-    }
-    a.edit(20, edit).unwrap();
-    merge(&mut a, &mut b);
-    assert_eq!((price(&a, "milk"), price(&a, "tea")), (150, 100));
 }

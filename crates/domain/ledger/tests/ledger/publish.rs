@@ -1,21 +1,41 @@
 //! Tests that head office publications are applied once and in order, and that unusable or conflicting
 //! records raise exceptions.
 
-use catalog::{ConflictRule, ItemId, Record, RecordKind, Reference};
-use ledger::{ChangeSource, Edit, ExceptionKind, PUBLICATIONS_KEPT};
+use catalog::{
+    ConflictRule, ItemId, Layer, PublishedSlot, Record, RecordKind, Reference, SlotAction,
+};
+use ledger::{
+    AppliedPublication, ChangeSource, Edit, ExceptionKind, PUBLICATIONS_KEPT, StagedPublication,
+};
 use money::{Currency, Money};
 
 use crate::fixtures::{TestStore, item};
 
-pub fn publication(number: u64, after: u64, at_ms: u64, records: Vec<Record>) -> Edit {
-    Edit {
-        source: ChangeSource::Publication {
-            number,
-            after,
-            at_ms,
-        },
-        ..Edit::new("head office", records)
-    }
+/// Returns a publication of complete records to the chain.
+pub fn publication(
+    store: &TestStore,
+    (number, after): (u64, u64),
+    ms: u64,
+    records: Vec<Record>,
+) -> Edit {
+    let slot = PublishedSlot {
+        ms,
+        origin: number,
+        ..PublishedSlot::default()
+    };
+    to_slot(store, slot, after, records)
+}
+
+pub fn to_slot(store: &TestStore, slot: PublishedSlot, after: u64, records: Vec<Record>) -> Edit {
+    let view = store.view();
+    let position = AppliedPublication {
+        number: slot.origin,
+        after,
+    };
+    let mut staged = StagedPublication::new(&view, "hq".to_owned(), position, slot.ms).unwrap();
+    let group = records.iter().map(|it| (it.clone(), it.stated_fields()));
+    staged.add(slot, group.collect(), 0).unwrap();
+    staged.into_edits().unwrap().remove(0)
 }
 
 fn milk(cents: i64) -> Record {
@@ -31,9 +51,8 @@ fn price(store: &TestStore, id: &str) -> Option<i64> {
 fn applies_each_publication_once_and_in_order() {
     let mut store = TestStore::with_lanes("ab");
     let mut check = |number, after, cents, last: u64| {
-        store
-            .edit(0, publication(number, after, 0, vec![milk(cents)]))
-            .unwrap();
+        let edit = publication(&store, (number, after), 0, vec![milk(cents)]);
+        store.edit(0, edit).unwrap();
         assert_eq!(
             store.view().applied_publications().unwrap().last,
             last,
@@ -66,10 +85,11 @@ fn unusable_records_raise_an_exception_and_block_nothing() {
     let mut store = TestStore::with_lanes("a");
     let mut foreign = item("wine", 700, &[]);
     foreign.price = Money::from_minor(700, Currency::EUR);
-    let edit = Edit {
-        skipped: vec!["A record is of a later release.".to_owned()],
-        ..publication(1, 0, 0, vec![milk(100), Record::Item(foreign), milk(105)])
-    };
+    let records = vec![milk(100), Record::Item(foreign), milk(105)];
+    let mut edit = publication(&store, (1, 0), 0, records);
+    assert_eq!(edit.rejected_ids, ["wine"]);
+    edit.skipped
+        .push("A record is of a later release.".to_owned());
     // A second copy raises no second exception.
     for copy in [edit.clone(), edit] {
         store.edit(0, copy).unwrap();
@@ -104,9 +124,8 @@ fn change_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
 
 fn publish_at(store: &mut TestStore, at_ms: u64, records: Vec<Record>) {
     let after = store.view().applied_publications().unwrap().last;
-    store
-        .edit(at_ms, publication(after + 1, after, at_ms, records))
-        .unwrap();
+    let edit = publication(store, (after + 1, after), at_ms, records);
+    store.edit(at_ms, edit).unwrap();
 }
 
 /// Accepts the records that are held back for the first exception, and returns their number.
@@ -215,30 +234,82 @@ fn a_manager_can_accept_a_held_back_record_unless_it_changed_again() {
     }
 }
 
-#[test]
-fn accepting_settings_in_another_currency_is_refused_and_leaves_the_exception_open() {
-    let mut store = with_rule(RecordKind::Settings, ConflictRule::Ask);
-    let in_euros = catalog::Settings {
-        currency: money::Currency::EUR,
-        ..Default::default()
+fn write_slot(store: &mut TestStore, layer: Layer, action: SlotAction, record: Record) {
+    let after = store.view().applied_publications().unwrap().last;
+    let slot = PublishedSlot {
+        layer,
+        ms: 200 + after,
+        origin: after + 1,
+        action,
     };
-    // The store chooses its currency, which it may do as long as it has no prices.
-    for currency in [Currency::EUR, Currency::USD] {
-        let settings = catalog::Settings {
-            currency,
-            ..(*store.view().settings()).clone()
-        };
-        change_at(&mut store, 10, vec![Record::Settings(settings)]);
-    }
-    publish_at(&mut store, 50, vec![Record::Settings(in_euros)]);
-    change_at(&mut store, 100, vec![milk(100)]);
+    let edit = to_slot(store, slot, after, vec![record]);
+    store.edit(slot.ms, edit).unwrap();
+}
 
-    let Err(reason) = accept_published(&mut store) else {
-        panic!("dollars and euros were mixed");
-    };
-    assert!(reason.contains("prices are in USD"), "{reason}");
-    assert_eq!(store.view().open_exception_count().unwrap(), 1);
-    assert_eq!(store.view().held_back_records(1).unwrap().len(), 1);
+#[test]
+fn removing_a_layer_uncovers_the_next_and_carts_keep_their_prices() {
+    let steps = [
+        (Layer::Region, SlotAction::Set, 2, 2),
+        (Layer::Chain, SlotAction::Set, 3, 2),
+        (Layer::Store, SlotAction::Set, 4, 4),
+        (Layer::Region, SlotAction::Reset, 2, 4),
+        (Layer::Store, SlotAction::Clear, 4, 3),
+        (Layer::Chain, SlotAction::Reset, 3, 1),
+        (Layer::Chain, SlotAction::Set, 5, 5),
+    ];
+    for (kind, record, version) in KINDS {
+        let mut store = TestStore::with_lanes("a");
+        change_at(&mut store, 100, vec![record(1)]);
+        let pinned = steps.map(|(layer, action, value, expected)| {
+            write_slot(&mut store, layer, action, record(value));
+            assert_eq!(version(&store), expected.to_string(), "{kind:?} {layer:?}");
+            (store.view().version(), expected)
+        });
+
+        let conflicts = [(kind, ConflictRule::Store)].into();
+        let settings = catalog::Settings {
+            conflicts,
+            ..Default::default()
+        };
+        change_at(&mut store, 300, vec![Record::Settings(settings)]);
+        assert_eq!(version(&store), "1", "{kind:?} follows a new rule");
+
+        let view = store.view();
+        if let Some(milk) = view.item(&"milk".into()) {
+            for (book, expected) in pinned {
+                assert_eq!(view.price_at(&milk, book).ceiling.minor(), expected);
+            }
+        }
+    }
+}
+
+#[test]
+fn a_withdrawn_item_is_off_sale_until_someone_adds_it_again() {
+    let mut store = TestStore::with_lanes("a");
+    let is_on_sale = |store: &TestStore| !store.view().item(&"milk".into()).unwrap().archived;
+    for action in [SlotAction::Set, SlotAction::Reset].repeat(2) {
+        write_slot(&mut store, Layer::Chain, action, milk(100));
+        assert_eq!(is_on_sale(&store), action == SlotAction::Set);
+    }
+    change_at(&mut store, 300, vec![milk(100)]);
+    assert!(is_on_sale(&store));
+}
+
+#[test]
+fn withdrawing_settings_restores_the_defaults_except_for_the_currency() {
+    let mut store = TestStore::with_lanes("a");
+    let before = store.view().settings();
+    let settings = Record::Settings(catalog::Settings {
+        currency: Currency::EUR,
+        receipt_footer: "Danke".to_owned(),
+        ..Default::default()
+    });
+    for action in [SlotAction::Set, SlotAction::Reset] {
+        write_slot(&mut store, Layer::Chain, action, settings.clone());
+    }
+    let after = store.view().settings();
+    assert_eq!(after.receipt_footer, before.receipt_footer);
+    assert_eq!(after.currency, Currency::EUR);
 }
 
 /// If the store had no manager, anyone could make changes.

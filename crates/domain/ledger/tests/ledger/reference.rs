@@ -206,10 +206,9 @@ fn promotions_are_kept_for_carts_that_pinned_them() {
     assert_eq!(fixture.view().promotions_at(BookVersion(9)).unwrap(), None);
     let change = |n| fixture.change_records(vec![promotion("p", &format!("file {n}"))]);
     for (n, version) in (1..).zip(Vec::from_iter((1..=20).map(change))) {
-        let expected = (n > 4).then(|| format!("file {n}"));
         assert_eq!(
             promotion_names(&fixture.view(), version),
-            expected.unwrap_or_default(),
+            format!("file {}", i32::max(n, 5)),
             "sixteen are kept"
         );
     }

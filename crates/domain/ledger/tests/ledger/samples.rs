@@ -1185,6 +1185,11 @@ fn change_facts() -> [Fact; 3] {
     let change = |record| ledger::RecordChange {
         record,
         revisions: Default::default(),
+        published: Some(ledger::PublishedFields {
+            number: 7,
+            slot: Default::default(),
+            fields: vec!["price".to_owned()],
+        }),
     };
     let holder = ledger::CredentialHolder::Program("web shop".to_owned());
     let set = ledger::ChangeSet {
@@ -1209,6 +1214,7 @@ fn change_facts() -> [Fact; 3] {
         removed_managers: vec!["101".into()],
         form: None,
         rejected: None,
+        rejected_ids: Vec::new(),
     };
     [
         Fact::ChangePart(vec![1, 2, 3]),

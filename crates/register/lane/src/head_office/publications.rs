@@ -1,16 +1,16 @@
 //! Journals head office's publications as change sets. This needs no quorum, and it is harmless for several
 //! lanes to journal the same publication.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use async_trait::async_trait;
 use catalog::{
-    BookVersion, ConflictRule, Customer, CustomerId, Department, DepartmentId, Employee,
-    EmployeeId, ImportKind, Item, ItemCode, ItemId, Merger, Recall, Record, RecordKind, Reference,
-    RowPatch, Settings, TaxCategory, TaxId,
+    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, ImportKind,
+    Item, ItemCode, ItemId, Layer, LayerWrite, Merger, PublishedSlot, Recall, Record, Reference,
+    Settings, SlotAction, TaxCategory, TaxId,
 };
-use ledger::{ChangeSource, Edit, StoreId, StoreView, TableError};
+use ledger::{AppliedPublication, Edit, StagedPublication, StoreId, StoreView, TableError};
 use providers::run_on_worker;
 use sync::{CommittedStateError, PublicationSink};
 use wire::HqPublication;
@@ -26,27 +26,7 @@ fn sink_error(error: impl ToString) -> CommittedStateError {
     CommittedStateError(error.to_string())
 }
 
-/// The rows of a publication that have a `valid_from`, by that time.
-type AnnouncedRows = BTreeMap<String, Vec<RowPatch>>;
-
 impl PublicationJournal {
-    /// Schedules announced rows, so that they take effect on time without a connection to head office.
-    async fn schedule(
-        &self,
-        author: String,
-        start: String,
-        rows: Vec<RowPatch>,
-    ) -> Result<(), CommittedStateError> {
-        let journal = PublicationJournal(self.0.clone());
-        let work = async move { journal.read(|store| scheduled_edit(author, &start, rows, store)) };
-        let built = run_on_worker(&self.0.sources.core.disk, "edit", work);
-        let edit = built.await.map_err(sink_error)??;
-        if !edit.records.is_empty() {
-            edits::submit(&self.0, edit).await.map_err(sink_error)?;
-        }
-        Ok(())
-    }
-
     fn read<T>(
         &self,
         read: impl FnOnce(&StoreView<'_>) -> Result<T, TableError>,
@@ -75,19 +55,25 @@ impl PublicationSink for PublicationJournal {
     ) -> Result<(), CommittedStateError> {
         let number = publication.number;
         let journal = PublicationJournal(self.0.clone());
+        let core = &self.0.sources.core;
+        // A lane that doubts its clock leaves every start time to the scheduler.
+        let now_ms = if core.time.is_in_doubt() {
+            0
+        } else {
+            core.clock.wall_ms()
+        };
+
         // Merging a catalog takes too long to run on the threads that also send heartbeats.
-        let work =
-            async move { journal.read(|store| publication_edit(&publication, after, store)) };
-        let built = run_on_worker(&self.0.sources.core.disk, "edit", work);
-        let (edit, announced) = built.await.map_err(sink_error)??;
-        let author = edit.author.clone();
-        edits::submit(&self.0, edit).await.map_err(sink_error)?;
-        for (start, rows) in announced {
-            // Head office repeats these rows at their start time, so a failure only delays them.
-            if let Err(error) = self.schedule(author.clone(), start, rows).await {
-                tracing::warn!(%error, number, "cannot schedule the dated rows of a publication");
-            }
+        let work = async move {
+            journal.read(|store| publication_edits(&publication, after, store, now_ms))
+        };
+        let built = run_on_worker(&core.disk, "edit", work)
+            .await
+            .map_err(sink_error)??;
+        for edit in built {
+            edits::submit(&self.0, edit).await.map_err(sink_error)?;
         }
+
         // An error makes the downloader back off instead of journaling the publication again at once.
         match self.last_applied()? {
             Some((_, last)) if last >= number => Ok(()),
@@ -98,201 +84,209 @@ impl PublicationSink for PublicationJournal {
     }
 }
 
-/// Builds the edit for rows that start at one time. It omits the rows that the store cannot use or may want to
-/// override. Those are handled like any other row when head office repeats them.
-fn scheduled_edit(
-    author: String,
-    start: &str,
-    rows: Vec<RowPatch>,
-    store: &StoreView<'_>,
-) -> Result<Edit, TableError> {
-    let mut staged = StagedRecords::new(store)?;
-    let mut edit = Edit {
-        source: ChangeSource::Accepted,
-        starts_ms: validation::valid_from_ms(start, &staged.settings.time_zone).ok(),
-        ..Edit::new(author, Vec::new())
-    };
-    let mut kind = None;
-    let mut merger = Merger::default();
-    if edit.starts_ms.is_none() {
-        return Ok(edit);
-    }
-    for row in rows {
-        let rule = staged.settings.conflict_rule(match row.kind {
-            ImportKind::Taxes => RecordKind::Taxes,
-            _ => RecordKind::Prices,
-        });
-        if matches!(rule, ConflictRule::Store | ConflictRule::Ask) {
-            continue;
-        }
-        if kind.replace(row.kind) != Some(row.kind) {
-            staged.catch_up(&edit.records);
-            merger = Merger::new(staged.taxes.values().cloned().collect());
-        }
-        let stated = Arc::new(
-            row.columns()
-                .map(Record::field_of_column)
-                .map(str::to_owned)
-                .collect(),
-        );
-        let merged = merger.merge_row(row, Some(&staged)).unwrap_or_default();
-        for record in staged.accept(merged).unwrap_or_default() {
-            edit.push_with_stated(record, &stated);
-        }
-    }
-    store.remove_unusable(&mut edit.records)?;
-    store.check_read_errors()?;
-    Ok(edit)
-}
-
-/// Builds the edit that applies a publication. `store` must have applied all publications up to `after`.
-fn publication_edit(
+/// Builds the edits that apply a publication. `store` must have applied all publications up to `after`.
+pub fn publication_edits(
     publication: &HqPublication,
     after: u64,
     store: &StoreView<'_>,
-) -> Result<(Edit, AnnouncedRows), TableError> {
-    let mut announced = AnnouncedRows::new();
-    let mut edit = Edit {
-        source: ChangeSource::Publication {
-            number: publication.number,
-            after,
-            at_ms: publication.at_ms,
-        },
-        ..Edit::new(format!("head office: {}", publication.author), Vec::new())
+    now_ms: u64,
+) -> Result<Vec<Edit>, TableError> {
+    let author = format!("head office: {}", publication.author);
+    let position = AppliedPublication {
+        number: publication.number,
+        after,
     };
-    let mut staged = StagedRecords::new(store)?;
-    let mut merger = Merger::default();
-    let mut kind = None;
-    let mut stated = Arc::new(BTreeSet::new());
+    let mut staged = StagedPublication::new(store, author, position, publication.at_ms)?;
+
+    // Each kind of record is merged like a file of its own, which may refer to the earlier ones.
+    let mut groups: Vec<(LayerWrite, Vec<Record>)> = Vec::new();
     for (record, place) in publication.records().into_iter().zip(1..) {
-        let (merged, named) = match record {
-            Ok(Record::Row(row)) if !row.get(RowPatch::VALID_FROM).is_empty() => {
-                let start = row.get(RowPatch::VALID_FROM).to_owned();
-                announced.entry(start).or_default().push(*row);
-                continue;
+        match (record, groups.last_mut()) {
+            (Ok((write, record)), Some((last, group)))
+                if write == *last && is_same_kind(&group[0], &record) =>
+            {
+                group.push(record)
             }
-            Ok(Record::Row(row)) => {
-                // Each kind of row is merged like a file of its own, which may refer to the earlier ones.
-                if kind.replace(row.kind) != Some(row.kind) {
-                    staged.catch_up(&edit.records);
-                    merger = Merger::new(staged.taxes.values().cloned().collect());
-                }
-                let fields = row.columns().map(Record::field_of_column);
-                let named = fields.map(str::to_owned).collect();
-                let merged = merger.merge_row(*row, Some(&staged)).map_err(|problems| {
-                    Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
-                });
-                (merged, named)
-            }
-            Ok(Record::SettingsPatch(text)) => {
-                let merged = validation::merged_settings(&staged.settings, &text);
-                let merged = merged.map(|(settings, _)| vec![Record::Settings(settings)]);
-                (merged, validation::named_settings(&text))
-            }
-            Ok(record) => (Ok(vec![record]), BTreeSet::new()),
-            Err(error) => {
-                edit.skipped.push(format!(
+            (Ok((write, record)), _) => groups.push((write, vec![record])),
+            (Err(error), _) => {
+                let reason = format!(
                     "Record {place} cannot be read ({error}): it is from a newer release, or \
                      damaged."
-                ));
-                continue;
+                );
+                staged.reject("", reason);
             }
-        };
-        if *stated != named {
-            stated = Arc::new(named);
         }
-        match merged.and_then(|records| staged.accept(records)) {
-            Ok(records) => {
-                for record in records {
-                    edit.push_with_stated(record, &stated);
-                }
+    }
+
+    for (write, records) in groups {
+        add_group(&mut staged, &write, records, now_ms)?;
+    }
+    staged.into_edits()
+}
+
+fn is_same_kind(one: &Record, other: &Record) -> bool {
+    match (one, other) {
+        (Record::Row(one), Record::Row(other)) => one.kind == other.kind,
+        _ => std::mem::discriminant(one) == std::mem::discriminant(other),
+    }
+}
+
+/// Returns the id by which head office knows a record.
+fn published_id(record: &Record) -> &str {
+    match record {
+        Record::Row(row) => {
+            let columns = ["item_id", "tax_id", "department_id", "employee_id", "gtin"];
+            let mut ids = columns.into_iter().map(|column| row.get(column));
+            ids.find(|id| !id.is_empty()).unwrap_or_default()
+        }
+        Record::Item(item) => &item.id.0,
+        Record::Promotion(promotion) => &promotion.id,
+        _ => "",
+    }
+}
+
+fn add_group(
+    staged: &mut StagedPublication<'_>,
+    write: &LayerWrite,
+    records: Vec<Record>,
+    now_ms: u64,
+) -> Result<(), TableError> {
+    let store = staged.view()?;
+    let slot = write.in_zone(&store.settings().time_zone);
+    let layer = LayerView {
+        store: &store,
+        layer: slot.layer,
+    };
+    let taxes = store.taxes()?;
+    let mut merger = Merger::new(taxes.clone());
+
+    let mut complete = Vec::new();
+    let mut implied = Vec::new();
+    let mut rejected = Vec::new();
+    for record in records {
+        let stated = record.stated_fields();
+        if slot.action != SlotAction::Set {
+            complete.extend(layer.identify(record, &taxes).map(|it| (it, stated)));
+            continue;
+        }
+
+        let id = published_id(&record).to_owned();
+        let is_item_row = matches!(&record, Record::Row(row) if row.kind == ImportKind::Items);
+        let merged = layer.merge(record, &mut merger).unwrap_or_else(|reason| {
+            rejected.push((id, reason));
+            Vec::new()
+        });
+        for record in merged {
+            if is_item_row && matches!(record, Record::Department(_) | Record::Tax(_)) {
+                implied.push((record, BTreeSet::from([Record::WHOLE.to_owned()])));
+            } else {
+                complete.push((record, stated.clone()));
             }
-            Err(reason) => edit.skipped.push(reason),
         }
     }
     store.check_read_errors()?;
-    Ok((edit, announced))
+
+    for (id, reason) in rejected {
+        staged.reject(&id, reason);
+    }
+    if !implied.is_empty() {
+        // A department or tax that a row merely mentions must not hide one that is published later.
+        staged.add(
+            PublishedSlot {
+                layer: Layer::Chain,
+                ..slot
+            },
+            implied,
+            now_ms,
+        )?;
+    }
+    staged.add(slot, complete, now_ms)
 }
 
-/// The store's records, together with those that earlier parts of a publication add.
-struct StagedRecords<'a> {
-    store: &'a dyn Reference,
-    /// The number of the publication's records that have been added.
-    count: usize,
-    settings: Arc<Settings>,
-    taxes: BTreeMap<TaxId, TaxCategory>,
-    departments: BTreeMap<DepartmentId, Department>,
-    items: BTreeMap<ItemId, Item>,
-    codes: BTreeMap<String, ItemId>,
+/// The store's records without the layers that are more specific than `layer`.
+struct LayerView<'a> {
+    store: &'a StoreView<'a>,
+    layer: Layer,
 }
 
-impl<'a> StagedRecords<'a> {
-    fn new(store: &'a StoreView<'_>) -> Result<StagedRecords<'a>, TableError> {
-        let taxes = store.taxes()?.into_iter();
-        Ok(StagedRecords {
-            store,
-            count: 0,
-            settings: store.settings(),
-            taxes: taxes.map(|tax| (tax.id.clone(), tax)).collect(),
-            departments: BTreeMap::new(),
-            items: BTreeMap::new(),
-            codes: BTreeMap::new(),
-        })
-    }
-
-    /// Checks that this release can use the records. New settings apply to the records that follow.
-    fn accept(&mut self, records: Vec<Record>) -> Result<Vec<Record>, String> {
-        for record in &records {
-            if let Some(reason) = validation::record_error(record, self.settings.currency) {
-                return Err(reason);
-            }
-            if let Record::Settings(settings) = record {
-                self.settings = Arc::new(settings.clone());
-            }
-        }
-        Ok(records)
-    }
-
-    /// Adds the records that have been merged since the last call.
-    fn catch_up(&mut self, records: &[Record]) {
-        for record in &records[std::mem::replace(&mut self.count, records.len())..] {
-            match record {
-                Record::Tax(tax) => _ = self.taxes.insert(tax.id.clone(), tax.clone()),
-                Record::Department(one) => _ = self.departments.insert(one.id.clone(), one.clone()),
-                Record::Item(item) => {
-                    let codes = item.codes.iter().map(|code| (code.key(), item.id.clone()));
-                    self.codes.extend(codes);
-                    self.items.insert(item.id.clone(), item.clone());
+impl LayerView<'_> {
+    /// Turns a published record into complete records that this release can use.
+    fn merge(&self, record: Record, merger: &mut Merger) -> Result<Vec<Record>, String> {
+        let settings = self.store.settings();
+        let mut records = match record {
+            Record::Row(row) => merger.merge_row(*row, Some(self)).map_err(|problems| {
+                Vec::from_iter(problems.iter().map(ToString::to_string)).join("; ")
+            })?,
+            Record::SettingsPatch(text) => {
+                let mut old = Settings::clone(&settings);
+                if let Record::Settings(own) = self.limit(Record::Settings(old.clone())) {
+                    old = Settings {
+                        currency: old.currency,
+                        ..own
+                    };
                 }
-                _ => {}
+                vec![Record::Settings(
+                    validation::merged_settings(&old, &text)?.0,
+                )]
             }
+            whole => vec![whole],
+        };
+        crate::sample_data::adopt_edited_items(&mut records, self.store);
+
+        let error = records
+            .iter()
+            .find_map(|it| validation::record_error(it, settings.currency));
+        error.map_or(Ok(records), Err)
+    }
+
+    /// Returns some version of the record that a published one refers to, even if its values no longer fit.
+    fn identify(&self, record: Record, taxes: &[TaxCategory]) -> Option<Record> {
+        let row = match record {
+            Record::Row(row) => row,
+            Record::SettingsPatch(_) => return Some(Record::Settings(Settings::default())),
+            whole => return Some(whole),
+        };
+
+        let kind = row.kind;
+        if kind == ImportKind::Items
+            && let Some(item) = self.store.item(&row.get("item_id").into())
+        {
+            return Some(Record::Item(item));
         }
+        let merged = Merger::new(taxes.to_vec()).merge_row(*row, Some(self));
+        merged.ok()?.into_iter().find(|it| kind.matches(it))
+    }
+
+    fn limit(&self, record: Record) -> Record {
+        self.store.record_in_layer(record, self.layer)
     }
 }
 
-impl Reference for StagedRecords<'_> {
+impl Reference for LayerView<'_> {
     fn version(&self) -> BookVersion {
         self.store.version()
     }
 
     fn item(&self, id: &ItemId) -> Option<Item> {
-        self.items.get(id).cloned().or_else(|| self.store.item(id))
-    }
-
-    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
-        match self.codes.get(&code.key()) {
-            Some(id) => self.item(id),
-            None => self.store.item_by_code(code),
+        match self.limit(Record::Item(self.store.item(id)?)) {
+            Record::Item(item) => Some(item),
+            _ => None,
         }
     }
 
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> {
+        self.store.item_by_code(code)
+    }
+
     fn department(&self, id: &DepartmentId) -> Option<Department> {
-        let staged = self.departments.get(id).cloned();
-        staged.or_else(|| self.store.department(id))
+        self.store.department(id)
     }
 
     fn tax(&self, id: &TaxId) -> Option<TaxCategory> {
-        self.taxes.get(id).cloned()
+        match self.limit(Record::Tax(self.store.tax(id)?)) {
+            Record::Tax(tax) => Some(tax),
+            _ => None,
+        }
     }
 
     fn employee(&self, id: &EmployeeId) -> Option<Employee> {
@@ -304,7 +298,7 @@ impl Reference for StagedRecords<'_> {
     }
 
     fn settings(&self) -> Arc<Settings> {
-        self.settings.clone()
+        self.store.settings()
     }
 
     fn recall(&self, item: &ItemId) -> Option<Recall> {

@@ -72,7 +72,9 @@ fn edited_promotions(old: Option<String>, records: &[Record]) -> BTreeSet<String
 
 fn inverse(lane: &Lane, id: Revision) -> Result<Option<Edit>, OfficeFault> {
     Ok(lane.view_tentative(|store| {
-        let is_waiting = store.scheduled_change_sets()?.contains(&id);
+        // Only head office can withdraw what it has scheduled.
+        let scheduled = store.scheduled_change_set(&id)?;
+        let is_waiting = scheduled.is_some_and(|set| set.source == ledger::ChangeSource::Store);
         let records = store.inverse_records(id)?;
         let stated = edited_promotions(store.promotions_at(store.version())?, &records);
         let form = Some(FormOrigin {
