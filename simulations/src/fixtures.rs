@@ -297,12 +297,6 @@ limit = {{ {whose} = {times} }}
 fn promotions(scenario: &Scenario) -> String {
     let mut file = PROMOTIONS.to_owned();
     file.push_str(POINTS);
-    if !scenario.errands.is_empty() {
-        file.insert_str(
-            0,
-            "manual_max = { cashier = 5, supervisor = 20, manager = 100 }\n",
-        );
-    }
     if !scenario.timed_offers.is_empty() {
         let (id, item) = TIMED_OFFER;
         let times = OfferHours::toml_line("times", &scenario.timed_offers);

@@ -87,7 +87,6 @@ const ITEMS: &[Row] = &[
 
 const PROMOTIONS: &str = r#"
 schema = 1
-manual_max = { supervisor = 20 }
 
 [[promotion]]
 id = "cola-week"

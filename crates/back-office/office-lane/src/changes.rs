@@ -103,56 +103,12 @@ impl LaneOffice {
     }
 }
 
-fn describe_record(cx: &Cx, records: &SiteRecords, change: &ReplacedRecord) -> String {
-    let name = match (&change.before, &change.after) {
-        (Some(Record::Item(old)), Record::Item(new)) if old.price != new.price => {
-            let old = cx.money(old.price);
-            let price = cx.money(new.price);
-            return t!(
-                cx,
-                "changes-price",
-                name = new.description,
-                old = old,
-                new = price
-            );
-        }
-        (Some(Record::Item(old)), Record::Item(new)) if new.archived && !old.archived => {
-            return t!(cx, "changes-archived", name = new.description);
-        }
-        (_, Record::Item(item)) => item.description.clone(),
-        (_, Record::Employee(employee)) => employee.name.clone(),
-        (_, Record::Department(one)) | (Some(Record::Department(one)), _) if !one.is_removed() => {
-            one.name.clone()
-        }
-        (_, Record::Tax(tax)) => tax.name.clone(),
-        (_, Record::Promotions(_)) => return t!(cx, "changes-promotions"),
-        (_, Record::Settings(_)) => return t!(cx, "changes-settings"),
-        (
-            _,
-            Record::Stock { item, .. }
-            | Record::Photo(catalog::ItemPhoto { item, .. })
-            | Record::Recall(catalog::Recall { item, .. }),
-        ) => {
-            let name = records
-                .items
-                .get(item)
-                .map_or(&item.0, |item| &item.description);
-            return t!(cx, "changes-edited", name = name);
-        }
-        (_, other) => other.label(),
-    };
-    match change.before {
-        Some(_) => t!(cx, "changes-edited", name = name),
-        None => t!(cx, "changes-added", name = name),
-    }
-}
-
 /// Describes a change of `total` records by the first few.
 fn describe(cx: &Cx, records: &SiteRecords, first: &[ReplacedRecord], total: usize) -> String {
     let mut named = Vec::from_iter(
         first
             .iter()
-            .map(|change| describe_record(cx, records, change)),
+            .map(|change| cx.describe_change(records, change.before.as_ref(), &change.after)),
     );
     named.dedup();
     let more = total.saturating_sub(first.len());

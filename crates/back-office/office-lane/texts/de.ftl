@@ -39,10 +39,7 @@ attention-retire-hint = Öffnen Sie zum Stilllegen die Details.
 attention-settled = Das wurde bereits geklärt.
 attention-use-theirs = Version der Zentrale verwenden
 
-changes-added = { $name } hinzugefügt
-changes-archived = { $name } archiviert
 changes-cancel = Verwerfen
-changes-edited = { $name } bearbeitet
 changes-everywhere =
     { $count ->
         [one] An die Kasse übertragen.
@@ -58,11 +55,8 @@ changes-none = Hier erscheinen Ihre Änderungen aus dem Backoffice.
 changes-nothing-left = Es gibt nichts rückgängig zu machen. Die Änderung wurde schon zurückgenommen oder ersetzt oder ist nicht umkehrbar.
 changes-only-here = An dieser Kasse gespeichert; die anderen folgen, sobald sie verbunden sind.
 changes-partly = An { $connected } von { $all } Kassen übertragen; die übrigen folgen, sobald sie verbunden sind.
-changes-price = { $name } von { $old } auf { $new }
-changes-promotions = Aktionen geändert
 changes-scheduled = Geplant
 changes-sending = An dieser Kasse gespeichert und auf dem Weg zu den anderen.
-changes-settings = Einstellungen geändert
 changes-starts = Ab { $when } · { $author }
 changes-undone = Zurückgenommen
 changes-what = Änderung

@@ -39,10 +39,7 @@ attention-retire-hint = To retire it, open the details.
 attention-settled = This has already been resolved.
 attention-use-theirs = Use head office’s version
 
-changes-added = Added { $name }
-changes-archived = Archived { $name }
 changes-cancel = Cancel
-changes-edited = Edited { $name }
 changes-everywhere =
     { $count ->
         [one] The register has it.
@@ -58,11 +55,8 @@ changes-none = Changes that you make in the back office appear here.
 changes-nothing-left = There is nothing to undo. The change was already undone or replaced, or cannot be reversed.
 changes-only-here = Saved on this register; other registers get it when they reconnect.
 changes-partly = { $connected } of { $all } registers have it; the rest get it when they reconnect.
-changes-price = { $name } from { $old } to { $new }
-changes-promotions = Changed promotions
 changes-scheduled = Scheduled
 changes-sending = Saved on this register, and on its way to the others.
-changes-settings = Changed settings
 changes-starts = Starts { $when } · { $author }
 changes-undone = Undone
 changes-what = Change

@@ -39,10 +39,7 @@ attention-retire-hint = Para retirarla, abra los detalles.
 attention-settled = Esto ya se ha resuelto.
 attention-use-theirs = Usar la versión de la central
 
-changes-added = Se añadió { $name }
-changes-archived = Se archivó { $name }
 changes-cancel = Cancelar
-changes-edited = Se editó { $name }
 changes-everywhere =
     { $count ->
         [one] La caja está al día.
@@ -58,11 +55,8 @@ changes-none = Aquí aparecen los cambios que haga en la administración.
 changes-nothing-left = No hay nada que deshacer. El cambio ya se deshizo o se sustituyó, o no se puede revertir.
 changes-only-here = Guardado en esta caja; las demás lo recibirán al reconectarse.
 changes-partly = { $connected } de { $all } cajas están al día; las demás lo recibirán al reconectarse.
-changes-price = { $name } de { $old } a { $new }
-changes-promotions = Promociones modificadas
 changes-scheduled = Programados
 changes-sending = Guardado en esta caja y en camino a las demás.
-changes-settings = Ajustes modificados
 changes-starts = Inicio: { $when } · { $author }
 changes-undone = Deshecho
 changes-what = Cambio

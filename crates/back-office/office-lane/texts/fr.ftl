@@ -39,10 +39,7 @@ attention-retire-hint = Pour la retirer, ouvrez les détails.
 attention-settled = Ce point a déjà été résolu.
 attention-use-theirs = Utiliser la version du siège
 
-changes-added = Ajout de { $name }
-changes-archived = Archivage de { $name }
 changes-cancel = Annuler
-changes-edited = Modification de { $name }
 changes-everywhere =
     { $count ->
         [one] La caisse est à jour.
@@ -58,11 +55,8 @@ changes-none = Vos modifications dans le back-office apparaissent ici.
 changes-nothing-left = Il n’y a rien à annuler. La modification a déjà été annulée ou remplacée, ou n’est pas réversible.
 changes-only-here = Enregistré sur cette caisse ; les autres le recevront à leur reconnexion.
 changes-partly = { $connected } caisses sur { $all } sont à jour ; les autres le seront à leur reconnexion.
-changes-price = { $name } de { $old } à { $new }
-changes-promotions = Promotions modifiées
 changes-scheduled = Programmées
 changes-sending = Enregistré sur cette caisse, envoi aux autres en cours.
-changes-settings = Paramètres modifiés
 changes-starts = Début : { $when } · { $author }
 changes-undone = Annulée
 changes-what = Modification

@@ -72,6 +72,22 @@ impl Cx {
         t!(self, "calendar-day", day = civil(day).day(), month = month)
     }
 
+    /// Says what a change did, with the names of items and the labels of fields that the pages use.
+    pub fn describe_change(
+        &self,
+        records: &crate::SiteRecords,
+        before: Option<&catalog::Record>,
+        after: &catalog::Record,
+    ) -> String {
+        admin::describe_with(before, after, self.locale, &|mention| match mention {
+            admin::Mention::Item(id) => Some(records.items.get(id)?.description.clone()),
+            admin::Mention::Field(field) => ["setting", "items", "staff"].iter().find_map(|page| {
+                let id = format!("{page}-{}", field.replace('_', "-"));
+                Some(crate::TEXTS.find(self.locale, &id)?.to_owned())
+            }),
+        })
+    }
+
     /// Converts a Unix time to the site's time zone.
     pub fn local(&self, unix_ms: u64) -> LocalTime {
         let zone = TimeZone::get(&self.site.settings.time_zone).unwrap_or(TimeZone::UTC);

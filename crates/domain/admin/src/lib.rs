@@ -7,11 +7,13 @@
 mod access;
 mod command;
 mod decision;
+mod describe;
 mod item_index;
 mod state;
 
 pub use access::{Actor, Permit};
 pub use command::{AdminCommand, AdminRequest, EmployeeEdit, ItemFields, ItemFlag};
 pub use decision::{AdminRefusal, Change, ChangedRecord, Decision, Question};
+pub use describe::{Mention, describe, describe_with};
 pub use item_index::ItemIndex;
 pub use state::{AdminState, DecisionSite};

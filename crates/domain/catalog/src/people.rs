@@ -39,11 +39,15 @@ pub enum TokenScope {
     Invite,
 }
 
-/// The limits for a role, in minor units. If a limit is omitted, any amount is allowed. An employee with a
+/// The limits for a role. Amounts are in minor units, and are unlimited if omitted. An employee with a
 /// higher limit can approve a larger amount.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct RoleLimits {
+    /// The largest manual discount, in percent. The default is 5 for cashiers, 20 for supervisors and 100 for
+    /// managers.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub discount_percent: Option<u32>,
     /// The maximum amount by which a price override may reduce a line's price.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub price_off_minor: Option<u32>,

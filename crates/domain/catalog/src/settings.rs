@@ -657,6 +657,19 @@ impl Settings {
         Money::from_minor(minor, self.currency)
     }
 
+    /// Returns the largest manual discount that a role may give, in percent.
+    pub fn discount_percent(&self, role: Role) -> u32 {
+        let set = self
+            .role_limits
+            .get(&role)
+            .and_then(|it| it.discount_percent);
+        set.unwrap_or(match role {
+            Role::Cashier => 5,
+            Role::Supervisor => 20,
+            Role::Manager => 100,
+        })
+    }
+
     /// Returns the minimum role for an action in this store.
     pub fn required_role(&self, action: Permission) -> Role {
         let set = self.permissions.get(&action).copied();

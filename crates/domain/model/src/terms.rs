@@ -273,6 +273,8 @@ pub struct CartDiscount {
     /// The employee responsible for the discount.
     pub by: EmployeeId,
     pub role: Role,
+    /// The role's limit when the discount was given, so that a change of settings never reprices a sale.
+    pub limit: Rate,
     /// The amount that an approver agreed to. A percentage never exceeds it, however the sale grows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approved: Option<Money>,

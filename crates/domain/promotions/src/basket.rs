@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{Attributes, CustomerId, DepartmentId, Gtin, ItemId, Purchases, Role, Tier};
+use catalog::{Attributes, CustomerId, DepartmentId, Gtin, ItemId, Purchases, Tier};
 use money::{Currency, Money, Quantity, Rate, Rounding, UnitPrice};
 use serde::{Deserialize, Serialize};
 
@@ -141,9 +141,8 @@ pub struct ManualDiscount {
     /// The line to discount, or `None` for the whole basket.
     pub line: Option<u32>,
     pub off: ManualDiscountValue,
-    /// The role of the employee who gives the discount. The promotion book limits how large a discount each
-    /// role may give.
-    pub role: Role,
+    /// The largest discount that the employee may give, including earlier ones on the same items.
+    pub limit: Rate,
     pub reason: String,
 }
 

@@ -8,8 +8,8 @@ mod select;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{CustomerId, ItemId, Role, Tier};
-use money::{Currency, Quantity, Rate};
+use catalog::{CustomerId, ItemId, Tier};
+use money::{Currency, Quantity};
 
 use crate::solver::{Reward, SetOffer};
 use crate::time::Schedule;
@@ -33,7 +33,6 @@ pub struct CompiledBook {
     /// A compact summary of each promotion, used to rule most of them out quickly. Parallel to `promotions`.
     summaries: Vec<PromotionSummary>,
     pub(crate) choose: SelectionPolicy,
-    pub(crate) manual_max: BTreeMap<Role, Rate>,
     pub(crate) names: NameTable,
     /// An index of all promotions. `undominated` is the same index without the promotions that can never beat
     /// an earlier one.

@@ -74,8 +74,7 @@ pub(crate) fn apply(
             ManualDiscountValue::Amount(amount) => amount.minor(),
         };
 
-        let rate = book.manual_max.get(&manual.role);
-        let rate = rate.copied().unwrap_or(Rate::ZERO);
+        let rate = manual.limit;
         let chosen = lines
             .iter()
             .zip(&is_selected)

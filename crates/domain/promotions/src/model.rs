@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use catalog::{CustomerId, DepartmentId, ItemId, Role, Tier};
+use catalog::{CustomerId, DepartmentId, ItemId, Tier};
 use money::{Quantity, Rate};
 use serde::{Deserialize, Serialize};
 
@@ -16,8 +16,6 @@ pub struct PromotionFile {
     pub groups: Vec<Group>,
     /// The policy for choosing between promotions that compete for the same unit.
     pub choose: SelectionPolicy,
-    /// The largest manual discount that each role may give. A role that is not listed may not give any.
-    pub manual_max: BTreeMap<Role, Rate>,
 }
 
 /// A promotion, as written in a file.
@@ -379,6 +377,23 @@ pub enum BenefitKind {
         per: Option<FileAmount>,
         valid_days: Option<u32>,
     },
+}
+
+impl BenefitKind {
+    /// Returns the items that the benefit applies to, if it has a single selection.
+    pub fn selector(&self) -> Option<&Selector> {
+        match self {
+            Self::Unit { selector, .. }
+            | Self::NFor { selector, .. }
+            | Self::OfEvery { selector, .. }
+            | Self::Different { selector, .. }
+            | Self::Total { selector, .. }
+            | Self::PointsPer { selector, .. }
+            | Self::PointsTimes { selector, .. }
+            | Self::NextCoupon { selector, .. } => Some(selector),
+            Self::Set { .. } | Self::Prices(_) | Self::Points(_) => None,
+        }
+    }
 }
 
 /// The units of a set that get the reward.

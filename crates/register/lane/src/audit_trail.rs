@@ -82,6 +82,13 @@ pub(crate) fn record_changes(
     records: &[Record],
     store: &StoreView<'_>,
 ) -> Result<Vec<AuditedChange>, TableError> {
+    let has_promotions = records.iter().any(|it| matches!(it, Record::Promotion(_)));
+    let promotions = if has_promotions {
+        store.promotion_records()?
+    } else {
+        Vec::new()
+    };
+
     let mut diff = Diff::default();
     let mut new_items = Vec::new();
     let mut new_customers = Vec::new();
@@ -121,14 +128,18 @@ pub(crate) fn record_changes(
                 });
                 diff.compare_values(&format!("item {} photo", new.item), &old, &now);
             }
-            Record::Row(_) | Record::SettingsPatch(_) => {}
+            Record::Row(_) | Record::SettingsPatch(_) | Record::Promotions(_) => {}
             Record::Settings(new) => {
                 diff.compare_values("setting", &json!(*store.settings()), &json!(new))
             }
-            Record::Promotions(new) => {
-                let old = store.promotions_at(store.version())?;
-                let old = old.unwrap_or_default();
-                diff.compare_values("promotion", &parse_promotions(&old), &parse_promotions(new));
+            Record::Promotion(new) => {
+                let old = promotions.binary_search_by(|it| it.id.cmp(&new.id));
+                let old = old.map_or(Value::Null, |at| promotion_value(&promotions[at]));
+                diff.compare_values(
+                    &format!("promotion {}", new.id),
+                    &old,
+                    &promotion_value(new),
+                );
             }
         }
     }
@@ -138,17 +149,13 @@ pub(crate) fn record_changes(
     Ok(diff.0)
 }
 
-/// Parses a promotion file into a map. The map holds each promotion under its id, as well as the file's other
-/// top-level keys.
-fn parse_promotions(text: &str) -> Value {
-    let mut file: Map<String, Value> = toml::from_str(text).unwrap_or_default();
-    if let Some(Value::Array(list)) = file.remove("promotion") {
-        file.extend(
-            list.into_iter()
-                .map(|one| (value_to_text(&one["id"]).unwrap_or_default(), one)),
-        );
+/// Returns the keys of a promotion, or the text of another section.
+fn promotion_value(record: &catalog::PromotionRecord) -> Value {
+    match record.keys() {
+        Some(keys) => json!(keys),
+        None if record.is_removed() => Value::Null,
+        None => json!(record.text),
     }
-    Value::Object(file)
 }
 
 fn value_to_text(value: &Value) -> Option<String> {

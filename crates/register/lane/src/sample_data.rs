@@ -94,25 +94,15 @@ fn removal_records(store: &StoreView<'_>) -> Result<Vec<Record>, TableError> {
             ..item
         })
     });
-    let promotions = store.promotions_at(store.version())?;
-    let promotions = promotions.and_then(|text| without_sample_offers(&text));
-    Ok((items.chain(departments))
-        .chain(promotions.map(Record::Promotions))
-        .collect())
+    let offers = store.own_promotions()?.into_iter().filter(is_sample_offer);
+    let offers = offers.map(|it| Record::Promotion(catalog::PromotionRecord::removed(it.id)));
+    Ok(items.chain(departments).chain(offers).collect())
 }
 
-/// Returns the promotion file without the offers for sample items, or `None` if it has no such offer.
-fn without_sample_offers(text: &str) -> Option<String> {
-    let mut file: toml::Table = text.parse().ok()?;
-    let offers = file.get_mut("promotion")?.as_array_mut()?;
-    let count = offers.len();
-    offers.retain(|offer| {
-        offer
-            .get("attributes")
-            .and_then(|all| all.get(MARKER))
-            .is_none()
-    });
-    (offers.len() < count).then(|| toml::to_string(&file).ok())?
+fn is_sample_offer(offer: &catalog::PromotionRecord) -> bool {
+    let keys = offer.keys().unwrap_or_default();
+    keys.get("attributes")
+        .is_some_and(|all| all.get(MARKER).is_some())
 }
 
 impl Lane {
@@ -160,13 +150,8 @@ mod tests {
         let own =
             "[[promotion]]\nid = \"own\"\nname = \"Own\"\npercent_off = 5\neverything = true\n";
         let sample = format!("[[promotion]]\nid = \"x\"\nattributes = {{ {MARKER} = [\"x\"] }}\n");
-        let remaining = |text: String| {
-            let left = without_sample_offers(&format!("schema = 1\n{text}"))?;
-            assert!(promotions::PromotionFile::parse(&left).is_ok(), "{left}");
-            Some(left.matches("[[promotion]]").count())
-        };
-        assert_eq!(remaining(own.to_owned()), None);
-        assert_eq!(remaining(format!("{sample}{own}")), Some(1));
-        assert_eq!(remaining(sample), Some(0));
+        let found =
+            [own, &sample].map(|it| is_sample_offer(&catalog::PromotionRecord::new("x", it)));
+        assert_eq!(found, [false, true]);
     }
 }

@@ -11,9 +11,6 @@ pub(crate) const STANDARD_TAX: &str = "standard";
 pub(crate) const NO_TAX: &str = "none";
 /// The employee number of the person who sets up the store.
 const OWNER_ID: &str = "1";
-/// A new store's promotion file. Without these limits, no employee could give a discount.
-pub(crate) const INITIAL_PROMOTIONS: &str =
-    "schema = 1\nmanual_max = { cashier = 5, supervisor = 20, manager = 100 }\n";
 /// The countries where stores commonly accept checks.
 const CHECK_COUNTRIES: [&str; 2] = ["US", "FR"];
 
@@ -30,8 +27,8 @@ impl Lane {
         let authorized = self.authorize(&Authorization::None).await;
         authorized.map_err(|_| SetupFault::AlreadySetUp)?;
         let current = self
-            .view_tentative(|store| Ok((store.settings(), store.promotions_at(store.version())?)));
-        let (current, promotions) = current.map_err(not_saved)?;
+            .view_tentative(|store| Ok(store.settings()))
+            .map_err(not_saved)?;
         let mut settings = Settings {
             store_name: new.name,
             address: new.address,
@@ -52,8 +49,6 @@ impl Lane {
         records.extend(taxes.iter().cloned().map(Record::Tax));
         if new.with_sample_data {
             records.extend(sample_data::records(country, new.language, &taxes));
-        } else if promotions.is_none() {
-            records.push(Record::Promotions(INITIAL_PROMOTIONS.to_owned()));
         }
         records.push(Record::Employee(Employee {
             id: OWNER_ID.into(),

@@ -238,7 +238,7 @@ fn parse_manual_discount(text: &str, basket: &Basket) -> anyhow::Result<ManualDi
     Ok(ManualDiscount {
         line,
         off,
-        role,
+        limit: Rate::from_percent(catalog::Settings::default().discount_percent(role)),
         reason: text.to_owned(),
     })
 }
@@ -447,7 +447,7 @@ mod tests {
     #[test]
     fn manual_discounts_are_limited_by_role() {
         let dir = tempfile::tempdir().unwrap();
-        let promotions = "schema = 1\nmanual_max = { cashier = 5, manager = 50 }\n";
+        let promotions = "schema = 1\n";
         let promotions = write_file(&dir, "promotions.toml", promotions);
         let basket = "item,quantity\n16102,3\n16102,1\n";
         let basket = write_file(&dir, "basket.csv", basket);

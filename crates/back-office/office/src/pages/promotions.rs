@@ -3,11 +3,14 @@
 mod draft;
 mod editor;
 mod estimate;
+mod example;
+mod fields;
+mod wording;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use catalog::{Item, fold_text};
+use catalog::{Item, PromotionRecord, fold_text};
 use maud::html;
 use money::{Currency, Money};
 use parking_lot::Mutex;
@@ -19,16 +22,15 @@ use reports::ReportFilter;
 use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, button, icon, tab};
 use crate::{Cx, Icon, OfficeResult, PageResult, PageRoute, Permit, SiteRecords, form, t};
-use draft::Draft;
 pub(crate) use draft::read_percent;
 
 pub(crate) fn routes() -> Vec<PageRoute> {
     vec![
         PageRoute::get("/promotions", Permit::Reports, list),
-        PageRoute::get("/promotions/new", Permit::Promotions, editor::choose),
+        PageRoute::get("/promotions/new", Permit::Promotions, editor::edit),
         PageRoute::get("/promotions/edit", Permit::Promotions, editor::edit),
         PageRoute::post("/promotions/edit", Permit::Promotions, editor::save),
-        PageRoute::post("/promotions/items", Permit::Promotions, editor::find_items),
+        PageRoute::post("/promotions/items", Permit::Promotions, editor::refresh),
         PageRoute::post("/promotions/end", Permit::Promotions, editor::end),
         PageRoute::post("/promotions/delete", Permit::Promotions, editor::delete),
         PageRoute::get("/promotions/file", Permit::Promotions, editor::whole_file),
@@ -36,18 +38,16 @@ pub(crate) fn routes() -> Vec<PageRoute> {
     ]
 }
 
-fn compile(
-    text: &str,
-    currency: Currency,
-) -> Result<(PromotionFile, CompiledBook), Vec<PromotionFileProblem>> {
+fn compile(text: &str, currency: Currency) -> Result<PromotionFile, Vec<PromotionFileProblem>> {
     let file = PromotionFile::parse(text)?;
-    CompiledBook::compile(&file, currency).map(|book| (file, book))
+    CompiledBook::compile(&file, currency).map(|_| file)
 }
 
 /// A parsed promotion file.
 struct Offers {
     text: String,
     file: PromotionFile,
+    records: Vec<PromotionRecord>,
     /// The positions of the offers that every customer gets, by the kind and name of what they select.
     shelf: BTreeMap<(&'static str, String), Vec<usize>>,
 }
@@ -110,6 +110,7 @@ fn parsed(records: &SiteRecords) -> Arc<Offers> {
     last.insert(Arc::new(Offers {
         text: records.promotions.clone(),
         file,
+        records: PromotionRecord::split(&records.promotions).unwrap_or_default(),
         shelf,
     }))
     .clone()
@@ -144,7 +145,7 @@ impl RunningOffers {
         let offer = positions
             .map(|at| &self.offers.file.promotions[*at])
             .find(|it| it.when.includes(self.now))?;
-        Some(Draft::approximate(offer).map_or_else(|| offer.name.clone(), |it| it.summary(cx)))
+        Some(wording::deal(cx, &offer.benefits.first()?.kind).unwrap_or_else(|| offer.name.clone()))
     }
 }
 

@@ -159,6 +159,7 @@ fn terms() -> Terms {
         reason: "dented tin".to_owned(),
         by: by(),
         role: Role::Supervisor,
+        limit: money::Rate::from_percent(20),
         approved: Some(usd(20)),
     };
     let offs = [

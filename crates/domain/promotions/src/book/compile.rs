@@ -38,7 +38,6 @@ impl CompiledBook {
             book: CompiledBook {
                 currency: Some(currency),
                 choose: file.choose,
-                manual_max: file.manual_max.clone(),
                 ..CompiledBook::default()
             },
             problems: Vec::new(),

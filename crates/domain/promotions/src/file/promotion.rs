@@ -1,6 +1,6 @@
 //! Parses promotions and file-wide settings.
 
-use catalog::{ItemId, Role};
+use catalog::ItemId;
 use money::Rate;
 
 use super::reader::{Keys, Reader};
@@ -257,21 +257,6 @@ impl Reader<'_> {
         file.choose = self
             .parse_keyword(keys, "choose", CHOOSE)
             .unwrap_or_default();
-
-        if let Some(node) = keys.take("manual_max") {
-            let hint = "write manual_max = { cashier = 5, supervisor = 15, manager = 100 }";
-            if let Some(mut keys) = self.expect_table(node, "manual_max must be a table", hint) {
-                for (name, role) in [
-                    ("cashier", Role::Cashier),
-                    ("supervisor", Role::Supervisor),
-                    ("manager", Role::Manager),
-                ] {
-                    let rate = keys.take(name).and_then(|node| self.parse_percent(node));
-                    file.manual_max.extend(rate.map(|rate| (role, rate)));
-                }
-                keys.finish(self);
-            }
-        }
 
         if let Some(node) = keys.take("group") {
             let hint = "start each group with a [[group]] line";

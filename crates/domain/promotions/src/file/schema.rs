@@ -124,11 +124,6 @@ const FILE: &[Key] = &[
     ("schema", Integer(1, 1), "The version of the file format."),
     ("promotion", List(&Ref("promotion")), "The promotions."),
     ("choose", Word(|| words(CHOOSE)), "Choose the best deal (default) or the highest priority."),
-    ("manual_max", Table(&[], &[&[
-        ("cashier", PERCENT, "The limit for cashiers."),
-        ("supervisor", PERCENT, "The limit for supervisors."),
-        ("manager", PERCENT, "The limit for managers."),
-    ]]), "The largest manual discount for each role, in percent."),
     ("group", List(&Table(&["id"], &[&[
         ("id", ID, "The id by which promotions join the group."),
         ("within", Word(|| words(WITHIN)), "How the group's promotions stack with each other."),

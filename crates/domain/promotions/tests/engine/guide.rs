@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog::{Role, Tier};
+use catalog::Tier;
 use money::{Currency, Money, Rate};
 use promotions::{
     Basket, CompiledBook, Instant, ManualDiscount, ManualDiscountValue, Pricing, PromotionFile,
@@ -169,12 +169,12 @@ fn manual_discount(text: &str) -> ManualDiscount {
             Some(percent) => ManualDiscountValue::Percent(Rate::parse_percent(percent).unwrap()),
             None => ManualDiscountValue::Amount(dollars(off)),
         },
-        role: match role {
-            "cashier" => Role::Cashier,
-            "supervisor" => Role::Supervisor,
-            "manager" => Role::Manager,
+        limit: Rate::from_percent(match role {
+            "cashier" => 5,
+            "supervisor" => 0,
+            "manager" => 50,
             _ => panic!("unknown role in the guide: {role}"),
-        },
+        }),
         reason: "manual".to_owned(),
     }
 }

@@ -100,7 +100,7 @@ pub fn basket_of(bytes: &[u8]) -> Basket {
                 i64::from(*manual_amount),
                 Currency::USD,
             )),
-            role: catalog::Role::Manager,
+            limit: money::Rate::from_percent(50),
             reason: "fuzzed".to_owned(),
         });
     }

@@ -460,7 +460,7 @@ fn manual_discount(discount: &CartDiscount) -> ManualDiscount {
             },
             DiscountValue::Amount(amount) => ManualDiscountValue::Amount(amount),
         },
-        role: discount.role,
+        limit: discount.limit,
         reason: discount.reason.clone(),
     }
 }

@@ -177,6 +177,7 @@ pub(crate) fn apply_discount(
             reason: require_reason(args.reason)?,
             by: operator.id(),
             role,
+            limit: Rate::from_percent(ctx.reference.settings().discount_percent(role)),
             approved: None,
         })
     };

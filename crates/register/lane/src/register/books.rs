@@ -50,13 +50,12 @@ impl BookCache {
 }
 
 fn compile(text: Option<&str>, store: &StoreView<'_>) -> CompiledBook {
-    let Some(text) = text else {
-        return CompiledBook::empty();
-    };
-    let compiled = PromotionFile::parse(text)
-        .and_then(|file| CompiledBook::compile(&file, store.settings().currency));
-    compiled.unwrap_or_else(|problems| {
-        tracing::error!(?problems, "the store's promotions cannot be used");
-        CompiledBook::empty()
-    })
+    // Even without promotions, a book needs the currency to apply manual discounts.
+    let compile = |file: PromotionFile| CompiledBook::compile(&file, store.settings().currency);
+    match text.map(|text| PromotionFile::parse(text).and_then(compile)) {
+        Some(Ok(book)) => return book,
+        Some(Err(problems)) => tracing::error!(?problems, "the store's promotions cannot be used"),
+        None => {}
+    }
+    compile(PromotionFile::default()).unwrap_or_default()
 }

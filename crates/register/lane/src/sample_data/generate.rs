@@ -159,7 +159,7 @@ fn promotions(language: Language) -> String {
              attributes = {{ {MARKER} = [\"{group}\"] }}\n"
         )
     });
-    crate::store_details::INITIAL_PROMOTIONS.to_owned() + &offers.concat()
+    format!("schema = 1\n{}", offers.concat())
 }
 
 #[cfg(test)]

@@ -1,115 +1,488 @@
-//! Converts between the forms for the common kinds of promotion and the promotion file's syntax.
+//! The fields of the promotion form, and their conversion from and to a promotion's text.
+//!
+//! A field is named after the path of its key, such as `n_for.units` or `steps.0.percent_off`. A promotion opens
+//! in the form only if each of its keys has a field, so saving the form never loses anything.
 
 use std::collections::BTreeMap;
 
-use money::{Money, Rate};
-use promotions::{BenefitKind, Measure, Promotion, RewardSpec, Selector};
+use money::Rate;
+use toml::{Table, Value};
 
-use crate::{Cx, Icon, t};
+use crate::{Cx, t};
+use Input::{Amount, Count, Date, Flag, Items, Options, Percent, Text, Time, Words};
 
-pub(super) const WEEKDAYS: [&str; 7] = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
 pub(super) const NAME_CHARS_MAX: usize = 80;
-const CODE_CHARS_MAX: usize = 48;
+const COUNT_MAX: i64 = 1_000_000_000;
+/// The range of the number of rows for steps, or for the parts of a bundle. A row's index has one digit.
+const ROWS_MIN: usize = 3;
+const ROWS_MAX: usize = 10;
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Kind {
-    #[default]
-    Multi,
-    Off,
-    Price,
-    Free,
-    Spend,
-    Coupon,
-    Contract,
+pub(super) const WEEKDAYS: &[&str] = &["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
+/// The keys that an [`Items`] field fills.
+pub(super) const LISTS: [&str; 3] = ["departments", "brands", "items"];
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Input {
+    Amount,
+    Percent,
+    Count,
+    Date,
+    Time,
+    Text,
+    /// Names that are separated by commas.
+    Words,
+    Flag,
+    Options(&'static [&'static str]),
+    /// Departments, brands and items. The field's name is the prefix of their keys.
+    Items,
 }
 
-/// Each kind with its URL parameter, its icon, and the ids of its name and its example.
-pub(super) const KINDS: [(Kind, &str, Icon, &str, &str); 7] = [
-    (
-        Kind::Multi,
-        "multi",
-        Icon::Layers,
-        "promotions-multi",
-        "promotions-multi-example",
-    ),
-    (
-        Kind::Off,
-        "off",
-        Icon::Percent,
-        "promotions-off",
-        "promotions-off-example",
-    ),
-    (
-        Kind::Price,
-        "price",
-        Icon::Tag,
-        "promotions-price",
-        "promotions-price-example",
-    ),
-    (
-        Kind::Free,
-        "free",
-        Icon::Gift,
-        "promotions-free",
-        "promotions-free-example",
-    ),
-    (
-        Kind::Spend,
-        "spend",
-        Icon::ShoppingBasket,
-        "promotions-spend",
-        "promotions-spend-example",
-    ),
-    (
-        Kind::Coupon,
-        "coupon",
-        Icon::Ticket,
-        "promotions-coupon",
-        "promotions-coupon-example",
-    ),
-    (
-        Kind::Contract,
-        "contract",
-        Icon::Handshake,
-        "promotions-contract",
-        "promotions-contract-example",
-    ),
+/// A field's name, its input, and the id of its label. A `#` in the name stands for the index of a row.
+type FieldSpec = (&'static str, Input, &'static str);
+
+const ITEMS: FieldSpec = ("", Items, "nav-items");
+const OPTIONAL_ITEMS: FieldSpec = ("", Items, "promotions-only-items");
+const EVERYTHING: FieldSpec = ("everything", Flag, "promotions-everything");
+
+/// Each reward's key, the id of its name, and its fields.
+#[rustfmt::skip]
+pub(super) const REWARDS: &[(&str, &str, &[FieldSpec])] = &[
+    ("percent_off", "promotions-percent", &[("percent_off", Percent, "promotions-percent"), ITEMS, EVERYTHING]),
+    ("amount_off", "promotions-amount", &[("amount_off", Amount, "promotions-amount"), ITEMS, EVERYTHING]),
+    ("price", "promotions-price", &[("price", Amount, "promotions-price"), ITEMS]),
+    ("n_for", "promotions-multi", &[
+        ("n_for.units", Count, "promotions-units"),
+        ("n_for.price", Amount, "promotions-total-price"),
+        ITEMS,
+    ]),
+    ("cheapest", "promotions-free", &[
+        ("cheapest.of", Count, "promotions-out-of"),
+        ("cheapest.units", Count, "promotions-get"),
+        ("cheapest.percent_off", Percent, "promotions-not-free"),
+        ITEMS,
+        EVERYTHING,
+    ]),
+    ("steps", "promotions-steps", &[
+        ("steps.#.units", Count, "promotions-at-least"),
+        ("steps.#.percent_off", Percent, "promotions-percent"),
+        ("steps.#.price", Amount, "promotions-or-price"),
+        ITEMS,
+    ]),
+    ("different", "promotions-different", &[
+        ("different.#.titles", Count, "promotions-at-least"),
+        ("different.#.percent_off", Percent, "promotions-percent"),
+        ITEMS,
+    ]),
+    ("set", "promotions-bundle", &[
+        ("set.parts.#.", Items, "nav-items"),
+        ("set.parts.#.units", Count, "promotions-units"),
+        ("set.parts.#.percent_off", Percent, "promotions-percent"),
+        ("set.price", Amount, "promotions-bundle-price"),
+    ]),
+    ("total_amount_off", "promotions-total-amount", &[("total_amount_off", Amount, "promotions-amount"), OPTIONAL_ITEMS]),
+    ("total_percent_off", "promotions-total-percent", &[("total_percent_off", Percent, "promotions-percent"), OPTIONAL_ITEMS]),
+    ("total_steps", "promotions-spend", &[
+        ("total_steps.#.spend", Amount, "promotions-minimum"),
+        ("total_steps.#.percent_off", Percent, "promotions-percent"),
+        ("total_steps.#.amount_off", Amount, "promotions-amount"),
+        OPTIONAL_ITEMS,
+    ]),
+    ("prices", "promotions-price-list", &[ITEMS]),
+    ("points_per", "promotions-earn", &[
+        ("points_per.points", Count, "promotions-points"),
+        ("points_per.spend", Amount, "promotions-per-spend"),
+        OPTIONAL_ITEMS,
+    ]),
+    ("points", "promotions-bonus", &[("points", Count, "promotions-points")]),
 ];
 
-impl Kind {
-    pub fn is_for_total(self) -> bool {
-        matches!(self, Kind::Spend | Kind::Coupon)
+/// The optional conditions, by the id of their heading.
+#[rustfmt::skip]
+pub(super) const CONDITIONS: &[(&str, &[FieldSpec])] = &[
+    ("promotions-purchase", &[
+        ("needs.0.spend", Amount, "promotions-minimum"),
+        ("coupon", Text, "promotions-code"),
+        ("needs.1.", Items, "promotions-must-buy"),
+        ("needs.1.units", Count, "promotions-at-least"),
+    ]),
+    ("nav-customers", &[
+        ("tiers", Options(&["basic", "silver", "gold"]), "customers-tier"),
+        ("who.groups", Words, "promotions-groups"),
+        ("who.contracts", Words, "promotions-contract-name"),
+        ("who.birthday_days", Count, "promotions-birthday"),
+        ("who.employees", Flag, "promotions-employees"),
+        ("who.first_purchase", Flag, "promotions-first-purchase"),
+    ]),
+    ("promotions-when", &[
+        ("from", Date, "promotions-from"),
+        ("until", Date, "promotions-until"),
+        ("weekdays", Options(WEEKDAYS), "promotions-weekdays"),
+        ("times.from", Time, "promotions-time-from"),
+        ("times.until", Time, "promotions-time-until"),
+    ]),
+    ("promotions-limits", &[
+        ("limit.basket", Count, "promotions-limit-basket"),
+        ("limit.customer", Count, "promotions-limit-customer"),
+        ("limit.day", Count, "promotions-limit-day"),
+        ("limit.store", Count, "promotions-limit-store"),
+        ("cap", Amount, "promotions-cap"),
+        ("except.", Items, "promotions-except"),
+        ("fees", Flag, "promotions-fees"),
+    ]),
+    ("promotions-bonus", &[
+        ("bonus.points", Count, "promotions-points"),
+        ("bonus.needs.0.spend_over", Amount, "promotions-spend-over"),
+    ]),
+];
+
+/// The fields that must be filled in as soon as another one in the same table is.
+const REQUIRED_IN_TABLE: [&str; 8] = [
+    "n_for.",
+    "points_per.",
+    "times.",
+    "cheapest.of",
+    "bonus.points",
+    "needs.1.units",
+    ".titles",
+    ".spend",
+];
+
+pub(super) struct Field {
+    pub name: String,
+    pub input: Input,
+    /// The id of the label. It is empty for an item's attribute, which is labeled with its own name.
+    pub label: &'static str,
+}
+
+impl Field {
+    /// Returns the field for an item of a price list.
+    pub fn price_of(item: &str) -> Field {
+        Field {
+            name: format!("prices.{item}"),
+            input: Amount,
+            label: "promotions-price",
+        }
+    }
+
+    fn can_show(&self, key: &str, values: &[String]) -> bool {
+        let is_shown = |value: &String| match self.input {
+            Count => value.parse::<u32>().is_ok(),
+            Time => value.len() == "18:00".len() && value != "24:00",
+            Words => !value.contains(','),
+            Options(all) => all.contains(&value.as_str()),
+            Amount | Percent | Date | Text | Flag | Items => true,
+        };
+        self.keys().iter().any(|it| it == key) && values.iter().all(is_shown)
+    }
+
+    fn keys(&self) -> Vec<String> {
+        if self.input == Items {
+            LISTS.map(|list| format!("{}{list}", self.name)).to_vec()
+        } else {
+            vec![self.name.clone()]
+        }
     }
 }
 
-/// The content of a form. Numbers and dates are in the file's format, and unused fields are empty.
-#[derive(Clone, Debug, Default)]
+/// The content of the form.
 pub(super) struct Draft {
-    pub kind: Kind,
-    pub name: String,
-    pub units: i64,
-    pub free: i64,
-    /// The price or the discount.
-    pub value: String,
-    pub is_percent: bool,
-    pub spend: String,
-    /// The coupon's code, or the contract's name.
-    pub code: String,
-    /// The items, with their contract prices.
-    pub items: BTreeMap<String, String>,
-    pub department: String,
-    pub from: String,
-    pub until: String,
-    pub weekdays: Vec<String>,
+    /// An index into [`REWARDS`].
+    reward: usize,
+    /// The values by key. Empty ones are omitted.
+    values: BTreeMap<String, Vec<String>>,
 }
 
-/// Quotes a TOML string.
-fn quote(text: &str) -> String {
-    serde_json::Value::from(text).to_string()
+impl Draft {
+    /// Returns what was typed, which is nothing unless the form was posted.
+    pub fn posted(cx: &Cx) -> Draft {
+        let mut values: BTreeMap<_, Vec<_>> = BTreeMap::new();
+        for (name, value) in cx.fields.iter().filter(|it| !it.1.trim().is_empty()) {
+            values
+                .entry(name.clone())
+                .or_default()
+                .push(value.trim().to_owned());
+        }
+
+        // A search selects nothing by itself.
+        values.retain(|name, _| !name.ends_with(".find"));
+
+        let reward = REWARDS.iter().position(|it| it.0 == cx.param("kind"));
+        Draft {
+            reward: reward.unwrap_or(0),
+            values,
+        }
+    }
+
+    /// Returns the form for a promotion's keys, or `None` if it cannot show all of them.
+    pub fn open(mut keys: Table) -> Option<Draft> {
+        keys.remove("id");
+        if let Some(gives) = keys.remove("gives") {
+            let [Value::Table(reward), bonus] = &gives.as_array()?[..] else {
+                return None;
+            };
+            if reward.contains_key("needs") {
+                return None;
+            }
+            keys.extend(reward.clone());
+            keys.insert("bonus".to_owned(), bonus.clone());
+        }
+
+        if let Some(times) = keys.remove("times") {
+            let [Value::String(hours)] = &times.as_array()?[..] else {
+                return None;
+            };
+            let (from, until) = hours.split_once('-')?;
+            insert(&mut keys, "times.from", from.into());
+            insert(&mut keys, "times.until", until.into());
+        }
+
+        // The form has a minimum spend first, and required items second.
+        if let Some(Value::Array(needs)) = keys.get_mut("needs") {
+            needs.sort_by_key(|it| it.get("spend").is_none());
+            if needs.first()?.get("spend").is_none() {
+                needs.insert(0, Table::new().into());
+            }
+        }
+
+        let mut draft = Draft {
+            reward: REWARDS.iter().position(|it| keys.contains_key(it.0))?,
+            values: BTreeMap::new(),
+        };
+        if let Some(Value::Table(prices)) = keys.get("prices") {
+            draft
+                .values
+                .insert("items".to_owned(), prices.keys().cloned().collect());
+        }
+        for (key, value) in &keys {
+            draft.flatten(key, value);
+        }
+
+        let fields = draft.fields();
+        let is_complete = draft
+            .values
+            .iter()
+            .all(|(key, values)| fields.iter().any(|it| it.can_show(key, values)));
+        is_complete.then_some(draft)
+    }
+
+    fn flatten(&mut self, path: &str, value: &Value) {
+        let text = match value {
+            Value::Table(table) => {
+                for (key, value) in table {
+                    self.flatten(&format!("{path}.{key}"), value);
+                }
+                return;
+            }
+            Value::Array(list) => {
+                for (index, value) in list.iter().enumerate() {
+                    let row = format!("{path}.{index}");
+                    self.flatten(if value.is_table() { &row } else { path }, value);
+                }
+                return;
+            }
+            Value::Boolean(false) => return,
+            Value::String(text) => text.clone(),
+            Value::Datetime(day) => day.to_string(),
+            other => other.to_string(),
+        };
+        self.values.entry(path.to_owned()).or_default().push(text);
+    }
+
+    pub fn kind(&self) -> &'static str {
+        REWARDS[self.reward].0
+    }
+
+    pub fn values(&self, key: &str) -> &[String] {
+        self.values.get(key).map_or(&[], Vec::as_slice)
+    }
+
+    pub fn is_filled(&self, field: &Field) -> bool {
+        field.keys().iter().any(|key| self.values.contains_key(key))
+    }
+
+    fn has_prefix(&self, prefix: &str) -> bool {
+        self.values.keys().any(|key| key.starts_with(prefix))
+    }
+
+    /// Lays out fields in rows: one for each step or part, including an empty one, and one for all others.
+    pub fn rows(&self, specs: &[FieldSpec]) -> Vec<Vec<Field>> {
+        let row = |index: Option<usize>| {
+            let specs = specs
+                .iter()
+                .filter(|it| it.0.contains('#') == index.is_some());
+            Vec::from_iter(specs.map(|&(name, input, label)| Field {
+                name: name.replace('#', &index.unwrap_or(0).to_string()),
+                input,
+                label,
+            }))
+        };
+
+        let mut rows = Vec::from_iter((0..ROWS_MAX).map(Some).map(row));
+        let last = rows
+            .iter()
+            .rposition(|row| row.iter().any(|it| self.is_filled(it)));
+        rows.truncate(ROWS_MIN.max(last.unwrap_or(0) + 2));
+        rows.push(row(None));
+        rows.retain(|row| !row.is_empty());
+        rows
+    }
+
+    pub fn reward_rows(&self) -> Vec<Vec<Field>> {
+        let mut rows = self.rows(REWARDS[self.reward].2);
+        for name in self
+            .values
+            .keys()
+            .filter(|it| it.starts_with("attributes."))
+        {
+            rows.push(vec![Field {
+                name: name.clone(),
+                input: Words,
+                label: "",
+            }]);
+        }
+        rows
+    }
+
+    fn fields(&self) -> Vec<Field> {
+        let mut rows = self.reward_rows();
+        rows.extend(CONDITIONS.iter().flat_map(|it| self.rows(it.1)));
+        rows.extend(self.rows(&[("name", Text, "promotions-name")]));
+
+        let mut fields = Vec::from_iter(rows.into_iter().flatten());
+        if self.kind() == "prices" {
+            fields.extend(self.values("items").iter().map(|id| Field::price_of(id)));
+        }
+        fields
+    }
+
+    /// Converts a posted form to a promotion's keys, and records its errors.
+    pub fn read(&self, cx: &Cx) -> Table {
+        for (index, field) in self.fields().iter().enumerate() {
+            let name = &field.name;
+            let table = &name[..name.rfind('.').map_or(0, |at| at + 1)];
+            if self.is_filled(field) {
+                continue;
+            }
+
+            if field.input == Items {
+                let is_needed = if name.is_empty() {
+                    !self.has_prefix("everything") && !self.has_prefix("attributes.")
+                } else {
+                    index == 0 || self.has_prefix(&format!("{name}units"))
+                };
+                if is_needed && field.label == ITEMS.2 {
+                    cx.reject(&format!("{name}find"), t!(cx, "promotions-no-items"));
+                }
+            } else if index == 0
+                || name.starts_with("prices.")
+                || (REQUIRED_IN_TABLE.iter().any(|it| name.contains(it)) && self.has_prefix(table))
+            {
+                cx.reject(name, t!(cx, "form-required"));
+            }
+        }
+
+        let keys = self.to_keys(&|name, input| {
+            Some(match input {
+                Amount => cx.read_money(name)?.to_string().into(),
+                Percent => read_percent(cx, name)?.to_string().replace('%', "").into(),
+                Count => cx.read_integer(name, 0, COUNT_MAX)?.into(),
+                Date => cx.read_day(name)?.to_string().into(),
+                _ => cx.read_text(name, NAME_CHARS_MAX)?.into(),
+            })
+        });
+
+        let [from, until] = ["from", "until"].map(|key| keys.get(key).and_then(Value::as_str));
+        if until.is_some() && until < from {
+            cx.reject("until", t!(cx, "promotions-bad-until"));
+        }
+        keys
+    }
+
+    /// The inverse of [`Draft::open`]. `parse` reads a field that has a single value.
+    fn to_keys(&self, parse: &dyn Fn(&str, Input) -> Option<Value>) -> Table {
+        let mut keys = Table::new();
+        for field in self.fields() {
+            for key in field.keys() {
+                let Some(values) = self.values.get(&key) else {
+                    continue;
+                };
+                let value = match field.input {
+                    Flag => Some(true.into()),
+                    Items if field.name.is_empty() && self.kind() == "prices" => None,
+                    Items | Options(_) => Some(values.clone().into()),
+                    Words => {
+                        let words = values.iter().flat_map(|it| it.split(',')).map(str::trim);
+                        Some(Vec::from_iter(words.filter(|it| !it.is_empty())).into())
+                    }
+                    input => parse(&key, input),
+                };
+                if let Some(value) = value {
+                    insert(&mut keys, &key, value);
+                }
+            }
+        }
+        rows_to_arrays(&mut keys);
+
+        if let Some(times) = keys.get_mut("times") {
+            let hours = ["times.from", "times.until"].map(|key| self.values(key).concat());
+            *times = vec![hours.join("-")].into();
+        }
+        if let Some(bonus) = keys.remove("bonus") {
+            let own = [self.kind(), "everything", "attributes", "except", "fees"];
+            let own = own.into_iter().chain(LISTS);
+            let reward =
+                Table::from_iter(own.filter_map(|key| Some((key.to_owned(), keys.remove(key)?))));
+            keys.insert("gives".to_owned(), vec![Value::Table(reward), bonus].into());
+        }
+        keys
+    }
 }
 
-fn list<'a>(texts: impl Iterator<Item = &'a String>) -> String {
-    Vec::from_iter(texts.map(|text| quote(text))).join(", ")
+fn insert(table: &mut Table, path: &str, value: Value) {
+    let Some((key, rest)) = path.split_once('.') else {
+        table.insert(path.to_owned(), value);
+        return;
+    };
+
+    if let Value::Table(inner) = table.entry(key).or_insert(Table::new().into()) {
+        // The keys of these tables are the store's own names, which may contain dots.
+        if matches!(key, "prices" | "attributes") {
+            inner.insert(rest.to_owned(), value);
+        } else {
+            insert(inner, rest, value);
+        }
+    }
+}
+
+/// Turns the tables of numbered rows into arrays, without gaps for empty rows.
+fn rows_to_arrays(table: &mut Table) {
+    for (_, value) in table.iter_mut() {
+        if let Value::Table(inner) = value {
+            rows_to_arrays(inner);
+            if inner
+                .iter()
+                .all(|(key, row)| key.len() == 1 && row.is_table())
+            {
+                *value = Value::Array(inner.values().cloned().collect());
+            }
+        }
+    }
+}
+
+/// Writes a promotion with one line for each key. It keeps the comments at the top of its `old` text.
+pub(super) fn to_text(keys: &Table, old: &str) -> String {
+    let mut keys = Vec::from_iter(keys);
+    keys.sort_by_key(|&(key, value)| (key != "id", key != "name", value.is_array()));
+
+    let comments = old
+        .split_inclusive('\n')
+        .take_while(|it| it.starts_with('#'));
+    let mut text = String::from_iter(comments) + "[[promotion]]";
+    text.extend(keys.iter().map(|(key, value)| match value {
+        Value::Datetime(day) => format!("\n{key} = {day}"),
+        _ => format!("\n{key} = {value}"),
+    }));
+    text
 }
 
 /// Reads a percentage, with or without its sign.
@@ -119,341 +492,68 @@ pub(crate) fn read_percent(cx: &Cx, name: &str) -> Option<Rate> {
     })
 }
 
-/// Parses one promotion for comparison, ignoring the order of its items.
-fn normalized(text: &str) -> Option<toml::Value> {
-    let mut table = toml::from_str::<toml::Table>(text)
-        .ok()?
-        .get("promotion")?
-        .get(0)?
-        .clone();
-    if let Some(toml::Value::Array(items)) = table.get_mut("items") {
-        items.sort_by_key(toml::Value::to_string);
-    }
-    Some(table)
-}
-
-impl Draft {
-    /// Returns the form for a promotion, or `None` if saving that form would lose something.
-    pub fn exact(promotion: &Promotion, text: &str) -> Option<Draft> {
-        let draft = Draft::approximate(promotion)?;
-        (normalized(&draft.to_toml(&promotion.id.0))? == normalized(text)?).then_some(draft)
-    }
-
-    /// Returns the parts of a promotion that a form can show.
-    pub fn approximate(promotion: &Promotion) -> Option<Draft> {
-        let mut draft = Draft::name_and_dates(promotion);
-        match &promotion.benefits.first()?.kind {
-            BenefitKind::NFor {
-                selector,
-                units,
-                price,
-            } => {
-                draft.units = (*units).into();
-                draft.set(Kind::Multi, selector, &RewardSpec::Price(price.clone()));
-            }
-            BenefitKind::Unit { selector, steps } => match &steps[..] {
-                [(1, reward @ RewardSpec::Price(_))] => draft.set(Kind::Price, selector, reward),
-                [(1, reward)] => draft.set(Kind::Off, selector, reward),
-                _ => return None,
-            },
-            BenefitKind::OfEvery {
-                selector,
-                of,
-                units,
-                reward,
-                ..
-            } if *reward == RewardSpec::Percent(Rate::from_percent(100)) => {
-                draft.units = of.checked_sub(*units)?.into();
-                draft.free = (*units).into();
-                draft.set(Kind::Free, selector, reward);
-            }
-            BenefitKind::Total { steps, .. } => {
-                let [(None, reward)] = &steps[..] else {
-                    return None;
-                };
-                if let Some(Measure::Spend { amount, .. }) =
-                    promotion.needs.first().map(|it| &it.measure)
-                {
-                    draft.spend.clone_from(&amount.text);
-                }
-                draft.code = promotion.coupon.clone().unwrap_or_default();
-                let kind = if draft.code.is_empty() {
-                    Kind::Spend
-                } else {
-                    Kind::Coupon
-                };
-                draft.set(kind, &Selector::default(), reward);
-            }
-            BenefitKind::Prices(prices) => {
-                draft.kind = Kind::Contract;
-                draft.code = promotion.audience.contracts.first()?.clone();
-                for (item, steps) in prices {
-                    draft
-                        .items
-                        .insert(item.0.clone(), steps.first()?.1.text.clone());
-                }
-            }
-            _ => return None,
-        }
-        Some(draft)
-    }
-
-    fn name_and_dates(promotion: &Promotion) -> Draft {
-        let when = &promotion.when;
-        let date = |day: Option<promotions::Day>| day.map(|it| it.to_date().to_string());
-        let weekdays = when
-            .weekdays
-            .iter()
-            .map(|day| day.to_monday_zero_offset().unsigned_abs());
-        Draft {
-            name: promotion.name.clone(),
-            from: date(when.from).unwrap_or_default(),
-            until: date(when.until).unwrap_or_default(),
-            weekdays: weekdays
-                .map(|day| WEEKDAYS[usize::from(day)].to_owned())
-                .collect(),
-            ..Draft::default()
-        }
-    }
-
-    fn set(&mut self, kind: Kind, selector: &Selector, reward: &RewardSpec) {
-        self.kind = kind;
-        self.items = selector
-            .items
-            .iter()
-            .map(|it| (it.0.clone(), String::new()))
-            .collect();
-        self.department = selector
-            .departments
-            .first()
-            .map(|it| it.0.clone())
-            .unwrap_or_default();
-        (self.value, self.is_percent) = match reward {
-            RewardSpec::Percent(rate) => (rate.to_string().replace('%', ""), true),
-            RewardSpec::Amount(amount) | RewardSpec::Price(amount) => (amount.text.clone(), false),
-        };
-    }
-
-    /// Starts a form with the items and weekdays in the request.
-    pub fn blank(cx: &Cx, kind: Kind) -> Draft {
-        let items = cx
-            .params("item")
-            .into_iter()
-            .map(|id| (id.to_owned(), String::new()));
-        let weekdays = WEEKDAYS.into_iter().filter(|day| cx.has(day));
-        Draft {
-            kind,
-            units: 2,
-            free: 1,
-            is_percent: kind == Kind::Off,
-            items: items.collect(),
-            weekdays: weekdays.map(str::to_owned).collect(),
-            ..Draft::default()
-        }
-    }
-
-    /// Reads a posted form, and records its errors.
-    pub fn read(cx: &Cx, kind: Kind) -> Draft {
-        let mut draft = Draft::blank(cx, kind);
-        let amount = |name: &str| {
-            cx.read_money(name)
-                .map(|it| it.to_string())
-                .unwrap_or_default()
-        };
-        let day = |name| {
-            if cx.has(name) {
-                cx.read_day(name).map(|it| it.to_string())
-            } else {
-                None
-            }
-        };
-        draft.is_percent = cx.param("unit") == "percent";
-        match kind {
-            Kind::Multi => draft.units = cx.read_integer("units", 2, 100).unwrap_or(2),
-            Kind::Free => {
-                draft.units = cx.read_integer("units", 1, 50).unwrap_or(2);
-                draft.free = cx.read_integer("free", 1, 50).unwrap_or(1);
-            }
-            Kind::Coupon | Kind::Contract => {
-                let code = cx.read("code", t!(cx, "promotions-bad-code"), |text| {
-                    let is_word = text
-                        .chars()
-                        .all(|it| it.is_ascii_alphanumeric() || it == '-');
-                    (is_word && text.len() <= CODE_CHARS_MAX).then(|| text.to_owned())
-                });
-                draft.code = code.unwrap_or_default();
-            }
-            Kind::Off | Kind::Price | Kind::Spend => {}
-        }
-        if kind == Kind::Contract {
-            for (item, price) in &mut draft.items {
-                *price = amount(&format!("price-{item}"));
-            }
-        } else if draft.is_percent {
-            draft.value = read_percent(cx, "value")
-                .unwrap_or(Rate::ZERO)
-                .to_string()
-                .replace('%', "");
-        } else if kind != Kind::Free {
-            draft.value = amount("value");
-        }
-        if cx.has("spend") || kind == Kind::Spend {
-            draft.spend = amount("spend");
-        }
-        if cx.has("name") {
-            draft.name = cx.read_text("name", NAME_CHARS_MAX).unwrap_or_default();
-        }
-        draft.department = cx.param("department").to_owned();
-        if !kind.is_for_total() && draft.items.is_empty() && draft.department.is_empty() {
-            cx.reject("find", t!(cx, "promotions-no-items"));
-        }
-        draft.from = day("from").unwrap_or_default();
-        draft.until = day("until").unwrap_or_default();
-        if !draft.until.is_empty() && draft.until < draft.from {
-            cx.reject("until", t!(cx, "promotions-bad-until"));
-        }
-        draft
-    }
-
-    /// Describes the deal, such as "2 for $5.00".
-    pub fn summary(&self, cx: &Cx) -> String {
-        let money = |text: &str| {
-            Money::parse(text, cx.currency())
-                .map(|it| cx.money(it))
-                .unwrap_or_default()
-        };
-        let percent = || cx.locale.format_percent(format!("{}%", self.value));
-        let value = if self.is_percent {
-            percent()
-        } else {
-            money(&self.value)
-        };
-        match self.kind {
-            Kind::Multi => t!(
-                cx,
-                "promotions-deal-multi",
-                units = self.units,
-                value = value
-            ),
-            Kind::Price => t!(cx, "promotions-deal-price", value = value),
-            Kind::Free => t!(
-                cx,
-                "promotions-deal-free",
-                units = self.units,
-                count = self.free
-            ),
-            Kind::Spend if !self.spend.is_empty() => t!(
-                cx,
-                "promotions-deal-spend",
-                value = value,
-                spend = money(&self.spend)
-            ),
-            Kind::Off | Kind::Spend => t!(cx, "promotions-deal-off", value = value),
-            Kind::Coupon => t!(
-                cx,
-                "promotions-deal-coupon",
-                value = value,
-                code = self.code
-            ),
-            Kind::Contract => t!(cx, "promotions-deal-contract", code = self.code),
-        }
-    }
-
-    pub fn to_toml(&self, id: &str) -> String {
-        let value = quote(&self.value);
-        let code = quote(&self.code);
-        let of = self.units + self.free;
-        let off = if self.is_percent {
-            format!("percent_off = {}", self.value)
-        } else {
-            format!("amount_off = {value}")
-        };
-        let benefit = match self.kind {
-            Kind::Multi => format!("n_for = {{ units = {}, price = {value} }}", self.units),
-            Kind::Off => off,
-            Kind::Price => format!("price = {value}"),
-            Kind::Free if self.free == 1 => format!("cheapest = {{ of = {of} }}"),
-            Kind::Free => format!("cheapest = {{ of = {of}, units = {} }}", self.free),
-            Kind::Spend => format!("total_{off}"),
-            Kind::Coupon => format!("total_{off}\ncoupon = {code}"),
-            Kind::Contract => {
-                let prices = self
-                    .items
-                    .iter()
-                    .map(|(item, price)| format!("{} = {}", quote(item), quote(price)));
-                format!(
-                    "prices = {{ {} }}\nwho = {{ contracts = [{code}] }}",
-                    Vec::from_iter(prices).join(", ")
-                )
-            }
-        };
-        let optional = [
-            (
-                self.items.is_empty() || self.kind == Kind::Contract,
-                format!("items = [{}]\n", list(self.items.keys())),
-            ),
-            (
-                self.department.is_empty(),
-                format!("departments = [{}]\n", quote(&self.department)),
-            ),
-            (
-                self.spend.is_empty(),
-                format!("needs = [{{ spend = {} }}]\n", quote(&self.spend)),
-            ),
-            (self.from.is_empty(), format!("from = {}\n", self.from)),
-            (self.until.is_empty(), format!("until = {}\n", self.until)),
-            (
-                self.weekdays.is_empty(),
-                format!("weekdays = [{}]\n", list(self.weekdays.iter())),
-            ),
-        ];
-        let rest = String::from_iter(
-            optional
-                .into_iter()
-                .filter_map(|(is_unused, line)| (!is_unused).then_some(line)),
-        );
-        format!(
-            "[[promotion]]\nid = {}\nname = {}\n{benefit}\n{rest}",
-            quote(id),
-            quote(&self.name)
-        )
-    }
-}
-
 #[cfg(test)]
 mod tests {
+    use catalog::PromotionRecord;
+
     use super::*;
 
-    fn reopen(text: &str) -> Option<Draft> {
-        let file = format!("schema = 1\n{text}");
-        assert!(catalog::PromotionText::split(&file).is_some());
-        let (file, _) = super::super::compile(&file, money::Currency::USD).unwrap();
-        Draft::exact(&file.promotions[0], text)
+    const SAMPLE: &str = include_str!("../../../../../tools/harness/sample/promotions.toml");
+
+    fn record(terms: &str) -> PromotionRecord {
+        PromotionRecord::new(
+            "p",
+            &format!("[[promotion]]\nid = 'p'\nname = 'A \"\\'\n{terms}"),
+        )
+    }
+
+    /// Parses a promotion from a single line, so that line numbers do not affect comparisons.
+    fn meaning(keys: Table) -> promotions::PromotionFile {
+        let file = format!("schema = 1\npromotion = [{}]", Value::Table(keys));
+        promotions::PromotionFile::parse(&file).expect(&file)
     }
 
     #[test]
-    fn a_form_reopens_only_if_it_shows_the_whole_promotion() {
-        for (kind, ..) in KINDS {
-            let item = (!kind.is_for_total()).then(|| ("milk".to_owned(), "1.00".to_owned()));
-            let draft = Draft {
-                kind,
-                name: "Ada's \"\"\" ''' \\".to_owned(),
-                units: 2,
-                free: 2,
-                value: "5.00".to_owned(),
-                code: "acme".to_owned(),
-                spend: if kind.is_for_total() { "20.00" } else { "" }.to_owned(),
-                items: item.into_iter().collect(),
-                until: "2030-01-31".to_owned(),
-                weekdays: vec!["sat".to_owned()],
-                ..Draft::default()
-            };
-            let text = draft.to_toml("deal");
-            assert_eq!(
-                reopen(&text).map(|it| it.to_toml("deal")),
-                Some(text.clone())
-            );
-            assert!(reopen(&format!("{text}priority = 3\n")).is_none());
+    fn saving_the_form_keeps_the_meaning_of_a_promotion() {
+        let mut records = PromotionRecord::split(SAMPLE).unwrap();
+        assert_eq!(records.len(), 28);
+        records.extend([
+            "prices = { 1 = '1.00', 'a.b' = '2.00' }\ntiers = ['gold']\nuntil = '2030-01-31'",
+            "needs = [{ units = 3, departments = ['a'] }]\n\
+             gives = [{ percent_off = 20, departments = ['b'] }, { points = 500, needs = [{ spend_over = '150' }] }]",
+        ].map(record));
+
+        for record in records {
+            let keys = record.keys().unwrap();
+            let draft = Draft::open(keys.clone()).expect(&record.text);
+            let mut saved = draft.to_keys(&|name, input| {
+                let text = draft.values(name).concat();
+                Some(if input == Count {
+                    Value::Integer(text.parse().ok()?)
+                } else {
+                    text.into()
+                })
+            });
+            saved.insert("id".to_owned(), record.id.into());
+
+            let saved = PromotionRecord::new("", &to_text(&saved, ""));
+            assert_eq!(meaning(saved.keys().unwrap()), meaning(keys));
+        }
+    }
+
+    #[test]
+    fn the_form_does_not_open_what_it_cannot_show() {
+        for terms in [
+            "priority = 3",
+            "weekdays = ['Monday']",
+            "times = ['18:00-24:00']",
+            "times = ['08:00-09:00', '18:00-19:00']",
+            "limit = { basket = 'unlimited' }",
+            "who = { groups = ['a, b'] }",
+            "needs = [{ spend = '5', items = ['a'] }]",
+        ] {
+            let keys = record(&format!("points = 5\n{terms}")).keys().unwrap();
+            assert!(Draft::open(keys).is_none(), "{terms}");
         }
     }
 }

@@ -123,6 +123,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
                 .decimal()
                 .value(amount.unwrap_or_default())
         });
+        let discount = field(cx, &format!("discount-{}", role_key(role)), t!(cx, "staff-discount-limit")).integer().value(settings.discount_percent(role));
         let heading = t!(
             cx,
             "staff-limits",
@@ -132,7 +133,7 @@ pub(super) fn page(cx: &Cx) -> PageResult {
         card(
             &heading,
             html! {},
-            html! { .list role="group" aria-label=(heading) { @for field in fields { (field) } } },
+            html! { .list role="group" aria-label=(heading) { (discount) @for field in fields { (field) } } },
         )
     });
     let body = html! {
@@ -164,6 +165,16 @@ pub(super) fn save(cx: &Cx) -> PageResult {
         }
     }
     for role in ROLES {
+        let percent = cx.read_integer(&format!("discount-{}", role_key(role)), 0, 100);
+        let percent = percent.and_then(|it| u32::try_from(it).ok());
+        if percent != Some(settings.discount_percent(role)) {
+            settings
+                .role_limits
+                .entry(role)
+                .or_default()
+                .discount_percent = percent;
+        }
+
         for (label, minor) in amounts(settings.role_limits.entry(role).or_default()) {
             let name = format!("{label}-{}", role_key(role));
             let amount = if cx.has(&name) {

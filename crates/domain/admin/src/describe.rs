@@ -1,0 +1,167 @@
+//! Says in one sentence what a change did, for histories, titles and notices.
+
+use catalog::{ItemId, PromotionSection, Record};
+use i18n::{Locale, history};
+
+/// The number of changed fields that are named.
+const FIELDS_NAMED_MAX: usize = 3;
+
+/// Something that a record refers to, and for which a front end may know a better name.
+pub enum Mention<'a> {
+    Item(&'a ItemId),
+    Field(&'a str),
+}
+
+/// Describes the change from `before`, which is `None` for a new record.
+pub fn describe(before: Option<&Record>, after: &Record, locale: Locale) -> String {
+    describe_with(before, after, locale, &|_| None)
+}
+
+/// Like [`describe()`], with the front end's names for items and fields.
+pub fn describe_with(
+    before: Option<&Record>,
+    after: &Record,
+    locale: Locale,
+    names: &dyn Fn(Mention<'_>) -> Option<String>,
+) -> String {
+    let item = |id: &ItemId| names(Mention::Item(id)).unwrap_or_else(|| id.0.clone());
+    let name_of = |record: &Record| match record {
+        Record::Item(one) => one.description.clone(),
+        Record::Employee(one) => one.name.clone(),
+        Record::Department(one) if one.is_removed() => one.id.0.clone(),
+        Record::Department(one) => one.name.clone(),
+        Record::Tax(one) => one.name.clone(),
+        Record::Customer(one) => one.id.0.clone(),
+        Record::Promotion(one) if one.section() == PromotionSection::Promotion => one.name(),
+        Record::Promotion(_) | Record::Promotions(_) => {
+            history::PROMOTIONS.localize(locale).to_owned()
+        }
+        Record::Settings(_) | Record::SettingsPatch(_) => {
+            history::SETTINGS.localize(locale).to_owned()
+        }
+        Record::Recall(one) => history::Recall {
+            name: item(&one.item),
+        }
+        .localize(locale),
+        Record::Photo(one) => history::Photo {
+            name: item(&one.item),
+        }
+        .localize(locale),
+        Record::Stock { item: id, .. } => item(id),
+        Record::Row(row) => {
+            let id = row.columns().find(|it| it.ends_with("_id"));
+            row.get(id.unwrap_or("gtin")).to_owned()
+        }
+    };
+
+    let name = &name_of(after);
+    let changed = |old: String, new: String| history::Changed { name, old, new }.localize(locale);
+    let before = before.filter(|it| !is_removed(it) || is_removed(after));
+    match (before, after) {
+        (
+            None,
+            Record::Row(_)
+            | Record::Stock { .. }
+            | Record::Promotions(_)
+            | Record::Settings(_)
+            | Record::SettingsPatch(_),
+        ) => history::Edited { name }.localize(locale),
+        _ if is_removed(after) && !before.is_some_and(is_removed) => {
+            let name = name_of(before.unwrap_or(after));
+            if matches!(after, Record::Item(_)) {
+                history::Archived { name }.localize(locale)
+            } else {
+                history::Removed { name }.localize(locale)
+            }
+        }
+        (None, _) => history::Added { name }.localize(locale),
+        (Some(Record::Item(old)), Record::Item(new)) if old.exact_price() != new.exact_price() => {
+            changed(
+                locale.format_price(old.exact_price()),
+                locale.format_price(new.exact_price()),
+            )
+        }
+        (Some(Record::Tax(old)), Record::Tax(new)) if old.rate != new.rate => changed(
+            locale.format_percent(old.rate),
+            locale.format_percent(new.rate),
+        ),
+        (Some(Record::Employee(old)), Record::Employee(new)) if old.role != new.role => {
+            let [old, new] = [old.role, new.role].map(|role| match role {
+                catalog::Role::Cashier => i18n::role::CASHIER,
+                catalog::Role::Supervisor => i18n::role::SUPERVISOR,
+                catalog::Role::Manager => i18n::role::MANAGER,
+            });
+            changed(
+                old.localize(locale).to_owned(),
+                new.localize(locale).to_owned(),
+            )
+        }
+        (Some(Record::Employee(old)), Record::Employee(new)) if old.pin_hash != new.pin_hash => {
+            history::NewPin { name }.localize(locale)
+        }
+        (Some(old), _) if name_of(old) != *name => history::Renamed {
+            old: name_of(old),
+            name,
+        }
+        .localize(locale),
+        (Some(old), _) => {
+            let fields = old.compare_fields(after).into_iter().filter(|it| it.1);
+            let fields = fields.filter_map(|(field, _)| names(Mention::Field(&field)));
+            let fields = Vec::from_iter(fields.take(FIELDS_NAMED_MAX)).join(", ");
+
+            let edited = history::Edited { name }.localize(locale);
+            if fields.is_empty() {
+                edited
+            } else {
+                format!("{edited} ({fields})")
+            }
+        }
+    }
+}
+
+fn is_removed(record: &Record) -> bool {
+    match record {
+        Record::Item(one) => one.archived,
+        Record::Employee(one) => one.left,
+        Record::Department(one) => one.is_removed(),
+        Record::Promotion(one) => one.is_removed(),
+        Record::Recall(one) => !one.all_lots && one.lots.is_empty(),
+        Record::Photo(one) => one.jpeg.is_empty(),
+        _ => false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use catalog::{PromotionRecord, Settings};
+
+    use super::*;
+
+    #[test]
+    fn a_description_names_what_changed() {
+        let promotion = |text: &str| Record::Promotion(PromotionRecord::new("p", text));
+        let none = promotion("");
+        let tea = promotion("[[promotion]]\nname = 'Tea week'");
+        let jam = promotion("[[promotion]]\nname = 'Jam week'");
+        let [plain, tips] = [false, true].map(|tips| {
+            Record::Settings(Settings {
+                tips,
+                ..Settings::default()
+            })
+        });
+        let locale = Locale::new(i18n::Language::English, None);
+
+        for (before, after, expected) in [
+            (None, &tea, "Added Tea week"),
+            (Some(&none), &tea, "Added Tea week"),
+            (Some(&tea), &none, "Removed Tea week"),
+            (Some(&tea), &jam, "Changed Tea week to Jam week"),
+            (Some(&plain), &tips, "Edited settings (Tips)"),
+        ] {
+            let text = describe_with(before, after, locale, &|it| {
+                matches!(it, Mention::Field("tips")).then(|| "Tips".to_owned())
+            });
+            assert_eq!(text, expected);
+        }
+    }
+}
