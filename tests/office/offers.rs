@@ -163,19 +163,19 @@ impl Visit<'_> {
         self.expect_in_store("/settings/edit?group=receipts", "See you soon");
 
         browser.open("/settings/edit?group=loyalty");
-        browser.fill("Total spend for Silver", "4");
-        browser.fill("Total spend for Gold", "5");
+        browser.fill("Customers reach Silver", "4");
+        browser.fill("Customers reach Gold", "5");
         browser.click("Save");
         self.expect_in_store("/customers/view?id=Z-1", "Tier Silver");
 
         browser.open("/settings/edit?group=security");
-        browser.fill("Vouchers per sale", "12.5");
+        browser.fill("Vouchers over", "12.5");
         browser.click("Save");
         self.approve();
-        assert_eq!(browser.value("Vouchers per sale"), "12.50");
+        assert_eq!(browser.value("Vouchers over"), "12.50");
         browser.click("Undo");
         self.approve();
-        assert_eq!(browser.value("Vouchers per sale"), "50.00");
+        assert_eq!(browser.value("Vouchers over"), "50.00");
 
         browser.open("/settings/tax?id=reduced");
         browser.fill("Harrow County", "10");

@@ -5,9 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use api::Query;
 use devices::nexo::{PaymentBehavior, Simulator};
-use model::Command;
 use ui::Key;
 
 use crate::common::*;
@@ -90,7 +88,8 @@ fn every_path_works_on_real_lanes() {
         "/../tests/processes/window_day.txt"
     ))
     .expect("the script");
-    let mut untried: BTreeSet<&str> = Command::NAMES.iter().chain(Query::NAMES).copied().collect();
+    let sent = ui::commands::COMMANDS.iter().flat_map(|row| row.sends);
+    let mut untried: BTreeSet<&str> = sent.copied().collect();
     let mut codes = <[String; 3]>::default();
     for (number, line) in (1..).zip(day.lines()) {
         if line.starts_with('#') {

@@ -101,15 +101,7 @@ fn two_registers_end_a_day_that_nobody_opened() {
             .wait_for_printout("Store Z report")
             .contains("22.00")
     );
-    first.screenshot("day-store-closed").tap("Done");
-
-    open_from_manager_menu(&mut first, "Sales and reports");
-    first
-        .wait_for("(closed)")
-        .tap("Items")
-        .wait_for("Mug")
-        .wait_for("$20.00");
-    first.tap("Cashiers").wait_for("$22.00 (3)").tap("Print");
+    first.screenshot("day-store-closed").tap("Print");
     assert!(
         devices
             .wait_for_printout("REPRINT")
@@ -133,11 +125,7 @@ fn a_refunded_prepayment_is_printed_and_reported() {
         "-4.00",
         "Approved by"
     );
-    open_from_manager_menu(&mut window, "Sales and reports");
-    window
-        .tap("X report")
-        .wait_for("since its last Z report")
-        .tap("Print");
+    open_from_manager_menu(&mut window, "Print X report");
     assert!(
         devices
             .wait_for_printout("X report")

@@ -279,7 +279,7 @@ fn a_store_opens_sells_and_closes_by_touch_alone() {
     first
         .tap(&["Bagel", "Price"])
         .type_text("1.70")
-        .tap(&["Save", "Yes, $1.70"])
+        .tap(&["Save", "Yes, save it"])
         .wait_for("Saved: Bagel, $1.70");
     first
         .tap(&["Back"])

@@ -1,4 +1,4 @@
-//! Tests editing items, custom amounts, tiles, stock lists and search on real lanes.
+//! Tests editing items, custom amounts, deliveries and search on real lanes.
 
 use super::driver::{TestStore, TestWindow};
 use crate::common::*;
@@ -72,17 +72,6 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
             .tap("Discard");
     }
 
-    manager
-        .tap("Arrange tiles")
-        .wait_for("Favorites")
-        .scan(UNKNOWN);
-    manager.wait_for("1.  Clover honey").tap("Save");
-    cashier
-        .key("Enter")
-        .tap("Favorites")
-        .tap("Clover honey")
-        .wait_for("$4.88");
-
     let mut manager = store.window(1);
     manager
         .type_text("4225")
@@ -95,7 +84,7 @@ fn an_unknown_barcode_is_sold_by_a_cashier_and_named_by_a_manager() {
 
 #[test]
 #[ignore = "slow; run with --include-ignored"]
-fn searching_and_counting_stock_work_by_touch() {
+fn searching_and_receiving_stock_work_by_touch() {
     let store = TestStore::start_full(1);
     let mut window = store.window(1);
     window
@@ -115,14 +104,17 @@ fn searching_and_counting_stock_work_by_touch() {
         .wait_for("Amir Hollis");
     window.key("Escape").key("Escape");
 
-    window.open_from_manager_menu("Inventory");
+    let stock = || {
+        let check = block_on(store.lane(1).client.check_price(BEER)).expect("the lane answers");
+        check.expect("a known item").stock_milli.unwrap_or(0)
+    };
+    let before = stock();
+    window.open_from_manager_menu("Receive delivery");
     window
-        .tap("Count")
         .wait_for("Scan each item")
         .scan(BEER)
         .wait_for("1 item");
     window.type_by_touch("40").tap("Review").tap("Update stock");
     window.wait_for("Stock was updated for 1 item");
-    let check = block_on(store.lane(1).client.check_price(BEER)).expect("the lane answers");
-    assert_eq!(check.expect("a known item").stock_milli, Some(40_000));
+    assert_eq!(stock(), before + 40_000);
 }

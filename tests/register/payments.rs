@@ -203,17 +203,11 @@ fn stored_value_can_be_scanned_during_payment() {
 fn a_store_takes_and_refunds_a_standalone_card_and_its_own_tender() {
     let store = TestStore::start(1);
     let mut window = store.window(1);
-    window
-        .sign_in(Role::Manager)
-        .open_from_manager_menu("Payment types");
-    window
-        .tap("Standalone card terminal")
-        .tap("Add payment type")
-        .type_text("Venmo");
-    window
-        .screenshot("payment-types")
-        .tap("Save")
-        .wait_for("were saved");
+    store.change_settings(|settings| {
+        settings.standalone_terminal = true;
+        settings.custom_tenders = vec!["Venmo".to_owned()];
+    });
+    window.sign_in(Role::Manager);
     window.wait_until("the new tenders", |model| {
         model
             .view

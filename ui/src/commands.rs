@@ -432,11 +432,11 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::Items, "action-items", Icon::Tags).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["catalog-items", "unknown-codes"]),
     row(Action::Stock, "action-stock", Icon::Package).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["stock", "transfer"]),
     row(Action::EndOfDay, "action-close-day", Icon::Moon).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["end-of-day", "store-sales", "close-day", "report-z", "close-store"]),
-    row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "save-employee", "new-recovery-code", "print-recovery-code", "begin-manager-access", "end-manager-access"]),
+    row(Action::Employees, "action-employees", Icon::Users).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["employees", "admin", "new-recovery-code", "print-recovery-code", "begin-manager-access", "end-manager-access"]),
     row(Action::Devices, "action-devices", Icon::Printer).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["devices"]),
     row(Action::Invite, "action-invite", Icon::MonitorUp).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["invite"]),
     row(Action::Exceptions, "action-exceptions", Icon::TriangleAlert).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["access-changes"]),
-    row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["add-item"]),
+    row(Action::AddItem, "action-add-item", Icon::PackagePlus).in_menus(&[Menu::Manager]).requires(Role::Supervisor).sends(&["admin"]),
     row(Action::ImportItems, "action-import", Icon::FileInput).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["item-files", "import-items"]),
     row(Action::Enroll, "head-office", Icon::Building2).in_menus(&[Menu::Manager]).requires(Role::Manager).sends(&["enroll"]),
@@ -446,7 +446,7 @@ pub const COMMANDS: &[CommandInfo] = &[
     row(Action::ContinueWithoutLanes, "action-continue", Icon::Unplug).in_menus(&[Menu::Manager]).requires(Role::Manager)
         .sends(&["continue-without-lanes"]),
 
-    row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).in_menus(&[Menu::Line]).requires(Role::Manager).sends(&["item", "edit-item"]),
+    row(Action::EditItem, "action-edit-item", Icon::Pencil).key(Key::Ctrl('E')).in_menus(&[Menu::Line]).requires(Role::Manager).sends(&["item", "admin"]),
     row(Action::CustomAmount, "action-custom-amount", Icon::CirclePlus).key(Key::Ctrl('K')).sends(&["custom-amount"]),
 
     row(Action::GiftCard, "action-gift-card", Icon::Gift).in_menus(&[Menu::Pay]).sends(&["tender", "gift-card"]),

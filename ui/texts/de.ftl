@@ -821,9 +821,6 @@ invite-joined-text = Artikel und Mitarbeitende werden automatisch übertragen. M
 invite-another = Weitere Kasse
 invite-done = Fertig
 
-## Store details
-
-
 ## Item import
 
 import-step-file = Datei
@@ -989,11 +986,13 @@ item-was-saved = Gespeichert: { $item }, { $price }.
 item-was-archived = { $item } ist archiviert und kann nicht verkauft werden.
 price-doubt-title = Preis prüfen
 price-doubt-question = Ist { $price } richtig?
-price-doubt-old = Bisher betrug der Preis { $price }.
 price-doubt-new = Das ist ein ungewöhnlicher Preis für einen Artikel.
 price-doubt-keep = Ja, { $price }
 price-doubt-use = Nein, { $price }
 price-doubt-change = Preis ändern
+review-title = Ist das richtig?
+review-confirm = Ja, speichern
+review-correct = Korrigieren
 custom-amount-sell = Zum Verkauf hinzufügen
 custom-amount-code = Der Barcode { $code } ist nicht im Artikelstamm. Die Filialleitung kann ihn später unter „Artikel“ anlegen.
 custom-amount-age = Für diese Warengruppe gilt ein Mindestalter von { $years } Jahren.

@@ -833,9 +833,6 @@ invite-joined-text = It receives your items and employees automatically. Sign in
 invite-another = Add another
 invite-done = Done
 
-## Store details
-
-
 ## Item import
 
 import-step-file = File
@@ -1007,11 +1004,13 @@ item-was-saved = Saved: { $item }, { $price }.
 item-was-archived = { $item } is archived and cannot be sold.
 price-doubt-title = Check the price
 price-doubt-question = Is { $price } correct?
-price-doubt-old = The price was { $price } until now.
 price-doubt-new = That is an unusual price for one item.
 price-doubt-keep = Yes, { $price }
 price-doubt-use = No, { $price }
 price-doubt-change = Change price
+review-title = Is this correct?
+review-confirm = Yes, save it
+review-correct = Correct it
 custom-amount-sell = Add to sale
 custom-amount-code = Barcode { $code } is not in the catalog. A manager can name it later under Items.
 custom-amount-age = Customers must be at least { $years } to buy from this department.

@@ -824,9 +824,6 @@ invite-joined-text = Recibe sus artículos y empleados automáticamente. Inicie 
 invite-another = Añadir otra
 invite-done = Listo
 
-## Store details
-
-
 ## Item import
 
 import-step-file = Archivo
@@ -943,7 +940,7 @@ receipts-send = Enviar
 receipts-emailing = El ticket se enviará por correo electrónico.
 receipts-void-warning = Anular el ticket { $receipt } revierte toda la venta de { $amount }. No se puede deshacer.
 exceptions-none = No hay nada pendiente
-exceptions-open = Problemas pendientes: { $count }. Revíselos en la administración.
+exceptions-open = Problemas pendientes: { $count }. Revíselos en el back office.
 access-changes-reviewed = Marcar como leído
 access-changes-advice = Si no reconoce un cambio, deshágalo y retire la caja en la que se hizo.
 access-changes = Cambios en el acceso a la tienda
@@ -998,11 +995,13 @@ item-was-saved = Guardado: { $item }, { $price }.
 item-was-archived = El artículo { $item } está archivado y no se puede vender.
 price-doubt-title = Revisar el precio
 price-doubt-question = ¿Es correcto { $price }?
-price-doubt-old = Hasta ahora el precio era { $price }.
 price-doubt-new = Es un precio poco habitual para un artículo.
 price-doubt-keep = Sí, { $price }
 price-doubt-use = No, { $price }
 price-doubt-change = Cambiar precio
+review-title = ¿Es correcto?
+review-confirm = Sí, guardar
+review-correct = Corregir
 custom-amount-sell = Añadir a la venta
 custom-amount-code = El código { $code } no está en el catálogo. Un gerente podrá darle nombre más tarde en «Artículos».
 custom-amount-age = Hay que tener al menos { $years } años para comprar en esta sección.

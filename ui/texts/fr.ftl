@@ -824,9 +824,6 @@ invite-joined-text = Elle reçoit automatiquement vos articles et vos employés.
 invite-another = Ajouter une autre
 invite-done = Terminé
 
-## Store details
-
-
 ## Item import
 
 import-step-file = Fichier
@@ -943,7 +940,7 @@ receipts-send = Envoyer
 receipts-emailing = Le ticket sera envoyé par e-mail.
 receipts-void-warning = Annuler le ticket { $receipt } annule toute la vente de { $amount }. Cette action est définitive.
 exceptions-none = Rien à traiter
-exceptions-open = Problèmes ouverts : { $count }. Examinez-les dans la gestion.
+exceptions-open = Problèmes ouverts : { $count }. Examinez-les dans le back-office.
 access-changes-reviewed = Marquer comme lu
 access-changes-advice = Si vous ne reconnaissez pas une modification, annulez-la et retirez la caisse où elle a été faite.
 access-changes = Modifications des accès au magasin
@@ -998,11 +995,13 @@ item-was-saved = Enregistré : { $item }, { $price }.
 item-was-archived = L'article { $item } est archivé et ne peut pas être vendu.
 price-doubt-title = Vérifier le prix
 price-doubt-question = Le prix de { $price } est-il correct ?
-price-doubt-old = Le prix était de { $price } jusqu'à présent.
 price-doubt-new = Ce prix est inhabituel pour un seul article.
 price-doubt-keep = Oui, { $price }
 price-doubt-use = Non, { $price }
 price-doubt-change = Modifier le prix
+review-title = Est-ce correct ?
+review-confirm = Oui, enregistrer
+review-correct = Corriger
 custom-amount-sell = Ajouter à la vente
 custom-amount-code = Le code-barres { $code } n'est pas au catalogue. Un responsable pourra le nommer plus tard dans « Articles ».
 custom-amount-age = Il faut avoir au moins { $years } ans pour acheter dans ce rayon.

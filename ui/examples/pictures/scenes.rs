@@ -71,11 +71,6 @@ pub const SCENES: &[(&str, &str)] = &[
         "@manager, !BackOffice, [code=222222], [look-up]",
     ),
     ("add-register", "@manager, !Invite"),
-    ("store-details", "@manager, !StoreDetails"),
-    (
-        "remove-sample-data",
-        "@manager, !StoreDetails, [remove-sample]",
-    ),
     ("import-file", "@manager, !ImportItems"),
     (
         "import-preview",
@@ -110,10 +105,6 @@ pub const SCENES: &[(&str, &str)] = &[
     (
         "cash-refund",
         "@cashier, !BottleReturn, 6*2000000100050, Enter, F12",
-    ),
-    (
-        "payment-types",
-        "@manager, !PaymentTypes, [add], [custom-1=Venmo]",
     ),
     ("change", "50, F12"),
     ("age", "2000000100074, Enter"),
@@ -196,24 +187,6 @@ pub const SCENES: &[(&str, &str)] = &[
         "@manager, @sales, >EndOfDay, [continue], [20.00=4], [5.00=3], [1.00=7], [0.25=6], \
          [review], [float=60], [commit], [close-day], [continue]",
     ),
-    ("reports", "@manager, @sales, >Reports"),
-    (
-        "reports-items",
-        "@manager, @sales, >Reports, [report-tab-items]",
-    ),
-    (
-        "reports-hours",
-        "@manager, @sales, >Reports, [report-tab-hours]",
-    ),
-    (
-        "reports-cashiers",
-        "@manager, @sales, >Reports, [report-tab-cashiers]",
-    ),
-    (
-        "reports-week",
-        "@manager, @sales, >Reports, [report-tab-week]",
-    ),
-    ("reports-x", "@manager, @sales, >Reports, [report-tab-x]"),
     ("find-by-touch", "F2, er, @touch"),
     ("customer-by-touch", "F5, ev, @touch"),
     ("price-check-search", "F10, er"),
@@ -227,16 +200,15 @@ pub const SCENES: &[(&str, &str)] = &[
     ("check-price", "@manager, 4053, !EditItem, 79, Enter"),
     ("items", "@manager, !Items"),
     ("items-search", "@manager, !Items, er, @touch"),
-    ("arrange-tiles", "@manager, !ArrangeTiles, [tab=bakery]"),
     ("stock", "@manager, !Stock"),
     (
         "stock-list",
-        "@manager, !Stock, [stock-receive], 2000000100074, Enter, 2000000100173, Enter, \
+        "@manager, !Stock, 2000000100074, Enter, 2000000100173, Enter, \
          Enter, 4011, Enter, 12, @touch",
     ),
     (
         "stock-review",
-        "@manager, !Stock, [stock-count], 2000000100074, Enter, Enter, 4011, Enter, 30, \
+        "@manager, !Stock, 2000000100074, Enter, Enter, 4011, Enter, 30, \
          [review]",
     ),
     ("takeover-offer", "@cashier, @failed-register"),
@@ -260,10 +232,6 @@ pub const SCENES: &[(&str, &str)] = &[
     ("form-errors", ">PayIn, [amount=1x], [submit]"),
     ("form-discard", ">PayIn, 5, Escape"),
     ("new-customer", ">NewCustomer, @touch, [name=Ada Lovelace]"),
-    (
-        "merge-customer",
-        "F5, eva, Enter, >MergeCustomer, lund, [900018]",
-    ),
     ("confirm-date", ">ConfirmDate"),
     ("return-without-receipt", ">ReturnWithoutReceipt, 4225"),
     (
@@ -277,7 +245,6 @@ pub const SCENES: &[(&str, &str)] = &[
     ("receipts-empty", ">Receipts"),
     ("receipts-void", "F12, F12, >Receipts, [void]"),
     ("exceptions", "@manager, >Exceptions"),
-    ("exception", "@manager, >Exceptions, [resolve-1]"),
 ];
 
 /// Returns a checkout that has gone through the steps of a scene.

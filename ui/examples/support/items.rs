@@ -1,14 +1,15 @@
-//! The fake lane's catalog queries. The rules for editing items are tested against a real lane.
+//! The fake lane's catalog queries and changes.
 
+use admin::{Actor, AdminCommand, AdminRequest, Decision};
 use api::{
-    DepartmentTiles, ItemChanges, ItemDetails, ItemMatch, NewItem, Query, QueryReply, TileCatalog,
+    AdminReply, DepartmentTiles, ItemDetails, Query, QueryReply, SavedRecords, TileCatalog,
     UnknownBarcode,
 };
-use catalog::{Item, ItemCode, Reference};
+use catalog::{Item, Record, Reference};
 use model::Refusal;
 use money::Unit;
 
-use super::{FakeLaneState, NOW, has_barcode, item, usd};
+use super::{FakeLaneState, NOW, item, usd};
 
 /// A barcode that was sold as a custom amount.
 pub const UNKNOWN_BARCODE: &str = "4006381333931";
@@ -43,26 +44,9 @@ impl FakeLaneState {
 
     pub(super) fn handle_item_query(&mut self, query: Query) -> Result<QueryReply, Refusal> {
         match query {
-            Query::Items { text } => {
-                let mut found = self.search(&text);
-                found.retain(|item| !item.archived);
-                Ok(QueryReply::Items(found))
-            }
-            Query::CatalogItems { text } => Ok(QueryReply::Items(self.search(&text))),
+            Query::Items { text } => Ok(self.search(&text, false)),
+            Query::CatalogItems { text } => Ok(self.search(&text, true)),
             Query::Item { code } => self.item_details(&code),
-            Query::AddItem(new) => self.add_item(new),
-            Query::EditItem { item, changes } => self.edit_item(&item.0, *changes),
-            Query::SetTiles { page, codes } => {
-                let tiles = &mut self.store.settings.tiles;
-                match codes {
-                    Some(codes) => {
-                        tiles.insert(page, codes.into_iter().map(catalog::ItemId).collect())
-                    }
-                    None => tiles.remove(&page),
-                };
-                Ok(QueryReply::Tiles(self.tiles()))
-            }
-            Query::StockList { list } => Ok(QueryReply::StockList(stock_list(list))),
             Query::UnknownCodes => {
                 let sold = self
                     .item_details(UNKNOWN_BARCODE)
@@ -91,57 +75,70 @@ impl FakeLaneState {
         })))
     }
 
-    fn add_item(&mut self, new: NewItem) -> Result<QueryReply, Refusal> {
-        let code = Some(&new.code).filter(|code| !code.is_empty());
-        let code = code.map(|code| sale::unused_item_code(code, false, &self.context()));
-        let id = format!("9{:03}", self.store.items.len());
-        self.store.items.push(Item {
-            id: id.as_str().into(),
-            description: new.description,
-            price: usd(&new.price),
-            codes: Vec::<ItemCode>::from_iter(code.transpose()?),
-            ..item(&("4011", "", "household", "0.00", Unit::Each))
-        });
-        self.store.edits += 1;
-        self.item_details(&id)
-    }
-
-    fn edit_item(&mut self, id: &str, changes: ItemChanges) -> Result<QueryReply, Refusal> {
-        self.store.edits += 1;
-        let version = self.store.version();
-        for item in self.store.items.iter_mut().filter(|item| item.id.0 == id) {
-            if let Some(price) = &changes.price {
-                self.store
-                    .old_prices
-                    .push((version, item.id.clone(), item.price));
-                item.set_price(money::UnitPrice::parse(price, item.price.currency()).unwrap());
-            }
-            if let Some(name) = &changes.description {
-                item.description.clone_from(name);
-            }
-            item.archived = changes.archived.unwrap_or(item.archived);
+    /// Decides on a change with the real rules, and stores its records.
+    pub(super) fn administer(&mut self, request: AdminRequest) -> AdminReply {
+        let present = self
+            .register
+            .manager
+            .as_deref()
+            .or(self.register.cashier.as_ref());
+        let employee = present.and_then(|one| self.store.employee(&one.employee));
+        let actor = Actor::employee(
+            &employee.expect("someone is signed in"),
+            &self.store.settings,
+        );
+        if let AdminCommand::SaveEmployee(edit) = &request.command {
+            self.store.new_pin = edit.pin.clone();
         }
-        self.item_details(id)
+
+        let change = match admin::decide(&actor, request, &self.store) {
+            Decision::Change(change) => change,
+            Decision::Question(questions) => return AdminReply::Question(questions),
+            Decision::Refusal(refusal) => return AdminReply::Refusal(refusal),
+        };
+
+        let store = &mut self.store;
+        store.edits += 1;
+        let version = store.version();
+        let mut saved = SavedRecords {
+            version,
+            item: None,
+            employee: None,
+            skipped: change.skipped,
+        };
+        for changed in change.records {
+            match changed.record {
+                Record::Item(item) => {
+                    let old = store.item(&item.id);
+                    store
+                        .old_prices
+                        .extend(old.map(|old| (version, old.id, old.price)));
+                    store.items.retain(|other| other.id != item.id);
+                    store.items.push(item.clone());
+                    saved.item = Some(item);
+                }
+                Record::Employee(employee) => {
+                    let all = &mut store.staff.employees;
+                    all.retain(|other| other.id != employee.id);
+                    all.push(employee.clone());
+                    all.sort_by_key(|one| one.name.clone());
+                    saved.employee = Some(employee.into());
+                }
+                _ => {}
+            }
+        }
+        self.apply(&[]);
+        AdminReply::Saved(Box::new(saved))
     }
 
     fn tiles(&self) -> TileCatalog {
-        let all = Vec::from_iter(self.store.items.iter().zip(self.search("")));
-        let tiles_of = |page: &catalog::DepartmentId| -> Vec<ItemMatch> {
-            let Some(codes) = self.store.settings.tiles.get(page) else {
-                let bare = all
-                    .iter()
-                    .filter(|(item, _)| item.department == *page && !has_barcode(&item.id.0));
-                return bare.map(|(_, tile)| tile.clone()).collect();
-            };
-            let find = |code: &catalog::ItemId| {
-                all.iter()
-                    .find(|(item, tile)| item.id == *code || tile.code == code.0)
-            };
-            codes
+        let tiles_of = |page: &catalog::DepartmentId| {
+            let items = self
+                .store
+                .items
                 .iter()
-                .filter_map(find)
-                .map(|(_, tile)| tile.clone())
-                .collect()
+                .filter(|item| item.department == *page);
+            self.matches(&TileCatalog::default_tiles(items))
         };
         let firsts = self.store.items.iter().map(|item| (&item.department, item));
         let departments = std::collections::BTreeMap::from_iter(firsts)
@@ -158,7 +155,7 @@ impl FakeLaneState {
                 tiles: tiles_of(id),
             });
         TileCatalog {
-            favorites: tiles_of(&TileCatalog::FAVORITES.into()),
+            favorites: Vec::new(),
             departments: departments.collect(),
             default_tax: Some("standard".into()),
         }
@@ -185,21 +182,4 @@ pub fn incoming_transfer() -> model::StockTransfer {
             store(9, "Here"),
         )
     }
-}
-
-fn stock_list(kind: api::StockListKind) -> api::StockList {
-    let mut list = api::StockList::default();
-    if kind == api::StockListKind::Transfers {
-        list.stores.push(incoming_transfer().from);
-        list.incoming.push(incoming_transfer());
-    } else {
-        list.items.push(api::ListedStock {
-            item: "10002".into(),
-            description: "Milk 1 l".to_owned(),
-            lot: None,
-            milli: 24_000,
-            min_milli: Some(30_000),
-        });
-    }
-    list
 }

@@ -150,6 +150,8 @@ struct Store {
     staff: staff::FakeStaff,
     items: Vec<Item>,
     edits: u64,
+    /// The PIN in the latest change to an employee. This store does not hash PINs.
+    new_pin: Option<Pin>,
     /// The prices that were replaced, each with the version that replaced it, oldest first.
     old_prices: Vec<(BookVersion, ItemId, Money)>,
     settings: Settings,
@@ -161,6 +163,7 @@ impl Store {
             staff: Default::default(),
             items: ITEMS.iter().map(item).collect(),
             edits: 0,
+            new_pin: None,
             old_prices: Vec::new(),
             settings: Settings {
                 store_name: "Harbour Street Market".to_owned(),
@@ -248,7 +251,7 @@ impl Reference for Store {
     }
 
     fn department(&self, id: &DepartmentId) -> Option<Department> {
-        let (first, rest) = id.0.split_at(1);
+        let (first, rest) = id.0.split_at_checked(1)?;
         Some(Department {
             id: id.clone(),
             name: first.to_uppercase() + rest,
@@ -295,6 +298,50 @@ impl Reference for Store {
 
     fn settings(&self) -> Arc<Settings> {
         Arc::new(self.settings.clone())
+    }
+}
+
+impl admin::AdminState for Store {
+    fn site(&self) -> admin::DecisionSite {
+        admin::DecisionSite::Lane(1)
+    }
+
+    fn now(&self) -> LocalTime {
+        NOW
+    }
+
+    fn departments(&self) -> Vec<Department> {
+        self.items
+            .iter()
+            .filter_map(|item| self.department(&item.department))
+            .collect()
+    }
+
+    fn taxes(&self) -> Vec<TaxCategory> {
+        ["food", "standard"]
+            .into_iter()
+            .filter_map(|id| self.tax(&id.into()))
+            .collect()
+    }
+
+    fn employees(&self) -> Vec<Employee> {
+        self.staff.employees.clone()
+    }
+
+    fn promotions(&self) -> String {
+        PROMOTIONS.to_owned()
+    }
+
+    fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool {
+        self.items.iter().any(is_wanted)
+    }
+
+    fn is_reserved_code(&self, _: &str) -> bool {
+        false
+    }
+
+    fn new_pin_hash(&self) -> Option<String> {
+        self.new_pin.clone().map(|pin| pin.0)
     }
 }
 
@@ -642,28 +689,9 @@ impl FakeLaneState {
             Query::Items { .. }
             | Query::CatalogItems { .. }
             | Query::Item { .. }
-            | Query::AddItem(_)
-            | Query::EditItem { .. }
             | Query::UnknownCodes
-            | Query::StockList { .. }
-            | Query::SetTiles { .. }
-            | Query::Tiles => {
-                let is_edit = matches!(query, Query::AddItem(_) | Query::EditItem { .. });
-                let reply = self.handle_item_query(query).map_err(refused);
-                if is_edit {
-                    self.apply(&[]);
-                }
-                reply
-            }
-            // A duplicate of Eva Lind, whose name was misspelled.
-            Query::Customers { text } if text == "lund" => {
-                let mut found = eva_lind();
-                found.customer = "900018".into();
-                found
-                    .fields
-                    .insert(CustomerField::Name, "Eva Lund".to_owned());
-                Ok(QueryReply::Customers(vec![found]))
-            }
+            | Query::Tiles => self.handle_item_query(query).map_err(refused),
+            Query::Admin(request) => Ok(QueryReply::Admin(self.administer(*request))),
             Query::Customers { text } => {
                 let eva = "Eva Lind 900017 5550123"
                     .to_lowercase()
@@ -710,7 +738,6 @@ impl FakeLaneState {
                     .map_err(refused)
             }
             Query::RefundOptions => Ok(self.refund_options()),
-            Query::SetPaymentTypes { types } => Ok(self.set_payment_types(types)),
             Query::ExplainPrice => match &self.register.cart {
                 Some(cart) => Ok(QueryReply::ExplainPrice(sale::explain_promotions(
                     cart,
@@ -720,21 +747,10 @@ impl FakeLaneState {
                 ))),
                 None => Err(refused(Refusal::NoSale)),
             },
-            Query::ReportX => Ok(QueryReply::ReportX(
-                reports::figures(&self.register.period).into(),
-            )),
-            Query::StoreSales { day } => Ok(QueryReply::StoreSales(self.store_sales(day).into())),
+            Query::StoreSales { .. } => Ok(QueryReply::StoreSales(self.store_sales().into())),
             Query::EndOfDay => Ok(QueryReply::EndOfDay(self.end_of_day().into())),
             Query::PrintReport { .. } => Ok(QueryReply::Printing),
             Query::AccessChanges { .. } => Ok(QueryReply::AccessChanges(Vec::new())),
-            Query::Exceptions => Ok(QueryReply::Exceptions(vec![api::OpenException {
-                number: 1,
-                headline: "A balance was overspent".to_owned(),
-                details: "Gift card G-1 was overspent.".to_owned(),
-                blocks_publication: false,
-                predecessor: None,
-            }])),
-            Query::Settle { .. } => Ok(QueryReply::Settled),
             Query::Print { receipt, .. } => {
                 if self.printer.is_some() {
                     self.printed.push(receipt);
@@ -764,7 +780,6 @@ impl FakeLaneState {
             | Query::WithdrawApproval { .. }
             | Query::Activity
             | Query::Employees
-            | Query::SaveEmployee(_)
             | Query::NewRecoveryCode
             | Query::PrintRecoveryCode { .. }
             | Query::RecoverPin { .. } => self.run_staff_query(query).map_err(refused),
@@ -783,10 +798,8 @@ impl FakeLaneState {
             | Query::Join { .. }
             | Query::MachineTimeZone
             | Query::Restore(_)
-            | Query::RestoreStatus
-            | Query::StoreDetails
-            | Query::SaveStoreDetails(_)
-            | Query::RemoveSampleData) => Ok(self.setup_reply(query)),
+            | Query::RestoreStatus) => Ok(self.setup_reply(query)),
+            other => panic!("the window never sends {}", other.name()),
         }
     }
 
@@ -826,15 +839,17 @@ impl FakeLaneState {
         }
     }
 
-    fn search(&self, terms: &str) -> Vec<ItemMatch> {
-        let terms: Vec<String> = terms.split_whitespace().map(str::to_lowercase).collect();
-        let items = self.store.items.iter().filter(|item| {
-            let description = item.description.to_lowercase();
-            terms.iter().all(|word| description.contains(word.as_str()))
-        });
+    fn search(&self, text: &str, with_archived: bool) -> QueryReply {
+        let mut index = admin::ItemIndex::new(self.store.version(), self.store.settings.language);
+        self.store.items.iter().for_each(|item| index.push(item));
+        QueryReply::Items(self.matches(&index.find(text, usize::MAX, with_archived)))
+    }
+
+    fn matches(&self, ids: &[ItemId]) -> Vec<ItemMatch> {
+        let items = ids.iter().filter_map(|id| self.store.item(id));
         let items = items.map(|item| ItemMatch {
             archived: item.archived,
-            code: if has_barcode(&item.id.0) {
+            code: if item.has_barcode() {
                 barcode(&item.id.0)
             } else {
                 item.id.to_string()

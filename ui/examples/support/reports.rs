@@ -1,12 +1,7 @@
 //! The fake lane's reports and end of day.
 
-use std::collections::BTreeMap;
-
-use api::{EndOfDayStatus, LaneSales, ReportFigures, StoreSales};
-use model::{
-    BusinessDay, CashierActivity, DrawerEvent, Event, ItemSales, LaneDayStatus, Sum, Tally,
-    UncountedTakings,
-};
+use api::{EndOfDayStatus, LaneSales, StoreSales};
+use model::{DrawerEvent, Event, LaneDayStatus, Sum, Tally, UncountedTakings};
 
 use super::{FakeLaneState, NOW};
 
@@ -14,7 +9,6 @@ use super::{FakeLaneState, NOW};
 #[derive(Default)]
 pub struct FakeDay {
     totals: Tally,
-    activity: CashierActivity,
     z_report: Option<Tally>,
     is_store_closed: bool,
     /// The status of a second lane, if the store has one.
@@ -25,7 +19,6 @@ pub struct FakeDay {
 impl FakeDay {
     pub(super) fn add(&mut self, event: &Event) {
         self.totals.add(event);
-        self.activity.add(event);
         match event {
             Event::Drawer(DrawerEvent::ReportedZ { report, .. }) => {
                 self.z_report = Some(report.as_ref().clone())
@@ -33,15 +26,6 @@ impl FakeDay {
             Event::Drawer(DrawerEvent::StoreClosed { .. }) => self.is_store_closed = true,
             _ => {}
         }
-    }
-}
-
-pub(super) fn figures(totals: &Tally) -> ReportFigures {
-    let ids = totals.departments.keys();
-    let capitalized = |id: &str| id[..1].to_uppercase() + &id[1..];
-    ReportFigures {
-        totals: totals.clone(),
-        departments: ids.map(|id| (id.clone(), capitalized(id))).collect(),
     }
 }
 
@@ -60,26 +44,17 @@ impl FakeLaneState {
                 .day
                 .z_report
                 .as_ref()
-                .map(|z| (register.reports_z, figures(z))),
+                .map(|z| (register.reports_z, z.clone())),
         }
     }
 
-    /// Returns the store's sales. Only today has any.
-    pub(super) fn store_sales(&self, day: Option<BusinessDay>) -> StoreSales {
-        let today = NOW.business_day();
-        let nothing = Tally::default();
-        let totals = |day| {
-            if day == today {
-                &self.day.totals
-            } else {
-                &nothing
-            }
+    /// Returns the store's sales.
+    pub(super) fn store_sales(&self) -> StoreSales {
+        let totals = self.day.totals.clone();
+        let sales = Sum {
+            count: totals.receipts.count,
+            amount: totals.sales().net,
         };
-        let sales = |day| Sum {
-            count: totals(day).receipts.count,
-            amount: totals(day).sales().net,
-        };
-        let day = day.unwrap_or(today);
         let lane = |name: &str, status, sales| LaneSales {
             name: name.to_owned(),
             status,
@@ -94,28 +69,14 @@ impl FakeLaneState {
             .day
             .second_lane
             .map(|status| lane("Register 2", status, Sum::default()));
-        let days = std::iter::successors(Some(day), |day| Some(day.previous())).take(7);
-        let week = BTreeMap::from_iter(days.map(|day| (day, sales(day))));
-        let receipts = self.receipts.iter().filter(|receipt| receipt.day == day);
-        let lines = receipts.flat_map(|receipt| receipt.lines.iter().zip(&receipt.totals.lines));
-        let items = lines.map(|(line, total)| ItemSales {
-            description: line.description.clone(),
-            unit: line.quantity.unit(),
-            milli: line.quantity.milli(),
-            net_minor: total.net().minor(),
-        });
         StoreSales {
-            day,
-            today,
+            day: NOW.business_day(),
             is_closed: self.day.is_store_closed,
-            figures: figures(totals(day)),
-            lanes: [lane("Register 1", own, sales(day))]
+            totals,
+            lanes: [lane("Register 1", own, sales)]
                 .into_iter()
                 .chain(second)
                 .collect(),
-            best_sellers: items.collect(),
-            cashiers: vec![("Ada".to_owned(), self.day.activity)],
-            week: week.into_iter().collect(),
         }
     }
 }

@@ -1,8 +1,7 @@
-//! The fake lane's replies for setup, the store details and item import.
+//! The fake lane's replies for setup and item import.
 
-use api::{ItemImport, Query, QueryReply, RecoveryCode, SetupFault, StoreDetails, StoreTax};
+use api::{ItemImport, Query, QueryReply, RecoveryCode, SetupFault};
 use catalog::{ColumnMap, ColumnMapping};
-use money::Rate;
 
 use super::FakeLaneState;
 
@@ -41,43 +40,11 @@ impl FakeLaneState {
                 QueryReply::Joined
             }
             Query::Join { .. } => QueryReply::SetupFailed(SetupFault::JoinCode),
-            Query::SaveStoreDetails(details) => match details.validate() {
-                Ok(()) => QueryReply::StoreDetailsSaved,
-                Err(fault) => QueryReply::SetupFailed(fault),
-            },
             Query::Restore(_) => QueryReply::Restored(Err(api::RestoreFault::NotFound)),
-            Query::RestoreStatus => QueryReply::RestoreStatus {
+            _ => QueryReply::RestoreStatus {
                 drives: vec!["/media/KINGSTON".to_owned()],
                 percent_done: 0,
             },
-            Query::RemoveSampleData => QueryReply::SampleDataRemoved,
-            _ => QueryReply::StoreDetails {
-                details: Box::new(self.store_details()),
-                has_sample_data: true,
-            },
-        }
-    }
-
-    fn store_details(&self) -> StoreDetails {
-        let settings = &self.store.settings;
-        let tax = |(id, percent): (&str, u32)| StoreTax {
-            id: Some(id.into()),
-            name: format!("{percent}%"),
-            rate: Rate::from_percent(percent),
-            is_combined: false,
-        };
-        StoreDetails {
-            name: "Corner Market".to_owned(),
-            address: vec![
-                "41 Lantern Street".to_owned(),
-                "Harrow Falls, NY 10999".to_owned(),
-            ],
-            tax_number: "12-3456789".to_owned(),
-            receipt_footer: settings.receipt_footer.clone(),
-            time_zone: "America/New_York".to_owned(),
-            language: settings.language,
-            lock_after_minutes: settings.lock_after_minutes,
-            taxes: [("standard", 8), ("reduced", 2)].map(tax).into(),
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The fake lane's employees, recovery code and approval requests.
 
-use api::{EmployeeEdit, EmployeeSummary, Query, QueryReply, RecoveryCode};
+use api::{EmployeeSummary, Query, QueryReply, RecoveryCode};
 use catalog::{Employee, EmployeeId, Role};
 use model::{ApprovalOutcome, ApprovalRequest, Approver, ClosedApproval, Pin, Refusal};
 use sale::{DecideError, OpenApprovalRequest};
@@ -70,32 +70,6 @@ impl FakeStaff {
         let bytes = std::array::from_fn(|at| seed.wrapping_add(7 * at as u8));
         self.recovery_code = RecoveryCode::from_random(bytes);
         QueryReply::RecoveryCode(self.recovery_code.clone())
-    }
-
-    fn save(&mut self, edit: EmployeeEdit) -> Result<QueryReply, Refusal> {
-        let id = edit
-            .id
-            .unwrap_or_else(|| EmployeeId(format!("1{:02}", self.employees.len())));
-        let (before, mut all): (Vec<_>, Vec<_>) =
-            self.employees.iter().cloned().partition(|one| one.id == id);
-        let pin = edit
-            .pin
-            .map(|pin| pin.0)
-            .or(before.first().map(|one| one.pin_hash.clone()));
-        let saved = Employee {
-            id,
-            name: edit.name,
-            role: edit.role,
-            pin_hash: pin.ok_or(Refusal::BadPin)?,
-            left: !edit.is_active,
-        };
-        all.push(saved.clone());
-        if !all.iter().any(Employee::is_active_manager) {
-            return Err(Refusal::LastManager);
-        }
-        all.sort_by_key(|one| one.name.clone());
-        self.employees = all;
-        Ok(QueryReply::EmployeeSaved(saved.into()))
     }
 }
 
@@ -280,7 +254,6 @@ impl FakeLaneState {
             _ if !is_manager => Err(Refusal::NotAllowed {
                 needs: Role::Manager,
             }),
-            Query::SaveEmployee(edit) => self.staff().save(edit),
             Query::NewRecoveryCode => Ok(self.staff().replace_recovery_code()),
             Query::PrintRecoveryCode { .. } => Ok(QueryReply::Printing),
             other => panic!("{} is not about staff", other.name()),

@@ -14,12 +14,11 @@ impl FakeLaneState {
         QueryReply::RefundOptions(sale::refund_options(&self.register, &self.context()))
     }
 
-    pub fn set_payment_types(&mut self, types: PaymentTypes) -> QueryReply {
+    pub fn set_payment_types(&mut self, types: PaymentTypes) {
         let settings = &mut self.store.settings;
         settings.standalone_terminal = types.standalone_terminal;
         settings.disabled_tenders = types.disabled;
         settings.custom_tenders = types.custom;
-        QueryReply::PaymentTypesSet
     }
 
     /// Replaces the integrated terminal with a standalone one.

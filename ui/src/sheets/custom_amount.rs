@@ -54,7 +54,7 @@ impl CustomAmountSheet {
                 cx.model.localize("custom-amount-quantity-invalid"),
             );
         }
-        self.doubt = PriceDoubt::about(price, cx.values().text(PRICE), None);
+        self.doubt = PriceDoubt::about(price, cx.values().text(PRICE));
         if self.doubt.is_none() {
             self.sell(price, cx);
         }

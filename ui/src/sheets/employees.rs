@@ -1,6 +1,7 @@
 //! The manager's list of employees, and the sheet that adds or edits one.
 
-use api::{EmployeeEdit, EmployeeSummary, LaneProblem, Query, QueryReply};
+use admin::{AdminCommand, AdminRequest, EmployeeEdit};
+use api::{AdminReply, EmployeeSummary, LaneProblem, Query, QueryReply};
 use catalog::Role;
 use lucide_icons::Icon;
 use model::{Pin, Refusal};
@@ -140,7 +141,8 @@ impl EmployeeSheet {
             is_active: values.is_on("active"),
             pin,
         };
-        cx.request("save", Query::SaveEmployee(edit));
+        let request = AdminRequest::new(AdminCommand::SaveEmployee(edit));
+        cx.request("save", Query::Admin(Box::new(request)));
     }
 }
 
@@ -186,7 +188,8 @@ impl Sheet for EmployeeSheet {
                 }
             }
             SheetEvent::Pressed("save") => self.save(cx),
-            SheetEvent::Reply(_, QueryReply::EmployeeSaved(saved)) => {
+            SheetEvent::Reply(_, QueryReply::Admin(AdminReply::Saved(saved))) => {
+                let Some(saved) = saved.employee else { return };
                 let id = if self.before.is_some() {
                     "employee-saved"
                 } else {

@@ -1,13 +1,14 @@
 //! Adds, edits, archives and restores an item. Only the fields that were changed are sent to the lane.
 
-use api::{ItemChanges, LaneProblem, NewItem, Query, QueryReply};
+use admin::{AdminCommand, AdminRequest, ItemFields, Question};
+use api::{AdminReply, LaneProblem, Query, QueryReply};
 use catalog::{Item, ItemCode};
 use lucide_icons::Icon;
 use model::{CartPhase, Command, ItemCommand, PricingCommand, Refusal};
 use money::{Currency, Money, Unit, UnitPrice};
 
 use super::item_fields::{
-    DEPARTMENT, NO_DEPARTMENT, PRICE, PriceDoubt, TAX, currency, department_options, entered_price,
+    DEPARTMENT, NO_DEPARTMENT, PRICE, TAX, currency, department_options, entered_price,
     follow_department, price_field, tax_field,
 };
 use crate::sheet::{
@@ -20,6 +21,8 @@ use crate::texts::localize_with_args;
 const LOAD: &str = "load";
 const SAVE: &str = "save";
 const ARCHIVE: &str = "archive";
+const CONFIRM: &str = "confirm";
+const CORRECT: &str = "correct";
 const NAME: &str = "name";
 const UNIT: &str = "unit";
 const AGE: &str = "age";
@@ -57,7 +60,8 @@ pub struct ItemEditor {
     item: Option<Item>,
     draft: Option<ItemDraft>,
     removed_codes: Vec<ItemCode>,
-    doubt: Option<PriceDoubt>,
+    /// The lane's questions about the input, until they are answered.
+    questions: Vec<Question>,
 }
 
 impl ItemEditor {
@@ -117,7 +121,7 @@ impl ItemEditor {
         self.is_loading = false;
     }
 
-    fn check_and_save(&mut self, cx: &mut SheetContext<'_>) {
+    fn save(&self, is_confirmed: bool, cx: &mut SheetContext<'_>) {
         if cx
             .values()
             .count(AGE)
@@ -134,20 +138,26 @@ impl ItemEditor {
             None
         };
         let exact = typed.and_then(|text| UnitPrice::parse(&text, currency(cx.model)).ok());
-        if let Some(price) = exact.filter(|price| price.is_fractional()) {
-            return cx.request(SAVE, self.save_query(price, cx.values()));
-        }
-        let Some(price) = entered_price(cx) else {
-            return;
-        };
-        let old = self.item.as_ref().map(|item| item.price);
-        self.doubt = PriceDoubt::about(price, cx.values().text(PRICE), old);
-        if self.doubt.is_none() {
-            cx.request(SAVE, self.save_query(price.into(), cx.values()));
+        let fractional = exact.filter(|price| price.is_fractional());
+        if let Some(price) = fractional.or_else(|| entered_price(cx).map(UnitPrice::from)) {
+            let fields = self.changed_fields(price, cx.values());
+            self.send(fields, is_confirmed, cx);
         }
     }
 
-    fn save_query(&self, price: UnitPrice, values: &FieldValues) -> Query {
+    fn send(&self, fields: ItemFields, is_confirmed: bool, cx: &mut SheetContext<'_>) {
+        let command = AdminCommand::SaveItem {
+            item: self.item.as_ref().map(|item| item.id.clone()),
+            fields: Box::new(fields),
+        };
+        let request = AdminRequest {
+            is_confirmed,
+            ..AdminRequest::new(command)
+        };
+        cx.request(SAVE, Query::Admin(Box::new(request)));
+    }
+
+    fn changed_fields(&self, price: UnitPrice, values: &FieldValues) -> ItemFields {
         let name = values.text(NAME);
         let tax = values.text(TAX);
         let unit = UNITS
@@ -162,22 +172,23 @@ impl ItemEditor {
             id => id,
         };
         let Some(item) = &self.item else {
-            return Query::AddItem(NewItem {
-                code: values.text(BARCODE).to_owned(),
-                description: name.to_owned(),
-                price: price.to_string(),
+            return ItemFields {
+                add_codes: Vec::from_iter(values.optional(BARCODE)),
+                description: Some(name.to_owned()),
+                price: Some(price.to_string()),
                 tax: Some(tax.into()),
                 department: Some(department.to_owned()),
                 sold_by: unit,
                 age_min: Some(years),
-            });
+                ..ItemFields::default()
+            };
         };
         let has_same_department = department == item.department.0
             || (department.is_empty() && item.department.0 == catalog::DepartmentId::OTHER);
         let minimum = values
             .number(MIN_STOCK)
             .unwrap_or_else(|| values.text(MIN_STOCK).to_owned());
-        let changes = ItemChanges {
+        ItemFields {
             description: (name != item.description).then(|| name.to_owned()),
             price: (price != item.exact_price()).then(|| price.to_string()),
             sold_by: unit.filter(|unit| *unit != item.sold_by),
@@ -186,10 +197,9 @@ impl ItemEditor {
             age_min: (years != item.age_min.unwrap_or(0)).then_some(years),
             add_codes: Vec::from_iter(values.optional(BARCODE)),
             remove_codes: self.removed_codes.clone(),
-            archived: None,
             min_stock: (minimum != min_stock(item)).then_some(minimum),
-        };
-        edit_query(item, changes)
+            ..ItemFields::default()
+        }
     }
 
     /// Closes the editor, and brings the open sale up to date with the saved item.
@@ -235,20 +245,16 @@ impl ItemEditor {
     }
 
     fn press(&mut self, button: &str, cx: &mut SheetContext<'_>) {
-        if let Some(doubt) = self.doubt.take() {
-            if let Some(price) = doubt.answer(button, cx) {
-                cx.request(SAVE, self.save_query(price.into(), cx.values()));
-            }
-            return;
-        }
+        self.questions.clear();
         match (button, &self.item) {
-            (SAVE, _) => self.check_and_save(cx),
+            (SAVE | CONFIRM, _) => self.save(button == CONFIRM, cx),
+            (CORRECT, _) => cx.focus(PRICE),
             (ARCHIVE, Some(item)) => {
-                let changes = ItemChanges {
+                let changes = ItemFields {
                     archived: Some(!item.archived),
-                    ..ItemChanges::default()
+                    ..ItemFields::default()
                 };
-                cx.request(SAVE, edit_query(item, changes));
+                self.send(changes, false, cx);
             }
             (_, Some(item)) => {
                 let place = button.strip_prefix(REMOVE_CODE_PREFIX);
@@ -293,11 +299,16 @@ impl ItemEditor {
     }
 }
 
-fn edit_query(item: &Item, changes: ItemChanges) -> Query {
-    Query::EditItem {
-        item: item.id.clone(),
-        changes: Box::new(changes),
-    }
+/// Shows the lane's questions. Enter goes back to the form, so pressing it twice never confirms a typo.
+fn questions_page(model: &Model, questions: &[Question]) -> Page {
+    let notes = questions
+        .iter()
+        .map(|question| PageBlock::note(question.localize(model.locale()), Tone::Warning));
+    Page::new(model.localize("review-title"))
+        .back(CORRECT)
+        .blocks(notes)
+        .button(SheetButton::new(CONFIRM, model.localize("review-confirm")))
+        .button(SheetButton::new(CORRECT, model.localize("review-correct")).primary())
 }
 
 fn set_department(id: &str, cx: &mut SheetContext<'_>) {
@@ -320,8 +331,8 @@ fn min_stock(item: &Item) -> String {
 
 impl Sheet for ItemEditor {
     fn page(&self, model: &Model, values: &FieldValues) -> Page {
-        if let Some(doubt) = &self.doubt {
-            return doubt.page(model, values.text(NAME));
+        if !self.questions.is_empty() {
+            return questions_page(model, &self.questions);
         }
         let text = |id| model.localize(id);
         let is_new = self.item.is_none() && !self.is_loading;
@@ -407,7 +418,14 @@ impl Sheet for ItemEditor {
             }
             SheetEvent::Changed(DEPARTMENT) if self.item.is_none() => fill_department_defaults(cx),
             SheetEvent::Pressed(button) => self.press(button, cx),
-            SheetEvent::Reply(SAVE, QueryReply::Item(saved)) => self.finish(&saved.item, cx),
+            SheetEvent::Reply(_, QueryReply::Admin(AdminReply::Question(questions))) => {
+                self.questions = questions;
+                cx.set_unsaved(true);
+            }
+            SheetEvent::Reply(_, QueryReply::Admin(AdminReply::Saved(saved))) => match saved.item {
+                Some(item) => self.finish(&item, cx),
+                None => cx.close(),
+            },
             _ => {}
         }
     }

@@ -1,4 +1,4 @@
-//! The fields and the price confirmation that the item editor and custom amounts share.
+//! The fields that the item editor and custom amounts share, and the confirmation of a custom amount.
 
 use api::DepartmentTiles;
 use lucide_icons::Icon;
@@ -24,8 +24,6 @@ const UNTAXED: &str = "none";
 const WHOLE_PRICE_MIN_USD: i64 = 50;
 /// A new price of at least this many dollars is always doubted.
 const HIGH_PRICE_USD: i64 = 1000;
-/// A price is doubted if it rises or falls by at least this factor.
-const CHANGE_FACTOR: i64 = 5;
 
 pub(super) fn currency(model: &Model) -> Currency {
     model
@@ -94,36 +92,23 @@ pub(super) fn entered_price(cx: &mut SheetContext<'_>) -> Option<Money> {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct PriceDoubt {
     pub price: Money,
-    old: Option<Money>,
     /// The price that the digits mean if the decimal separator was forgotten.
     pub suggestion: Option<Money>,
 }
 
 impl PriceDoubt {
     /// Returns a doubt if `price`, which was typed as `typed`, is implausible.
-    pub fn about(price: Money, typed: &str, old: Option<Money>) -> Option<PriceDoubt> {
+    pub fn about(price: Money, typed: &str) -> Option<PriceDoubt> {
         let currency = price.currency();
         let minor = price.minor();
         let unit = 10_i64.pow(currency.minor_digits());
         let lacks_separator = unit > 1 && !typed.contains(['.', ',']);
-        let is_large = |minor: i64| minor >= currency.approx_minor_for_usd(WHOLE_PRICE_MIN_USD);
-        let is_doubtful = match old.map(Money::minor).filter(|old| *old > 0) {
-            _ if old == Some(price) => false,
-            _ if minor == 0 => true,
-            // Adding the separator that was forgotten earlier is a correction, not a typo.
-            Some(old) if is_large(old) && minor.saturating_mul(unit) == old => false,
-            Some(old) => minor / CHANGE_FACTOR >= old || minor <= old / CHANGE_FACTOR,
-            None => {
-                (lacks_separator && is_large(minor))
-                    || minor >= currency.approx_minor_for_usd(HIGH_PRICE_USD)
-            }
-        };
-        let is_too_high = old.is_none_or(|old| price > old) && minor > 0;
+        let is_large = minor >= currency.approx_minor_for_usd(WHOLE_PRICE_MIN_USD);
+        let is_doubtful =
+            (lacks_separator && is_large) || minor >= currency.approx_minor_for_usd(HIGH_PRICE_USD);
         is_doubtful.then(|| PriceDoubt {
             price,
-            old,
-            suggestion: (lacks_separator && is_too_high)
-                .then(|| Money::from_minor(minor / unit, currency)),
+            suggestion: lacks_separator.then(|| Money::from_minor(minor / unit, currency)),
         })
     }
 
@@ -132,10 +117,7 @@ impl PriceDoubt {
         let locale = model.locale();
         let with_price =
             |id, price| localize_with_args(locale, id, &[("price", &locale.format_money(price))]);
-        let explanation = match self.old {
-            Some(old) => with_price("price-doubt-old", old),
-            None => model.localize("price-doubt-new").to_owned(),
-        };
+        let explanation = model.localize("price-doubt-new");
         let question = with_price("price-doubt-question", self.price);
         let mut page = Page::new(model.localize("price-doubt-title"))
             .subtitle(name)
@@ -180,28 +162,18 @@ mod tests {
 
     #[test]
     fn doubts_prices_that_look_like_typos() {
-        let check = |currency, typed: &str, old: Option<&str>, expected: Option<Option<&str>>| {
+        let check = |currency, typed: &str, expected: Option<Option<&str>>| {
             let money = |text: &str| Money::parse(text, currency).unwrap();
-            let doubt = PriceDoubt::about(money(typed), typed, old.map(money));
+            let doubt = PriceDoubt::about(money(typed), typed);
             let suggestion = doubt.map(|doubt| doubt.suggestion);
-            assert_eq!(
-                suggestion,
-                expected.map(|text| text.map(money)),
-                "{typed} {old:?}"
-            );
+            assert_eq!(suggestion, expected.map(|text| text.map(money)), "{typed}");
         };
         let usd = Currency::USD;
-        check(usd, "1700", None, Some(Some("17.00")));
-        check(usd, "99", None, Some(Some("0.99")));
-        check(usd, "17", None, None);
-        check(usd, "99.00", None, None);
-        check(usd, "1700.00", None, Some(None));
-        check(usd, "0", None, Some(None));
-        check(usd, "249", Some("2.29"), Some(Some("2.49")));
-        check(usd, "0.24", Some("2.29"), Some(None));
-        check(usd, "2.49", Some("2.29"), None);
-        check(usd, "17", Some("1700.00"), None);
-        check(usd, "1800", Some("1700.00"), None);
-        check("JPY".parse().unwrap(), "1700", None, None);
+        check(usd, "1700", Some(Some("17.00")));
+        check(usd, "99", Some(Some("0.99")));
+        check(usd, "17", None);
+        check(usd, "99.00", None);
+        check(usd, "1700.00", Some(None));
+        check("JPY".parse().unwrap(), "1700", None);
     }
 }

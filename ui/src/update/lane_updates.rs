@@ -403,6 +403,10 @@ fn react_to_refusal(
             | Refusal::RestoreRiskNeeded { .. }
             | Refusal::SerialSold { .. }
             | Refusal::ReservedForOrder { .. },
+        )
+        | (
+            command @ (Command::Return(_) | Command::Session(SessionCommand::Approved { .. })),
+            Refusal::ReturnLimit { .. },
         ) => {
             let command = match command {
                 Command::Session(SessionCommand::Approved { command, .. }) => command,

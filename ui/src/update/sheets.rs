@@ -1,7 +1,8 @@
 //! Runs the open sheets: delivers their events, performs their requests and routes the lane's responses back
 //! to them. The user's input is handled in [`super::sheet_input`].
 
-use api::{CommandResult, LaneProblem, QueryReply, RequestId, Update};
+use admin::AdminRefusal;
+use api::{AdminReply, CommandResult, LaneProblem, QueryReply, RequestId, Update};
 use model::{Command, SessionCommand};
 
 use super::{actions, lane_updates, notify, play_sound, send, send_query};
@@ -196,6 +197,16 @@ fn awaits_reply(model: &Model, ticket: RequestId) -> bool {
 }
 
 fn route_reply(model: &mut Model, ticket: RequestId, reply: Result<QueryReply, LaneProblem>) {
+    let reply = match reply {
+        Ok(QueryReply::Admin(AdminReply::Refusal(refusal))) => Err(match refusal {
+            AdminRefusal::Rule { refusal, .. } => {
+                LaneProblem::from_refusal(*refusal, model.locale())
+            }
+            other => LaneProblem::unavailable(other.localize(model.locale())),
+        }),
+        other => other,
+    };
+
     let found = model.sheets.iter_mut().find_map(|open| {
         let state = &mut open.state;
         let index = state.queries.iter().position(|q| q.ticket == ticket)?;

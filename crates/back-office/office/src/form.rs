@@ -12,6 +12,8 @@ use money::{Money, Quantity, Unit};
 use crate::widgets::icon;
 use crate::{Cx, Icon, OfficeError, OfficeResult, t};
 
+/// Marks the place of a number field in a label that is a sentence.
+pub const BLANK: char = '…';
 /// The largest amount that a form accepts, in minor units. It leaves room for sums and products.
 const AMOUNT_MINOR_MAX: i64 = 99_999_999_999;
 
@@ -328,7 +330,11 @@ impl Render for FormField<'_> {
             .field {
                 @match &self.control {
                     Control::Input(kind) => { (label) (input(kind, None)) }
-                    Control::Number(mode) => { (label) (input("text", Some(mode))) }
+                    Control::Number(mode) => {
+                        @if let Some((before, after)) = self.label.split_once(BLANK) {
+                            label.sentence for=(id) { (before) (input("text", Some(mode))) (after) }
+                        } @else { (label) (input("text", Some(mode))) }
+                    }
                     Control::Lines(rows) => {
                         (label)
                         textarea id=(id) name=(name) rows=(rows) spellcheck="false" autofocus[focus]

@@ -113,6 +113,9 @@ impl Line {
 pub struct UnreceiptedReturn {
     pub from: Returner,
     pub by: EmployeeId,
+    /// Whether `by` accepted the risk of exceeding the store's limits. Such a return does not count toward them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_over_limit: bool,
 }
 
 /// The person who returns items without a receipt.
@@ -170,14 +173,18 @@ impl Line {
 
 impl Receipt {
     /// Returns the refund for each item returned without a receipt, as ([`Returner::key`], amount in minor
-    /// units).
+    /// units), if it counts toward the limits.
     pub fn unreceipted_refunds(&self) -> impl Iterator<Item = (String, i64)> {
         self.lines.iter().filter_map(unreceipted_refund)
     }
 }
 
 pub fn unreceipted_refund(line: &Line) -> Option<(String, i64)> {
-    match &line.unreceipted_return()?.from {
+    match &line
+        .unreceipted_return()
+        .filter(|it| !it.is_over_limit)?
+        .from
+    {
         Returner::BottleReturn => None,
         from => Some((from.key(), line.refund_minor())),
     }

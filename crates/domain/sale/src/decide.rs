@@ -696,8 +696,11 @@ pub(crate) fn decide_at_risk(
     // Refuse any other command, so that approving a risk cannot be used to approve something else.
     let is_risky = |event: &Event| match event {
         Event::Sale(SaleEvent::Resumed { .. }) => true,
-        Event::Cart(model::CartEvent::LineAdded { line, .. }) => (line.receipted_return())
-            .is_some_and(|(receipt, ..)| ctx.queries.is_issued_by_clone(receipt)),
+        Event::Cart(model::CartEvent::LineAdded { line, .. }) => {
+            (line.receipted_return())
+                .is_some_and(|(receipt, ..)| ctx.queries.is_issued_by_clone(receipt))
+                || line.unreceipted_return().is_some_and(|it| it.is_over_limit)
+        }
         _ => moves_money(event),
     };
     if events.iter().any(is_risky) {

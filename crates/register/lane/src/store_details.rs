@@ -9,6 +9,7 @@ use crate::{Authorization, EditError, Lane, sample_data};
 
 pub(crate) const STANDARD_TAX: &str = "standard";
 pub(crate) const NO_TAX: &str = "none";
+const GIFT_CARD_ID: &str = "GIFT";
 /// The employee number of the person who sets up the store.
 const OWNER_ID: &str = "1";
 /// The countries where stores commonly accept checks.
@@ -47,6 +48,7 @@ impl Lane {
         let taxes = new_taxes(&new.tax_rates, new.tax_included, settings.locale());
         let mut records = vec![Record::Settings(settings)];
         records.extend(taxes.iter().cloned().map(Record::Tax));
+        records.extend(gift_card(country.currency, new.language));
         if new.with_sample_data {
             records.extend(sample_data::records(country, new.language, &taxes));
         }
@@ -87,6 +89,24 @@ fn validate_time_zone(name: &str) -> Result<(), SetupFault> {
 fn not_saved(error: impl std::fmt::Display) -> SetupFault {
     tracing::error!(%error, "cannot save the store's details");
     SetupFault::NotSaved
+}
+
+/// Returns an item that loads any amount onto a gift card, and its department.
+fn gift_card(currency: money::Currency, language: catalog::Language) -> [Record; 2] {
+    let mut item = admin::blank_item(&[], currency);
+    item.id = GIFT_CARD_ID.into();
+    item.description = model::localize_tender_kind("gift-card", language)
+        .unwrap_or(GIFT_CARD_ID)
+        .to_owned();
+    item.tax = NO_TAX.into();
+    item.selling.gift_card = true;
+    item.selling.open_price = true;
+
+    let department = catalog::Department {
+        id: item.department.clone(),
+        name: i18n::store::OTHER_ITEMS.localize(language).to_owned(),
+    };
+    [Record::Department(department), Record::Item(item)]
 }
 
 fn default_footer(language: catalog::Language) -> &'static str {

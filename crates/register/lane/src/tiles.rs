@@ -28,7 +28,10 @@ struct Survey {
 
 impl Survey {
     fn add(&mut self, item: Item) {
-        *self.taxes.entry(item.tax.clone()).or_default() += 1;
+        // A gift card is never taxed, so it says nothing about its neighbors.
+        if !item.selling.gift_card {
+            *self.taxes.entry(item.tax.clone()).or_default() += 1;
+        }
         *self.ages.entry(item.age_min).or_default() += 1;
         if !item.has_barcode() {
             self.without_barcode.push(item);

@@ -1,4 +1,4 @@
-//! The drawer count, the end of day and the reports.
+//! The drawer count and the end of day.
 
 use model::LaneDayStatus;
 
@@ -116,32 +116,4 @@ fn the_end_of_day_lists_what_is_unfinished() {
         "[close-day] [continue]",
         &["Register 2 is not reporting", "[Close store's day anyway]"],
     );
-}
-
-#[test]
-fn reports_are_tables_for_the_whole_store_and_for_this_register() {
-    let mut checkout = TestCheckout::with_supervisor();
-    let open = format!("{SALE} {{10002}} <Enter> <F12> <F12> !Reports");
-    checkout.check_texts(
-        &open,
-        &[
-            "Whole store, today",
-            "Receipts: 2",
-            "Register 1 | Open | 2 |",
-        ],
-    );
-    checkout.check_texts(
-        "[report-tab-items]",
-        &["Whole wheat bread 500 g | 1 | $2.79"],
-    );
-    checkout.check_texts("[report-tab-hours]", &[" | 2 | ", "100%"]);
-    checkout.check_texts(
-        "[report-tab-x]",
-        &["since its last Z report", "Drawer openings | 2"],
-    );
-    checkout.check_texts(
-        "[report-tab-week] [2026-11-26]",
-        &["Receipts: 0", "[Next day]"],
-    );
-    checkout.check_texts("[next]", &["Receipts: 2", "(Next day)"]);
 }

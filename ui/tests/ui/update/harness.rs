@@ -152,7 +152,11 @@ impl TestCheckout {
                     }
                 }),
                 "@waiting" => self.handle.update_state(|state| state.wait_for_lane_2()),
-                "@new-access" => self.handle.update_state(|state| state.access_changes = 1),
+                "@delivery-note" => {
+                    for code in support::items::incoming_transfer().note_codes() {
+                        self.run_script(&format!("{code} <Enter>"));
+                    }
+                }
                 "@request" => self.handle.update_state(|state| state.add_peer_request(2)),
                 "@later" => self.dispatch(Message::Clock(self.model.clock_ms + 20_000)),
                 "@printer" => self

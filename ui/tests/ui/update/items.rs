@@ -1,4 +1,4 @@
-//! Tests of the item editor, custom amounts, stock lists, arranging tiles and the search at each item prompt.
+//! Tests of the item editor, custom amounts, deliveries and the search at each item prompt.
 
 use expect_test::expect;
 use model::{Command, StockCommand};
@@ -45,11 +45,11 @@ fn a_manager_edits_an_item_at_a_cashiers_register() {
 
 #[test]
 fn an_implausible_price_is_not_saved_by_pressing_enter_twice() {
-    let mut checkout = as_manager("777 <Enter> !AddItem Evrything <Enter> 1700 <Enter>");
-    checkout.assert_shows("Is $1700.00 correct?");
-    checkout.then("<Enter>", "Price: <1700>");
-    checkout.run_script("<Enter> [use-suggestion]");
-    assert_eq!(checkout.model.lines()[0].unit_price.to_string(), "17.00");
+    let mut checkout = as_manager("777 <Enter> !AddItem Evrything <Enter> 2.79 <Enter>");
+    checkout.then("!EditItem 349 <Enter>", "Is this correct?");
+    checkout.then("<Enter>", "Price: <349>");
+    checkout.run_script("<Enter> [confirm]");
+    assert_eq!(checkout.model.lines()[0].unit_price.to_string(), "349.00");
     assert!(checkout.model.refused_scans().is_empty());
     checkout.run_script("!EditItem [name=Everything] [save] 777 <Enter>");
     checkout.assert_shows("1 Everything");
@@ -103,11 +103,10 @@ fn a_sold_barcode_is_named_later_with_its_price() {
 #[test]
 fn a_delivery_is_entered_as_a_list_and_reviewed() {
     let mut checkout = check_supervisor(
-        "!Stock [stock-receive] {10001} <Enter> {10002} <Enter> {10001} <Enter> <Enter> \
+        "!Stock {10001} <Enter> {10002} <Enter> {10001} <Enter> <Enter> \
          bananas <Enter> 2.5 <Enter> [review]",
         expect![[r#"
-            # Inventory (Review)
-            Receive
+            # Receive delivery (Review)
             Packing slip number (optional): <>
             Milk 1 l | 24 | +1 | 25
             Whole wheat bread 500 g | 24 | +2 | 26
@@ -127,8 +126,7 @@ fn a_delivery_is_entered_as_a_list_and_reviewed() {
 
 #[test]
 fn a_refused_row_stays_and_no_row_is_recorded_twice() {
-    let mut checkout =
-        as_supervisor("!Stock [stock-count] {10001} <Enter> 0 <Enter> {10002} <Enter> 7 <Enter>");
+    let mut checkout = as_supervisor("!Stock {10001} <Enter> 3 <Enter> {10002} <Enter> 7 <Enter>");
     checkout.run_script("{10004} <Enter> [review]");
     checkout
         .handle
@@ -137,10 +135,8 @@ fn a_refused_row_stays_and_no_row_is_recorded_twice() {
         checkout,
         "[commit]",
         &expect![[r#"
-        # Inventory (Items)
-        Count
+        # Receive delivery (Items)
         Scan an item, or type its name or code: <>
-        [List the items that need a recount (1)]
         Milk 1 l (Milk 1 l is a service: it has no inventory.) | 24 | <7> | [Remove Milk 1 l]
         1 item
         [Review]
@@ -148,29 +144,7 @@ fn a_refused_row_stays_and_no_row_is_recorded_twice() {
     "#]],
     );
     checkout.run_script("[remove-2] {10005} <Enter> [review] [commit]");
-    assert_eq!(stock_commands(&checkout), ["10001 0", "10004 1", "10005 1"]);
-}
-
-#[test]
-fn an_adjustment_asks_for_the_manager_once() {
-    let mut checkout = as_supervisor("!Stock [stock-decrease] 401 <Enter> 4444 <Enter>");
-    checkout.run_script("{10001} <Enter> {10002} <Enter> [review] [note=Broken] [commit]");
-    assert_eq!(stock_commands(&checkout), ["10001 -1", "10002 -1"]);
-}
-
-#[test]
-fn a_manager_adds_removes_and_reorders_tiles() {
-    let checkout = as_manager(
-        "!ArrangeTiles {10002} <Enter> lemon <Enter> {10002} <Enter> [up-4053] \
-         [tab=bakery] [remove-3601] [first-3604] [save]",
-    );
-    let tabs = checkout.model.tile_tabs();
-    let names = |tab: usize| Vec::from_iter(tabs[tab].1.iter().map(|tile| &*tile.description));
-    assert_eq!(
-        (tabs[0].0, names(0)),
-        ("Favorites", vec!["Lemon", "Milk 1 l"])
-    );
-    assert_eq!(names(2), ["Blueberry muffin", "Baguette", "Pretzel"]);
+    assert_eq!(stock_commands(&checkout), ["10001 3", "10004 1", "10005 1"]);
 }
 
 #[test]
@@ -181,7 +155,7 @@ fn every_item_prompt_finds_items_by_name() {
         ("!PriceCheck !Find lemon <Enter>", "Price: Lemon"),
         ("!PriceCheck {10002} <Enter>", "Price: Milk 1 l"),
         ("!BottleReturn 6*cola <Enter>", "6 Cola"),
-        ("!Stock [stock-count] milk <Enter>", "Milk 1 l | 24 | <1>"),
+        ("!Stock milk <Enter>", "Milk 1 l | 24 | <1>"),
         ("!ReturnWithoutReceipt !Find lemon <Enter>", "<4053>"),
     ] {
         as_manager(script).assert_shows(expected);
@@ -190,26 +164,23 @@ fn every_item_prompt_finds_items_by_name() {
 
 #[test]
 fn a_fraction_of_a_cent_is_saved_and_shown() {
-    let mut checkout = as_manager("{10001} <Enter> !EditItem 0.035 <Enter>");
+    let mut checkout = as_manager("{10001} <Enter> !EditItem 0.035 <Enter> [confirm]");
     assert_eq!(checkout.model.lines()[0].exact_price().to_string(), "0.035");
     checkout.then("!EditItem", "0.035");
 }
 
 #[test]
 fn a_transfer_is_received_from_its_delivery_note_with_a_corrected_quantity() {
-    let mut checkout = as_supervisor("!Stock [stock-in]");
-    checkout.assert_shows("T-K7QF-1-0007");
-    let codes = crate::support::items::incoming_transfer().note_codes();
-    for code in &codes {
-        checkout.run_script(&format!("{code} <Enter>"));
-    }
+    let mut checkout = as_supervisor("!Stock @delivery-note");
+    checkout.assert_shows("Harbor Road (T-K7QF-1-0007)");
     checkout.assert_shows("Milk 1 l | 24 | <12>");
     checkout.then("[quantity-1=10] [review]", "Milk 1 l | 24 | +10 | 34");
     checkout.then("[commit]", "The transfer was recorded.");
 }
 
 #[test]
-fn the_items_that_need_a_recount_are_listed_without_quantities() {
-    let checkout = as_manager("!Stock [stock-count] [recount]");
-    checkout.assert_shows("Milk 1 l | 24 | <>");
+fn a_manager_takes_back_an_expensive_item_without_a_receipt() {
+    as_manager("!ReturnWithoutReceipt 10011 <Enter> 9 <Enter> <Right> <Enter> ID-7 <Enter>")
+        .then("", "no more than")
+        .then("1 <Enter>", "9 Extra virgin");
 }

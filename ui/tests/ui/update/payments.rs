@@ -249,23 +249,17 @@ fn a_scan_waits_for_the_standalone_terminal() {
 }
 
 #[test]
-fn a_manager_chooses_the_payment_types() {
+fn only_the_stores_payment_types_are_offered() {
     let mut checkout = TestCheckout::with_manager();
-    checkout.run_script(
-        "!PaymentTypes [standalone] [check] [add] [custom-1=Venmo] [add] [custom-2=venmo]",
-    );
-    checkout
-        .then("[save]", "already in the list")
-        .then("[custom-2=] [save]", "were saved");
-    let expected = PaymentTypes {
+    let types = PaymentTypes {
         standalone_terminal: true,
         disabled: ["check".to_owned()].into(),
         custom: vec!["Venmo".to_owned()],
     };
-    assert_eq!(
-        checkout.model.view.as_ref().map(|view| &view.tenders.types),
-        Some(&expected)
-    );
+    checkout
+        .handle
+        .update_state(|lane| lane.set_payment_types(types));
+    checkout.poll_lane();
     let methods = "methods: Gift card, Voucher, Store credit, On account, Venmo, Price by tender\n";
     checkout.then(&format!("{SALE} <Ins>"), methods);
     assert_eq!(

@@ -1,4 +1,4 @@
-//! First-time setup, joining, the store details and item import.
+//! First-time setup, joining and item import.
 
 use api::{FirstRun, NewStore, Update};
 use catalog::{Country, Language};

@@ -1,4 +1,4 @@
-//! Tests of the sheet framework, and of the receipts, exceptions and customer sheets.
+//! Tests of the sheet framework, and of the receipts and customer sheets.
 
 use model::{Command, CustomerCommand, DrawerCommand};
 use ui::commands::ScreenState;
@@ -150,17 +150,6 @@ fn a_listed_receipt_can_be_emailed_returned_and_voided() {
     checkout.then("[return]", "receipt 1-000001, back");
     checkout.run_script("<Esc> !Receipts [void] [reason=reason-mistake] [submit]");
     assert_eq!(checkout.count_received("void-receipt"), 1);
-}
-
-#[test]
-fn an_exception_is_shown_in_full_and_resolved() {
-    let mut checkout = run(TestCheckout::with_manager(), "!Exceptions");
-    checkout.assert_shows("Gift card G-1 was overspent.");
-    checkout.run_script("[Resolve] [submit]");
-    assert_eq!(checkout.count_received("settle"), 0);
-    checkout.run_script("[decision=written-off] [submit]");
-    assert_eq!(checkout.count_received("settle"), 1);
-    checkout.assert_shows("Marked as resolved.");
 }
 
 #[test]

@@ -187,12 +187,12 @@ fn a_manager_adds_an_employee_at_a_cashiers_register() {
     checkout.assert_shows("too easy to guess");
     checkout.then("[pin=7391] [pin-again=7392] [save]", "do not match");
     checkout.run_script("[pin=7391] [pin-again=7391] [save]");
-    checkout.assert_shows("Lee Park | Cashier | 103 | Active");
+    checkout.assert_shows("Lee Park | Cashier | 102 | Active");
     checkout.run_script("<Esc> <Esc> <Esc>");
     assert_eq!(checkout.handle.0.borrow().register.manager, None);
     assert_eq!(signed_in(&checkout), "Ann Miller");
     assert_eq!(
-        signed_in(&checkout.after("!Lock 103 <Enter> 7391 <Enter>")),
+        signed_in(&checkout.after("!Lock 102 <Enter> 7391 <Enter>")),
         "Lee Park"
     );
 }

@@ -88,7 +88,7 @@ plays! {
         +12× Butter, 1, F3, +1 item, -× Butter, SPRING, Enter, +Coupon SPRING";
     a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
     manager_actions_need_a_managers_pin: "F9, [Manager], [Add a register], +needs a manager's PIN, Escape, \
-        [Needs attention], +needs a manager's PIN, -overspent, Escape, F9, [Sign out], 401, Enter, 4444, Enter, \
+        [Needs attention], +needs a manager's PIN, -Open problems, Escape, F9, [Sign out], 401, Enter, 4444, Enter, \
         F9, [Manager], [Needs attention], -needs a manager's PIN, +overspent";
     text_can_be_entered_by_touch: "{10017}, [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
     ending_training_clears_the_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Manager], [Training], \
@@ -133,15 +133,10 @@ fn an_open_exception_is_indicated_without_shifting_the_layout() {
     window.set(|state| state.exceptions = 1);
     assert!(before.is_subset(&button_bounds(&window)));
     window.play("[Manager review needed], +needs a manager's PIN, -overspent, Escape");
-    window.play("F9, [Sign out], 401, Enter, 4444, Enter, [Manager review needed], +A balance was overspent");
-    window.play("[Resolve], +Gift card G-1 was overspent.");
-    let choice = egui::accesskit::Role::RadioButton;
-    window
-        .screen
-        .get_by_role_and_label(choice, "Corrected")
-        .click();
-    window.screen.run();
-    window.play("[Resolve], +Marked as resolved");
+    window.play(
+        "F9, [Sign out], 401, Enter, 4444, Enter, [Manager review needed], +Open problems: 1",
+    );
+    window.play("[Back office], +Phone access is off");
     window.set(|state| state.exceptions = 0);
     window.play("-Manager review needed");
 }

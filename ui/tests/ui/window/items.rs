@@ -10,7 +10,7 @@ fn small_window() -> TestWindow {
 
 #[test]
 fn a_touch_search_shows_several_results_above_the_keyboard() {
-    small_window().play("[Find], [e], [r], +Butter 250 g, +Mineral water, +Lager, +Extra virgin, [Lager 0.33 l], +18 or older");
+    small_window().play("[Find], [e], [r], +Butter 250 g, +Mineral water, +Lager, +Watermelon, [Lager 0.33 l], +18 or older");
 }
 
 #[test]

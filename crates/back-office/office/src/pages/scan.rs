@@ -200,7 +200,7 @@ fn move_stock(cx: &Cx) -> PageResult {
     } else {
         None
     };
-    let Some(mut line) = entry::read(cx, &item) else {
+    let Some(mut line) = entry::read(cx, &item, false) else {
         return page(cx);
     };
     let described = entry::describe(cx, &item, &line);

@@ -419,6 +419,13 @@ mod tests {
 
     fn check_labels(node: &Node) {
         assert!(node.label.is_some(), "{} has no label", node.name);
+        // Free text is only for names that the store chooses, and each list has its own sentence.
+        let allowed = match node.shape {
+            schema::Shape::Pairs { .. } => "attributes brands",
+            schema::Shape::Rows => "embedded_codes foreign_cash return_periods not_sold",
+            _ => node.name.as_str(),
+        };
+        assert!(allowed.contains(&node.name), "{}", node.name);
         if let schema::Shape::Choice(all) | schema::Shape::Choices(all) = &node.shape
             && node.name != "language"
         {

@@ -19,6 +19,7 @@ fn unreceipted_line(from: Returner, amount: Money, restock: bool) -> Line {
     line.detail.returned = Some(Box::new(ReturnOrigin {
         basis: ReturnBasis::Unreceipted(UnreceiptedReturn {
             from,
+            is_over_limit: false,
             by: "103".into(),
         }),
         funding: Default::default(),

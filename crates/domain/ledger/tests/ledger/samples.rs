@@ -312,7 +312,11 @@ fn special_lines() -> Vec<Line> {
         let mut line = line(number, "tea", 1000, usd(400));
         line.detail.returned = Some(Box::new(ReturnOrigin {
             basis: match from {
-                Some(from) => ReturnBasis::Unreceipted(UnreceiptedReturn { from, by: by() }),
+                Some(from) => ReturnBasis::Unreceipted(UnreceiptedReturn {
+                    from,
+                    is_over_limit: false,
+                    by: by(),
+                }),
                 None => ReturnBasis::Receipted {
                     receipt: "1-000001".into(),
                     line: 2,

@@ -108,6 +108,7 @@ fn deposit_refund_line(
     line.detail.returned = Some(Box::new(ReturnOrigin {
         basis: ReturnBasis::Unreceipted(UnreceiptedReturn {
             from: Returner::BottleReturn,
+            is_over_limit: false,
             by: operator.id(),
         }),
         funding: ReturnFunding {

@@ -240,7 +240,7 @@ pub(crate) fn revalue(cart: &Cart, ctx: &Context<'_>) -> Result<Option<CartEvent
                 ..value.cost
             };
             valued.funding = value.funding;
-        } else {
+        } else if model::unreceipted_refund(line).is_some() {
             let cash_left = cash_left.get_or_insert_with(|| unreceipted_cash_limit(ctx));
             valued.funding = unreceipted_funding(line.refund_minor(), cash_left);
         }

@@ -48,6 +48,7 @@ pub(crate) fn add_return(
     let unreceipted = UnreceiptedReturn {
         from: identify_returner(args.document, cart)?,
         by: operator.id(),
+        is_over_limit: false,
     };
     let reason = require_reason(args.reason)?;
     let mut line = current_line(register, args, number, ctx)?;
@@ -75,7 +76,12 @@ pub(crate) fn add_return(
         Some(cart) => cart.day,
         None => day::today(register, ctx),
     };
-    check_limits(cart, &line, &day, ctx)?;
+    if let Err(refusal) = check_limits(cart, &line, &day, ctx) {
+        if ctx.reservations.risked_by.is_none() {
+            return Err(refusal);
+        }
+        exceed_limits(cart, &mut line, ctx)?;
+    }
 
     with_cart(register, ctx, |cart| {
         Event::Cart(CartEvent::LineAdded { cart, line })
@@ -180,6 +186,45 @@ fn check_limits(
         return Err(Refusal::ReturnLimit {
             left: Money::from_minor(left, settings.currency),
         });
+    }
+    Ok(())
+}
+
+/// Exempts a return from the limits, at an accepted risk. The sale's returns without a receipt must stay within
+/// the store's risk limit, and a store that has turned them off accepts none.
+fn exceed_limits(cart: Option<&Cart>, line: &mut Line, ctx: &Context<'_>) -> Result<(), Refusal> {
+    let settings = ctx.reference.settings();
+    let limits = &settings.unreceipted_returns;
+    let minor = line.refund_minor();
+
+    let most = match limits.return_limit_minor(settings.currency) {
+        0 => 0,
+        _ => settings.offline.risk_limit_minor(settings.currency),
+    };
+    let others = cart
+        .into_iter()
+        .flat_map(Cart::live_lines)
+        .filter(|other| other.unreceipted_return().is_some());
+    let left = others.fold(most, |left, other| {
+        left.saturating_sub(other.refund_minor())
+    });
+    if minor > left {
+        return Err(Refusal::ReturnLimit {
+            left: Money::from_minor(left.max(0), settings.currency),
+        });
+    }
+
+    // Cash is paid out only if the store allows no other refund.
+    let mut cash = if limits.tenders.iter().eq(["cash"]) {
+        minor
+    } else {
+        0
+    };
+    if let Some(origin) = line.detail.returned.as_deref_mut()
+        && let ReturnBasis::Unreceipted(unreceipted) = &mut origin.basis
+    {
+        unreceipted.is_over_limit = true;
+        origin.funding = portions::unreceipted_funding(minor, &mut cash);
     }
     Ok(())
 }

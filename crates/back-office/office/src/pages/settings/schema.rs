@@ -10,7 +10,7 @@ use money::Money;
 use serde_json::{Map, Value, json};
 
 use super::labels;
-use crate::form::{field, hidden};
+use crate::form::{BLANK, field, hidden};
 use crate::{Cx, t};
 
 const ROWS_MAX: usize = 200;
@@ -126,7 +126,12 @@ impl Node {
         let item = resolve(root, &schema["items"]);
         let other = &schema["additionalProperties"];
         let object = if item.is_null() { schema } else { item };
-        let keys = choices(resolve(root, &schema["propertyNames"]));
+        // The schema of a map does not list keys that have documentation of their own.
+        let keys = match name {
+            "conflicts" => choices(schemars::schema_for!(catalog::RecordKind).as_value()),
+            "rules" => choices(schemars::schema_for!(catalog::ResourceKind).as_value()),
+            _ => choices(resolve(root, &schema["propertyNames"])),
+        };
         let listed = object["properties"].as_object().into_iter().flatten();
         let mut children = Vec::from_iter(listed.chain(keys.iter().map(|key| (key, other))).map(
             |(key, child)| Node {
@@ -191,7 +196,14 @@ impl Node {
             },
             Shape::Integer(..) => input.integer().render(),
             Shape::Amount => {
-                let label = format!("{label} ({})", i18n::currency_symbol(cx.currency()));
+                let symbol = i18n::currency_symbol(cx.currency());
+                let label = if !label.contains(BLANK) {
+                    format!("{label} ({symbol})")
+                } else if cx.money(Money::zero(cx.currency())).starts_with('0') {
+                    label.replace(BLANK, &format!("{BLANK} {symbol}"))
+                } else {
+                    label.replace(BLANK, &format!("{symbol}{BLANK}"))
+                };
                 field(cx, path, label)
                     .decimal()
                     .value(amount_text(cx, value))
@@ -242,9 +254,8 @@ impl Node {
             (hidden(path, &rows.len().to_string()))
             @for (at, row) in rows.iter().chain([&Value::Null]).enumerate() {
                 @let path = format!("{path}.{at}");
-                @let first = self.children.iter().map(|it| &row[&it.name]).find(|it| it.is_string() || it.is_number());
-                @let title = if row.is_null() { t!(cx, "settings-add") } else { format!("{}. {}", at + 1, first.map(plain).unwrap_or_default()) };
-                (section(cx, &path, &title, !row.is_null() && rows.len() < 3, html! {
+                @let title = if row.is_null() { t!(cx, "settings-add") } else { row_sentence(cx, &self.name, row) };
+                (section(cx, &path, &title, false, html! {
                     (self.render_children(cx, &path, row, &Value::Null))
                     @if !row.is_null() { (field(cx, &format!("{path}.remove"), t!(cx, "settings-remove")).checkbox(false)) }
                 }))
@@ -317,6 +328,68 @@ impl Node {
         }
         Some(object.into())
     }
+}
+
+/// States what one row of a list setting does.
+fn row_sentence(cx: &Cx, setting: &str, row: &Value) -> String {
+    let text = |name: &str| plain(&row[name]);
+    let time = |name: &str| cx.locale.format_time(row[name].as_str().unwrap_or("00:00"));
+    match setting {
+        "embedded_codes" => t!(
+            cx,
+            "settings-row-label",
+            prefix = text("prefix"),
+            value = choice_label(cx, &text("embeds"))
+        ),
+        "foreign_cash" => t!(
+            cx,
+            "settings-row-currency",
+            currency = text("currency"),
+            rate = text("rate"),
+            own = cx.currency().code()
+        ),
+        "return_periods" => t!(
+            cx,
+            "settings-row-period",
+            items = filter_names(cx, &row["items"]),
+            days = text("days")
+        ),
+        _ => {
+            let ban = t!(
+                cx,
+                "settings-row-ban",
+                items = filter_names(cx, &row["goods"]),
+                from = time("from"),
+                until = time("until")
+            );
+            let days = elements(&row["days"]).iter().map(plain);
+            Vec::from_iter([ban].into_iter().chain(days)).join(", ")
+        }
+    }
+}
+
+/// Names the departments, items and attributes that an item filter selects.
+fn filter_names(cx: &Cx, filter: &Value) -> String {
+    let Ok(filter) = serde_json::from_value::<catalog::ItemFilter>(filter.clone()) else {
+        return t!(cx, "settings-row-all");
+    };
+
+    let records = cx.records().unwrap_or_default();
+    let departments = filter
+        .departments
+        .iter()
+        .map(|id| records.departments.get(id).map_or(&id.0, |it| &it.name));
+    let items = filter
+        .items
+        .iter()
+        .map(|id| records.items.get(id).map_or(&id.0, |it| &it.description));
+    Vec::from_iter(
+        departments
+            .chain(items)
+            .chain(filter.attributes.keys())
+            .cloned(),
+    )
+    .join(", ")
 }
 
 fn pair_lines(cx: &Cx, map: &Value, are_amounts: bool) -> Vec<String> {

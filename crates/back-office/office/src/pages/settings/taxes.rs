@@ -68,7 +68,10 @@ fn read(cx: &Cx, old: Option<&TaxCategory>) -> Option<TaxCategory> {
     );
     Some(TaxCategory {
         id,
-        name: name?,
+        // A name that is only a rate follows the rate.
+        name: Some(name?)
+            .filter(|it| it.contains(char::is_alphabetic))
+            .unwrap_or_else(|| cx.locale.format_percent(rate)),
         rate,
         included: cx.has("included"),
         parts,

@@ -73,9 +73,13 @@ pub(crate) fn fields(
     })
 }
 
-/// Reads the posted [`fields`], and converts cases to units.
-pub(crate) fn read(cx: &Cx, item: &Item) -> Option<StockTaskLine> {
-    let quantity = cx.read_quantity("quantity", item.sold_by);
+/// Reads the posted [`fields`], and converts cases to units. With `is_one`, the quantity field is ignored.
+pub(crate) fn read(cx: &Cx, item: &Item, is_one: bool) -> Option<StockTaskLine> {
+    let quantity = if is_one {
+        Some(Quantity::each(1))
+    } else {
+        cx.read_quantity("quantity", item.sold_by)
+    };
     let lot = cx.has("lot").then(|| cx.read_text("lot", LOT_CHARS_MAX));
     let units = cx
         .has("case")

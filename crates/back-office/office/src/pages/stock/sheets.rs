@@ -19,6 +19,8 @@ use crate::table::{DataCell, DataTable};
 use crate::widgets::{self, Tint};
 use crate::{Cx, Icon, OfficeError, OfficeResult, PageResult, Permit, SiteRecords, t};
 
+const BARCODE_DIGITS_MIN: usize = 8;
+
 pub(super) fn url(cx: &Cx, id: &str) -> String {
     cx.url("/stock/sheet", &[("id", id)])
 }
@@ -236,7 +238,15 @@ pub(super) fn add(cx: &Cx) -> PageResult {
     let item = scan::find(cx, &cx.records()?)
         .ok_or(OfficeError::NotFound)?
         .item;
-    let Some(mut line) = entry::read(cx, &item) else {
+
+    // As at a register, a scan that no quantity follows adds one. The next scan arrives in the quantity field.
+    let typed = cx.param("quantity");
+    let is_next_scan =
+        typed.len() >= BARCODE_DIGITS_MIN && typed.bytes().all(|it| it.is_ascii_digit());
+    let is_one = (typed.is_empty() || is_next_scan)
+        && !item.sold_by.is_measured()
+        && cx.param("mode") != "replace";
+    let Some(mut line) = entry::read(cx, &item, is_one) else {
         return page(cx);
     };
     if cx.has("mode") && line.cost.is_none() {
@@ -258,6 +268,10 @@ pub(super) fn add(cx: &Cx) -> PageResult {
         replaces: cx.param("mode") == "replace",
     };
     match cx.attempt(entry::refused_field(cx), cx.host.perform(cx, task))? {
+        Some(done) if is_next_scan => {
+            let next = cx.url("/stock/sheet", &[("id", id), ("code", typed)]);
+            confirm(cx, &next, &message, &done)
+        }
         Some(done) => confirm(cx, &url(cx, id), &message, &done),
         None => page(cx),
     }
