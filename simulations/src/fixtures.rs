@@ -501,17 +501,18 @@ pub fn random_prices(rng: &mut SimRng, number: usize) -> (Vec<Record>, BTreeMap<
     (records, prices)
 }
 
-/// Returns an item priced in a currency that the store cannot use.
-pub fn foreign_currency_item() -> Record {
-    let foreign = if currency() == Currency::EUR {
-        Currency::USD
-    } else {
-        Currency::EUR
-    };
-    Record::Item(Item {
-        price: Money::from_minor(700, foreign),
-        ..item("FOREIGN", 700, "none")
-    })
+/// Returns a price for an item that the store lacks. Head office cannot know that, so only the store rejects it.
+pub fn price_of_unknown_item() -> Record {
+    let cells = [("item_id", "UNKNOWN"), ("price", "7")];
+    Record::Row(Box::new(catalog::RowPatch {
+        kind: catalog::ImportKind::Items,
+        row: 1,
+        currency: currency(),
+        is_foreign: false,
+        cells: cells
+            .map(|(name, text)| (name.into(), text.to_owned()))
+            .into(),
+    }))
 }
 
 /// Picks a random code to scan and a quantity. The quantity is `None` for a single unit. The weighed item is

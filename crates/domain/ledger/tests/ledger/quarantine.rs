@@ -129,7 +129,7 @@ fn an_invalid_published_record_is_skipped_and_reported() {
     let check = |record: Record, reason: &str| {
         let mut store = TestStore::with_lanes("a");
         let records = vec![record, Record::Item(item("good", 100, &[]))];
-        let edit = crate::publish::publication(1, 0, 0, records);
+        let edit = crate::publish::publication(&store, (1, 0), 0, records);
         store.edit(0, edit).unwrap();
         let view = store.view();
         let message = view.exception_list().unwrap()[0].message.to_string();
