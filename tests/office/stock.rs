@@ -49,7 +49,11 @@ fn receive(browser: &Browser) {
     browser.expect("Enter a quantity");
     browser.fill("Quantity", "2");
     browser.click("Add to list");
-    add_line(browser, "M1", "1");
+    // Scanning the next item instead of typing a quantity adds one.
+    enter_code(browser, "M1");
+    browser.fill("quantity", "99999995");
+    browser.press("Enter");
+    browser.expect("Added 1 ×");
     browser.click("Add to stock");
     browser.expect("Stock was updated.");
 }

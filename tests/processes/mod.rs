@@ -36,7 +36,7 @@ mod restore;
 mod sample;
 mod scale;
 mod scenarios;
-mod segments;
+pub mod segments;
 mod store;
 mod training;
 mod transfers;

@@ -181,8 +181,9 @@ async fn old_segments_are_left_to_a_peers_backup_and_move_to_a_new_drive() {
 }
 
 /// Sends one query as the window would, and returns the reply.
-fn ask(lane: &Lane, query: Query) -> QueryReply {
-    let mut port = node::connect_window(&RUNTIME, &lane.dir, None, &egui::Context::default());
+/// Sends a query over the window link of the lane in `dir`.
+pub fn ask(dir: &std::path::Path, query: Query) -> QueryReply {
+    let mut port = node::connect_window(&RUNTIME, dir, None, &egui::Context::default());
     poll_blocking(TIMEOUT, || port.poll_updates().pop()).expect("a connection");
     port.send_query(1, query);
 
@@ -201,7 +202,7 @@ fn search(lane: &Lane, text: &str, after: Option<&str>) -> Vec<String> {
     let text = text.to_owned();
     let after = after.map(str::to_owned);
     match ask(
-        lane,
+        &lane.dir,
         Query::Receipts(api::ReceiptSearch {
             text,
             day: None,
@@ -229,14 +230,14 @@ async fn sealed_receipts_are_found_reported_and_refunded_once() {
     assert_eq!(search(first, "2-000002", None), ["2-000002"]);
     let receipt = "2-000001".to_owned();
     ask(
-        first,
+        &first.dir,
         Query::Receipt {
             receipt: receipt.clone(),
         },
     );
     let last = second.last_receipt().await;
     let QueryReply::StoreSales(sales) = ask(
-        first,
+        &first.dir,
         Query::StoreSales {
             day: Some(last.day),
         },

@@ -1,4 +1,4 @@
-//! First-time setup, sample data, the store details and joining, against real lanes.
+//! First-time setup, sample data and joining, against real lanes.
 
 use std::time::Duration;
 
@@ -46,12 +46,6 @@ fn create_german_store(window: &mut TestWindow) {
 fn import(client: &LaneClient, items: &str) {
     let report = block_on(client.import(Some("items"), items.into(), &mut |_| ()));
     assert_eq!(report.expect("the file imports")["problem_count"], 0);
-}
-
-fn open_store_details(window: &mut TestWindow) {
-    tap(window, "action-more");
-    tap(window, "menu-manager");
-    tap(window, "action-store-details");
 }
 
 /// Sells these codes for exact cash, and returns the total.
@@ -103,18 +97,12 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     import(&client, "item_id,price\nSAMPLE-02,2.00\n");
     assert_eq!(sell(&mut window, &["SAMPLE-C1", "7001", "3*4225"]), "86.00");
 
-    open_store_details(&mut window);
-    window.tap("Beispieldaten entfernen").wait_for("rückgängig");
-    window
-        .tap("Beispieldaten entfernen")
-        .wait_for("Beispieldaten entfernt");
-    assert!(!window.has_target("Beispieldaten entfernen"));
-    window.key("Escape").wait_until_gone("Bananen");
+    crate::processes::segments::ask(&register.dir, api::Query::RemoveSampleData);
+    window.wait_until_gone("Bananen");
     assert!(!window.sees("Getränke"), "{}", window.text());
-    open_store_details(&mut window);
-    window.wait_for("Weg 1");
-    assert!(!window.has_target("Beispieldaten entfernen"));
-    window.key("Escape");
+
+    // A new store can sell a gift card, without tax.
+    assert_eq!(sell(&mut window, &["GIFT", "25", "G-1"]), "25.00");
     assert_eq!(sell(&mut window, &["7001", "4225"]), "82.00");
     // The limits for manual discounts outlive the sample offers.
     window.scan("7001").type_text("10%").key("F6").key("Enter");
@@ -124,35 +112,6 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
         window.scan(code);
     }
     assert_eq!(window.model().refused_scans().len(), 2, "{}", window.text());
-}
-
-#[test]
-#[ignore = "slow; run with --include-ignored"]
-fn store_details_change_the_receipts_and_tax_rates_of_an_offline_store() {
-    let mut store = TestStore::start(2);
-    store.import(
-        "taxes",
-        "tax_id,name,rate,included,parts\nreduced,2%,2,no,\n",
-    );
-    let mut window = store.window(2);
-    window.sign_in(Role::Manager);
-    store.kill(1);
-    open_store_details(&mut window);
-    window.tap("Tax number").type_text("12-345");
-    window.tap("Rate: 2%").key("Home").type_text("1");
-    window
-        .key("Shift+Tab")
-        .screenshot("store-details")
-        .tap("Save");
-    window.wait_until("the new details", |model| {
-        model
-            .view
-            .as_ref()
-            .is_some_and(|view| view.address.contains(&"Tax ID 12-345".to_owned()))
-    });
-    assert_eq!(window.view().taxes[&"reduced".into()], "12%");
-    // Jam for 4.39, plus 12%.
-    assert_eq!(sell(&mut window, &["16239"]), "4.92");
 }
 
 #[test]

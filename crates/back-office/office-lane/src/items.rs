@@ -1,4 +1,4 @@
-//! The store's item photos.
+//! The store's item photos and sample data.
 
 use catalog::ItemId;
 use office::pages::items::ItemHost;
@@ -9,5 +9,9 @@ use crate::LaneOffice;
 impl ItemHost for LaneOffice {
     fn photo(&self, _: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>> {
         Ok(self.read(|store| store.photo(item))?.jpeg)
+    }
+
+    fn remove_sample_data(&self, cx: &Cx) -> OfficeResult<()> {
+        self.call(cx, lane::office::OfficeRequest::RemoveSampleData)
     }
 }

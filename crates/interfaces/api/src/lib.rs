@@ -46,7 +46,7 @@ pub use query::{
 pub use receipts::{ListedReceipt, ReceiptList, ReceiptSearch};
 pub use reports::{EndOfDayStatus, LaneSales, PrintableReport, StoreSales};
 pub use restore::{RestoreFault, RestoreRequest, RestoreSummary, RestoredJournal};
-pub use setup::{NewStore, SetupFault, is_name};
+pub use setup::{NewStore, SAMPLE_ATTRIBUTE, SetupFault, is_name};
 pub use staff::{AccessNotice, EmployeeEdit, EmployeeSummary, RecoveryCode};
 pub use status::{HqStatus, LaneStatus, Mode, PeerStatus, PrinterStatus, lane_badge};
 pub use stock::{ListedStock, StockList, StockListKind};

@@ -8,6 +8,8 @@ use model::Pin;
 use money::Rate;
 use serde::{Deserialize, Serialize};
 
+/// The attribute of a sample item. Its value names the item's offer.
+pub const SAMPLE_ATTRIBUTE: &str = "lanemesh_sample";
 /// The maximum length of a name, an address line or a tax number, in characters.
 const LINE_CHARS_MAX: usize = 80;
 const ADDRESS_LINES_MAX: usize = 8;

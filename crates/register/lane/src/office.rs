@@ -29,6 +29,7 @@ pub enum OfficeRequest {
     Attention(attention::AttentionCall),
     Stock(model::StockTask),
     Receipts(receipts::ReceiptCall),
+    RemoveSampleData,
     /// Returns the number and [`wire::LaneVitals`] of each lane that responds.
     Vitals,
     /// Returns an [`api::BackupStatus`].
@@ -136,6 +137,12 @@ impl Lane {
             OfficeRequest::Recordings { period_ms } => {
                 caller()?;
                 reply(&self.flight_bundle(period_ms).await)
+            }
+            OfficeRequest::RemoveSampleData => {
+                let caller = caller()?;
+                caller.require(Role::Manager)?;
+                self.remove_sample_data(caller.employee.id).await?;
+                reply(&())
             }
             OfficeRequest::Vitals => lanes::vitals(self, &caller()?).await,
             OfficeRequest::Receipts(call) => receipts::handle(self, &caller()?, call).await,

@@ -144,7 +144,10 @@ impl Lane {
                 self.continue_as(&employee, &pin).await?;
                 QueryReply::Continued
             }
-            Query::RemoveSampleData => self.remove_sample_data().await?,
+            Query::RemoveSampleData => {
+                self.remove_sample_data(self.require_role(Role::Manager)?.employee)
+                    .await?
+            }
             // Setup, devices and files belong to the machine, so its window connection answers those.
             _ => return Err(unavailable("Only a register's own window can ask that.")),
         })

@@ -9,9 +9,9 @@ mod generate;
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::{LaneProblem, QueryReply};
-use catalog::{CustomerId, Department, Item, ItemId, Language, Record, Reference, Role};
+use catalog::{CustomerId, Department, Item, ItemId, Language, Record, Reference};
 use ledger::{Edit, Fact, StoreView, TableError};
-use model::{CustomerEvent, Event, Refusal};
+use model::{CustomerEvent, Event};
 
 use crate::Lane;
 use crate::register::search::PAGE_SIZE;
@@ -20,7 +20,7 @@ use crate::replies::unavailable;
 pub(crate) use generate::records;
 
 /// The attribute of a sample item. Its value names the item's offer.
-const MARKER: &str = "lanemesh_sample";
+const MARKER: &str = api::SAMPLE_ATTRIBUTE;
 /// The reason that is recorded when a sample customer is erased.
 const ERASE_REASON: &str = "sample data";
 
@@ -48,11 +48,6 @@ pub(crate) fn adopt_edited_items(records: &mut [Record], store: &StoreView<'_>) 
             }
         }
     }
-}
-
-/// Returns whether the store has sample items or customers.
-pub(crate) fn is_present(store: &StoreView<'_>) -> bool {
-    !sample_items(store).is_empty() || !sample_customers(store).is_empty()
 }
 
 fn sample_items(store: &StoreView<'_>) -> Vec<Item> {
@@ -106,13 +101,12 @@ fn is_sample_offer(offer: &catalog::PromotionRecord) -> bool {
 }
 
 impl Lane {
-    /// Removes all sample data that the store has not made its own. This requires a manager and no open sale.
+    /// Removes all sample data that the store has not made its own, in a manager's name.
     /// If it is interrupted, it can be repeated.
-    pub(crate) async fn remove_sample_data(&self) -> Result<QueryReply, LaneProblem> {
-        let manager = self.require_role(Role::Manager)?.employee;
-        if self.working_register().cart.is_some() {
-            return Err(self.refusal_problem(Refusal::SaleOpen));
-        }
+    pub(crate) async fn remove_sample_data(
+        &self,
+        manager: catalog::EmployeeId,
+    ) -> Result<QueryReply, LaneProblem> {
         let (records, customers) = self.view_tentative(|store| {
             let found = (removal_records(store)?, sample_customers(store));
             store.check_read_errors().map(|()| found)

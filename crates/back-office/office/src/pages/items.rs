@@ -29,6 +29,11 @@ use crate::{
 pub trait ItemHost {
     /// Returns an item's photo as a JPEG file, which is empty if there is none. Lists call this for each row.
     fn photo(&self, cx: &Cx, item: &ItemId) -> OfficeResult<Vec<u8>>;
+
+    /// Removes the sample data from setup. Only a store has any.
+    fn remove_sample_data(&self, _: &Cx) -> OfficeResult<()> {
+        Err(crate::OfficeError::NotFound)
+    }
 }
 
 pub(crate) fn routes() -> Vec<PageRoute> {

@@ -268,6 +268,10 @@ fn edit(cx: &Cx) -> PageResult {
     let body = html! {
         .two {
             .stack {
+                @if group.key == "store" { (sample_data_card(cx, &records)) }
+                @if group.key == "selling" {
+                    .row { a.btn href=(cx.url("/items/labels", &[])) { (t!(cx, "items-labels")) } }
+                }
                 @if group.key == "taxes" { (taxes::list(cx, &records)) }
                 .card.pad.settings { (wrap(&cx.here(&[]), fields)) }
             }
@@ -275,6 +279,20 @@ fn edit(cx: &Cx) -> PageResult {
         }
     };
     cx.page(&t!(cx, group.texts[0]), html! {}, body)
+}
+
+/// Offers to remove the sample data from setup, while the store has any.
+fn sample_data_card(cx: &Cx, records: &crate::SiteRecords) -> Markup {
+    let mut items = records.items.values().filter(|it| !it.archived);
+    let has_samples = items.any(|it| it.selling.attributes.get(api::SAMPLE_ATTRIBUTE).is_some());
+    html! {
+        @if has_samples && !cx.site.is_head_office {
+            .card.pad.stack {
+                p { (t!(cx, "settings-sample-confirm")) " " (t!(cx, "settings-sample-confirm-text")) }
+                (form::action(cx, &cx.here(&[("remove-sample", "yes")]), &t!(cx, "settings-sample-remove")))
+            }
+        }
+    }
 }
 
 /// Shows the latest receipt as these settings would print it.
@@ -401,6 +419,11 @@ fn read(cx: &Cx) -> OfficeResult<Settings> {
 }
 
 fn save(cx: &Cx) -> PageResult {
+    if cx.has("remove-sample") {
+        cx.host.remove_sample_data(cx)?;
+        return cx.done("/settings", &t!(cx, "settings-sample-removed"));
+    }
+
     let change = OfficeChange {
         records: vec![Record::Settings(read(cx)?)],
         starts: None,
