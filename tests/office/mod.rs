@@ -7,6 +7,7 @@ mod items;
 #[cfg(target_os = "linux")]
 mod lanes;
 mod offers;
+mod operators;
 mod pages;
 mod phones;
 mod sales;

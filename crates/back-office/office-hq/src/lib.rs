@@ -124,18 +124,23 @@ fn current_page<T>(cx: &Cx, rows: impl IntoIterator<Item = T>) -> Vec<T> {
     rows.into_iter().skip(offset).take(limit).collect()
 }
 
+/// Returns the pages that only head office has.
+pub fn routes() -> Vec<PageRoute> {
+    let areas = [
+        administration::routes(),
+        allocation::routes(),
+        publishing::routes(),
+        scope::routes(),
+        sign_in::routes(),
+        stores::routes(),
+        today::routes(),
+    ];
+    areas.concat()
+}
+
 impl OfficeHost for ChainOffice {
     fn routes(&self) -> Vec<PageRoute> {
-        let areas = [
-            administration::routes(),
-            allocation::routes(),
-            publishing::routes(),
-            scope::routes(),
-            sign_in::routes(),
-            stores::routes(),
-            today::routes(),
-        ];
-        areas.concat()
+        routes()
     }
 
     fn has_name(&self, name: &str) -> bool {

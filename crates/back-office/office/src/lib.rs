@@ -24,5 +24,5 @@ pub use host::{OfficeChange, OfficeHost, SavedChange, Site, SiteRecords, Upcomin
 pub use layout::KIOSK_COOKIE;
 pub use lucide_icons::Icon;
 pub use reply::{OfficeError, OfficeResult, PageReply, PageResult};
-pub use server::{PageRoute, STORE_PORTS, router};
+pub use server::{PageRoute, STORE_PORTS, all_routes, router};
 pub use texts::TEXTS;

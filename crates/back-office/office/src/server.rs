@@ -55,9 +55,9 @@ const DEFAULT_HEADERS: [(&str, &str); 4] = [
 /// A page with its method, its path and the permit that it requires.
 #[derive(Clone, Copy)]
 pub struct PageRoute {
-    is_post: bool,
-    path: &'static str,
-    permit: Permit,
+    pub is_post: bool,
+    pub path: &'static str,
+    pub permit: Permit,
     page: fn(&Cx) -> PageResult,
 }
 
@@ -86,9 +86,14 @@ struct Server {
     anonymous_renders: Arc<Semaphore>,
 }
 
+/// Returns the shared pages, followed by a host's own.
+pub fn all_routes(own: Vec<PageRoute>) -> Vec<PageRoute> {
+    [pages::routes(), layout::routes(), own].concat()
+}
+
 /// Returns a router whose fallback serves all of a host's pages.
 pub fn router(host: Arc<dyn OfficeHost>) -> axum::Router {
-    let routes = [pages::routes(), layout::routes(), host.routes()].concat();
+    let routes = all_routes(host.routes());
     let server = Server {
         host,
         routes: routes

@@ -276,3 +276,23 @@ async fn erased_details_are_in_no_file() {
         assert_eq!(testkit::files_with(&path, "Keeper"), ["hq.db"]);
     }
 }
+
+#[tokio::test]
+async fn a_customer_who_owes_money_is_not_erased() {
+    let office = TestHq::open().await;
+    let [mut branch, ..] = crate::receipts::Branch::three(&office).await;
+    let shop = Shop(branch.id(), office.link(branch.id()).await);
+    shop.sync(vec![shop.person("1", "Ada")], None).await;
+    let amount = testkit::journals::usd(500);
+    let charge = model::Tender::Account {
+        customer: "1".into(),
+        amount,
+    };
+    branch
+        .sell(&office, |receipt| receipt.tenders.push(charge))
+        .await;
+    office.running.hq().project_reports().await.unwrap();
+
+    let refused = office.operator().delete("/v1/customers/1").await;
+    assert_eq!(refused.unwrap_err().status, Some(409));
+}
