@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use catalog::Language;
 use lane_http::{Authorization, LaneClient};
+use ui::state::MissingInput;
 
 use super::driver::{NewRegister, TestDevices, TestStore, TestWindow};
 use crate::common::*;
@@ -102,7 +103,18 @@ fn a_german_store_is_set_up_by_touch_and_can_remove_its_sample_data() {
     assert!(!window.sees("Getränke"), "{}", window.text());
 
     // A new store can sell a gift card, without tax.
-    assert_eq!(sell(&mut window, &["GIFT", "25", "G-1"]), "25.00");
+    for (input, next) in [
+        ("GIFT", MissingInput::Price),
+        ("25", MissingInput::GiftCard),
+    ] {
+        window.scan(input).wait_until("a prompt", |model| {
+            model.prompt.iter().any(|it| it.missing == next)
+        });
+    }
+    window
+        .scan("G-1")
+        .wait_until("the gift card", |model| !model.lines().is_empty());
+    assert_eq!(sell(&mut window, &[]), "25.00");
     assert_eq!(sell(&mut window, &["7001", "4225"]), "82.00");
     // The limits for manual discounts outlive the sample offers.
     window.scan("7001").type_text("10%").key("F6").key("Enter");

@@ -17,8 +17,8 @@ use money::{Quantity, Unit};
 use super::item_search::{ItemFinder, SEARCH};
 use crate::message::Sound;
 use crate::sheet::{
-    FieldValues, Page, PageTable, Sheet, SheetButton, SheetContext, SheetEvent, SheetField,
-    TableCell, TableColumn, TableRow, Tone,
+    FieldValues, Page, PageBlock, PageTable, Sheet, SheetButton, SheetContext, SheetEvent,
+    SheetField, TableCell, TableColumn, TableRow, Tone,
 };
 use crate::state::{Model, NoticeKind};
 use crate::texts::localize_with_args;
@@ -77,6 +77,17 @@ impl StockRow {
             quantity: format_milli(self.milli(values).unwrap_or(0)),
             lot: self.found.lot.clone().or(values.optional(&self.lot_id())),
         }
+    }
+
+    /// Points out an implausible cost.
+    fn cost_warning(&self, model: &Model, values: &FieldValues) -> Option<PageBlock> {
+        let item = &self.found.item;
+        let cost = money::UnitCost::parse(&values.number(&self.cost_id())?, item.price.currency())?;
+        let question = admin::review_cost(item, cost)?;
+        Some(PageBlock::note(
+            question.localize(model.locale()),
+            Tone::Warning,
+        ))
     }
 
     fn needs_lot(&self) -> bool {
@@ -450,6 +461,11 @@ impl Sheet for StockSheet {
             let slip = SheetField::text(NOTE, text("stock-packing-slip"));
             return page
                 .back(PREVIOUS)
+                .blocks(
+                    self.rows
+                        .iter()
+                        .filter_map(|row| row.cost_warning(model, values)),
+                )
                 .blocks(self.transfer.is_none().then_some(slip))
                 .block(self.review_table(model, values))
                 .button(SheetButton::new(COMMIT, text("stock-commit")).primary());

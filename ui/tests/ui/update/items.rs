@@ -137,7 +137,7 @@ fn a_refused_row_stays_and_no_row_is_recorded_twice() {
         &expect![[r#"
         # Receive delivery (Items)
         Scan an item, or type its name or code: <>
-        Milk 1 l (Milk 1 l is a service: it has no inventory.) | 24 | <7> | [Remove Milk 1 l]
+        Milk 1 l (Milk 1 l is a service: it has no inventory.) | 24 | <7> | <> | [Remove Milk 1 l]
         1 item
         [Review]
         Refused: 1 item was not updated. Correct or remove it, then try again.
@@ -183,4 +183,9 @@ fn a_manager_takes_back_an_expensive_item_without_a_receipt() {
     as_manager("!ReturnWithoutReceipt 10011 <Enter> 9 <Enter> <Right> <Enter> ID-7 <Enter>")
         .then("", "no more than")
         .then("1 <Enter>", "9 Extra virgin");
+}
+
+#[test]
+fn a_cost_above_the_price_is_pointed_out() {
+    as_supervisor("!Stock {10001} <Enter> [cost-1=30] [review]").assert_shows("30.00");
 }

@@ -65,7 +65,7 @@ macro_rules! plays {
 plays! {
     tenders_other_than_cash_are_available: "{10001}, Insert, +Gift card, +Store credit, +On account, +Voucher, F11, +Cancel";
     returns_suspend_drawer_and_reports_are_available: "{10001}, F12, F12, 1-000001, F8, +Changed their mind, Escape, {10001}, F7, \
-        +On hold, F9, [Drawer], +Close drawer, Escape, [Manager], +Sales and reports, +End of day";
+        +On hold, F9, [Drawer], +Close drawer, Escape, [Manager], +Print X report, +End of day";
     a_comma_works_as_the_decimal_separator: "4131, Enter, 1,35, Enter, +1.350 kg, 5,00, F12, +Change due";
     a_refused_scan_stays_on_screen: "777, Enter, 778, Enter, {10001}, +Item not found: 777, +Item not found: 778";
     a_key_has_the_same_meaning_during_payment: "{10001}, {10002}, F12, F4, +Voided: Milk, -Change due, -Refund";
@@ -89,7 +89,7 @@ plays! {
     a_pin_typed_first_is_hidden: "F9, [Sign out], 8642, -8642, Enter, -8642";
     manager_actions_need_a_managers_pin: "F9, [Manager], [Add a register], +needs a manager's PIN, Escape, \
         [Needs attention], +needs a manager's PIN, -Open problems, Escape, F9, [Sign out], 401, Enter, 4444, Enter, \
-        F9, [Manager], [Needs attention], -needs a manager's PIN, +overspent";
+        F9, [Manager], [Needs attention], -needs a manager's PIN, +Back office";
     text_can_be_entered_by_touch: "{10017}, [Shift], [S], [n], [-], [1], +Sn-1, [Enter], +$43.19";
     ending_training_clears_the_receipt: "F9, [Sign out], 201, Enter, 2222, Enter, F9, [Manager], [Training], \
         {10001}, 20, F12, +Change due, F9, [Manager], [Training], -Change due, -Training mode";
