@@ -76,7 +76,7 @@ impl HeadOffice {
         let region = PublishScope::Region(offer.region.clone());
         let scope = offer.store.map_or(region, PublishScope::Store);
         self.write(move |tx| {
-authorize(tx, &actor, Permit::Manage, &scope)?;
+            authorize(tx, &actor, Permit::Manage, &scope)?;
             let mut detail = offer.name.clone();
             if let Some(store) = offer.store {
                 tx.lock_store(store)?;
@@ -87,9 +87,17 @@ authorize(tx, &actor, Permit::Manage, &scope)?;
                 params![now_ms.saturating_sub(CODE_LIFETIME_MS)],
             )?;
             tx.execute(
-                "INSERT INTO enrollment_code (secret_hash, name, region, for_store, expires_ms, issued_by)
+                "INSERT INTO enrollment_code (secret_hash, name, region, for_store, expires_ms,
+                                              issued_by)
                  VALUES ($1, $2, $3, $4, $5, $6)",
-                params![hash, offer.name, offer.region, offer.store, expires_ms, actor.name],
+                params![
+                    hash,
+                    offer.name,
+                    offer.region,
+                    offer.store,
+                    expires_ms,
+                    actor.name
+                ],
             )?;
             audit::record(tx, &actor.name, "issue-enrollment-code", &detail, now_ms)?;
             Ok(expires_ms)

@@ -24,7 +24,8 @@ pub(crate) fn routes(routes: &mut Routes) {
         levels,
     );
     routes.get(
-        "/v1/stock-days/{store}/{day}", Permit::Costs,
+        "/v1/stock-days/{store}/{day}",
+        Permit::Costs,
         "Get a store's cost of sales, shrinkage and other changes in the value of its stock on one day.",
         stock_day,
     );
