@@ -1,0 +1,58 @@
+//! Adds and changes employees. They are never deleted, so their past actions stay attributed to them.
+
+use catalog::{Employee, EmployeeId, Record};
+use model::Refusal;
+
+use crate::items::single_line;
+use crate::{AdminRefusal, AdminState, DecisionSite, EmployeeEdit};
+
+/// The PIN hash of an employee who has not chosen a PIN yet. No PIN matches it.
+pub const NO_PIN: &str = "none";
+const NAME_CHARS_MAX: usize = 60;
+
+pub(crate) fn save(edit: EmployeeEdit, state: &dyn AdminState) -> Result<Record, AdminRefusal> {
+    let name = single_line("name", &edit.name)?
+        .ok_or_else(|| AdminRefusal::rule("name", Refusal::EmployeeNameNeeded))?;
+
+    let all = state.employees();
+    let before = all.iter().find(|one| Some(&one.id) == edit.id.as_ref());
+    if let (Some(id), None) = (&edit.id, before) {
+        let employee = id.to_string();
+        return Err(AdminRefusal::rule("", Refusal::UnknownEmployee { employee }));
+    }
+
+    let is_store = matches!(state.site(), DecisionSite::Lane(_));
+    let pin_hash = match (&edit.pin, before) {
+        (Some(pin), _) => {
+            pin.check_new().map_err(|why| AdminRefusal::rule("pin", why))?;
+            state.new_pin_hash()
+        }
+        (None, Some(before)) => Some(before.pin_hash.clone()),
+        (None, None) if is_store => None,
+        (None, None) => Some(NO_PIN.to_owned()),
+    };
+    let employee = Employee {
+        id: edit.id.unwrap_or_else(|| unused_id(&all, state.site())),
+        name: name.chars().take(NAME_CHARS_MAX).collect(),
+        role: edit.role,
+        pin_hash: pin_hash.ok_or_else(|| AdminRefusal::rule("pin", Refusal::BadPin))?,
+        left: !edit.is_active,
+    };
+
+    // Head office does not know every store's own managers, so each store checks a publication for itself.
+    let managers = all.iter().filter(|one| one.is_active_manager());
+    let is_only_manager = before.is_some() && managers.eq(before);
+    if is_store && is_only_manager && !employee.is_active_manager() {
+        return Err(AdminRefusal::rule("role", Refusal::LastManager));
+    }
+    Ok(Record::Employee(employee))
+}
+
+fn unused_id(all: &[Employee], site: DecisionSite) -> EmployeeId {
+    let mut ids = (1..=all.len() as u64 + 1).map(|count| match site {
+        DecisionSite::Lane(lane) => format!("{lane}{count:02}"),
+        DecisionSite::HeadOffice { seed } => (1_000_000 + seed % 8_000_000 + count).to_string(),
+    });
+    let id = ids.find(|id| all.iter().all(|one| one.id.0 != *id));
+    EmployeeId(id.expect("there are more candidates than employees"))
+}

@@ -1,0 +1,170 @@
+//! Finds the likely mistakes in a valid change. It asks only about what the change itself introduces.
+
+use std::collections::BTreeSet;
+
+use catalog::{ImportKind, Item, ItemFilter, Merger, Record, Settings};
+use i18n::{Note, admin};
+use money::{Money, Rate, UnitCost};
+use promotions::{CheckItem, FindingKind, PromotionFile, UnknownNames};
+
+use crate::{AdminState, Change, DecisionSite, Question, validation};
+
+/// A price that rises or falls by more than this is pointed out.
+const LARGE_CHANGE_PERCENT: i128 = 30;
+/// A higher price, in minor units, is probably a barcode that was scanned into the price field.
+const USUAL_PRICE_MINOR_MAX: i64 = 999_999_999;
+/// No country's general sales tax or VAT is higher.
+const USUAL_TAX_PERCENT_MAX: u32 = 30;
+/// The number of promotions that are tried on every item's price. A larger file only has its names looked up.
+const PRICED_PROMOTIONS_MAX: usize = 5;
+/// The number of questions that are listed. Any others are only counted.
+const QUESTIONS_MAX: usize = 20;
+
+/// Reviews a change. `offers` holds its new and changed promotions.
+pub(crate) fn review(
+    change: &Change,
+    offers: &PromotionFile,
+    state: &dyn AdminState,
+) -> Vec<Question> {
+    let records = Vec::from_iter(change.records.iter().map(|it| &it.record));
+    let mut notes = review_records(&records, &state.taxes(), state);
+    notes.extend(review_promotions(offers, state));
+
+    if notes.len() > QUESTIONS_MAX {
+        let count = notes.split_off(QUESTIONS_MAX).len();
+        notes.push(admin::MoreQuestions { count }.note());
+    }
+    notes.into_iter().map(Question).collect()
+}
+
+fn review_records(
+    records: &[&Record],
+    taxes: &[catalog::TaxCategory],
+    state: &dyn AdminState,
+) -> Vec<Note> {
+    let mut notes = Vec::new();
+    // An item's cost follows the item.
+    let mut latest: Option<&Item> = None;
+    for &record in records {
+        match record {
+            Record::Item(item) => {
+                notes.extend(review_price(item, state));
+                latest = Some(item);
+            }
+            Record::Stock { item, cost: Some(cost), .. } => {
+                let changed = latest.filter(|it| it.id == *item).cloned();
+                let item = changed.or_else(|| state.item(item));
+                notes.extend(item.and_then(|item| Some(review_cost(&item, *cost)?.0)));
+            }
+            Record::Tax(tax)
+                if tax.rate > Rate::from_percent(USUAL_TAX_PERCENT_MAX)
+                    && state.tax(&tax.id).is_none_or(|old| old.rate != tax.rate) =>
+            {
+                notes.push(admin::HighTax { name: &tax.name, rate: tax.rate }.note());
+            }
+            Record::Settings(settings) => notes.extend(review_settings(settings, state)),
+            Record::SettingsPatch(text) => {
+                let merged = validation::patched_settings(text, state);
+                notes.extend(merged.iter().flat_map(|it| review_settings(it, state)));
+            }
+            Record::Row(row) if matches!(row.kind, ImportKind::Items | ImportKind::Taxes) => {
+                let merged = Merger::new(taxes.to_vec()).merge_row((**row).clone(), Some(state));
+                let merged = merged.unwrap_or_default();
+                notes.extend(review_records(&Vec::from_iter(&merged), taxes, state));
+            }
+            _ => {}
+        }
+    }
+    notes
+}
+
+fn review_price(item: &Item, state: &dyn AdminState) -> Option<Note> {
+    let name = &item.description;
+    let new = item.price;
+    match state.item(&item.id).map(|old| old.price) {
+        Some(old) if !old.is_zero() => {
+            let step = i128::from(new.minor()) - i128::from(old.minor());
+            let is_large = step.abs() * 100 > i128::from(old.minor()) * LARGE_CHANGE_PERCENT;
+            is_large.then(|| admin::LargePriceChange { name, old, new }.note())
+        }
+        _ => (new.minor() > USUAL_PRICE_MINOR_MAX).then(|| admin::HighPrice { name, new }.note()),
+    }
+}
+
+/// Asks about a unit cost, from a delivery or any other source, that is above the item's price.
+pub fn review_cost(item: &Item, cost: UnitCost) -> Option<Question> {
+    let cost = Money::from_minor(cost.value_minor(1000), cost.currency);
+    let price = item.price;
+    if price.is_zero() || item.selling.open_price || cost.minor() <= price.minor() {
+        return None;
+    }
+
+    let name = &item.description;
+    Some(Question(admin::CostAbovePrice { name, cost, price }.note()))
+}
+
+/// Returns whether the absence of a name means anything. Head office may leave the catalog to the stores.
+fn knows_catalog(state: &dyn AdminState) -> bool {
+    matches!(state.site(), DecisionSite::Lane(_)) || state.any_item(&mut |_| true)
+}
+
+fn review_promotions(file: &PromotionFile, state: &dyn AdminState) -> Vec<Note> {
+    if file.promotions.is_empty() {
+        return Vec::new();
+    }
+
+    let is_priced = file.promotions.len() <= PRICED_PROMOTIONS_MAX;
+    let mut names = UnknownNames::new(file);
+    let mut items = Vec::new();
+    state.any_item(&mut |item| {
+        let item = CheckItem::from_item(item.clone(), None);
+        names.mark_known(&item);
+        if is_priced {
+            items.push(item);
+        }
+        !is_priced && names.is_empty()
+    });
+
+    let mut findings = promotions::check(file, state.settings().currency, &items);
+    findings.retain(|it| it.kind != FindingKind::Shadowed);
+    if items.is_empty() && knows_catalog(state) {
+        findings.extend(names.findings());
+    }
+
+    let notes = findings.into_iter().filter_map(|found| {
+        let promotion = file.promotions.iter().find(|it| it.id == found.promotion)?;
+        Some(admin::Promotion { name: &promotion.name, finding: found.message }.note())
+    });
+    notes.collect()
+}
+
+fn item_filters(settings: &Settings) -> impl Iterator<Item = &ItemFilter> {
+    let rules = settings.tenders.values();
+    rules
+        .flat_map(|rule| rule.only.iter().chain(&rule.except))
+        .chain(settings.not_sold.iter().map(|ban| &ban.goods))
+}
+
+/// Looks up the names in new sales bans and tender rules, where a misspelling lets a restricted item be sold.
+fn review_settings(settings: &Settings, state: &dyn AdminState) -> Vec<Note> {
+    let current = state.settings();
+    let mut unknown = BTreeSet::new();
+    for filter in item_filters(settings) {
+        if item_filters(&current).any(|old| old == filter) || !knows_catalog(state) {
+            continue;
+        }
+
+        let items = filter.items.iter().filter(|id| state.item(id).is_none());
+        unknown.extend(items.map(ToString::to_string));
+
+        let departments = filter.departments.iter();
+        unknown.extend(departments.filter(|id| state.department(id).is_none()).map(ToString::to_string));
+
+        for (name, value) in &filter.attributes {
+            if !state.any_item(&mut |item| item.selling.attributes.get(name) == Some(value.as_str())) {
+                unknown.insert(format!("{name}={value}"));
+            }
+        }
+    }
+    unknown.into_iter().map(|name| admin::UnknownName { name }.note()).collect()
+}

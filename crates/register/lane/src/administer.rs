@@ -1,0 +1,238 @@
+//! Carries out the decisions of the `admin` crate. Changes are change sets, so they need no quorum.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use admin::{
+    Actor, AdminCommand, AdminRefusal, AdminRequest, AdminState, ChangedRecord, Decision,
+    DecisionSite, EmployeeEdit,
+};
+use api::{AdminReply, LaneProblem, SavedRecords};
+use catalog::{
+    BookVersion, Customer, CustomerId, Department, DepartmentId, Employee, EmployeeId, Item,
+    ItemCode, ItemId, Record, Reference, Settings, TaxCategory, TaxId,
+};
+use ledger::{Edit, StoreView};
+use model::{LocalTime, Refusal};
+use RUNON;
+
+use crate::edits::EditError;
+use crate::replies::unavailable;
+use crate::{Lane, validation};
+
+/// The number of items read at once.
+const PAGE_ITEMS: usize = 1000;
+
+impl Lane {
+    /// Decides on a request without changing anything. For a large file, this computes for a long time.
+    pub fn decide_change(
+        &self,
+        actor: &Actor,
+        request: AdminRequest,
+    ) -> Result<Decision, LaneProblem> {
+        let pin_hash = match &request.command {
+            AdminCommand::SaveEmployee(EmployeeEdit { pin: Some(pin), .. }) => {
+                self.hash_new_pin(pin).ok()
+            }
+            _ => None,
+        };
+        let now = self.shared.view.borrow().now;
+
+        Ok(self.view_tentative(|store| {
+            let state = LaneState {
+                store,
+                number: ledger::short_lane_number(self.identity().number),
+                now,
+                pin_hash,
+            };
+            let decision = admin::decide(actor, request, &state);
+            store.check_read_errors()?;
+            Ok(decision)
+        })?)
+    }
+
+    /// Decides on a request, and journals the change in the actor's name.
+    pub async fn administer(
+        &self,
+        actor: &Actor,
+        request: AdminRequest,
+    ) -> Result<AdminReply, LaneProblem> {
+        self.administer_with(actor, request, |_| Ok(())).await
+    }
+
+    /// Like [`Lane::administer`], but lets `amend` complete or stop the edit before it is journaled.
+    pub(crate) async fn administer_with<E: From<LaneProblem>>(
+        &self,
+        actor: &Actor,
+        request: AdminRequest,
+        amend: impl FnOnce(&mut Edit) -> Result<(), E>,
+    ) -> Result<AdminReply, E> {
+        let unusable = |reason| AdminReply::Refusal(AdminRefusal::Unusable(reason));
+
+        // Two requests must not be given the same unused id.
+        let _turn = self.shared.items.editing.lock().await;
+        let mut edit = Edit::new(&actor.name, Vec::new());
+        edit.only_stated = matches!(request.command, AdminCommand::SaveItem { .. });
+
+        let lane = self.clone();
+        let author = actor.clone();
+        let work = async move { lane.decide_change(&author, request) };
+        let decision = run_on_worker(&self.shared.core.disk, "edit", work).await;
+        let change = match decision.map_err(unavailable)?? {
+            Decision::Change(change) => change,
+            Decision::Question(questions) => return Ok(AdminReply::Question(questions)),
+            Decision::Refusal(refusal) => return Ok(AdminReply::Refusal(refusal)),
+        };
+
+        let (settings, version) = self
+            .view_tentative(|store| Ok((store.settings(), store.version())))
+            .map_err(unavailable)?;
+        if let Some(starts) = &change.starts {
+            match validation::parse_start_time(starts, &settings.time_zone, 0) {
+                Ok(ms) if ms > self.providers().clock.wall_ms() => edit.starts_ms = Some(ms),
+                Ok(_) => {}
+                Err(reason) => return Ok(unusable(reason)),
+            }
+        }
+
+        let mut saved = Box::new(SavedRecords {
+            version,
+            item: None,
+            employee: None,
+            skipped: change.skipped,
+        });
+        // The rows of a file mostly state the same fields, so they share one set.
+        let mut stated = Arc::new(BTreeSet::new());
+        let mut previous = Vec::new();
+        for ChangedRecord { record, fields } in change.records {
+            match &record {
+                Record::Item(item) if saved.item.is_none() => saved.item = Some(item.clone()),
+                Record::Employee(one) => saved.employee = Some(one.clone().into()),
+                _ => {}
+            }
+            if let Some(reason) = validation::printing_error(&record) {
+                return Ok(unusable(reason));
+            }
+            if fields != previous {
+                stated = Arc::new(fields.iter().map(ToString::to_string).collect());
+                previous = fields;
+            }
+            if !previous.is_empty() {
+                edit.push_with_stated(record, &stated);
+            }
+        }
+
+        amend(&mut edit)?;
+        if !edit.records.is_empty() || edit.form.is_some() {
+            saved.version = match self.edit(edit).await {
+                Ok(version) => version,
+                Err(EditError::Refused(reason)) => return Ok(unusable(reason)),
+                Err(error) => return Err(unavailable(error).into()),
+            };
+        }
+        Ok(AdminReply::Saved(saved))
+    }
+
+    /// Carries out a request of the employee at this register.
+    pub(crate) async fn administer_at_register(
+        &self,
+        request: AdminRequest,
+    ) -> Result<AdminReply, LaneProblem> {
+        let present = self.require_role(catalog::Role::Cashier)?;
+        let is_item = matches!(request.command, AdminCommand::SaveItem { .. });
+        if is_item && self.working_register().is_training {
+            return Err(self.refusal_problem(Refusal::InTraining));
+        }
+
+        let actor = Actor::employee(&self.find_employee(&present.employee)?, &*self.settings()?);
+        match self.administer(&actor, request).await? {
+            AdminReply::Refusal(refusal @ AdminRefusal::Forbidden(_)) => {
+                Err(self.admin_problem(refusal))
+            }
+            reply => Ok(reply),
+        }
+    }
+
+    /// Words a refusal for a front end that has no field to show it at.
+    pub fn admin_problem(&self, refusal: AdminRefusal) -> LaneProblem {
+        match refusal {
+            AdminRefusal::Rule { refusal, .. } => self.refusal_problem(*refusal),
+            AdminRefusal::Forbidden(permit) => {
+                let role = permit.role(&self.settings().unwrap_or_default());
+                let needs = role.unwrap_or(catalog::Role::Manager);
+                self.refusal_problem(Refusal::NotAllowed { needs })
+            }
+            other => LaneProblem::unavailable(other.localize(self.locale())),
+        }
+    }
+}
+
+/// A snapshot of the store. Read errors are reported afterward by [`StoreView::check_read_errors`].
+struct LaneState<'a, 't> {
+    store: &'a StoreView<'t>,
+    number: u32,
+    now: LocalTime,
+    pin_hash: Option<String>,
+}
+
+impl Reference for LaneState<'_, '_> {
+    fn version(&self) -> BookVersion { self.store.version() }
+
+    fn item(&self, id: &ItemId) -> Option<Item> { self.store.item(id) }
+
+    fn item_by_code(&self, code: &ItemCode) -> Option<Item> { self.store.item_by_code(code) }
+
+    fn department(&self, id: &DepartmentId) -> Option<Department> { self.store.department(id) }
+
+    fn tax(&self, id: &TaxId) -> Option<TaxCategory> { self.store.tax(id) }
+
+    fn employee(&self, id: &EmployeeId) -> Option<Employee> { self.store.employee(id) }
+
+    fn customer(&self, id: &CustomerId) -> Option<Customer> { Reference::customer(self.store, id) }
+
+    fn settings(&self) -> Arc<Settings> { self.store.settings() }
+}
+
+impl AdminState for LaneState<'_, '_> {
+    fn site(&self) -> DecisionSite { DecisionSite::Lane(self.number) }
+
+    fn now(&self) -> LocalTime { self.now }
+
+    fn departments(&self) -> Vec<Department> {
+        self.store.defer_error(self.store.departments()).unwrap_or_default()
+    }
+
+    fn taxes(&self) -> Vec<TaxCategory> {
+        self.store.defer_error(self.store.taxes()).unwrap_or_default()
+    }
+
+    fn employees(&self) -> Vec<Employee> {
+        self.store.defer_error(self.store.employees()).unwrap_or_default()
+    }
+
+    fn promotions(&self) -> String {
+        let file = self.store.promotions_at(self.version());
+        self.store.defer_error(file).flatten().unwrap_or_default()
+    }
+
+    fn any_item(&self, is_wanted: &mut dyn FnMut(&Item) -> bool) -> bool {
+        let mut after = None;
+        loop {
+            let page = self.store.items_after(after.as_ref(), PAGE_ITEMS);
+            let page = self.store.defer_error(page).unwrap_or_default();
+            let Some(last) = page.last() else {
+                return false;
+            };
+            if page.iter().any(&mut *is_wanted) {
+                return true;
+            }
+            after = Some(last.id.clone());
+        }
+    }
+
+    fn is_reserved_code(&self, code: &str) -> bool {
+        sale::is_reserved_code(code, self.store, self.store)
+    }
+
+    fn new_pin_hash(&self) -> Option<String> { self.pin_hash.clone() }
+}
